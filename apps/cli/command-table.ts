@@ -132,6 +132,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/connector.ts")).createConnectorCommand(io),
   },
   {
+    name: "lake",
+    summary: "topics as Apache Iceberg tables",
+    load: async (io) => (await import("./lake/lake-command.ts")).createLakeCommand(io),
+  },
+  {
     name: "cdc",
     summary: "check whether a database's changes can be read",
     load: async (io) => (await import("./commands/cdc.ts")).createCdcCommand(io),

@@ -52,3 +52,12 @@ export function writeJson(json: JsonTree<JsonNumber | bigint | number>, style: J
   const members = style.isSorted === true ? [...json].sort(([a], [b]) => (a < b ? -1 : 1)) : [...json];
   return `{${members.map(([key, member]) => `${jsonString(key)}:${writeJson(member, style)}`).join(",")}}`;
 }
+
+/** The reverse of `parseExact`: writes plain objects as JSON.stringify does, and bigints with all their digits. */
+export function writeExact(value: unknown): string {
+  if (typeof value === "bigint") return String(value);
+  if (typeof value !== "object" || value === null) return JSON.stringify(value ?? null);
+  if (Array.isArray(value)) return `[${value.map(writeExact).join(",")}]`;
+  const members = Object.entries(value).filter(([, member]) => member !== undefined);
+  return `{${members.map(([key, member]) => `${JSON.stringify(key)}:${writeExact(member)}`).join(",")}}`;
+}

@@ -104,6 +104,23 @@ export class S3Connection {
     }
   }
 
+  /** One page of the objects whose keys begin with `prefix` and come after `after`. */
+  list(prefix: string, after: string | null): Promise<{ key: string; bytes: number; modifiedMs: number }[]> {
+    return this.run("list", prefix, async ({ client, library, stop }) => {
+      const { Bucket, Key: Prefix } = this.named(prefix);
+      const start = after === null ? {} : { StartAfter: this.named(after).Key };
+      const answer = await client.send(new library.ListObjectsV2Command({ Bucket, Prefix, ...start }), {
+        abortSignal: stop.signal,
+      });
+      const skipped = Prefix.length - prefix.length;
+      return (answer.Contents ?? []).map(({ Key, LastModified, Size }) => ({
+        key: Key!.slice(skipped),
+        bytes: Size ?? 0,
+        modifiedMs: Number(LastModified),
+      }));
+    });
+  }
+
   close(): void {
     this.isClosed = true;
     for (const stop of this.underWay) stop.abort(new RemoteStorageError(`${this.place} is closed`));

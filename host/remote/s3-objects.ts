@@ -90,25 +90,19 @@ export class S3Objects {
 
   /** At most 1000 objects whose keys begin with `prefix` and come after `after`, in the order of their keys. */
   list(prefix: string, after: string | null): Promise<readonly S3Listed[]> {
-    return this.connection.run("list", prefix, async ({ client, library, stop }) => {
-      const { Bucket, Key: Prefix } = this.connection.named(prefix);
-      const start = after === null ? {} : { StartAfter: this.connection.named(after).Key };
-      const answer = await client.send(new library.ListObjectsV2Command({ Bucket, Prefix, ...start }), {
-        abortSignal: stop.signal,
-      });
-      const skipped = Prefix.length - prefix.length;
-      return (answer.Contents ?? []).map(({ Key, Size }) => ({ key: Key!.slice(skipped), bytes: Size ?? 0 }));
-    });
+    return this.connection.list(prefix, after).then((page) => page.map(({ bytes, key }) => ({ key, bytes })));
   }
 
-  /** The bytes of an object from a position on. A caller that stops reading early must end the iteration, because that closes the connection. */
-  async *read(key: string, position = 0): AsyncGenerator<Buffer, void, undefined> {
+  /** The bytes of an object from a position on, up to `end`. A caller that stops reading early must end the iteration, because that closes the connection. */
+  async *read(key: string, position = 0, end?: number): AsyncGenerator<Buffer, void, undefined> {
     const body = await this.connection.run("read", key, async ({ client, library, stop }) => {
-      const range = position === 0 ? {} : { Range: `bytes=${position}-` };
+      const range =
+        position === 0 && end === undefined ? {} : { Range: `bytes=${position}-${end === undefined ? "" : end - 1}` };
       const command = new library.GetObjectCommand({ ...this.connection.named(key), ...range });
       const { Body, ContentLength, ContentType, ETag } = await client.send(command, { abortSignal: stop.signal });
       try {
-        if (ETag === undefined && ContentLength !== undefined) await this.expectStored(key, position + ContentLength);
+        if (ETag === undefined && ContentLength !== undefined && end === undefined)
+          await this.expectStored(key, position + ContentLength);
         else if (ETag === undefined && ContentType?.includes("html") === true) throw foreignAnswer();
       } catch (error) {
         (Body as Readable).destroy();
@@ -121,6 +115,12 @@ export class S3Objects {
     } finally {
       body.destroy();
     }
+  }
+
+  remove(key: string): Promise<void> {
+    return this.connection.run("remove", key, async ({ client, library, stop }) => {
+      await client.send(new library.DeleteObjectCommand(this.connection.named(key)), { abortSignal: stop.signal });
+    });
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 // What the services around a Kafka cluster share: settings, HTTP, logins, starting and stopping, leader election, and topics as tables.
 export { type BesideBroker, isBesideBroker, removePredecessors } from "./beside-broker.ts";
 export { holdLock } from "./hold-lock.ts";
+export { type HomeCatalog, homeCatalog, homeCatalogSettings } from "./home-catalog.ts";
 export { parseJson } from "./http/body.ts";
 export { ByteCollector } from "./http/byte-collector.ts";
 export { HttpError, type HttpErrorOptions, httpErrorOf } from "./http/http-error.ts";
@@ -19,7 +20,9 @@ export {
 } from "./http/route.ts";
 export { ServiceRefused } from "./http/service-refused.ts";
 export { closeCodes, type TextSocket } from "./http/text-socket.ts";
+export { forward, forwardHeader } from "./leader-election/forwarding.ts";
 export { type Leader, LeaderElection, type LeaderElectionOptions } from "./leader-election/leader-election.ts";
+export { Leadership } from "./leader-election/leadership.ts";
 export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 export { RecentAnswer } from "./login/recent-answer.ts";
 export { authorizationOf, type User } from "./login/user.ts";

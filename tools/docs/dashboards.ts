@@ -81,6 +81,7 @@ const panelsOf: Readonly<Record<string, readonly Panel[]>> = {
     ["Pull queries", "reqps", rate("blumfeld_ksql_pull_queries_total{}")],
     ["Push queries", "none", "blumfeld_ksql_push_queries{}"],
   ],
+  catalog: [["Tables", "none", "catalog_tables{}"], byRoute],
   balancer: [
     ["Moves in progress", "none", "blumfeld_balancer_moves_running{}"],
     ["Moves planned", "none", "blumfeld_balancer_moves_planned{}"],

@@ -28,6 +28,7 @@ const guides: Readonly<Record<string, string>> = {
   jdbc: "connectors.md#databases",
   "postgres-cdc": "cdc-tables.md",
   "mysql-cdc": "cdc-tables.md",
+  iceberg: "connectors.md#iceberg",
   "elasticsearch-7": "connectors.md#elasticsearch",
   connect: "connectors.md#connects-connectors",
   faker: "faker.md",

@@ -172,6 +172,17 @@ export const publishedPackages: readonly PublishedPackage[] = [
     uses: ["@blumfeld/client"],
   },
   {
+    name: "@blumfeld/catalog",
+    folder: "platform/catalog",
+    description: "A REST catalog for Apache Iceberg's tables on any Kafka cluster, inside a Node program.",
+    keywords: ["kafka", "iceberg", "catalog"],
+    entries: { ".": "platform/catalog/index.ts" },
+    commands: {},
+    isClient: true,
+    needsRequire: true,
+    uses: ["@blumfeld/client"],
+  },
+  {
     name: "@blumfeld/balancer",
     folder: "platform/balancer",
     description: "Keeps the replicas of any Kafka cluster complete, apart and evenly spread, inside a Node program.",

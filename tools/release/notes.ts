@@ -7,6 +7,7 @@ const parts: Readonly<Record<string, readonly string[]>> = {
   "Schema Registry": ["platform/registry", "platform/schemas"],
   "Kafka Connect": ["platform/connect", "platform/connectors"],
   "Streams, SQL and ksqlDB": ["platform/streams", "platform/state", "platform/sql", "platform/ksql"],
+  Lake: ["platform/iceberg", "platform/catalog", "platform/file-formats"],
   Balancer: ["platform/balancer"],
   "REST proxy, MQTT and all services": ["platform/rest-proxy", "platform/mqtt", "platform/service"],
   "Web console": ["apps/console"],

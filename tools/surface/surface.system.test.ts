@@ -14,7 +14,7 @@ import { linesWithoutExports } from "./surface.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const promised = promisedLines().get("90a4e0ac.txt")!;
 /** That release has no ksqlDB. */
-const releasedServices = serviceTable.filter(({ name }) => name !== "ksql" && name !== "balancer");
+const releasedServices = serviceTable.filter(({ name }) => !["ksql", "balancer", "catalog"].includes(name));
 const undo: (() => void)[] = [];
 let offered: string[];
 

@@ -52,9 +52,12 @@ const corePackages = [
 const platformPackages = [
   "kafkajs",
   "schemas",
+  "file-formats",
   "state",
+  "iceberg",
   "service",
   "registry",
+  "catalog",
   "connect",
   "connectors",
   "streams",
@@ -73,6 +76,9 @@ const workspaceFolders: readonly (readonly [name: string, folder: string])[] = [
   ["@blumfeld/kafkajs", "platform/kafkajs"],
   ["@blumfeld/schemas", "platform/schemas"],
   ["@blumfeld/state", "platform/state"],
+  ["@blumfeld/file-formats", "platform/file-formats"],
+  ["@blumfeld/iceberg", "platform/iceberg"],
+  ["@blumfeld/catalog", "platform/catalog"],
   ["@blumfeld/service", "platform/service"],
   ["@blumfeld/registry", "platform/registry"],
   // The names under which the registry is published, which `paths` in tsconfig.json gives to the examples.

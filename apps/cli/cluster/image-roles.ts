@@ -20,6 +20,7 @@ export const imageServices: Readonly<Record<string, { readonly prefix: string; r
   mqtt: { prefix: "MQTT_", port: 1883 },
   sql: { prefix: "SQL_GATEWAY_", port: 8084 },
   ksql: { prefix: "KSQL_", port: 8088 },
+  catalog: { prefix: "CATALOG_", port: 8181 },
   balancer: { prefix: "BALANCER_", port: 8089 },
   console: { prefix: "CONSOLE_", port: 8080 },
 };

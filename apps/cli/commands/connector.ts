@@ -1,7 +1,6 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
-import { ConnectCallError, ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
+import { ConnectCallError, type ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
 import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -9,6 +8,7 @@ import { Command, Option } from "commander";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
+import { clientOf, type WorkerFlags, withWorker, workerUrl } from "../connect/worker-flags.ts";
 
 const examples = `
 Examples:
@@ -22,14 +22,7 @@ Examples:
   blum connector offsets orders --reset         from the beginning again; stop it first
   blum connector new order-sink --kind sink     a plug-in of your own, in TypeScript`;
 
-const workerVariable = "BLUM_CONNECT";
-const workerDefault = "http://127.0.0.1:8083";
-
-interface ConnectorFlags {
-  readonly worker?: string;
-  readonly workerUser?: string;
-  readonly workerToken?: string;
-  readonly commandConfig?: string;
+interface ConnectorFlags extends WorkerFlags {
   readonly json?: boolean;
   readonly failed?: boolean;
   readonly all?: boolean;
@@ -42,12 +35,7 @@ export function createConnectorCommand(io: CliIo): Command {
     .description("Connectors: in a Connect worker and in files.")
     .addHelpText("after", examples);
   const add = (text: string, description: string): Command =>
-    connector
-      .command(text)
-      .description(description)
-      .option("--worker <url>", `a Connect worker ($${workerVariable}; default ${workerDefault})`)
-      .option("--worker-user <user:password>", `the login ($${workerVariable}_USER)`)
-      .option("--worker-token <token>", `a bearer token ($${workerVariable}_TOKEN)`)
+    withWorker(connector.command(text).description(description))
       .option(
         "--command-config <file>",
         `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
@@ -105,19 +93,6 @@ export function createConnectorCommand(io: CliIo): Command {
       newPlugIn(io, name, flags);
     });
   return connector;
-}
-
-const workerUrl = ({ environment }: CliIo, flags: ConnectorFlags): string =>
-  flags.worker ?? environment[workerVariable] ?? workerDefault;
-
-function clientOf(io: CliIo, flags: ConnectorFlags, url = workerUrl(io, flags)): ConnectClient {
-  const { environment } = io;
-  return new ConnectClient({
-    url,
-    fetch: serviceFetch(io, flags, url),
-    login: flags.workerUser ?? environment[`${workerVariable}_USER`],
-    token: flags.workerToken ?? environment[`${workerVariable}_TOKEN`],
-  });
 }
 
 async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {

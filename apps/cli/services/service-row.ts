@@ -45,3 +45,8 @@ export const registryLoginIn = (folder: string): Record<string, string> => ({
   "schema.registry.basic.auth.credentials.source": "SASL_INHERIT",
   "schema.registry.ssl.truststore.location": `${folder}/ca.pem`,
 });
+
+/** The default with which a service trusts the catalog of `blum start --secure`. */
+export const catalogTrustIn = (folder: string): Record<string, string> => ({
+  "blumfeld.catalog.ssl.truststore.location": `${folder}/ca.pem`,
+});

@@ -1,7 +1,7 @@
 // The services that `blum NAME start` and `blum start --with NAME` run. A service's module is loaded only in the process that runs it.
 import type { Service } from "@blumfeld/service";
 import { ksqlRow } from "./ksql-row.ts";
-import { registryLoginIn, type ServiceRow } from "./service-row.ts";
+import { catalogTrustIn, registryLoginIn, type ServiceRow } from "./service-row.ts";
 import { sqlRow } from "./sql-row.ts";
 
 export type { ServiceRow };
@@ -15,11 +15,20 @@ export const serviceTable: readonly ServiceRow[] = [
     load: async () => (await import("@blumfeld/registry")).registryService,
   },
   {
+    name: "catalog",
+    title: "Iceberg catalog",
+    variable: "BLUM_CATALOG",
+    isMostlyIdle: true,
+    listenerPrefix: "listeners.https.",
+    stored: (folder) => ({ warehouse: `${folder}/lake` }),
+    load: async () => (await import("@blumfeld/catalog")).catalogService,
+  },
+  {
     name: "connect",
     title: "Kafka Connect",
     variable: "BLUM_CONNECT",
-    secured: registryLoginIn,
-    neighbours: { registry: "schema.registry.url" },
+    secured: (folder) => ({ ...registryLoginIn(folder), ...catalogTrustIn(folder) }),
+    neighbours: { registry: "schema.registry.url", catalog: "blumfeld.catalog.url" },
     heapGrowthPercent: 100,
     listenerPrefix: "listeners.https.",
     load: async () => {

@@ -158,6 +158,7 @@ export interface AccessEntry {
     | "connector"
     | "job"
     | "subject"
+    | "table"
     | "mqtt-topic"
     | "file"
     | "host"

@@ -154,6 +154,7 @@ export const otherRights: Readonly<Partial<Record<PlatformResourceType, string>>
   connector: byOwner,
   job: byOwner,
   subject: "Permissions on a topic also apply to its subjects, unless an entry denies them.",
+  table: "Whoever may write a table may read it. The store decides who may read its files.",
   "mqtt-topic": "The user also needs the same permission on the Kafka topic that holds the messages.",
   file: byList,
   host: byList,

@@ -11,6 +11,8 @@ export const platformResourceTypes = {
   job: { prefix: "Job:", operations: ["describe", "alter"] },
   /** alter: change its compatibility level and mode. */
   subject: { prefix: "Subject:", operations: ["read", "write", "delete", "alter"] },
+  /** A table of the lake's catalog, as NAMESPACE.TABLE. write: create it, read it and commit to it. */
+  table: { prefix: "Table:", operations: ["read", "write", "delete"] },
   /** The name is a topic filter, in which `{user}` and `{client}` stand for the client's user name and identifier. */
   "mqtt-topic": { prefix: "MqttTopic:", operations: ["read", "write"] },
   /** The name is an absolute path on the service's machine. */

@@ -2,8 +2,10 @@
 // each task configuration that the connector returns goes to `startTask`, maybe on other workers. The calls to one task never overlap: the worker waits for one
 // before it makes the next.
 
+import type { ConsumerOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "@blumfeld/core/base";
+import type { HomeCatalog } from "@blumfeld/service";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
@@ -85,6 +87,8 @@ export interface SinkConnector<S extends PluginSettings = PluginSettings> extend
    * JSON this is much faster. The task must also take ordinary values, because the worker cannot pass every value as an UnparsedJson.
    */
   readonly takesUnparsedJson?: boolean;
+  /** Defaults for the tasks' consumers. The user's settings override them. */
+  consumerDefaults?(settings: SettingsOf<S>): Pick<ConsumerOptions, "isolationLevel" | "assignors">;
   /**
    * Called before the offsets of the connector's consumer group are changed. A sink that also keeps offsets in the system that it writes to changes them there
    * too.
@@ -175,6 +179,20 @@ export interface SinkTaskContext<S extends PluginSettings = PluginSettings> exte
    * for them.
    */
   readonly report: ((record: SinkRecord, error: unknown) => Promise<void>) | null;
+  /** Missing if no worker runs the task, as in a test. */
+  readonly worker?: SinkWorker;
+}
+
+/** For sinks that keep offsets in the other system, and learn from that system where they write. */
+export interface SinkWorker {
+  /** A topic that was deleted and created again has another id. A topic that does not exist is missing. */
+  describeTopics(names: readonly string[]): Promise<ReadonlyMap<string, { id: string; partitionCount: number }>>;
+  /** The offsets of the connector's consumer group, in the order of the partitions; null where it has none. */
+  committed(partitions: readonly TopicPartition[]): Promise<readonly (number | null)[]>;
+  /** Rejects unless the connector may use a place that its configuration does not name. */
+  requirePlace(place: Place): Promise<void>;
+  /** The worker's catalog of Iceberg tables, with the login of the connector's owner. */
+  catalog(): HomeCatalog | null;
 }
 
 export interface SinkTask {

@@ -12,6 +12,8 @@ export interface Actor {
   readonly registryUser: RegistryUser | null;
   /** Rejects with an HttpError 403 if the owner lacks a right for the places of the configuration that `isUsed` selects. */
   require(config: Config, isUsed?: (place: Place) => boolean): Promise<void>;
+  /** The same for a place that a task has learnt of while it runs. */
+  requirePlace(place: Place): Promise<void>;
   /** Calls `ended` once if the owner is deleted or loses such a right. Returns a function that ends the watch. */
   watch(config: Config, ended: (error: unknown) => void): () => void;
 }

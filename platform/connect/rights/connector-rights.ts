@@ -111,6 +111,7 @@ export class ConnectorRights {
         ? null
         : { isAdministrator: first.isAdministrator, authorization: async () => (await user.authorization())! },
       require: (config, isUsed = () => true) => check(config, plugins.placesOf(config).filter(isUsed), first),
+      requirePlace: async (place) => check(written, [place], await rights.of(user)),
       watch: (config, ended) => {
         const places = plugins.placesOf(config);
         const again = async (): Promise<void> => check(config, places, await rights.of(user));

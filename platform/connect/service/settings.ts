@@ -18,7 +18,7 @@ import {
   string,
   type Validator,
 } from "@blumfeld/core/model/settings";
-import { defineServiceSettings, setting } from "@blumfeld/service";
+import { defineServiceSettings, homeCatalogSettings, setting } from "@blumfeld/service";
 import { signatureAlgorithms } from "../rest/session-signature.ts";
 import { runtimeSettings } from "../settings/runtime-settings.ts";
 
@@ -71,6 +71,7 @@ export const connectSettings = defineServiceSettings({
     string("", medium),
     "The Schema Registry of converters that name none. Its login is in `schema.registry.basic.auth.…`, its certificates in `schema.registry.ssl.…`. Empty: none.",
   ),
+  ...homeCatalogSettings,
   "plugin.path": setting(list(null, low), "npm packages, folders or files with further plug-ins."),
   "config.providers": setting(
     list([], low),

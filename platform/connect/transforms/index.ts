@@ -1,4 +1,5 @@
 // The transforms of Kafka 4.3, and those of Debezium.
+
 import type { Transform } from "../api/conversion.ts";
 import { transform } from "./base.ts";
 import { cast } from "./cast.ts";
@@ -8,6 +9,7 @@ import { extractField } from "./extract-field.ts";
 import { flatten } from "./flatten.ts";
 import { dropHeaders, headerFrom, insertHeader } from "./headers.ts";
 import { hoistField } from "./hoist-field.ts";
+import { icebergTransforms } from "./iceberg/index.ts";
 import { insertField } from "./insert-field.ts";
 import { maskField } from "./mask-field.ts";
 import { replaceField } from "./replace-field.ts";
@@ -28,6 +30,7 @@ export const transforms: readonly Transform[] = [
   ...flatten,
   ...headerFrom,
   ...hoistField,
+  ...icebergTransforms,
   ...insertField,
   insertHeader,
   ...maskField,

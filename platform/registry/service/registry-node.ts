@@ -2,15 +2,21 @@
 // leader.
 import { KafkaError } from "@blumfeld/client";
 import type { Clock, Timers } from "@blumfeld/core/base";
-import { type HttpRequest, type ServiceContext, answer as sent, type User } from "@blumfeld/service";
+import {
+  forward,
+  forwardHeader,
+  type HttpRequest,
+  type Leadership,
+  type ServiceContext,
+  answer as sent,
+  type User,
+} from "@blumfeld/service";
 import { type Decision, type Registry, writtenRecords } from "../decisions/registry.ts";
 import { RegistryError, refusals } from "../refusals.ts";
 import { Call, PlainText, type Route, type ServiceFacts } from "../routes/index.ts";
 import { subjectToRead } from "../routes/subjects.ts";
 import { normalContext } from "../state/subject.ts";
 import type { RegistryAccess } from "./access.ts";
-import { forward, forwardHeader } from "./forwarding.ts";
-import type { Leadership } from "./leadership.ts";
 import type { RecordStore } from "./record-store.ts";
 import { inSlices, type SlicePorts } from "./slices.ts";
 
@@ -76,7 +82,14 @@ export class RegistryNode {
       if (request.headers[forwardHeader] !== undefined) break;
       const search = query.toString();
       const target = search === "" ? request.path : `${request.path}?${search}`;
-      const answer = await forward(peerFetch, leader.url, target, request, this.#parts.forwardedHeaders);
+      const answer = await forward(
+        peerFetch,
+        leader.url,
+        target,
+        request,
+        this.#parts.forwardedHeaders,
+        refusals.forwardingFailed,
+      );
       if (answer === null) {
         leader = await leadership.current(leader);
         continue;

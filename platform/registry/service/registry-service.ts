@@ -6,6 +6,7 @@ import {
   HttpError,
   httpErrorOf,
   LeaderElection,
+  Leadership,
   type ServiceContext,
   ServiceRefused,
   type StartedService,
@@ -20,7 +21,6 @@ import { readRecord } from "../state/record-codec.ts";
 import { RegistryState } from "../state/registry-state.ts";
 import { SchemaLibrary } from "../state/schema-library.ts";
 import { RegistryAccess } from "./access.ts";
-import { Leadership } from "./leadership.ts";
 import { RecordStore } from "./record-store.ts";
 import { RegistryNode, registryMediaType } from "./registry-node.ts";
 import { olderNames, registrySettings } from "./settings.ts";

@@ -26,7 +26,7 @@ export interface OpenUser {
 }
 
 /** The header `Authorization` with which a service calls another one as this user. Null if the user has no login. */
-export async function authorizationOf(user: User): Promise<string | null> {
+export async function authorizationOf(user: Pick<User, "authorization" | "clientOptions">): Promise<string | null> {
   const delegated = await user.authorization();
   if (delegated !== null) return delegated;
   const { sasl } = await user.clientOptions();

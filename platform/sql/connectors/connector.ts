@@ -1,6 +1,6 @@
 // What a connector is: the code that reads and writes the tables whose option `connector` names it, such as `kafka` or `filesystem`. The planner asks a
 // connector what it can do with a table. A job opens the table with it, to read or write rows.
-import type { Config, SinkConnector, SourceConnector } from "@blumfeld/connect";
+import type { Config, SinkConnector, SinkWorker, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "../operators/index.ts";
@@ -116,6 +116,8 @@ export interface ConnectorHost {
   readonly login?: ClusterLogin | undefined;
   /** Rejects if the job's user may not use this file. Missing: the job may use all files. */
   readonly checkFile?: ((path: string, operation: "read" | "write") => Promise<void>) | undefined;
+  /** The gateway's catalog, and the check of places that a catalog names. Missing: no gateway runs the job. */
+  readonly gateway?: Pick<SinkWorker, "catalog" | "requirePlace"> | undefined;
 }
 
 export interface SinkHost extends ConnectorHost {

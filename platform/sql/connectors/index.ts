@@ -1,4 +1,5 @@
 // The connectors that come with Blumfeld.
+
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import { blackhole } from "./blackhole.ts";
 import { cdcConnector } from "./cdc/cdc-connector.ts";
@@ -8,6 +9,7 @@ import { datagen } from "./datagen.ts";
 import { elasticsearch } from "./elasticsearch/elasticsearch-connector.ts";
 import { fakerConnector } from "./faker/faker-connector.ts";
 import { fileConnector } from "./files/file-connector.ts";
+import { iceberg } from "./iceberg/iceberg-connector.ts";
 import { jdbc } from "./jdbc/jdbc-connector.ts";
 import { type FindFormat, kafkaConnector } from "./kafka/kafka-connector.ts";
 import { print } from "./print.ts";
@@ -27,6 +29,7 @@ export function builtInConnectors(
     cdcConnector("postgres-cdc"),
     cdcConnector("mysql-cdc"),
     elasticsearch,
+    iceberg,
     connectConnector(ofConnect),
     datagen,
     fakerConnector,

@@ -1,6 +1,6 @@
 // The SQL gateway's own settings.
 import { atLeast, bool, list, long, low, medium, string } from "@blumfeld/core/model/settings";
-import { defineServiceSettings, setting } from "@blumfeld/service";
+import { defineServiceSettings, homeCatalogSettings, setting } from "@blumfeld/service";
 
 export const gatewaySettings = defineServiceSettings({
   "sql-gateway.session.idle-timeout.ms": setting(
@@ -31,6 +31,7 @@ export const gatewaySettings = defineServiceSettings({
     list([], low),
     "The only files from which functions may be loaded: absolute paths, each with `*` at its end for a prefix. Empty: as for `sql-gateway.folders`.",
   ),
+  ...homeCatalogSettings,
   "schema.registry.url": setting(
     string("", medium),
     "The Schema Registry of topics and of tables that name none; several addresses of one registry are separated by commas. Its login is in `schema.registry.basic.auth.…`, its certificates in `schema.registry.ssl.…`. Empty: none.",

@@ -1,7 +1,7 @@
 // How a gateway with logins limits a job to what its owner may do. Every run of a job asks its guard first, with the
 // tables of the finished plan, so it does not matter by which hint, view or catalog an option has come there.
 import type { Owner } from "@blumfeld/service";
-import type { ConnectedTable, Connector } from "../connectors/connector.ts";
+import type { ConnectedTable, Connector, ConnectorHost } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { inspectingHost, type StatementPlan } from "./runnable-plan.ts";
@@ -37,6 +37,7 @@ export interface JobNeeds {
 /** Methods reject with an error for which `isRefusal` is true if a right is missing. */
 export interface JobGuard {
   readonly ownership: Ownership;
+  readonly gateway?: ConnectorHost["gateway"];
   /** Checks all that the job needs. Returns its login; null if its tables have only their own. */
   admit(): Promise<LoginData | null>;
   /** Checks the same again and again, until it calls `ended` or the returned function is called. `name`: the job's. */

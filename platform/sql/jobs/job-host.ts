@@ -19,6 +19,7 @@ export interface JobHostOptions {
   readonly timeZone: string;
   readonly login?: () => ClusterLogin | undefined;
   readonly checkFile?: ConnectorHost["checkFile"];
+  readonly gateway?: ConnectorHost["gateway"];
   readonly connectors: Connectors;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -64,6 +65,7 @@ export class JobHost {
         return options.login?.();
       },
       checkFile,
+      gateway: options.gateway,
       logger,
       timers,
       now: () => clock.wallMs(),

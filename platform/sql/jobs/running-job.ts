@@ -58,7 +58,16 @@ export class RunningJob {
     this.#beginning = beginning;
     const { guard, name, timeZone, writerName } = job;
     const checkFile = guard?.checkFile.bind(guard);
-    this.#host = new JobHost({ ...options, id, name, writerName, timeZone, checkFile, login: () => this.#login });
+    this.#host = new JobHost({
+      ...options,
+      id,
+      name,
+      writerName,
+      timeZone,
+      checkFile,
+      gateway: guard?.gateway,
+      login: () => this.#login,
+    });
     const { logger } = this.#host.connector;
     this.#startedMs = clock.wallMs();
     this.done = new Promise((resolve, reject) => {

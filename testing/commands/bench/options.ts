@@ -24,6 +24,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
                     beside bare scripts; its memory and start with ten connectors,
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql,
+                    lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
@@ -35,7 +36,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
   --against kafka   run the same work on Apache Kafka (fetched with Maven) and print the ratios
   --against tansu   run what it can do of the same work on tansu, a broker in Rust that keeps records in memory (built by cargo)
   --against flink   only with sql: run the same queries on Apache Flink too
-  --against java    only with connect, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
+  --against java    only with connect, lake, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
                     Kafka Streams
   --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
   --rounds N        rounds of each measure, in turn on each side; the median counts (default 3)

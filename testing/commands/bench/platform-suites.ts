@@ -1,7 +1,9 @@
 // The table of the measures of the services and libraries around the broker, with their sizes.
+
 import { connectMeasureNames, connectRows } from "./connect/connect-measures.ts";
 import { consoleFigures, measureConsole } from "./console/console-measures.ts";
 import { ksqlNames, ksqlRows } from "./ksql/ksql-measures.ts";
+import { lakeSuite } from "./lake/lake-suite.ts";
 import type { Row } from "./measure.ts";
 import { measureMqtt, mqttFigures } from "./mqtt/mqtt-measures.ts";
 import type { Options } from "./options.ts";
@@ -53,6 +55,7 @@ export function platformSuites(options: Options): Suite[] {
   const beside = { isAgainstJava: against === "java", rounds, isQuick, command };
   return [
     registrySuite(options),
+    lakeSuite(options),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("console", consoleFigures, 1, () => measureConsole(isQuick ? 1000 : 10_000, isQuick ? 5 : 60)),

@@ -32,6 +32,7 @@ const replication = [
   "broker/controller",
 ];
 const balancer = ["core/balance", "platform/balancer", "apps/cli/balance"];
+const lake = ["platform/iceberg", "platform/connectors/iceberg"];
 const connectors = (...names: string[]): string[] => names.map((name) => `platform/connectors/${name}`);
 
 export const longRuns: readonly LongRun[] = [
@@ -212,6 +213,21 @@ export const longRuns: readonly LongRun[] = [
   },
   { name: "rest", folders: ["platform/rest-proxy"], full: compat("rest"), seconds: 60 },
   { name: "balancer", folders: balancer, full: compat("balancer"), seconds: 300, isAlone: true },
+  {
+    name: "sim-lake",
+    folders: lake,
+    full: check("sim lake --seeds 2000"),
+    slice: check("sim lake --seeds 50"),
+    seconds: 30,
+  },
+  {
+    name: "lake",
+    folders: [...lake, "platform/catalog"],
+    full: compat("lake"),
+    slice: compat("lake-apache-sink"),
+    seconds: 180,
+    isAlone: true,
+  },
   { name: "mqtt", folders: ["platform/mqtt"], full: compat("mqtt"), seconds: 60 },
   {
     name: "connect",

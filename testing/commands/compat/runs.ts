@@ -12,6 +12,7 @@ import { fieldEncryptionRun, runFieldEncryption } from "./field-encryption/run.t
 import { gssapiRun, runGssapi } from "./gssapi/run.ts";
 import { kafkajsProgramsRun, runKafkajsPrograms } from "./kafkajs-programs/run.ts";
 import { ksqlRuns, runKsql } from "./ksql/run.ts";
+import { lakeRuns } from "./lake/runs.ts";
 import { memberRuns, sets as memberSets, runMembers } from "./members/runs.ts";
 import { delayedRun, runDelayed } from "./mixed/delayed.ts";
 import { mixedRuns } from "./mixed/plans.ts";
@@ -114,6 +115,14 @@ const runs: readonly Run[] = [
   ...connectRuns.map(
     (name): Run => ({ names: [name], isOnlyByName: true, run: (options, names) => runConnect(names, options) }),
   ),
+  ...lakeRuns.map(
+    ({ name }): Run => ({
+      names: [name],
+      isOnlyByName: true,
+      places: 2,
+      run: (options, names) => runConnect(names, options, lakeRuns),
+    }),
+  ),
   ...cdcRuns.map(
     (name): Run => ({ names: [name], isOnlyByName: true, run: (options, names) => runCdc(names, options) }),
   ),
@@ -149,6 +158,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   mixed: [...mixedRuns.map(({ name }) => name), delayedRun, clusterToolsName],
   security: [...securityRuns, gssapiRun],
   connect: connectRuns,
+  lake: lakeRuns.map(({ name }) => name),
   cdc: cdcRuns,
   ksql: ksqlRuns,
   deploy: deployRuns,

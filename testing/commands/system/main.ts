@@ -1,12 +1,14 @@
 // npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
 // the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
 // `--install` runs no tests, and also packs and installs the tarballs, for which several test files would wait.
+
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { requireBrowser } from "../../support/console/browser.ts";
 import { developerInstallation } from "../../support/installed-packages.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "../compat/connect/lake.ts";
+import { fetchTableReaders } from "../compat/lake/readers.ts";
 import { inTurn, projectDir } from "../compat/runner/cache.ts";
 
 const needs: Readonly<Record<string, () => Promise<unknown>>> = {
@@ -16,6 +18,7 @@ const needs: Readonly<Record<string, () => Promise<unknown>>> = {
   Chromium: requireBrowser,
   "SeaweedFS, an S3 server": fetchSeaweed,
   "Python's readers of Avro and Parquet": fetchLakeReaders,
+  "DuckDB and pyiceberg": fetchTableReaders,
 };
 
 async function provideAll(): Promise<boolean> {

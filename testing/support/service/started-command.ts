@@ -12,6 +12,7 @@ export const newUsersPassword = "password-of-a-new-user";
 
 const titles = {
   registry: "Schema Registry",
+  catalog: "Iceberg catalog",
   connect: "Kafka Connect",
   rest: "REST Proxy",
   mqtt: "MQTT gateway",

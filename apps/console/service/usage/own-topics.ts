@@ -14,6 +14,7 @@ const usualNames: readonly (readonly [pattern: RegExp, owner: User])[] = [
   [/^_?(docker-)?connect-(cluster-)?(configs|offsets|status|statuses)$/, connectService],
   [/^_confluent-ksql-|ksql_processing_log$/, service("ksqlDB", { kind: "list", name: "sql" })],
   [/^_mqtt_(sessions|retained)$/, service("MQTT gateway")],
+  [/^_catalog$/, service("Iceberg catalog", { kind: "cluster", name: "" })],
   [/^_balancer$/, service("Balancer", { kind: "cluster", name: "" })],
   [/^mm2-.*\.internal$|\.checkpoints\.internal$/, service("MirrorMaker")],
   [/^__(consumer_offsets|transaction_state|share_group_state)$/, service("Kafka", { kind: "cluster", name: "" })],

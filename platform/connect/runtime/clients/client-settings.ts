@@ -74,6 +74,13 @@ export function adminOptions(client: TaskClient): ClientOptions {
   return { ...optionsOf("admin", client, {}, adminOptionsFromProperties), ...client.extras };
 }
 
+/** An admin client with the cluster and the login of a sink's consumer. */
+export function consumerAdminOptions(client: TaskClient): ClientOptions {
+  const convert = (settings: ReadonlyMap<string, string>) =>
+    adminOptionsFromProperties(settingsFor("admin", settings).settings);
+  return { ...optionsOf("consumer", client, {}, convert), ...client.extras };
+}
+
 /** The transactional id of an exactly-once task. A new task fences the one before it by this id. */
 export function transactionalIdOf(groupId: string, connector: string, task: number): string {
   return `${groupId}-${connector}-${task}`;

@@ -1,4 +1,5 @@
 // Creates what one run of a sink task needs, such as its Kafka clients, runs the task, and closes everything again.
+
 import { Admin, Consumer, Producer, type Subscription } from "@blumfeld/client";
 import { javaRegExp } from "@blumfeld/core/java";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
@@ -21,6 +22,7 @@ import { RecordErrorPolicy } from "../errors/record-error-policy.ts";
 import { RecordErrors } from "../errors/record-errors.ts";
 import { TaskRetrier } from "../errors/task-retrier.ts";
 import { SinkTaskRun } from "./sink-task-run.ts";
+import { sinkWorker } from "./sink-worker.ts";
 
 type SinkSettings = SettingsOf<typeof sinkConnectorSettings>;
 
@@ -49,7 +51,8 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
         logger.info({ ...id, err }, "a member that a killed worker has left in the group stays until its session ends"),
       );
     }
-    const consumer = new Consumer(sinkConsumerOptions(client, groupId));
+    const own = readSettings(connector.settings, config);
+    const consumer = new Consumer({ ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) });
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
@@ -68,7 +71,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     const context: SinkTaskContext = {
       connector: id.connector,
       task: id.task,
-      settings: readSettings(connector.settings, config),
+      settings: own,
       config,
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
@@ -79,6 +82,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       resume: (partitions) => run.resume(partitions),
       requestCommit: () => run.requestCommit(),
       report: takesReports ? (record, error) => run.report(record, error) : null,
+      worker: sinkWorker(parts, control, consumer, closers),
     };
     const task = await connector.startTask(context);
     closers.add(() => task.stop?.());

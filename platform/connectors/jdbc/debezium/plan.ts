@@ -1,10 +1,10 @@
 // Starts a task of Debezium's JDBC sink. It takes the row out of each change event, and leaves the rest to the JDBC sink.
 import type { Schema, SinkRecord, SinkTask, SinkTaskContext } from "@blumfeld/connect";
 import { utc } from "@blumfeld/core/java";
+import { placeholderTest } from "../../cdc/types/placeholder.ts";
 import { zoneOf } from "../base/instant.ts";
 import type { Dialect } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
-import { placeholderTest } from "../sink/placeholder.ts";
 import { type Cell, RecordRefused, type Row, type RowRules, rowOf, tableOf } from "../sink/row.ts";
 import type { InsertMode, KeyMode } from "../sink/settings.ts";
 import { JdbcSinkTask } from "../sink/task.ts";

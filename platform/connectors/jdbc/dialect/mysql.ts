@@ -4,8 +4,8 @@ import type { Readable } from "node:stream";
 import type { Schema } from "@blumfeld/connect";
 import { offsetText, type TimeZone, timeZone, utc } from "@blumfeld/core/java";
 import type { Connection, FieldPacket, QueryError, ResultSetHeader } from "mysql2";
+import { bitCountOf, type MeaningKind, meaningOf } from "../../base/meanings.ts";
 import { type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
-import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {

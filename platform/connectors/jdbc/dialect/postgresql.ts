@@ -2,8 +2,8 @@
 import type { Schema } from "@blumfeld/connect";
 import { utc } from "@blumfeld/core/java";
 import type { Client, FieldDef } from "pg";
+import { bitCountOf, type MeaningKind, meaningOf } from "../../base/meanings.ts";
 import { dateMsMax, dateText, type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
-import { bitCountOf, type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import {
   type Column,

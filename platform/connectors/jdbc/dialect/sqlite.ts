@@ -2,8 +2,8 @@
 // connectors use that type.
 import type { Schema } from "@blumfeld/connect";
 import { utc } from "@blumfeld/core/java";
+import { type MeaningKind, meaningOf } from "../../base/meanings.ts";
 import { type Instant, instantOf, instantText, parseInstant } from "../base/instant.ts";
-import { type MeaningKind, meaningOf } from "../base/meanings.ts";
 import type { TableName } from "../base/table-name.ts";
 import type { DatabaseUrl } from "../base/url.ts";
 import { isOn } from "../base/url-parameters.ts";

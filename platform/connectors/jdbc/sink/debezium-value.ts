@@ -1,7 +1,7 @@
 // Converts the values of Debezium's types that are neither times nor plain strings: bits, shapes, vectors and hstore.
 // Does no IO.
 import type { Schema } from "@blumfeld/connect";
-import { bitCountOf } from "../base/meanings.ts";
+import { bitCountOf } from "../../base/meanings.ts";
 import type { Column } from "../dialect/dialect.ts";
 import { misfit } from "./time-value.ts";
 

@@ -2,10 +2,10 @@
 import type { SinkTask, SinkTaskContext } from "@blumfeld/connect";
 import { isCaptured } from "@blumfeld/connect/data";
 import { utc } from "@blumfeld/core/java";
+import { placeholderTest } from "../../cdc/types/placeholder.ts";
 import { zoneOf } from "../base/instant.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { quoteNamesOf } from "../settings.ts";
-import { placeholderTest } from "./placeholder.ts";
 import { type RowRules, rowOf } from "./row.ts";
 import { type InsertMode, type KeyMode, settingNames, type sinkSettings } from "./settings.ts";
 import { JdbcSinkTask } from "./task.ts";

@@ -1,8 +1,10 @@
 // Converts dates, times and durations to the form that a column takes. Calculates in nanoseconds, so that no digit is
 // lost, and for all years that databases allow. Does no IO.
-import { clockText, dayOf, fractionText, isoDate, offsetText, type TimeZone } from "@blumfeld/core/java";
+
+import { clockText, fractionText, isoDate, offsetText, type TimeZone } from "@blumfeld/core/java";
+import { dayNanos, type TimeKind } from "../../base/meanings.ts";
+import { infinityOf, readIsoNanos } from "../../base/nanos.ts";
 import { dateMsMax } from "../base/instant.ts";
-import { dayNanos, type TimeKind } from "../base/meanings.ts";
 import type { Column, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { RecordRefused } from "./row.ts";
 
@@ -14,43 +16,18 @@ interface TimeRules {
 const secondNanos = 1_000_000_000n;
 export const milliNanos = 1_000_000n;
 
-/** What change data capture writes for infinity, in nanoseconds: as a date, in microseconds, and in milliseconds. */
-const infinities = new Map<bigint, string>([
-  [(2n ** 31n - 1n) * dayNanos, "infinity"],
-  [-(2n ** 31n) * dayNanos, "-infinity"],
-  ...[1000n, milliNanos].flatMap((unit) => [
-    [9_223_372_036_825_200_000n * unit, "infinity"] as const,
-    [-9_223_372_036_832_400_000n * unit, "-infinity"] as const,
-  ]),
-  [BigInt(dateMsMax) * milliNanos, "infinity"],
-  [-BigInt(dateMsMax) * milliNanos, "-infinity"],
-  // An infinite interval has the largest number of microseconds.
-  [(2n ** 63n - 1n) * 1000n, "infinity"],
-  [-(2n ** 63n) * 1000n, "-infinity"],
-]);
-const infinityMin = BigInt(dateMsMax) * milliNanos;
-
-const isoText =
-  /^(?:([+-]?\d{4,10})-(\d\d)-(\d\d)T?)?(?:(-?)(\d{2,3}):(\d\d)(?::(\d\d)(?:\.(\d{1,9}))?)?)?(?:Z|([+-])(\d\d):?(\d\d)?(?::(\d\d))?)?$/;
-
-/** Reads a date, a time or both from ISO 8601, as nanoseconds since 1970 or since midnight, in UTC. */
+/** Like `readIsoNanos`, but refuses the record if the string is not a time. */
 export function isoNanos(text: string, column: Column): bigint {
-  if (text.endsWith("infinity")) return text.startsWith("-") ? -infinityMin : infinityMin;
-  const [, year, month, day, minus, hour, minute, second, fraction = "", sign, ...offset] = isoText.exec(text) ?? [];
-  if (year === undefined && hour === undefined)
-    throw new RecordRefused(
-      `the field for column ${column.name} is ${JSON.stringify(text.slice(0, 80))}, but its schema promises a time in ISO 8601`,
-    );
-  const nanosOf = (...[hours = "0", minutes = "0", seconds = "0"]: (string | undefined)[]): bigint =>
-    BigInt((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * secondNanos;
-  const date = year === undefined ? 0n : BigInt(dayOf(Number(year), Number(month), Number(day))) * dayNanos;
-  const clock = nanosOf(hour, minute, second) + BigInt(fraction.padEnd(9, "0"));
-  return date + (minus === "-" ? -clock : clock) + (sign === "-" ? nanosOf(...offset) : -nanosOf(...offset));
+  const nanos = readIsoNanos(text);
+  if (nanos !== null) return nanos;
+  throw new RecordRefused(
+    `the field for column ${column.name} is ${JSON.stringify(text.slice(0, 80))}, but its schema promises a time in ISO 8601`,
+  );
 }
 
 /** Converts a time for a column that is not one for numbers. Throws RecordRefused if the column cannot hold it. */
 export function timeValue(nanos: bigint, kind: TimeKind, column: Column, rules: TimeRules): SqlParameter {
-  const infinity = nanos >= infinityMin || nanos <= -infinityMin ? infinities.get(nanos) : undefined;
+  const infinity = infinityOf(nanos);
   if (infinity !== undefined) {
     if (rules.dialect.yearMax === null || column.kind === "string") return infinity;
     throw misfit(infinity, column, `${rules.dialect.name} has no such time; make the column TEXT`);

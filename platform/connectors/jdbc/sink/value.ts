@@ -3,8 +3,8 @@
 import { Decimal, type Schema } from "@blumfeld/connect";
 import type { TimeZone } from "@blumfeld/core/java";
 import { jsonText } from "../../base/json.ts";
+import { type Meaning, meaningOf } from "../../base/meanings.ts";
 import { dateMsMax, instantOf, instantText, parseInstant } from "../base/instant.ts";
-import { type Meaning, meaningOf } from "../base/meanings.ts";
 import type { Column, ColumnKind, Dialect, SqlParameter } from "../dialect/dialect.ts";
 import { logicalName } from "../dialect/shared.ts";
 import {

@@ -2,8 +2,8 @@
 import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { type AvroMappingOptions, avroForm, avroTextOf } from "@blumfeld/connect/avro";
 import { changedSchema, dayMs, isLogical, keepingNulls } from "@blumfeld/connect/data";
+import { type AvroCompression, ContainerWriter } from "@blumfeld/file-formats/avro-container";
 import { type AvroCodec, parseAvro } from "@blumfeld/schemas";
-import { type AvroCompression, ContainerWriter } from "../../avro-container/index.ts";
 import { storedDecimal } from "./decimals.ts";
 import { type ObjectEncoder, type ObjectFormat, UnfitValue } from "./format.ts";
 

@@ -1,5 +1,5 @@
 // Writes the values of records as Parquet files.
-import { ParquetFile, parquetLibrary } from "../../parquet/index.ts";
+import { ParquetFile, parquetLibrary } from "@blumfeld/file-formats/parquet";
 import { type ObjectFormat, UnfitValue } from "./format.ts";
 import { parquetSchema, parquetValues } from "./parquet-schema.ts";
 

@@ -2,8 +2,8 @@
 // the same records.
 import type { SinkRecord } from "@blumfeld/connect";
 import type { S3Objects } from "@blumfeld/host/remote";
+import { ObjectUpload } from "@blumfeld/host/remote";
 import type { ObjectEncoder, ObjectFormat } from "../formats/format.ts";
-import { ObjectUpload } from "./object-upload.ts";
 import { objectKey, type SinkPlan, type StoredPart } from "./plan.ts";
 import { partOf } from "./record-parts.ts";
 

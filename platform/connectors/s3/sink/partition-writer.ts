@@ -5,9 +5,9 @@
 // find them, the writer counts the records and does not compare offsets, because the offsets of a topic that was deleted and made again start over.
 import { RetriableError, type SinkRecord } from "@blumfeld/connect";
 import type { S3Objects } from "@blumfeld/host/remote";
+import { partBytesMin } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
 import { ObjectNames } from "./object-names.ts";
-import { partBytesMin } from "./object-upload.ts";
 import { OpenObject } from "./open-object.ts";
 import type { SinkPlan } from "./plan.ts";
 import { Rotation } from "./rotation.ts";

@@ -4,7 +4,7 @@ import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
 import { dayMs } from "@blumfeld/connect/data";
 import type { Logger } from "@blumfeld/core/base";
 import { dateFormatter, hourMs, jodaTime, timeZone } from "@blumfeld/core/java";
-import type { AvroCompression } from "../../avro-container/index.ts";
+import type { AvroCompression } from "@blumfeld/file-formats/avro-container";
 import type { ObjectFormat } from "../formats/format.ts";
 import { bytesFormat, jsonFormat } from "../formats/lines.ts";
 import { type ParquetCompression, parquetFormat } from "../formats/parquet.ts";

@@ -17,9 +17,9 @@ import {
   required,
   string,
 } from "@blumfeld/core/settings";
+import { partBytesMin } from "@blumfeld/host/remote";
 import { needlessSettings } from "../../base/other-options.ts";
 import { placeSettings } from "../place.ts";
-import { partBytesMin } from "./object-upload.ts";
 
 const objects = { group: "Objects" };
 const folders = { group: "Folders" };

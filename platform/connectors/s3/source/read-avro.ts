@@ -1,8 +1,8 @@
 // Reads the values of records from Avro container files.
 import type { SchemaAndValue } from "@blumfeld/connect";
 import { avroReading } from "@blumfeld/connect/avro";
+import { ByteQueue, readHeader, readValues } from "@blumfeld/file-formats/avro-container";
 import { parseAvro } from "@blumfeld/schemas";
-import { ByteQueue, readHeader, readValues } from "../../avro-container/index.ts";
 import { avroMapping } from "../formats/avro.ts";
 
 export async function* readAvro(chunks: AsyncIterable<Buffer>): AsyncGenerator<SchemaAndValue> {

@@ -19,6 +19,8 @@ export function connectConnector(connectors: readonly AnyConnector[]): Connector
     const found = connectors.find(({ name, otherNames = [] }) =>
       [name, ...otherNames].some((each) => each === wanted || each.split(".").at(-1) === wanted),
     );
+    if (found?.name === "IcebergSink")
+      throw new SqlError("validate", "IcebergSink commits by a topic's offsets; write 'connector' = 'iceberg' instead");
     if (found !== undefined) return found;
     const known = connectors.map(({ name }) => name).join(", ");
     throw new SqlError("validate", `'connector.class' = '${wanted}' is unknown. Known are ${known}`);

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ContainerWriter } from "@blumfeld/connectors/avro-container";
+import { ContainerWriter } from "@blumfeld/file-formats/avro-container";
 import * as disk from "@blumfeld/host/disk";
 import { parseAvro } from "@blumfeld/schemas";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";

@@ -8,7 +8,7 @@ import {
   ContainerWriter,
   readHeader,
   readValues,
-} from "@blumfeld/connectors/avro-container";
+} from "@blumfeld/file-formats/avro-container";
 import { SqlError } from "../../errors.ts";
 import { schemaTextOf } from "../../formats/avro/avro-format.ts";
 import { blockReader } from "../../formats/avro/block-reader.ts";

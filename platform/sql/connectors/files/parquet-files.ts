@@ -1,8 +1,8 @@
 // The format `parquet` in files. A file is read one row group at a time, and only the columns that the query needs.
 import { type FileHandle, open } from "node:fs/promises";
 import { brotliDecompressSync } from "node:zlib";
-import { ParquetFile, parquetLibrary, parquetSizeOf } from "@blumfeld/connectors/parquet";
 import { codecByName, DecompressionProblem } from "@blumfeld/core/compression";
+import { ParquetFile, parquetLibrary, parquetSizeOf } from "@blumfeld/file-formats/parquet";
 import type { AsyncBuffer, Compressors } from "hyparquet";
 import { SqlError } from "../../errors.ts";
 import type { FormatTable } from "../../formats/format.ts";

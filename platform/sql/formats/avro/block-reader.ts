@@ -1,5 +1,5 @@
 // Reads the blocks of an Avro container file as rows. The file's fields are matched with the columns by name, by Avro's rules for two different schemas.
-import type { ListCodec } from "@blumfeld/connectors/avro-container";
+import type { ListCodec } from "@blumfeld/file-formats/avro-container";
 import { type AvroSchema, parseAvro } from "@blumfeld/schemas";
 import type { Field } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";

@@ -1,7 +1,7 @@
 // The format `parquet` and its options. It stores whole files by columns, so only the connector `filesystem` can use it.
 
-import { type ParquetCodec, parquetCodecs } from "@blumfeld/connectors/parquet";
 import { type TimeZone, timeZone, utc } from "@blumfeld/core/java";
+import { type ParquetCodec, parquetCodecs } from "@blumfeld/file-formats/parquet";
 import { TableOptions } from "../../connectors/table-options.ts";
 import { SqlError } from "../../errors.ts";
 import { rowKinds } from "../../operators/index.ts";

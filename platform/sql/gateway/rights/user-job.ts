@@ -1,7 +1,7 @@
 // The guard of one query or job: checks its tables, folders and functions against the rights of its user.
 import { KafkaError } from "@blumfeld/client";
 import { connectorPlaces, type Place } from "@blumfeld/connect";
-import { hostsIn, type ServiceContext, type User, type UserRights } from "@blumfeld/service";
+import { homeCatalog, hostsIn, type ServiceContext, type User, type UserRights } from "@blumfeld/service";
 import { isWithoutOwnLogin, type LoginData } from "../../connectors/kafka/cluster-login.ts";
 import { kafkaTableOptions } from "../../connectors/kafka/kafka-options.ts";
 import type { JobGuard, JobNeeds, Ownership, TableUse } from "../../jobs/job-guard.ts";
@@ -35,6 +35,12 @@ export class UserJob implements JobGuard {
     this.#user = user;
     this.#needs = needs;
   }
+
+  readonly gateway = {
+    catalog: () => homeCatalog(Object.fromEntries(this.#parts.context.settings.givenTexts()), this.#user),
+    requirePlace: async (place: Place) =>
+      this.#requireOfPlugin(await this.#parts.context.rights.of(this.#user), place, true),
+  };
 
   async admit(): Promise<LoginData | null> {
     return this.check(await this.#parts.context.rights.of(this.#user), true);

@@ -26,6 +26,7 @@ const jars: ReadonlyMap<string, string> = new Map([
   ["postgres-cdc", "flink-sql-connector-postgres-cdc"],
   ["mysql-cdc", "flink-sql-connector-mysql-cdc and MySQL's JDBC driver"],
   ["elasticsearch-7", "flink-sql-connector-elasticsearch7"],
+  ["iceberg", "iceberg-flink-runtime and Hadoop's client"],
   ["faker", "flink-faker"],
   ["avro", "flink-sql-avro"],
   ["avro-confluent", "flink-sql-avro-confluent-registry"],

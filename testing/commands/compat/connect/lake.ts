@@ -51,7 +51,11 @@ export async function startLake(): Promise<LakeServer> {
   const objects = new S3Objects({ bucket, prefix: "", endpoint, region: null, isPathStyle: true, credentials: keys });
   let service: Service | null = null;
   const start = async (): Promise<void> => {
-    service = startService(weed, ["server", ...place, "-s3", `-s3.config=${login}`, ...ports], { logFile });
+    service = startService(
+      weed,
+      ["server", "-master.telemetry=false", ...place, "-s3", `-s3.config=${login}`, ...ports],
+      { logFile },
+    );
     for (const untilMs = performance.now() + startMsMax; ; await delay(200)) {
       if (performance.now() > untilMs)
         throw new Error(`SeaweedFS does not answer:\n${readFileSync(logFile, "utf8").slice(-2000)}`);

@@ -1,5 +1,6 @@
 // The runs of `npm run compat -- connect`: this project's Connect worker and its connectors, with Java's worker and with
 // real databases, search engines and S3 servers. Each run is a file of tests.
+import { join } from "node:path";
 import { fetchDebezium } from "../cdc/debezium.ts";
 import { judge } from "../runner/checks.ts";
 import { fetchKafkaJars } from "../runner/kafka.ts";
@@ -11,7 +12,7 @@ import { fetchMirrorMaker } from "./mirror-makers.ts";
 import { fetchElasticsearch, fetchOpenSearch } from "./search.ts";
 import { fetchJavaWorker } from "./workers.ts";
 
-interface ConnectRun {
+export interface ConnectRun {
   readonly name: string;
   /** The name of the file with the run's tests. It is in this folder, and the name lacks `.test.ts`. */
   readonly file: string;
@@ -44,13 +45,14 @@ export interface ConnectRunOptions {
 export async function runConnect(
   names: ReadonlySet<string>,
   { say, verbose }: ConnectRunOptions,
+  among = runs,
 ): Promise<ClientReport[]> {
   const reports: ClientReport[] = [];
-  for (const { file, name, needs } of runs.filter((each) => names.has(each.name))) {
+  for (const { file, name, needs } of among.filter((each) => names.has(each.name))) {
     const startedMs = performance.now();
     for (const provide of needs) await provide();
     const checks = await runTests({
-      files: [`testing/commands/compat/connect/${file}.test.ts`],
+      files: [join("testing/commands/compat/connect", `${file}.test.ts`)],
       deadlineMs,
       print: (text) => verbose && say(text),
     });

@@ -25,6 +25,8 @@ export interface WorkerPlan {
   readonly connectorFiles?: readonly string[];
   /** The JVM's heap, such as `-Xmx512m`. Default: the heap that Kafka's own start script for a worker sets. */
   readonly heap?: readonly string[];
+  /** Folders with further jars for the class path of Java's worker. */
+  readonly jars?: readonly string[];
 }
 
 export interface ConnectWorker extends AsyncDisposable {
@@ -88,7 +90,12 @@ async function commandOf(plan: WorkerPlan, file: string): Promise<readonly [comm
   }
   const libraries = await fetchJavaWorker();
   const { logArguments } = await fetchKafkaJars();
-  const jvm = [...(plan.heap ?? ["-Xms256M", "-Xmx2G"]), ...logArguments, "-cp", join(libraries, "*")];
+  const jvm = [
+    ...(plan.heap ?? ["-Xms256M", "-Xmx2G"]),
+    ...logArguments,
+    "-cp",
+    [libraries, ...(plan.jars ?? [])].map((jars) => join(jars, "*")).join(":"),
+  ];
   const name = isAlone ? "ConnectStandalone" : "ConnectDistributed";
   return [javaCommand(), [...jvm, `org.apache.kafka.connect.cli.${name}`, ...files]];
 }

@@ -27,8 +27,9 @@ export function metadataVersionOfKafka(version = kafkaVersion): number {
 
 function pom(artifacts: readonly string[]): string {
   const dependencies = artifacts.map((text) => {
-    const [group, artifact, version] = text.split(":");
-    return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version></dependency>`;
+    const [group, artifact, version, classifier] = text.split(":");
+    const kind = classifier === undefined ? "" : `<classifier>${classifier}</classifier>`;
+    return `<dependency><groupId>${group}</groupId><artifactId>${artifact}</artifactId><version>${version}</version>${kind}</dependency>`;
   });
   return [
     '<project xmlns="http://maven.apache.org/POM/4.0.0"><modelVersion>4.0.0</modelVersion>',

@@ -28,6 +28,7 @@ const operations = [
 ];
 
 const examples: Readonly<Record<string, string>> = {
+  table: "lake.orders",
   "mqtt-topic": "devices/{user}/#",
   file: "/data/orders.csv",
   host: "db:5432",

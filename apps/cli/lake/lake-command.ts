@@ -1,0 +1,49 @@
+// `blum lake`: topics as tables of Apache Iceberg.
+import { withConnection } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { Argument, Command, Option } from "commander";
+import { withWorker } from "../connect/worker-flags.ts";
+import { withRegistryAddress } from "../schema/registry-flags.ts";
+import { type AddFlags, addTable } from "./add.ts";
+import { attach, type Reader, readers } from "./attach.ts";
+import { type LakeFlags, withCatalog } from "./lake-flags.ts";
+import { formats } from "./record-format.ts";
+import { showStatus } from "./status.ts";
+
+const examples = `
+Examples:
+  blum start --with registry,connect,catalog
+  blum lake add orders                      the table lake.orders, from the beginning of the topic
+  blum lake add shop.public.customers       change records: the table follows the database
+  blum lake add clicks --partition-by 'day(at)'
+  blum lake status
+  blum lake attach duckdb > lake.sql && duckdb -init lake.sql
+  blum connector delete lake-orders         stops writing; the table stays`;
+
+export function createLakeCommand(io: CliIo): Command {
+  const lake = new Command("lake").description("Topics as Apache Iceberg tables.").addHelpText("after", examples);
+  const add = (usage: string, description: string) =>
+    withCatalog(withConnection(lake.command(usage).description(description)));
+  withRegistryAddress(withWorker(add("add <topic>", "create the connector that keeps a topic in a table")))
+    .option("--table <namespace.table>", "default: lake.TOPIC, with _ for dots and hyphens")
+    .option(
+      "--key <columns>",
+      "keep only the last row for each value of these columns; default for change records: their key",
+    )
+    .addOption(new Option("--append", "a row for each record, also for change records").conflicts("key"))
+    .option("--partition-by <list>", "such as 'region, day(created), bucket(id, 16)'")
+    .option("--interval <seconds>", "the time between commits", "60")
+    .addOption(
+      new Option("--format <format>", "that of the values; default: as in the topic's records").choices(formats),
+    )
+    .option("--set <name=value...>", "further options of the connector")
+    .option("--dry-run", "print the connector, and create nothing")
+    .action((topic: string, flags: AddFlags) => addTable(io, topic, flags));
+  withWorker(
+    add("status", "for each table: the age of its newest row, its rows and files, and refused records"),
+  ).action((flags: LakeFlags) => showStatus(io, flags));
+  add("attach", "print the statements with which a reader finds the tables")
+    .addArgument(new Argument("<reader>").choices(readers))
+    .action((reader: Reader, flags: LakeFlags) => attach(io, reader, flags));
+  return lake;
+}

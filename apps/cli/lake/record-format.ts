@@ -1,0 +1,67 @@
+// Finds out from a topic's first records which converters read it, and whether it has the changes of a database.
+import { type ClientOptions, Consumer, type Message } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
+import type { RegistryClient } from "@blumfeld/registry/client";
+
+const converters = {
+  json: { "": "JsonConverter", ".schemas.enable": "false" },
+  "json-with-schemas": { "": "JsonConverter", ".schemas.enable": "true", ".replace.null.with.default": "false" },
+  avro: { "": "AvroConverter" },
+  protobuf: { "": "ProtobufConverter" },
+  "json-schema": { "": "JsonSchemaConverter" },
+  string: { "": "StringConverter" },
+  bytes: { "": "ByteArrayConverter" },
+};
+export type Format = keyof typeof converters;
+export const formats = Object.keys(converters);
+
+export interface Sample {
+  readonly format: Format;
+  readonly isChange: boolean;
+}
+
+const registered = { AVRO: "avro", PROTOBUF: "protobuf", JSON: "json-schema" } as const;
+const envelopeFields = ["before", "after", "source", "op"];
+const samplesMax = 20;
+
+export const converterOptions = (part: "key" | "value", format: Format): Record<string, string> =>
+  Object.fromEntries(Object.entries(converters[format]).map(([name, value]) => [`${part}.converter${name}`, value]));
+
+async function sampleOf(bytes: Buffer, subject: string, registry: RegistryClient): Promise<Sample> {
+  if (bytes[0] === 0 && bytes.length >= 5 && bytes.readInt32BE(1) > 0) {
+    const { text, type } = await registry.schema(bytes.readInt32BE(1), subject);
+    return {
+      format: registered[type],
+      isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),
+    };
+  }
+  const text = bytes.toString();
+  let json: Record<string, unknown> | null = null;
+  try {
+    if (text.trimStart().startsWith("{")) json = JSON.parse(text);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+  }
+  if (json === null) return { format: Buffer.from(text).equals(bytes) ? "string" : "bytes", isChange: false };
+  const hasSchema = Object.keys(json).sort().join() === "payload,schema";
+  const value = Object(hasSchema ? json.payload : json);
+  return { format: hasSchema ? "json-with-schemas" : "json", isChange: envelopeFields.every((name) => name in value) };
+}
+
+/** Returns the function that says what most keys or values are. It resolves with null if there are none. */
+export async function sampleTopic(cluster: ClientOptions, topic: string, registry: RegistryClient) {
+  await using consumer = new Consumer({ ...cluster, isolationLevel: "read_committed" });
+  await consumer.assignTopics([topic], "beginning");
+  const messages: Message[] = [];
+  for await (const message of consumer.messages({ until: "end" }))
+    if (message.value !== null && messages.push(message) === samplesMax) break;
+  return async (part: "key" | "value"): Promise<Sample | null> => {
+    const samples = await Promise.all(
+      messages.flatMap((one) => (one[part] === null ? [] : [sampleOf(one[part], `${topic}-${part}`, registry)])),
+    );
+    const [most] = [...groupBy(samples, ({ format }) => format).values()].sort(
+      (one, other) => other.length - one.length,
+    );
+    return most?.[0] ?? null;
+  };
+}

@@ -1,0 +1,105 @@
+// `blum lake status`: the catalog's tables, with the connectors that write them.
+
+import type { Admin } from "@blumfeld/client";
+import { ConnectCallError, type ShownStatus } from "@blumfeld/connect/client";
+import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
+import { durationText } from "@blumfeld/operations/base/duration-text";
+import { bytesText } from "@blumfeld/terminal/bytes-text";
+import { withAdmin } from "@blumfeld/terminal/connection/connection";
+import { type CliIo, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { textTable } from "@blumfeld/terminal/text-table";
+import { clientOf } from "../connect/worker-flags.ts";
+import { catalogOf, type LakeFlags } from "./lake-flags.ts";
+
+type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
+
+async function sinksOf(io: CliIo, flags: LakeFlags) {
+  const all = (await clientOf(io, flags)
+    .call("GET", "/connectors?expand=info&expand=status")
+    .catch((error: unknown) => {
+      if (!(error instanceof ConnectCallError)) throw error;
+      io.error(`connectors are not shown: ${error.message}\n`);
+      return {};
+    })) as Connectors;
+  return Object.entries(all).flatMap(([name, { info, status }]) => {
+    if (!info?.config["connector.class"]?.includes("IcebergSink")) return [];
+    const parts = status === undefined ? [] : [status.connector, ...status.tasks];
+    return {
+      name,
+      tables:
+        info.config["iceberg.tables"]
+          ?.split(",")
+          .map((table) => table.trim())
+          .filter(Boolean) ?? [],
+      deadLetters: info.config["errors.deadletterqueue.topic.name"] || null,
+      state: (parts.find(({ state }) => state !== "RUNNING") ?? parts[0])?.state ?? "UNASSIGNED",
+      problem: parts.find(({ trace }) => trace)?.trace?.split("\n")[0] ?? null,
+    };
+  });
+}
+
+/** How many records the topic has ever got. Null if it is missing or hidden. */
+async function recordCount(admin: Admin, topic: string): Promise<number | null> {
+  const [described] = await admin.describeTopics([topic]);
+  if (described!.error !== null) return null;
+  const ends = await admin.listOffsets(
+    described!.partitions.map(({ partition }) => ({ topic, partition, spec: "latest" as const })),
+  );
+  return ends.some(({ error }) => error !== null) ? null : ends.reduce((sum, { offset }) => sum + offset, 0);
+}
+
+export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
+  const catalog = await catalogOf(io, flags);
+  const [sinks, existing] = await Promise.all([sinksOf(io, flags), catalog.tables()]);
+  const describe = async (admin: Admin, table: string) => {
+    const metadata = existing.includes(table) ? (await catalog.load(table))?.metadata : undefined;
+    const sink = sinks.find(
+      ({ name, tables }) => tables.includes(table) || (metadata && writersOf(metadata).includes(name)),
+    );
+    const { deadLetters = null, name: connector = null, problem = null, state = null } = sink ?? {};
+    const totals = metadata === undefined ? { rows: 0, files: 0, bytes: 0, newestRowMs: null } : totalsOf(metadata);
+    return {
+      table,
+      ...totals,
+      refused: deadLetters === null ? null : await recordCount(admin, deadLetters),
+      deadLetters,
+      connector,
+      state,
+      problem,
+    };
+  };
+  const rows: Awaited<ReturnType<typeof describe>>[] = [];
+  await withAdmin(io, flags, async (admin) => {
+    for (const table of new Set([...existing, ...sinks.flatMap(({ tables }) => tables)].sort()))
+      rows.push(await describe(admin, table));
+  });
+  const notes = rows.flatMap(({ deadLetters, problem, refused, table }) => [
+    ...(problem ? [`${table}: ${problem}`] : []),
+    ...(refused
+      ? [`${table}: the topic ${deadLetters} has the refused records, with the reasons in their headers`]
+      : []),
+  ]);
+  report(io, flags, rows, () =>
+    rows.length === 0
+      ? "no tables yet; blum lake add TOPIC makes one\n"
+      : textTable(
+          [
+            { title: "TABLE", cell: (row) => row.table },
+            {
+              title: "NEWEST ROW",
+              align: "right",
+              cell: (row) =>
+                row.newestRowMs === null ? "-" : `${durationText(Math.max(0, Date.now() - row.newestRowMs))} ago`,
+            },
+            { title: "ROWS", align: "right", cell: (row) => row.rows },
+            { title: "FILES", align: "right", cell: (row) => row.files },
+            { title: "SIZE", align: "right", cell: (row) => bytesText(row.bytes) },
+            { title: "REFUSED", align: "right", cell: (row) => row.refused ?? "-" },
+            { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
+            { title: "STATE", cell: (row) => row.state ?? "-" },
+          ],
+          rows,
+        ) + notes.map((note) => `${plainText(note)}\n`).join(""),
+  );
+}

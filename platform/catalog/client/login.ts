@@ -1,0 +1,109 @@
+// The headers with which a request to a catalog logs in, by the properties of Iceberg's own client.
+import { basicAuthorization, callHttp, type HttpFetch } from "@blumfeld/host/http";
+import { LakeUnavailable, type Properties, TableProblem } from "@blumfeld/iceberg/format";
+import { environmentKeys } from "../stores/locations.ts";
+
+export interface CatalogRequest {
+  readonly method: string;
+  readonly headers: Properties;
+  readonly body: string | null;
+}
+
+export class CatalogLogin {
+  readonly #properties: Properties;
+  readonly #fetch: HttpFetch;
+  #token: string | null = null;
+
+  constructor(properties: Properties, fetch: HttpFetch) {
+    this.#properties = properties;
+    this.#fetch = fetch;
+  }
+
+  /** Call this when the catalog has refused the login. Returns whether the next request gets a new token. */
+  renew(): boolean {
+    this.#token = null;
+    return Boolean(this.#properties.credential);
+  }
+
+  async headersFor(url: string, request: CatalogRequest): Promise<Properties> {
+    const given = this.#properties;
+    const { "rest.auth.basic.password": password = "", "rest.auth.basic.username": user } = given;
+    if (given.credential) this.#token ??= await this.#askForToken(given.credential);
+    const token = this.#token ?? given.token;
+    const authorization = token ? `Bearer ${token}` : user && basicAuthorization(`${user}:${password}`);
+    const own = Object.entries(given).flatMap(([name, value]) =>
+      name.startsWith("header.") ? [[name.slice(7).toLowerCase(), value]] : [],
+    );
+    const headers = { ...request.headers, ...(authorization && { authorization }), ...Object.fromEntries(own) };
+    const isSigned =
+      /^true$/i.test(given["rest.sigv4-enabled"] ?? "") || /^sigv4$/i.test(given["rest.auth.type"] ?? "");
+    return isSigned ? signed(given, new URL(url), { ...request, headers }) : headers;
+  }
+
+  async #askForToken(credential: string): Promise<string> {
+    const { audience, resource, scope = "catalog", uri = "" } = this.#properties;
+    const url = this.#properties["oauth2-server-uri"] || `${uri.replace(/\/+$/, "")}/v1/oauth/tokens`;
+    const [, client_id, client_secret] = /^(?:([^:]*):)?(.*)$/s.exec(credential)!;
+    const form = Object.entries({
+      grant_type: "client_credentials",
+      client_id,
+      client_secret,
+      scope,
+      audience,
+      resource,
+    });
+    const response = await callHttp(url, {
+      fetch: this.#fetch,
+      method: "POST",
+      headers: { "content-type": "application/x-www-form-urlencoded" },
+      body: String(new URLSearchParams(form.filter((pair): pair is [string, string] => Boolean(pair[1])))),
+      timeoutMs: 30_000,
+      bytesMax: 2 ** 20,
+    });
+    const { access_token: token } = (response.json() ?? {}) as { readonly access_token?: unknown };
+    if (response.ok && typeof token === "string") return token;
+    const Failure = response.status >= 429 ? LakeUnavailable : TableProblem;
+    throw new Failure(
+      `${new URL(url).origin} gave no token (status ${response.status}); check credential, scope and oauth2-server-uri`,
+    );
+  }
+}
+
+/** AWS Signature Version 4, for Glue and S3 Tables. */
+async function signed(
+  given: Properties,
+  url: URL,
+  { body, headers: { authorization, ...headers }, method }: CatalogRequest,
+): Promise<Properties> {
+  const [{ SignatureV4 }, { Sha256 }] = await Promise.all([
+    import("@smithy/signature-v4"),
+    import("@smithy/core/checksum"),
+  ]);
+  const {
+    "rest.access-key-id": accessKeyId,
+    "rest.secret-access-key": secretAccessKey,
+    "rest.session-token": sessionToken,
+  } = given;
+  const signer = new SignatureV4({
+    service: given["rest.signing-name"] || "execute-api",
+    region: given["rest.signing-region"] || given["client.region"] || process.env.AWS_REGION || "us-east-1",
+    credentials:
+      accessKeyId && secretAccessKey
+        ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) }
+        : environmentKeys("rest.access-key-id and rest.secret-access-key"),
+    sha256: Sha256,
+  });
+  const { host, hostname, pathname: path, protocol, searchParams } = url;
+  const all = { ...headers, host, ...(authorization && { "original-authorization": authorization }) };
+  return (
+    await signer.sign({
+      method,
+      protocol,
+      hostname,
+      path,
+      query: Object.fromEntries(searchParams),
+      headers: all,
+      body: body ?? undefined,
+    })
+  ).headers;
+}

@@ -1,0 +1,195 @@
+// Calls a catalog. It repeats no request whose outcome is unknown: only the caller can find out what became of a commit.
+import { withoutUrlSecrets } from "@blumfeld/core/base";
+import { parseExact, writeExact } from "@blumfeld/core/json";
+import { callHttp, HttpFailure, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
+import {
+  type Commit,
+  CommitConflict,
+  LakeUnavailable,
+  type NewTable,
+  type Properties,
+  readMetadata,
+  type TableMetadata,
+  TableProblem,
+} from "@blumfeld/iceberg/format";
+import { CatalogLogin } from "./login.ts";
+
+export interface CatalogTable {
+  readonly metadata: TableMetadata;
+  /** The client's properties, together with those that the catalog hands out for a location, such as keys. */
+  propertiesFor(location: string): Properties;
+}
+
+/** The members of all responses that this client reads. */
+interface Body {
+  readonly error?: { readonly message?: string };
+  readonly defaults?: Properties;
+  readonly overrides?: Properties;
+  readonly metadata?: unknown;
+  readonly config?: Properties;
+  readonly "storage-credentials"?: readonly { readonly prefix: string; readonly config: Properties }[];
+  readonly namespaces?: readonly (readonly string[])[];
+  readonly identifiers?: readonly { readonly name: string }[];
+  readonly "next-page-token"?: string | null;
+}
+
+const callMsMax = 60_000;
+
+export class RestCatalog {
+  readonly #given: Properties;
+  readonly #url: string;
+  readonly #fetch: HttpFetch;
+  readonly #login: CatalogLogin;
+  #merged: Properties | null = null;
+
+  /** `properties`: those of Iceberg's own client, such as `uri`, `warehouse` and `token`. */
+  constructor(properties: Properties, fetch: HttpFetch) {
+    this.#given = properties;
+    this.#url = properties.uri!.replace(/\/+$/, "");
+    this.#fetch = fetch;
+    this.#login = new CatalogLogin(properties, fetch);
+  }
+
+  /** The client's properties between the catalog's defaults and its overrides. */
+  async properties(): Promise<Properties> {
+    if (this.#merged !== null) return this.#merged;
+    const { warehouse } = this.#given;
+    const { defaults, overrides } = await this.#call(
+      "GET",
+      `config${warehouse ? `?warehouse=${encodeURIComponent(warehouse)}` : ""}`,
+    );
+    this.#merged = { ...defaults, ...this.#given, ...overrides };
+    return this.#merged;
+  }
+
+  async load(name: string): Promise<CatalogTable | null> {
+    const body = await this.#call("GET", await this.#tablePath(name), null, [404]);
+    if (body.error !== undefined) return null;
+    const properties = { ...this.#merged, ...body.config };
+    const keys = (body["storage-credentials"] ?? []).toSorted((one, other) => other.prefix.length - one.prefix.length);
+    return {
+      metadata: this.#metadataIn(body),
+      propertiesFor: (location) => ({
+        ...properties,
+        ...keys.find(({ prefix }) => location.startsWith(prefix))?.config,
+      }),
+    };
+  }
+
+  async create(name: string, table: NewTable): Promise<void> {
+    const levels = name.split(".");
+    // A user who may not create namespaces may still create tables in those that exist.
+    for (let depth = 1; depth < levels.length; depth++)
+      await this.#call(
+        "POST",
+        await this.#namespacePath([]),
+        { namespace: levels.slice(0, depth), properties: {} },
+        [403, 409],
+      );
+    await this.#call(
+      "POST",
+      `${await this.#namespacePath(levels.slice(0, -1))}/tables`,
+      { name: levels.at(-1), "stage-create": false, ...table },
+      [409],
+    );
+  }
+
+  async commit(name: string, commit: Commit): Promise<TableMetadata> {
+    const body = await this.#call("POST", await this.#tablePath(name), commit, [409]);
+    if (body.error !== undefined) throw new CommitConflict(body.error.message);
+    return this.#metadataIn(body);
+  }
+
+  /** The names of all tables that the user may see. */
+  async tables(namespace: readonly string[] = []): Promise<string[]> {
+    const names: string[] = [];
+    if (namespace.length > 0)
+      for await (const { identifiers = [] } of this.#pages(`${await this.#namespacePath(namespace)}/tables?`))
+        names.push(...identifiers.map(({ name }) => [...namespace, name].join(".")));
+    const all = await this.#namespacePath([]);
+    for await (const { namespaces = [] } of this.#pages(
+      `${all}?${namespace.length > 0 ? `parent=${this.#joined(namespace)}&` : ""}`,
+    ))
+      for (const inner of namespaces) if (inner.length > namespace.length) names.push(...(await this.tables(inner)));
+    return names.sort();
+  }
+
+  async *#pages(start: string): AsyncGenerator<Body> {
+    let token = "";
+    do {
+      const page = await this.#call("GET", `${start}pageToken=${encodeURIComponent(token)}`);
+      yield page;
+      token = page["next-page-token"] ?? "";
+    } while (token !== "");
+  }
+
+  #joined(levels: readonly string[]): string {
+    return levels.map(encodeURIComponent).join(this.#merged!["namespace-separator"] ?? "%1F");
+  }
+
+  async #namespacePath(levels: readonly string[]): Promise<string> {
+    return [(await this.properties()).prefix, "namespaces", this.#joined(levels)].filter(Boolean).join("/");
+  }
+
+  async #tablePath(name: string): Promise<string> {
+    const levels = name.split(".");
+    return `${await this.#namespacePath(levels.slice(0, -1))}/tables/${encodeURIComponent(levels.at(-1)!)}`;
+  }
+
+  get #shown(): string {
+    return `the catalog at ${withoutUrlSecrets(this.#url)}`;
+  }
+
+  #metadataIn({ metadata }: Body): TableMetadata {
+    if (metadata === undefined) throw new LakeUnavailable(`${this.#shown} responded without the table's metadata`);
+    return readMetadata(metadata);
+  }
+
+  /** `expected`: the statuses of errors that are returned. They count only if a catalog has sent them, and not a proxy. */
+  async #call(
+    method: string,
+    path: string,
+    sent: object | null = null,
+    expected: readonly number[] = [],
+  ): Promise<Body> {
+    let response = await this.#send(method, path, sent);
+    if ([401, 419].includes(response.status) && this.#login.renew()) response = await this.#send(method, path, sent);
+    const { ok, status } = response;
+    let body: Body | null = null;
+    try {
+      body = parseExact(response.text()) as Body | null;
+    } catch (error) {
+      if (!(error instanceof SyntaxError)) throw error;
+    }
+    if (body !== null && (ok || (expected.includes(status) && body.error))) return body;
+    const Failure =
+      status >= 429 || status === 408 || (!body?.error && status !== 401 && status !== 403)
+        ? LakeUnavailable
+        : TableProblem;
+    const reason =
+      body?.error?.message?.slice(0, 1000) ??
+      "this is not a response of Iceberg's REST API; check the address and the login";
+    throw new Failure(`${this.#shown} responded with ${status}: ${reason}`);
+  }
+
+  async #send(method: string, path: string, sent: object | null): Promise<HttpResponse> {
+    const url = `${this.#url}/v1/${path}`;
+    const body = sent && writeExact(sent);
+    const plain = { accept: "application/json", ...(body !== null && { "content-type": "application/json" }) };
+    try {
+      const headers = await this.#login.headersFor(url, { method, headers: plain, body });
+      return await callHttp(url, {
+        fetch: this.#fetch,
+        method,
+        headers,
+        body,
+        redirect: "manual",
+        timeoutMs: callMsMax,
+      });
+    } catch (cause) {
+      throw cause instanceof HttpFailure
+        ? new LakeUnavailable(`no response from ${this.#shown}: ${cause.message}`, { cause })
+        : cause;
+    }
+  }
+}

@@ -1,0 +1,84 @@
+// One request to the catalog, with what its route needs.
+import { parseExact } from "@blumfeld/core/json";
+import type { HttpMethod, HttpRequest, ServiceContext, TableRecord } from "@blumfeld/service";
+import { refusal } from "./errors.ts";
+import { type CatalogState, checkedName, type Name, shown } from "./state.ts";
+import type { Warehouse } from "./warehouse.ts";
+
+export interface CatalogParts extends Pick<ServiceContext, "rights" | "clock" | "random" | "logger"> {
+  readonly state: CatalogState;
+  readonly warehouse: Warehouse;
+  /** Stores all of these records or none. */
+  write(records: readonly TableRecord[]): Promise<void>;
+}
+
+/** All but GET run on the elected instance, one after another. */
+export type Route = readonly [HttpMethod, path: string, handle: (call: Call, parts: CatalogParts) => Promise<unknown>];
+
+export const levelsIn = (text: string): Name => checkedName(text.split("\x1f"));
+
+export class Call {
+  readonly request: HttpRequest;
+  readonly #rights: ServiceContext["rights"];
+
+  constructor(request: HttpRequest, rights: ServiceContext["rights"]) {
+    this.request = request;
+    this.#rights = rights;
+  }
+
+  get namespace(): Name {
+    return levelsIn(this.#pathPart(3));
+  }
+
+  get table(): Name {
+    return checkedName([...this.namespace, this.#pathPart(5)]);
+  }
+
+  /** The members of the body that are not null. Their types are not checked. */
+  body<Body>(): Partial<Body> {
+    try {
+      const members = Object.entries(parseExact(String(this.request.body), { depthMax: 200 }) as object);
+      return Object.fromEntries(members.filter(([, member]) => member !== null)) as Partial<Body>;
+    } catch (error) {
+      throw refusal("BadRequest", `the body is not a valid JSON object: ${(error as Error).message}`);
+    }
+  }
+
+  async require(operation: "read" | "write" | "delete", table: Name): Promise<void> {
+    if (operation === "read" && (await this.sight()).seesTable(table)) return;
+    if (operation === "read" && (await this.sight(0)).seesTable(table)) return;
+    await this.#rights.require(this.request.user, { operation, type: "table", name: shown(table) });
+  }
+
+  /** A permission on a namespace is that on all its tables, which an entry for `NAMESPACE.*` gives. */
+  requireAllIn(operation: "write" | "delete", namespace: Name): Promise<void> {
+    return this.require(operation, [...namespace, "*"]);
+  }
+
+  requireAdministrator(what: string): Promise<void> {
+    return this.#rights.requireAdministrator(this.request.user, what);
+  }
+
+  async sight(ageMsMax?: number) {
+    const rights = await this.#rights.of(this.request.user, ageMsMax);
+    const right = (operation: "read" | "write", name: Name) =>
+      ({ operation, type: "table", name: shown(name) }) as const;
+    const mayInside = (operation: "read" | "write", namespace: Name): boolean =>
+      rights.allows(right(operation, [...namespace, "*"])) ||
+      rights
+        .entriesFor("table", operation)
+        .some((one) => one.permission === "allow" && one.resourceName.startsWith(`${shown(namespace)}.`));
+    return {
+      mayInside,
+      seesNamespace: (name: Name): boolean => mayInside("read", name) || mayInside("write", name),
+      seesTable: (name: Name): boolean =>
+        rights.allows(right("read", name)) ||
+        (rights.allows(right("write", name)) && rights.verdict(right("read", name)) !== "deny"),
+    };
+  }
+
+  /** Java's client writes a space as a plus, also in a path. */
+  #pathPart(at: number): string {
+    return decodeURIComponent(this.request.path.split("/")[at]!.replaceAll("+", " "));
+  }
+}

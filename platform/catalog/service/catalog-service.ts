@@ -1,0 +1,176 @@
+// The catalog as a service. Every instance answers reads; one is elected to write, and fences those before it.
+import { unlessAborted } from "@blumfeld/core/base";
+import { TableProblem } from "@blumfeld/iceberg/format";
+import {
+  defineService,
+  forward,
+  forwardHeader,
+  type HttpRequest,
+  LeaderElection,
+  Leadership,
+  type ServiceContext,
+  ServiceRefused,
+  type StartedService,
+  type TableRecord,
+  TopicTable,
+} from "@blumfeld/service";
+import { Call, type CatalogParts } from "./call.ts";
+import { catalogErrorOf, errorBody, refusal } from "./errors.ts";
+import { namespaceRoutes } from "./namespace-routes.ts";
+import { catalogSettings } from "./settings.ts";
+import { CatalogState } from "./state.ts";
+import { tableRoutes } from "./table-routes.ts";
+import { Warehouse } from "./warehouse.ts";
+
+export const catalogService = defineService({
+  name: "catalog",
+  title: "Iceberg catalog",
+  port: 8181,
+  settings: catalogSettings,
+  clusterPrefix: "",
+  listenerPrefix: "listeners.https.",
+  environmentPrefix: "CATALOG_",
+  groupSetting: "group.id",
+  errorBody,
+  start,
+});
+
+type Context = ServiceContext<typeof catalogSettings>;
+
+const routes = [...namespaceRoutes, ...tableRoutes];
+const endpoints = routes.map(([method, path]) => `${method} /v1/{prefix}${path.replace(/:(\w+)/g, "{$1}")}`);
+const clusterMsMax = 20_000;
+
+const inTime = (work: Promise<void>, type: Parameters<typeof refusal>[0]): Promise<void> =>
+  unlessAborted(work, AbortSignal.timeout(clusterMsMax)).catch((error: Error) => {
+    throw refusal(type, `the Kafka cluster with the catalog's topic is unavailable: ${error.message}`);
+  });
+
+async function start(context: Context): Promise<StartedService> {
+  const { clock, cluster: client, fail: onError, http, logger, meter, random, rights, settings } = context;
+  const warehouse = warehouseOf(context);
+  const state = new CatalogState();
+  const groupId = settings.get("group.id");
+  const topic = await TopicTable.open({
+    client,
+    topic: settings.get("storage.topic"),
+    replicationFactor: settings.get("storage.replication.factor"),
+    replicationFactorMin: 1,
+    // Each commit leaves a record, and only closed segments are compacted.
+    configs: { "segment.bytes": String(16 * 2 ** 20) },
+    transactionalId: groupId,
+    onRecord: (record) => state.apply(record.keyText()!, record.valueText()),
+    onError,
+  });
+  const changes = new Changes(context, topic);
+  const { hostname, port, protocol } = new URL(context.remoteUrls[0]!);
+  const address = { scheme: protocol.slice(0, -1), host: settings.get("host.name") || hostname, port: Number(port) };
+  const joining = LeaderElection.join({
+    client,
+    groupId,
+    address,
+    sessionTimeoutMs: 10_000,
+    onError,
+    onLeader: (leader) => changes.leadership.change(leader),
+  });
+  joining.catch(onError);
+  const parts: CatalogParts = {
+    clock,
+    logger,
+    random,
+    rights,
+    state,
+    warehouse,
+    write: (records) => changes.write(records),
+  };
+  http.route("GET", "/v1/config", () => ({ defaults: warehouse.addresses, overrides: {}, endpoints }));
+  for (const [method, path, handle] of routes)
+    http.route(method, `/v1${path}` as string, { body: method === "POST" ? "bytes" : "none" }, async (request) => {
+      const run = () =>
+        handle(new Call(request, rights), parts).catch((error: unknown) => Promise.reject(catalogErrorOf(error)));
+      if (method !== "GET") return changes.onLeader(request, run);
+      // A reader must see every commit that any instance has confirmed.
+      await inTime(topic.readToEnd(), "ServiceUnavailable");
+      return run();
+    });
+  meter.gauge("catalog_tables", "The tables of the catalog.", () => state.names("table").length);
+  return {
+    trouble: () => (changes.leadership.leader === null ? "no instance leads, so nothing can be committed" : null),
+    async close() {
+      await joining.then(
+        (election) => election.close(),
+        () => {},
+      );
+      await topic.close();
+      warehouse.close();
+    },
+  };
+}
+
+function warehouseOf({ random, settings }: Context): Warehouse {
+  try {
+    return new Warehouse(settings.get("warehouse"), Object.fromEntries(settings.givenTexts()), random);
+  } catch (error) {
+    throw error instanceof TableProblem ? new ServiceRefused(error.message, "Correct the setting warehouse.") : error;
+  }
+}
+
+/** Runs the requests that change something on the elected instance, one after another. */
+class Changes {
+  readonly leadership: Leadership;
+  readonly #context: Context;
+  readonly #topic: TopicTable;
+  /** The generation in which this instance has fenced all other writers. Null after a write with an unknown outcome. */
+  #claimed: number | null = null;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(context: Context, topic: TopicTable) {
+    this.leadership = new Leadership(context.timers);
+    this.#context = context;
+    this.#topic = topic;
+  }
+
+  async onLeader(request: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
+    const unknown = (reason: string) =>
+      refusal("CommitStateUnknown", `no response from the instance that leads, ${reason}`);
+    for (
+      let leader = await this.leadership.current();
+      leader !== null;
+      leader = await this.leadership.current(leader)
+    ) {
+      if (leader.isSelf) return this.#inTurn(request, run);
+      if (request.headers[forwardHeader] !== undefined) break;
+      const response = await forward(
+        this.#context.peerFetch,
+        leader.url,
+        `${request.path}?${request.query}`,
+        request,
+        [],
+        unknown,
+      );
+      if (response !== null) return response;
+    }
+    throw noLeader();
+  }
+
+  async write(records: readonly TableRecord[]): Promise<void> {
+    const claimed = this.#claimed;
+    this.#claimed = null;
+    await inTime(this.#topic.write(records), "CommitStateUnknown");
+    this.#claimed = claimed;
+  }
+
+  #inTurn({ signal }: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
+    const turn = async (): Promise<unknown> => {
+      const { leader } = this.leadership;
+      if (leader?.isSelf !== true || signal.aborted) throw noLeader();
+      if (this.#claimed !== leader.generation) await inTime(this.#topic.claimWrites(), "ServiceUnavailable");
+      this.#claimed = leader.generation;
+      return run();
+    };
+    this.#last = this.#last.then(turn, turn);
+    return this.#last;
+  }
+}
+
+const noLeader = () => refusal("ServiceUnavailable", "no instance of the catalog leads; try again in a moment");

@@ -1,0 +1,75 @@
+// The routes for namespaces.
+import { isStringMap, type Properties } from "@blumfeld/iceberg/format";
+import { type Call, type CatalogParts, levelsIn, type Route } from "./call.ts";
+import { refusal } from "./errors.ts";
+import { checkedName, type Name, shown, stateRecord } from "./state.ts";
+
+const propertiesCharactersMax = 100_000;
+
+function checkedProperties(properties: Properties): Properties {
+  if (isStringMap(properties) && JSON.stringify(properties).length <= propertiesCharactersMax) return properties;
+  throw refusal("BadRequest", `properties must be strings, with at most ${propertiesCharactersMax} characters in all`);
+}
+
+/** Rejects unless the namespace exists, and the user may read or write something in it. */
+export async function seenNamespace(call: Call, { state }: CatalogParts, namespace: Name) {
+  if (!(await call.sight(0)).seesNamespace(namespace)) await call.require("read", [...namespace, "*"]);
+  return { namespace, ...state.get("namespace", namespace) };
+}
+
+async function list(call: Call, parts: CatalogParts) {
+  const given = call.request.query.get("parent");
+  const parent = given ? (await seenNamespace(call, parts, levelsIn(given))).namespace : [];
+  return { namespaces: parts.state.children("namespace", parent).filter((await call.sight(0)).seesNamespace) };
+}
+
+async function create(call: Call, { state, write }: CatalogParts) {
+  const body = call.body<{ namespace: Name; properties: Properties }>();
+  const [namespace, properties] = [checkedName(body.namespace), checkedProperties(body.properties ?? {})];
+  if (!(await call.sight(0)).mayInside("write", namespace)) await call.requireAllIn("write", namespace);
+  if (state.has("namespace", namespace))
+    throw refusal("AlreadyExists", `Namespace already exists: ${shown(namespace)}`);
+  const parents = namespace
+    .slice(1)
+    .map((_, at) => namespace.slice(0, at + 1))
+    .filter((name) => !state.has("namespace", name));
+  await write([
+    ...parents.map((name) => stateRecord("namespace", name, { properties: {} })),
+    stateRecord("namespace", namespace, { properties }),
+  ]);
+  return { namespace, properties };
+}
+
+async function drop(call: Call, { state, write }: CatalogParts) {
+  const { namespace } = call;
+  await call.requireAllIn("delete", namespace);
+  state.get("namespace", namespace);
+  if (state.children("table", namespace).length + state.children("namespace", namespace).length > 0)
+    throw refusal(
+      "NamespaceNotEmpty",
+      `Namespace ${shown(namespace)} is not empty; drop its tables and namespaces first`,
+    );
+  await write([stateRecord("namespace", namespace, null)]);
+}
+
+async function changeProperties(call: Call, { state, write }: CatalogParts) {
+  const { namespace } = call;
+  await call.requireAllIn("write", namespace);
+  const { removals = [], updates = {} } = call.body<{ removals: string[]; updates: Properties }>();
+  const updated = Object.keys(checkedProperties(updates));
+  if (!Array.isArray(removals) || removals.some((name) => Object.hasOwn(updates, name)))
+    throw refusal("UnprocessableEntity", "removals must be a list of properties that are not among the updates");
+  const properties = new Map(Object.entries({ ...state.get("namespace", namespace).properties, ...updates }));
+  const missing = removals.filter((name) => !properties.has(name));
+  const removed = removals.filter((name) => properties.delete(name));
+  await write([stateRecord("namespace", namespace, { properties: checkedProperties(Object.fromEntries(properties)) })]);
+  return { updated, removed, missing };
+}
+
+export const namespaceRoutes: readonly Route[] = [
+  ["GET", "/namespaces", list],
+  ["POST", "/namespaces", create],
+  ["GET", "/namespaces/:namespace", (call, parts) => seenNamespace(call, parts, call.namespace)],
+  ["DELETE", "/namespaces/:namespace", drop],
+  ["POST", "/namespaces/:namespace/properties", changeProperties],
+];

@@ -1,0 +1,69 @@
+// The catalog's state, and its records in the topic. A key is a JSON list of the kind and the name's levels.
+//
+//   ["namespace","shop"]         {"properties":{}}
+//   ["table","shop","orders"]    {"location":"s3://…","metadata-location":"s3://…/00007-….metadata.json"}
+import type { Properties } from "@blumfeld/iceberg/format";
+import type { TableRecord } from "@blumfeld/service";
+import { refusal } from "./errors.ts";
+
+export type Name = readonly string[];
+
+interface Entries {
+  namespace: { readonly properties: Properties };
+  table: { readonly location: string; readonly "metadata-location": string };
+}
+type Kind = keyof Entries;
+export type TableEntry = Entries["table"];
+
+const levelsMax = 16;
+const levelCharactersMax = 255;
+
+const keyOf = (kind: Kind, name: Name): string => JSON.stringify([kind, ...name]);
+export const shown = (name: Name): string => name.join(".");
+
+export function checkedName(given: unknown): Name {
+  const isLevel = (level: unknown): boolean =>
+    typeof level === "string" && /^\P{Cc}+$/u.test(level) && level.length <= levelCharactersMax;
+  if (Array.isArray(given) && given.length > 0 && given.length <= levelsMax && given.every(isLevel)) return given;
+  throw refusal(
+    "BadRequest",
+    `a name must have 1 to ${levelsMax} levels, each with 1 to ${levelCharactersMax} printable characters`,
+  );
+}
+
+export const stateRecord = <Of extends Kind>(kind: Of, name: Name, entry: Entries[Of] | null): TableRecord => ({
+  key: keyOf(kind, name),
+  value: entry && JSON.stringify(entry),
+});
+
+export class CatalogState {
+  readonly #entries = new Map<string, { readonly kind: string; readonly name: Name; readonly entry: object }>();
+
+  apply(key: string, value: string | null): void {
+    const [kind, ...name] = JSON.parse(key) as [Kind, ...string[]];
+    if (value === null) this.#entries.delete(keyOf(kind, name));
+    else this.#entries.set(keyOf(kind, name), { kind, name, entry: JSON.parse(value) });
+  }
+
+  has(kind: Kind, name: Name): boolean {
+    return this.#entries.has(keyOf(kind, name));
+  }
+
+  /** Throws a 404 if there is none. */
+  get<Of extends Kind>(kind: Of, name: Name): Entries[Of] {
+    const found = this.#entries.get(keyOf(kind, name));
+    if (found !== undefined) return found.entry as Entries[Of];
+    const what = kind === "table" ? "Table" : "Namespace";
+    throw refusal(`NoSuch${what}`, `${what} does not exist: ${shown(name)}`);
+  }
+
+  names(kind: Kind): Name[] {
+    return [...this.#entries.values()].filter((one) => one.kind === kind).map(({ name }) => name);
+  }
+
+  children(kind: Kind, parent: Name): Name[] {
+    return this.names(kind)
+      .filter((name) => name.length === parent.length + 1 && parent.every((level, at) => level === name[at]))
+      .sort();
+  }
+}

@@ -1,0 +1,169 @@
+// The routes for tables. A commit checks its requirements, writes the new metadata file, and then the record that names it.
+import { hyphenated, randomUuid } from "@blumfeld/core/base";
+import { writeExact } from "@blumfeld/core/json";
+import {
+  applyUpdates,
+  blankMetadata,
+  type Commit,
+  checkMetadata,
+  checkRequirements,
+  type NewTable,
+  newMetadata,
+  type TableMetadata,
+} from "@blumfeld/iceberg/format";
+import { answer } from "@blumfeld/service";
+import { isBelow } from "../stores/index.ts";
+import type { Call, CatalogParts, Route } from "./call.ts";
+import { refusal } from "./errors.ts";
+import { seenNamespace } from "./namespace-routes.ts";
+import { type CatalogState, checkedName, type Name, shown, stateRecord } from "./state.ts";
+import type { MetadataFile, Warehouse } from "./warehouse.ts";
+
+function loaded(
+  { addresses, keys }: Warehouse,
+  { location, text }: { readonly location?: string; readonly text: string },
+) {
+  const start = JSON.stringify({ "metadata-location": location, config: { ...addresses, ...keys } }).slice(0, -1);
+  return answer({ headers: { "content-type": "application/json" }, body: `${start},"metadata":${text}}` });
+}
+
+const recordOf = (name: Name, { location, metadata }: MetadataFile) =>
+  stateRecord("table", name, { location: metadata.location, "metadata-location": location });
+
+function expectFree(state: CatalogState, name: Name): void {
+  state.get("namespace", name.slice(0, -1));
+  if (state.has("table", name)) throw refusal("AlreadyExists", `Table already exists: ${shown(name)}`);
+}
+
+const tablesAt = (state: CatalogState, location: string): number =>
+  state.names("table").filter((name) => isBelow(`${state.get("table", name).location}/`, location)).length;
+
+/** The catalog and the services write below a table's location with their own rights, so users cannot choose it. */
+async function store(
+  call: Call,
+  parts: CatalogParts,
+  name: Name,
+  metadata: TableMetadata,
+  former: MetadataFile | null,
+) {
+  const { logger, state, warehouse } = parts;
+  const { location, "table-uuid": uuid } = metadata;
+  const isOwn =
+    former === null
+      ? location === warehouse.locationFor(name, uuid) && tablesAt(state, location) === 0
+      : location === former.metadata.location;
+  if (!isOwn) await call.requireAdministrator("choose the location of a table");
+  const file = await warehouse.write(metadata, former);
+  await parts.write([recordOf(name, file)]);
+  if (former !== null)
+    await warehouse
+      .removeOutdated(former.metadata, file.metadata)
+      .catch((err: unknown) => logger.warn({ table: shown(name), err }, "old metadata files were not removed"));
+  return loaded(warehouse, file);
+}
+
+const newUuid = ({ random }: CatalogParts): string =>
+  hyphenated(Buffer.from(randomUuid(random), "base64url").toString("hex"));
+
+async function list(call: Call, parts: CatalogParts) {
+  const { namespace } = await seenNamespace(call, parts, call.namespace);
+  const names = parts.state.children("table", namespace).filter((await call.sight()).seesTable);
+  return { identifiers: names.map((name) => ({ namespace, name: name.at(-1) })) };
+}
+
+async function create(call: Call, parts: CatalogParts) {
+  const { clock, state, warehouse } = parts;
+  const body = call.body<NewTable & { name: string; location: string; "stage-create": boolean }>();
+  const name = checkedName([...call.namespace, body.name]);
+  await call.require("write", name);
+  expectFree(state, name);
+  const uuid = newUuid(parts);
+  const metadata = newMetadata(
+    body as NewTable,
+    uuid,
+    body.location || warehouse.locationFor(name, uuid),
+    clock.wallMs(),
+  );
+  return body["stage-create"] === true
+    ? loaded(warehouse, { text: writeExact(metadata) })
+    : store(call, parts, name, metadata, null);
+}
+
+async function load(call: Call, { state, warehouse }: CatalogParts) {
+  await call.require("read", call.table);
+  return loaded(warehouse, await warehouse.read(state.get("table", call.table)["metadata-location"]));
+}
+
+async function commit(call: Call, parts: CatalogParts) {
+  const { clock, state, warehouse } = parts;
+  const name = call.table;
+  await call.require("write", name);
+  const { requirements = [], updates = [] } = call.body<Commit>();
+  if (![requirements, updates].every((given) => Array.isArray(given) && !given.includes(null)))
+    throw refusal("BadRequest", "requirements and updates must be lists of objects");
+  if (!state.has("table", name) && requirements.some(({ type }) => type === "assert-create")) {
+    expectFree(state, name);
+    const uuid = newUuid(parts);
+    const blank = { ...blankMetadata, "table-uuid": uuid, location: warehouse.locationFor(name, uuid) };
+    return store(call, parts, name, applyUpdates(blank, updates, clock.wallMs()), null);
+  }
+  const former = await warehouse.read(state.get("table", name)["metadata-location"]);
+  checkRequirements(former.metadata, requirements);
+  const metadata = applyUpdates(former.metadata, updates, clock.wallMs());
+  return metadata === former.metadata ? loaded(warehouse, former) : store(call, parts, name, metadata, former);
+}
+
+async function drop(call: Call, { logger, state, warehouse, write }: CatalogParts) {
+  const name = call.table;
+  await call.require("delete", name);
+  const { location, "metadata-location": file } = state.get("table", name);
+  const isPurged = call.request.query.get("purgeRequested")?.toLowerCase() === "true";
+  if (isPurged) {
+    const { metadata } = await warehouse.read(file);
+    const isAlone =
+      isBelow(location, warehouse.root) && location.endsWith(metadata["table-uuid"]) && tablesAt(state, location) === 1;
+    if (!isAlone || metadata.properties["gc.enabled"] === "false")
+      throw refusal(
+        "BadRequest",
+        `others may use the files in ${location}; drop the table without purging, and remove them yourself`,
+      );
+  }
+  await write([stateRecord("table", name, null)]);
+  if (isPurged)
+    await warehouse
+      .purge(location)
+      .catch((err: unknown) => logger.warn({ location, err }, "the files of a dropped table were not removed"));
+}
+
+async function register(call: Call, { state, warehouse, write }: CatalogParts) {
+  await call.requireAdministrator("register a table's files");
+  const body = call.body<{ name: string; "metadata-location": string; overwrite: boolean }>();
+  const name = checkedName([...call.namespace, body.name]);
+  if (body.overwrite !== true || !state.has("table", name)) expectFree(state, name);
+  const file = await warehouse.read(String(body["metadata-location"]));
+  checkMetadata(file.metadata);
+  await write([recordOf(name, file)]);
+  return loaded(warehouse, file);
+}
+
+async function rename(call: Call, { state, write }: CatalogParts) {
+  const body = call.body<Record<"source" | "destination", { namespace: Name; name: string }>>();
+  const nameOf = (given: typeof body.source): Name => checkedName([...checkedName(given?.namespace), given?.name]);
+  const [from, to] = [nameOf(body.source), nameOf(body.destination)];
+  await call.require("delete", from);
+  await call.require("read", from);
+  await call.require("write", to);
+  const entry = state.get("table", from);
+  expectFree(state, to);
+  await write([stateRecord("table", to, entry), stateRecord("table", from, null)]);
+}
+
+export const tableRoutes: readonly Route[] = [
+  ["GET", "/namespaces/:namespace/tables", list],
+  ["POST", "/namespaces/:namespace/tables", create],
+  ["GET", "/namespaces/:namespace/tables/:table", load],
+  ["POST", "/namespaces/:namespace/tables/:table", commit],
+  ["DELETE", "/namespaces/:namespace/tables/:table", drop],
+  ["POST", "/namespaces/:namespace/register", register],
+  ["POST", "/tables/rename", rename],
+];

@@ -1,0 +1,114 @@
+// The metadata files of the tables, and the places of new tables.
+import { resolve, sep } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { mebibyte, type Random, RecentMap } from "@blumfeld/core/base";
+import { parseExact, writeExact } from "@blumfeld/core/json";
+import {
+  numberProperty,
+  type Properties,
+  readMetadata,
+  type Store,
+  type TableMetadata,
+  TableProblem,
+  writeWhole,
+} from "@blumfeld/iceberg/format";
+import { bucketPlaceOf, isBelow, localPath, Stores } from "../stores/index.ts";
+import type { Name } from "./state.ts";
+
+export interface MetadataFile {
+  readonly location: string;
+  readonly metadata: TableMetadata;
+  /** The metadata as JSON. */
+  readonly text: string;
+}
+
+const metadataBytesMax = 128 * mebibyte;
+
+export class Warehouse {
+  readonly root: string;
+  /** What clients need to reach the store. */
+  readonly addresses: Properties = {};
+  readonly keys: Properties = {};
+  readonly #stores = new Stores();
+  readonly #store: Store;
+  readonly #random: Random;
+  readonly #recent = new RecentMap<string, MetadataFile>(16);
+
+  constructor(place: string, settings: Properties, random: Random) {
+    const root = /^\w\w+:/.test(place) ? place : `file://${resolve(place).replaceAll(sep, "/").replace(/^\/?/, "/")}`;
+    this.root = root.replace(/\/+$/, "");
+    this.#random = random;
+    this.#store = this.#stores.open(() => settings);
+    if (localPath(root) !== null) return;
+    const { isPathStyle, region } = bucketPlaceOf(root, settings);
+    const only = (names: RegExp) => Object.fromEntries(Object.entries(settings).filter(([name]) => names.test(name)));
+    const provider = settings["client.credentials-provider"];
+    this.addresses = {
+      ...only(/^s3\.endpoint$/),
+      ...(provider && { "client.credentials-provider": `software.amazon.awssdk.auth.credentials.${provider}` }),
+      "s3.path-style-access": String(isPathStyle),
+      "client.region": region!,
+      "s3.region": region!,
+    };
+    if (settings["s3.share-keys"] === "true") this.keys = only(/^s3\.(access-key-id|secret-access-key)$/);
+  }
+
+  /** Each table has a folder of its own, also one with the name of a table that was dropped or renamed. */
+  locationFor(name: Name, uuid: string): string {
+    return `${this.root}/${name
+      .map((level) => level.replace(/[^\w-]/g, "_"))
+      .join(".")
+      .slice(0, 150)}-${uuid}`;
+  }
+
+  async read(location: string): Promise<MetadataFile> {
+    const known = this.#recent.get(location);
+    if (known !== undefined) return known;
+    const bytes = await this.#store.read(location);
+    let json: unknown;
+    try {
+      json = parseExact(
+        (bytes[0] === 0x1f ? gunzipSync(bytes, { maxOutputLength: metadataBytesMax }) : bytes).toString(),
+      );
+    } catch (cause) {
+      throw new TableProblem(`${location} is not valid JSON; name a table's metadata file`, { cause });
+    }
+    const file = { location, metadata: readMetadata(json), text: writeExact(json) };
+    this.#recent.set(location, file);
+    return file;
+  }
+
+  async write(next: TableMetadata, former: MetadataFile | null): Promise<MetadataFile> {
+    const keptCount = Math.max(1, numberProperty(next.properties, "write.metadata.previous-versions-max", 100));
+    const last =
+      former === null ? [] : [{ "timestamp-ms": former.metadata["last-updated-ms"], "metadata-file": former.location }];
+    const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...last].slice(-keptCount) };
+    const version = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1) + 1;
+    const location = `${next.location}/metadata/${String(version).padStart(5, "0")}-${this.#random.bytes(16).toString("hex")}.metadata.json`;
+    const file = { location, metadata, text: writeExact(metadata) };
+    if (file.text.length > metadataBytesMax)
+      throw new TableProblem(
+        `the metadata would have ${file.text.length} bytes, and ${metadataBytesMax} are allowed; expire snapshots`,
+      );
+    await writeWhole(this.#store, location, Buffer.from(file.text));
+    if (former !== null) this.#recent.delete(former.location);
+    this.#recent.set(location, file);
+    return file;
+  }
+
+  /** Removes the metadata files that a commit has pushed out of the table's log, if the table asks for that. */
+  async removeOutdated(before: TableMetadata, after: TableMetadata): Promise<void> {
+    if (after.properties["write.metadata.delete-after-commit.enabled"] !== "true") return;
+    const kept = new Set(after["metadata-log"].map((entry) => entry["metadata-file"]));
+    for (const { "metadata-file": file } of before["metadata-log"])
+      if (!kept.has(file) && isBelow(file, after.location)) await this.#store.remove(file);
+  }
+
+  async purge(location: string): Promise<void> {
+    for await (const file of this.#store.list(location, "")) await this.#store.remove(file);
+  }
+
+  close(): void {
+    this.#stores.close();
+  }
+}

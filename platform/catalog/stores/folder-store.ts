@@ -1,0 +1,57 @@
+// Tables in a folder. No reader looks for a file before a commit names it, so files are written in their place.
+import { posix } from "node:path";
+import type { Disk } from "@blumfeld/core/base";
+import type { Store } from "@blumfeld/iceberg/format";
+import { localPath } from "./locations.ts";
+
+export function folderStore(disk: Disk, readBytesMax: number): Store {
+  const makeFolder = async (path: string): Promise<void> => {
+    if (disk.status(path) !== null) return;
+    await makeFolder(posix.dirname(path));
+    disk.makeDirectory(path);
+    await disk.syncDirectoryLater(posix.dirname(path));
+  };
+  const store: Store = {
+    async create(location) {
+      const path = localPath(location)!;
+      await makeFolder(posix.dirname(path));
+      const file = disk.open(path, "create");
+      let size = 0;
+      return {
+        async write(pieces) {
+          await file.writeLater(pieces, size);
+          for (const piece of pieces) size += piece.length;
+        },
+        async finish() {
+          await file.syncLater().finally(() => file.close());
+          await disk.syncDirectoryLater(posix.dirname(path));
+        },
+        abort() {
+          file.close();
+          return store.remove(location);
+        },
+      };
+    },
+    async read(location, range) {
+      const file = disk.open(localPath(location)!, "read");
+      try {
+        const { end = file.sizeBytes(), start = 0 } = range ?? {};
+        if (end - start > readBytesMax) throw new Error(`${location} has more than ${readBytesMax} bytes in one part`);
+        const bytes = Buffer.allocUnsafe(end - start);
+        return bytes.subarray(0, await file.readLater(bytes, start));
+      } finally {
+        file.close();
+      }
+    },
+    async remove(location) {
+      const path = localPath(location)!;
+      if (disk.status(path)?.isDirectory === false) await disk.removeLater(path);
+    },
+    async *list(folder, prefix) {
+      const path = localPath(folder)!;
+      for (const { isDirectory, name } of disk.status(path) === null ? [] : await disk.listDirectoryLater(path))
+        if (name.startsWith(prefix)) yield* isDirectory ? store.list(`${folder}/${name}`, "") : [`${folder}/${name}`];
+    },
+  };
+  return store;
+}

@@ -1,0 +1,3 @@
+// The files of tables, in folders and in S3 buckets.
+export { bucketPlaceOf, isBelow, localPath } from "./locations.ts";
+export { Stores } from "./stores.ts";

@@ -1,0 +1,52 @@
+// What a location means. Iceberg's locations look like URLs, but nothing in them is escaped.
+import type { S3Place } from "@blumfeld/host/remote";
+import { type Properties, TableProblem } from "@blumfeld/iceberg/format";
+
+/** Null if the location is not on this machine. */
+export function localPath(location: string): string | null {
+  const path = location.replace(/^file:(\/\/(?=\/))?/, "");
+  return /^\/(?!\/)/.test(path) ? path.replace(/^\/(?=[A-Za-z]:\/)/, "") : null;
+}
+
+export function objectOf(location: string): { readonly bucket: string; readonly key: string } {
+  const [, bucket, key = ""] = /^s3[an]?:\/\/([\w.-]+)(?:\/(.*))?$/s.exec(location) ?? [];
+  if (bucket !== undefined) return { bucket, key };
+  throw new TableProblem(`the location ${location} is not supported; use file:///FOLDER or s3://BUCKET/PREFIX`);
+}
+
+export function isBelow(location: string, folder: string): boolean {
+  const plain = (text: string): string => localPath(text) ?? text.replace(/^s3[an]:/, "s3:");
+  return !location.split(/[/\\]/).includes("..") && plain(location).startsWith(plain(folder).replace(/\/?$/, "/"));
+}
+
+/** How to reach the bucket of a location, by the properties of Iceberg's S3FileIO. Null keys: the properties have none. */
+export function bucketPlaceOf(location: string, properties: Properties): S3Place {
+  const {
+    "s3.access-key-id": accessKeyId,
+    "s3.secret-access-key": secretAccessKey,
+    "s3.session-token": sessionToken,
+  } = properties;
+  const endpoint = properties["s3.endpoint"] || null;
+  return {
+    bucket: objectOf(location).bucket,
+    prefix: "",
+    endpoint,
+    region: properties["client.region"] || properties["s3.region"] || process.env.AWS_REGION || "us-east-1",
+    credentials:
+      accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : null,
+    isPathStyle: (properties["s3.path-style-access"]?.toLowerCase() ?? String(endpoint !== null)) === "true",
+  };
+}
+
+/** The keys in the environment. `instead`: the settings that could have them. */
+export function environmentKeys(instead: string) {
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  } = process.env;
+  if (accessKeyId && secretAccessKey) return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
+  throw new TableProblem(
+    `there are no AWS keys; set the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or ${instead}`,
+  );
+}

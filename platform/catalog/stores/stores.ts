@@ -1,0 +1,70 @@
+// Chooses the store for each location, and keeps the connections to buckets.
+import { mebibyte } from "@blumfeld/core/base";
+import { FileDisk } from "@blumfeld/host/disk";
+import { S3Objects } from "@blumfeld/host/remote";
+import { LakeUnavailable, type Properties, type Store, TableProblem } from "@blumfeld/iceberg/format";
+import { bucketStore } from "./bucket-store.ts";
+import { folderStore } from "./folder-store.ts";
+import { bucketPlaceOf, environmentKeys, localPath } from "./locations.ts";
+
+const readBytesMax = 512 * mebibyte;
+/** A catalog may hand out new keys with each table that it loads. */
+const connectionsMax = 256;
+
+function unavailable(cause: unknown): never {
+  throw cause instanceof TableProblem ? cause : new LakeUnavailable((cause as Error).message, { cause });
+}
+
+export class Stores {
+  readonly #folders = folderStore(new FileDisk(), readBytesMax);
+  /** The least recently used first. */
+  readonly #buckets = new Map<string, S3Objects>();
+
+  /** `propertiesFor` returns the properties for a location, or rejects if the location must not be used. */
+  open(propertiesFor: (location: string) => Promise<Properties> | Properties): Store {
+    const at = async (location: string): Promise<Store> => this.#storeOf(location, await propertiesFor(location));
+    return {
+      async create(location) {
+        const upload = await (await at(location)).create(location).catch(unavailable);
+        return {
+          write: (pieces) => upload.write(pieces).catch(unavailable),
+          finish: () => upload.finish().catch(unavailable),
+          abort: () => upload.abort().catch(unavailable),
+        };
+      },
+      async read(location, range) {
+        const bytes = await (await at(location)).read(location, range).catch(unavailable);
+        if (range === undefined || bytes.length === range.end - range.start) return bytes;
+        throw new LakeUnavailable(`${location} has ${bytes.length} bytes between ${range.start} and ${range.end}`);
+      },
+      remove: async (location) => (await at(location)).remove(location).catch(unavailable),
+      async *list(folder, prefix) {
+        yield* (await at(`${folder}/${prefix}`)).list(folder, prefix);
+      },
+    };
+  }
+
+  close(): void {
+    for (const objects of this.#buckets.values()) objects.close();
+  }
+
+  #storeOf(location: string, properties: Properties): Store {
+    if (localPath(location) !== null) return this.#folders;
+    const place = bucketPlaceOf(location, properties);
+    // Without keys, the S3 library asks an address of the machine's cloud for them. It may do that only on request.
+    const instead =
+      "s3.access-key-id and s3.secret-access-key, or client.credentials-provider=DefaultCredentialsProvider";
+    const credentials =
+      place.credentials ?? (properties["client.credentials-provider"] ? null : environmentKeys(instead));
+    const name = JSON.stringify(place);
+    const objects = this.#buckets.get(name) ?? new S3Objects({ ...place, credentials });
+    this.#buckets.delete(name);
+    this.#buckets.set(name, objects);
+    for (const [oldest, unused] of this.#buckets) {
+      if (this.#buckets.size <= connectionsMax) break;
+      this.#buckets.delete(oldest);
+      unused.close();
+    }
+    return bucketStore(objects, properties, readBytesMax);
+  }
+}

@@ -1,0 +1,45 @@
+// What a sink task may ask its worker: about its topics, its group, and its owner's rights.
+import { Admin, type Consumer, KafkaError } from "@blumfeld/client";
+import { homeCatalog } from "@blumfeld/service";
+import { RetriableError, type SinkWorker } from "../../api/connector.ts";
+import { AllowedPlaces } from "../../settings/allowed-places.ts";
+import type { Closers } from "../base/closers.ts";
+import type { TaskControl } from "../base/task-control.ts";
+import { taskClient, type WorkerParts } from "../base/worker-parts.ts";
+import { consumerAdminOptions } from "../clients/client-settings.ts";
+
+function rethrow(error: unknown): never {
+  throw error instanceof KafkaError && error.retriable ? new RetriableError(error.message, { cause: error }) : error;
+}
+
+export function sinkWorker(parts: WorkerParts, control: TaskControl, consumer: Consumer, closers: Closers): SinkWorker {
+  const { actor, id, logger, signal } = control;
+  let admin: Admin | null = null;
+  closers.add(() => admin?.close());
+  return {
+    async describeTopics(names) {
+      admin ??= new Admin(consumerAdminOptions(taskClient(parts, control, "adminclient", id, logger)));
+      const described = names.length === 0 ? [] : await admin.describeTopics(names).catch(rethrow);
+      const existing = described.filter(({ error }) => error?.code !== "UNKNOWN_TOPIC_OR_PARTITION");
+      return new Map(
+        existing.map((topic) =>
+          topic.error === null
+            ? [topic.name, { id: topic.id, partitionCount: topic.partitions.length }]
+            : rethrow(topic.error),
+        ),
+      );
+    },
+    committed: async (partitions) =>
+      (await consumer.committed(partitions, { signal }).catch(rethrow)).map((one) => one?.offset ?? null),
+    async requirePlace(place) {
+      await actor?.requirePlace(place);
+      const refusal = await new AllowedPlaces(parts.worker).refusal(place, null, true);
+      if (refusal !== null) throw new Error(`${place.setting} ${refusal.complaint}`);
+    },
+    catalog: () =>
+      homeCatalog(parts.worker, {
+        authorization: async () => (await actor?.registryUser?.authorization()) ?? null,
+        clientOptions: async () => actor?.cluster ?? parts.cluster,
+      }),
+  };
+}

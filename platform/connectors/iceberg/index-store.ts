@@ -1,0 +1,65 @@
+// The state stores on disk that hold the key indexes. They outlast their tasks, so that a restart reads no table again.
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { mebibyte } from "@blumfeld/core/base";
+import { dayMs } from "@blumfeld/core/java";
+import { FileDisk } from "@blumfeld/host/disk";
+import { temporaryDirectory } from "@blumfeld/host/process";
+import { BlockCache, MemtableRoom, openDiskStore, StateDamagedError, type StateStore } from "@blumfeld/state";
+
+export interface IndexStore {
+  readonly store: StateStore;
+  /** `isTrusted`: false after a failure, which may have come from the store. It is then removed. */
+  close(isTrusted: boolean): Promise<void>;
+}
+
+const unusedMsMax = 7 * dayMs;
+const holderSilentMs = 60_000;
+/** All indexes of a process share their memory. */
+let shared: { readonly disk: FileDisk; readonly cache: BlockCache; readonly memtableBytes: MemtableRoom } | undefined;
+
+export function openIndexStore(folder: string | null, name: string): IndexStore {
+  shared ??= {
+    disk: new FileDisk(),
+    cache: new BlockCache(16 * mebibyte),
+    memtableBytes: new MemtableRoom(32 * mebibyte),
+  };
+  const { disk } = shared;
+  const root = join(folder ?? temporaryDirectory(), `blumfeld-lake-keys-${process.getuid?.() ?? 0}`);
+  disk.makeDirectory(root);
+  disk.makePrivate(root);
+  const lockOf = (path: string) => disk.lock(`${path}.lock`, holderSilentMs);
+  const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
+  for (const path of readdirSync(root).map((one) => join(root, one))) {
+    const status = disk.status(path);
+    const unused = status?.isDirectory === true && status.modifiedMs < Date.now() - unusedMsMax ? lockOf(path) : null;
+    if (unused !== null) remove(path);
+    unused?.release();
+  }
+  // A task that was replaced may still have the first folder.
+  for (let number = 0; ; number++) {
+    const path = join(root, `${name}${number}`);
+    const lock = lockOf(path);
+    if (lock === null) continue;
+    try {
+      const store = openOrRebuild(path);
+      const release = (isTrusted: boolean): void => {
+        if (!isTrusted) remove(path);
+        lock.release();
+      };
+      return { store, close: (isTrusted) => store.close().finally(() => release(isTrusted)) };
+    } catch (error) {
+      lock.release();
+      throw error;
+    }
+  }
+}
+
+function openOrRebuild(path: string): StateStore {
+  try {
+    return openDiskStore(path, shared);
+  } catch (error) {
+    if (!(error instanceof StateDamagedError)) throw error;
+    return openDiskStore(path, { ...shared, isRebuilt: true });
+  }
+}

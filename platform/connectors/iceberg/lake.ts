@@ -1,0 +1,109 @@
+// The real catalog, stores and indexes of a writer. A catalog names the places of its tables, so each of them is checked
+// against the rights of the writer's owner when it is used.
+import { posix } from "node:path";
+import { type CatalogTable, RestCatalog } from "@blumfeld/catalog/client";
+import { bucketPlaceOf, isBelow, localPath, Stores } from "@blumfeld/catalog/stores";
+import { type Config, hostPlace, type Place, type SinkWorker } from "@blumfeld/connect";
+import type { Logger } from "@blumfeld/core/base";
+import { HttpClient, type HttpFetch } from "@blumfeld/host/http";
+import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { type Properties, type TablePorts, TableProblem } from "@blumfeld/iceberg";
+import { tlsFrom } from "../base/tls.ts";
+import { type IndexStore, openIndexStore } from "./index-store.ts";
+import { optionsBelow } from "./settings.ts";
+
+export interface Lake extends TablePorts {
+  /** `name` is unique for the table and its writer. */
+  openIndex(name: string): IndexStore;
+  close(): void;
+}
+
+export const newTableProperties = { "format-version": "2", "write.metadata.delete-after-commit.enabled": "true" };
+
+const setting = "iceberg.catalog.uri";
+const machineKeys: Place = {
+  setting: "iceberg.catalog.s3.access-key-id",
+  kind: "config-provider",
+  name: "aws:credentials",
+};
+const sameAddress = (url: string): string => url.replace("//localhost:", "//127.0.0.1:").replace(/\/+$/, "");
+
+export async function openLake(
+  config: Config,
+  worker: Pick<SinkWorker, "catalog" | "requirePlace"> | undefined,
+  logger: Logger,
+): Promise<Lake> {
+  const own = optionsBelow(config, "iceberg.catalog.");
+  const offered = worker?.catalog() ?? null;
+  const uri = own.uri || offered?.url;
+  if (uri === undefined)
+    throw new TableProblem(
+      `there is no catalog; set ${setting}, or start one beside this service: blum start --with connect,catalog`,
+    );
+  // With a login, headers or certificates of the user's choice, the owner's login could reach somebody else.
+  const isOwnWay = Object.keys(own).some((name) =>
+    /^(token$|credential|rest\.|ssl\.|header\.(?!x-iceberg)|prefix)/i.test(name),
+  );
+  const home = offered !== null && sameAddress(uri) === sameAddress(offered.url) && !isOwnWay ? offered : null;
+  const isSigned = /true|sigv4/i.test(`${own["rest.sigv4-enabled"]} ${own["rest.auth.type"]}`);
+  if (isSigned && !(own["rest.access-key-id"] && own["rest.secret-access-key"]))
+    await worker?.requirePlace(machineKeys);
+  const tls = home?.truststore
+    ? tlsFrom({ "ssl.truststore.location": home.truststore }, "")
+    : tlsFrom(config, "iceberg.catalog.");
+  const client = new HttpClient({ tls: () => tls });
+  const fetch: HttpFetch = async (url, init) => {
+    const authorization = await home?.authorization();
+    return client.fetch(url, authorization ? { ...init, headers: { ...init.headers, authorization } } : init);
+  };
+  const rest = new RestCatalog({ ...own, uri: home?.url ?? uri }, fetch);
+  const stores = new Stores();
+  const storeOf = ({ metadata, propertiesFor }: CatalogTable) => {
+    const allowed = new Set<string>();
+    return stores.open(async (location) => {
+      // Only the user or the operator decides whether the machine's role is asked for keys.
+      const provider = { "client.credentials-provider": own["client.credentials-provider"] ?? "" };
+      const properties = { ...propertiesFor(location), ...(home === null && provider) };
+      // Blumfeld's catalog has chosen the table's location, and has checked the owner's permission on the table.
+      const isVouchedFor =
+        home !== null &&
+        isBelow(location, metadata.location) &&
+        !Object.keys(own).some((name) => /^(s3|client)\./.test(name));
+      if (!isVouchedFor && !allowed.has(posix.dirname(location))) {
+        for (const place of placesOf(location, properties)) await worker?.requirePlace(place);
+        if (localPath(location) === null) allowed.add(posix.dirname(location));
+      }
+      return properties;
+    });
+  };
+  return {
+    catalog: {
+      load: (name) => rest.load(name).then((table) => table && { metadata: table.metadata, store: storeOf(table) }),
+      create: (name, table) => rest.create(name, table),
+      commit: (name, commit) => rest.commit(name, commit),
+    },
+    clock: systemClock,
+    timers: systemTimers,
+    random: systemRandom,
+    logger,
+    openIndex: (name) => openIndexStore(config["iceberg.tables.index-dir"]?.trim() || null, name),
+    close() {
+      stores.close();
+      client.close();
+    },
+  };
+}
+
+function placesOf(location: string, properties: Properties): Place[] {
+  const path = localPath(location);
+  if (path !== null)
+    return (["write", "read"] as const).map((operation) => ({ setting, kind: "file", path, operation }));
+  const { bucket, credentials, endpoint, isPathStyle, region } = bucketPlaceOf(location, properties);
+  const { hostname, port, protocol } = new URL(endpoint ?? `https://s3.${region}.amazonaws.com`);
+  const host =
+    isPathStyle || /^\[|^[\d.]+$/.test(hostname) ? hostname.replace(/^\[|\]$/g, "") : `${bucket}.${hostname}`;
+  return [
+    hostPlace(setting, host, Number(port) || (protocol === "https:" ? 443 : 80)),
+    ...(credentials === null ? [machineKeys] : []),
+  ];
+}

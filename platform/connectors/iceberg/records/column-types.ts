@@ -1,0 +1,116 @@
+// The Iceberg types for Connect's data: from its schema, or inferred from values. They are those of Apache's sink.
+import { DataError, Decimal, logicalNames, type Schema } from "@blumfeld/connect";
+import { fieldOf, isFields, isLogical } from "@blumfeld/connect/data";
+import { type Field, nestedType, type Type } from "@blumfeld/iceberg/format";
+import { meaningOf } from "../../base/meanings.ts";
+
+export interface TypeRules {
+  readonly isAllOptional: boolean;
+  readonly hasDatabaseTypes: boolean;
+}
+
+const depthMax = 32;
+
+const plainTypes: Readonly<Record<string, string>> = {
+  int8: "int",
+  int16: "int",
+  int32: "int",
+  int64: "long",
+  float32: "float",
+  float64: "double",
+  bytes: "binary",
+  [logicalNames.date]: "date",
+  [logicalNames.time]: "time",
+  [logicalNames.timestamp]: "timestamptz",
+};
+
+/** A decimal without a fixed scale is exact only as a string. */
+const databaseTypes: Readonly<Record<string, string>> = {
+  day: "date",
+  time: "time",
+  timestamp: "timestamp",
+  zonedTimestamp: "timestamptz",
+  uuid: "uuid",
+  variableDecimal: "string",
+};
+
+const decimalType = (scale: number): string => (scale > 38 ? "string" : `decimal(38, ${Math.max(0, scale)})`);
+const fieldsOf = (name: string, type: Type | null, required: boolean): Field[] =>
+  type === null ? [] : [{ id: 0, name, required, type }];
+
+/** Null if nothing is inside it: Parquet has no empty structs. */
+const nested = (kind: string, children: readonly Field[]): Type | null =>
+  children.length < (kind === "map" ? 2 : 1) ? null : nestedType(kind, children);
+
+function checkDepth(depth: number): void {
+  if (depth > depthMax)
+    throw new DataError(
+      `the value is nested in more than ${depthMax} levels, which no table takes; store that part as a string`,
+    );
+}
+
+export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type | null {
+  checkDepth(depth);
+  const meaning = rules.hasDatabaseTypes ? meaningOf(schema) : null;
+  // Format version 2 has no nanoseconds.
+  if (meaning !== null && meaning.unitNanos !== 1n && meaning.kind in databaseTypes)
+    return databaseTypes[meaning.kind]!;
+  if (isLogical(schema)) return plainTypes[schema.name!] ?? decimalType(Number(schema.parameters?.scale ?? 0));
+  const child = (name: string, inner: Schema) =>
+    fieldsOf(name, typeOfSchema(inner, rules, depth + 1), !inner.isOptional && !rules.isAllOptional);
+  switch (schema.type) {
+    case "struct":
+      return nested(
+        "struct",
+        schema.fields!.flatMap((field) => child(field.name, field.schema)),
+      );
+    case "array":
+      return nested("list", child("element", schema.valueSchema!));
+    case "map":
+      return nested("map", [...child("key", schema.keySchema!), ...child("value", schema.valueSchema!)]);
+  }
+  return schema.type === "string" && schema.name === "uuid" ? "uuid" : (plainTypes[schema.type] ?? schema.type);
+}
+
+/**
+ * Null if the value does not show its type, as null and an empty list do. `others`: values in the same place of other
+ * records. JSON writes the price 3.0 as 3, so an integer gets a double if one of them has a fraction.
+ */
+export function typeOfValue(value: unknown, others: readonly unknown[] = [], depth = 0): Type | null {
+  checkDepth(depth);
+  if (typeof value === "bigint") return others.some((other) => typeof other === "number") ? "double" : "long";
+  if (typeof value === "number") return "double";
+  if (typeof value === "string" || typeof value === "boolean") return typeof value;
+  if (value instanceof Uint8Array) return "binary";
+  if (value instanceof Date) return "timestamptz";
+  if (value instanceof Decimal) return decimalType(value.scale);
+  if (Array.isArray(value)) {
+    const element = typeOfValue(together(value), [value, ...others.filter(Array.isArray)].flat(), depth + 1);
+    return nested("list", fieldsOf("element", element, false));
+  }
+  if (value instanceof Map) return typeOfValue(Object.fromEntries(value), [], depth);
+  if (!isFields(value)) return null;
+  const structs = others.filter(isFields);
+  const field = (name: string) =>
+    fieldsOf(
+      name,
+      typeOfValue(
+        value[name],
+        structs.map((other) => fieldOf(other, name)),
+        depth + 1,
+      ),
+      false,
+    );
+  return nested("struct", Object.keys(value).flatMap(field));
+}
+
+/** One value that has all the fields that any of these has. */
+function together(values: readonly unknown[]): unknown {
+  const first = values.find((value) => value !== null);
+  if (Array.isArray(first)) return values.filter(Array.isArray).flat();
+  if (!isFields(first)) return first;
+  const byName = new Map<string, unknown[]>();
+  for (const [name, value] of values.filter(isFields).flatMap(Object.entries))
+    byName.get(name)?.push(value) ?? byName.set(name, [value]);
+  return Object.fromEntries([...byName].map(([name, some]) => [name, together(some)]));
+}

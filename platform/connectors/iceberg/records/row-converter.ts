@@ -1,0 +1,100 @@
+// Converts a record's value to a row of a table. Throws a DataError that names the field and both types if it does not fit.
+import { DataError, type Schema } from "@blumfeld/connect";
+import { isFields, typeOfValue as valueKind } from "@blumfeld/connect/data";
+import { unchanged } from "@blumfeld/iceberg";
+import { childrenOf, type Field, kindOf, type Row, type StructType, type Type } from "@blumfeld/iceberg/format";
+import { isOtherKind, primitiveConverter } from "./primitives.ts";
+
+export interface RowRules {
+  /** Names are equal if this makes the same of them. */
+  readonly nameKey: (name: string) => string;
+  /** Whether the table follows the records' schemas. Otherwise a user has chosen its types. */
+  readonly isEvolving: boolean;
+  /** Called for a field that has a value and no column. */
+  onUnknown(path: string, value: unknown): void;
+  /** Whether a value of the top level stands for that of the former row. */
+  readonly isPlaceholder?: ((value: unknown) => boolean) | undefined;
+}
+
+type Convert = (value: unknown) => unknown;
+
+export function rowConverter(type: StructType, schema: Schema | null, rules: RowRules): (value: unknown) => Row {
+  const convert = structConverter(type, schema, "", rules);
+  return (value) => (convert(value) as Row | undefined) ?? refuseValue(value);
+}
+
+export function refuseValue(value: unknown): never {
+  throw new DataError(
+    `the value is ${valueKind(value)}, and a table needs fields with values; use another converter, or the transform HoistField`,
+  );
+}
+
+function fieldConverter({ required, type }: Field, schema: Schema | null, path: string, rules: RowRules): Convert {
+  const convert = converter(type, schema, path, rules);
+  const absent = schema?.isOptional === false ? (schema.defaultValue ?? null) : null;
+  const column = typeof type === "string" ? type : kindOf(type);
+  return (given) => {
+    const value = given ?? absent;
+    if (value === null && !required) return null;
+    if (value === null)
+      throw new DataError(
+        `the field ${path} is null or missing, and its column is a required ${column}; make the column optional`,
+      );
+    const converted = convert(value);
+    if (converted !== undefined) return converted;
+    throw new DataError(
+      `the field ${path} has the type ${typeName(value, schema)}, and its column has the type ${column}, which cannot hold this value exactly; cast the field, or give it another name`,
+    );
+  };
+}
+
+function typeName(value: unknown, schema: Schema | null): string {
+  if (schema !== null) return schema.name === undefined ? schema.type : `${schema.type} (${schema.name})`;
+  return typeof value === "bigint"
+    ? "long"
+    : typeof value === "number"
+      ? "double"
+      : valueKind(value).replace(/^an? /, "");
+}
+
+function converter(type: Type, schema: Schema | null, path: string, rules: RowRules): Convert {
+  if (typeof type === "string")
+    return rules.isEvolving && schema !== null && isOtherKind(type, schema)
+      ? () => undefined
+      : primitiveConverter(type, schema);
+  if (type.type === "struct") return structConverter(type, schema, `${path}.`, rules);
+  const children = childrenOf(type);
+  const item = fieldConverter(children.at(-1)!, schema?.valueSchema ?? null, `${path}[]`, rules);
+  if (type.type === "list") return (value) => (Array.isArray(value) ? value.map(item) : undefined);
+  const key = fieldConverter(children[0]!, schema?.keySchema ?? null, `${path}.key`, rules);
+  return (value) =>
+    (value instanceof Map ? [...value] : isFields(value) ? Object.entries(value) : undefined)?.map((pair) => [
+      key(pair[0]),
+      item(pair[1]),
+    ]);
+}
+
+function structConverter({ fields }: StructType, schema: Schema | null, prefix: string, rules: RowRules): Convert {
+  const { nameKey } = rules;
+  const isPlaceholder = prefix === "" ? rules.isPlaceholder : undefined;
+  const places = new Map(fields.map(({ name }, at) => [nameKey(name), at]));
+  const schemas = new Map(schema?.fields?.map((field) => [nameKey(field.name), field.schema]));
+  const converters = fields.map((field) =>
+    fieldConverter(field, schemas.get(nameKey(field.name)) ?? schema?.valueSchema ?? null, prefix + field.name, rules),
+  );
+  const empty = fields.map((): unknown => null);
+  return (given) => {
+    const value: unknown = given instanceof Map ? Object.fromEntries(given) : given;
+    if (!isFields(value)) return undefined;
+    const row = empty.slice();
+    for (const name in value) {
+      const [at, member] = [places.get(nameKey(name)), value[name] ?? null];
+      if (member === null) continue;
+      if (at === undefined) rules.onUnknown(prefix + name, member);
+      else if (row[at] === null) row[at] = member;
+      else throw new DataError(`two fields have the column ${prefix}${fields[at]!.name}; rename one of them`);
+    }
+    for (let at = 0; at < row.length; at++) row[at] = isPlaceholder?.(row[at]) ? unchanged : converters[at]!(row[at]);
+    return row;
+  };
+}

@@ -1,0 +1,117 @@
+// Makes the rows and keys of one table schema from records, and says when the schema has to change for a record.
+import { DataError, type Schema, type SchemaAndValue } from "@blumfeld/connect";
+import { isFields, perSchema } from "@blumfeld/connect/data";
+import { unchanged } from "@blumfeld/iceberg";
+import {
+  allFields,
+  type Column,
+  columnsOf,
+  currentSchema,
+  evolvedSchema,
+  kindOf,
+  type Row,
+  type StructType,
+  selected,
+  type TableMetadata,
+  type Schema as TableSchema,
+  type Type,
+} from "@blumfeld/iceberg/format";
+import { type TypeRules, typeOfSchema, typeOfValue } from "./column-types.ts";
+import { type RowRules, refuseValue, rowConverter } from "./row-converter.ts";
+
+export type TableRules = RowRules & TypeRules;
+
+const fieldsMax = 2000;
+
+function bounded<Struct extends StructType>(struct: Struct): Struct {
+  const count = allFields(struct).length;
+  if (count <= fieldsMax) return struct;
+  throw new DataError(
+    `the table would have ${count} fields, and ${fieldsMax} are allowed; if the names are data, use JsonToMapTransform`,
+  );
+}
+
+/** The columns that a value needs. `others`: the values of the records around it. */
+export function wantedType(
+  { schema, value }: SchemaAndValue,
+  rules: TypeRules,
+  others: readonly unknown[],
+): StructType {
+  const type: Type | null = schema === null ? typeOfValue(value, others) : typeOfSchema(schema, rules);
+  return type !== null && kindOf(type) === "struct" ? bounded(type as StructType) : refuseValue(value);
+}
+
+/** Like `perSchema`, also for values without a schema. */
+function prepared<Prepared>(prepare: (schema: Schema | null) => Prepared): (schema: Schema | null) => Prepared {
+  const [known, without] = [perSchema(prepare), prepare(null)];
+  return (schema) => (schema === null ? without : known(schema));
+}
+
+export class TableRows {
+  readonly #metadata: TableMetadata;
+  readonly #rules: TableRules;
+  readonly #rows: (schema: Schema | null) => (value: unknown) => Row;
+  readonly #keys: (schema: Schema | null) => (value: unknown) => Row;
+  readonly #fitting = new WeakSet<Schema>();
+  /** The key columns in a row, and in a key by itself. */
+  readonly #keyInRow: readonly Column[];
+  readonly #keyColumns: readonly Column[];
+  #hasNewField = false;
+
+  constructor(metadata: TableMetadata, rules: TableRules, keyIds: readonly number[]) {
+    const type = currentSchema(metadata);
+    const keyType = selected(type, keyIds);
+    const onUnknown = (path: string, value: unknown): void => {
+      if (rules.isEvolving) this.#hasNewField ||= typeOfValue(value) !== null;
+      else rules.onUnknown(path, value);
+    };
+    this.#metadata = metadata;
+    this.#rules = rules;
+    this.#rows = prepared((schema) => rowConverter(type, schema, { ...rules, onUnknown }));
+    this.#keys = prepared((schema) =>
+      rowConverter(keyType, schema, { nameKey: rules.nameKey, isEvolving: false, onUnknown() {} }),
+    );
+    this.#keyInRow = columnsOf(type).filter(({ id }) => keyIds.includes(id));
+    this.#keyColumns = columnsOf(keyType);
+  }
+
+  /** Null if the table's schema has to change first. */
+  rowOf(data: SchemaAndValue): Row | null {
+    const { schema, value } = data;
+    const needsChange = (): boolean => this.#rules.isEvolving && this.evolved(this.#metadata, data, []) !== null;
+    if (schema !== null && !this.#fitting.has(schema)) {
+      if (needsChange()) return null;
+      this.#fitting.add(schema);
+    }
+    this.#hasNewField = false;
+    let row: Row;
+    try {
+      row = this.#rows(schema)(value);
+    } catch (error) {
+      if (schema === null && needsChange()) return null;
+      throw error;
+    }
+    return this.#hasNewField ? null : withKey(row, this.#keyInRow);
+  }
+
+  /** The schema that this metadata needs for the value. Throws if the value would not fit that either. */
+  evolved(metadata: TableMetadata, data: SchemaAndValue, others: readonly unknown[]): TableSchema | null {
+    const rules = { ...this.#rules, isInferred: data.schema === null, onUnknown() {} };
+    const schema = evolvedSchema(metadata, wantedType(data, rules, others), rules);
+    if (schema !== null) rowConverter(bounded(schema), data.schema, rules)(data.value);
+    return schema;
+  }
+
+  /** The key in a row or in a record's key. A key that is not a struct is the value of the only key column. */
+  keyOf({ schema, value }: SchemaAndValue): Row {
+    if (isFields(value) || value instanceof Map) return withKey(this.#keys(schema)(value), this.#keyColumns);
+    return withKey(this.#keys(null)({ [this.#keyColumns[0]!.name]: value }), this.#keyColumns);
+  }
+}
+
+function withKey(row: Row, columns: readonly Column[]): Row {
+  for (const { name, read } of columns)
+    if ((read(row) ?? unchanged) === unchanged)
+      throw new DataError(`the key column ${name} has no value, so the record names no row`);
+  return row;
+}

@@ -1,0 +1,288 @@
+// A task of the Iceberg sink. Whatever goes wrong, it drops what it has not committed and reads again from the offsets
+// in its tables. Only a commit that fails is tried again as it is.
+import {
+  DataError,
+  RecordFailure,
+  RetriableError,
+  type SinkRecord,
+  type SinkTask,
+  type TopicPartition,
+} from "@blumfeld/connect";
+import { mebibyte, withJitter } from "@blumfeld/core/base";
+import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
+import type { Lake } from "./lake.ts";
+import { appended, type Change, keyedChange } from "./records/change.ts";
+import { router } from "./routes.ts";
+import { isKeyed } from "./settings.ts";
+import { type Context, TableSink } from "./table-sink.ts";
+import { type Input, Target } from "./target.ts";
+
+const tablesMax = 1000;
+const heldBytesMax = 32 * mebibyte;
+
+export class IcebergSinkTask implements SinkTask {
+  readonly #context: Context;
+  readonly #lake: Lake;
+  readonly #route: (record: SinkRecord) => readonly string[];
+  readonly #changeOf: (record: SinkRecord) => Change | null;
+  readonly #targets = new Map<string, Target>();
+  /** By topic and partition. */
+  #inputs = new Map<string, Input[]>();
+  #hasOnePartition: (topic: string) => boolean = () => true;
+  #state: "rewinding" | "writing" | "committing" = "rewinding";
+  #commitDueMs = 0;
+  #hasFailed = false;
+
+  constructor(context: Context, lake: Lake) {
+    const { settings } = context;
+    const cdcField = settings.get("iceberg.tables.cdc-field") ?? "";
+    this.#context = context;
+    this.#lake = lake;
+    this.#route = router(context);
+    this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
+    for (const name of settings.get("iceberg.tables"))
+      this.#targets.set(name, new Target(new TableSink(name, context, lake)));
+  }
+
+  async open(partitions: readonly TopicPartition[]): Promise<void> {
+    await this.close();
+    // The worker may hold records of the partitions that the task has kept. Only a `put` can reject these.
+    if (partitions.length < this.#context.assignment().length) return;
+    // After a RetriableError, the worker would not call `open` again. The next `put` meets the error, if it lasts.
+    await this.put([]).catch((error: unknown) => (error instanceof RetriableError ? undefined : Promise.reject(error)));
+  }
+
+  async put(records: readonly SinkRecord[]): Promise<void> {
+    try {
+      if (this.#state === "committing") await this.#commit();
+      if (this.#state === "rewinding") return await this.#rewind(records);
+      await this.#write(records);
+      const isOverdue = [...this.#targets.values()].some(({ sink }) => sink.writer?.isOverdue);
+      if (isOverdue || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
+    } catch (cause) {
+      if (this.#state === "writing") this.#state = "rewinding";
+      if (cause instanceof LakeUnavailable) throw new RetriableError(cause.message, { cause });
+      this.#hasFailed ||= !(cause instanceof RetriableError);
+      throw cause instanceof TableProblem ? new RecordFailure(cause.message, { cause }) : cause;
+    }
+  }
+
+  /** Returns the tables' offsets, so that the group's lag is theirs. */
+  async preCommit(taken: ReadonlyMap<TopicPartition, number>): Promise<ReadonlyMap<TopicPartition, number>> {
+    const { signal, worker } = this.#context;
+    const inputOf = ({ partition, topic }: TopicPartition) => this.#inputs.get(topic)?.[partition];
+    // The worker also counts the records that a converter has refused or a transform has dropped.
+    if (this.#state === "writing")
+      for (const [partition, offset] of taken) {
+        const input = inputOf(partition);
+        if (input !== undefined) advance(input, offset, offset);
+      }
+    if (worker === undefined) await this.#commit();
+    else if (signal.aborted) await this.close();
+    return new Map(
+      [...taken].flatMap(([partition, offset]) => {
+        const stored = inputOf(partition)?.stored ?? null;
+        return stored === null ? [] : [[partition, Math.min(stored, offset)]];
+      }),
+    );
+  }
+
+  /** Commits for all partitions, because their rows share files. If another task was first, the table refuses that. */
+  async close(): Promise<void> {
+    try {
+      if (this.#state !== "rewinding") await this.#commit();
+    } catch (error) {
+      this.#context.logger.warn({ error: String(error) }, "the last records were not committed, and are read again");
+    }
+    this.#state = "rewinding";
+  }
+
+  async stop(): Promise<void> {
+    try {
+      for (const target of this.#targets.values())
+        await target.drop().finally(() => target.sink.close(!this.#hasFailed));
+    } finally {
+      this.#lake.close();
+    }
+  }
+
+  get #allInputs(): Input[] {
+    return [...this.#inputs.values()].flat();
+  }
+
+  /** Returns the names that the partitions have in a table. That of a topic which was made again is new. */
+  async #namesOf(partitions: readonly TopicPartition[]): Promise<string[]> {
+    const topics = await this.#context.worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
+    this.#hasOnePartition = (topic) => (topics?.get(topic)?.partitionCount ?? 1) === 1;
+    return partitions.map(({ partition, topic }) => {
+      if (topics?.has(topic) === false) throw new RetriableError(`the topic ${topic} does not exist`);
+      return `${topic}/${topics?.get(topic)?.id ?? ""}/${partition}`;
+    });
+  }
+
+  /** Seeks to the first record that any table lacks. `unread`: the records of this `put`, which are not taken. */
+  async #rewind(unread: readonly SinkRecord[]): Promise<void> {
+    const { settings, worker } = this.#context;
+    const partitions = this.#context.assignment();
+    const targets = [...this.#targets.values()];
+    for (const target of targets) {
+      await target.reset(this.#lake.clock.wallMs());
+      if (target.sink.writer === null && !settings.get("iceberg.tables.dynamic-enabled"))
+        this.#expectCreation(target, TableProblem);
+    }
+    const names = await this.#namesOf(partitions);
+    const ofGroup = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
+    const known = [
+      ...this.#allInputs.map(({ name }) => name),
+      ...targets.flatMap(({ offsets }) => [...offsets.keys()]),
+    ];
+    const inputs = new Map<string, Input[]>();
+    for (const [at, { partition, topic }] of partitions.entries()) {
+      const name = names[at]!;
+      const former = this.#inputs.get(topic)?.[partition];
+      const isRemade =
+        !known.includes(name) &&
+        known.some((one) => one.startsWith(`${topic}/`) && !one.startsWith(name.replace(/\d+$/, "")));
+      const first = unread.find(({ original }) => original.topic === topic && original.partition === partition)
+        ?.original.offset;
+      // Where a table begins that has no offset yet, or that no record has named yet.
+      const otherwise = isRemade
+        ? 0
+        : ((former?.name === name ? former.stored : null) ??
+          ofGroup[at] ??
+          lowest([first, ...targets.map(({ starts }) => starts.get(name))]));
+      const start = lowest([
+        settings.get("iceberg.tables.dynamic-enabled") ? otherwise : null,
+        ...targets.map(({ offsets }) => offsets.get(name) ?? otherwise),
+      ]);
+      if (start !== null) this.#context.seek(partitions[at]!, start);
+      if (!inputs.has(topic)) inputs.set(topic, []);
+      inputs.get(topic)![partition] = { topic, partition, name, stored: start, position: start };
+    }
+    this.#inputs = inputs;
+    this.#state = "writing";
+    // Each task has its own moment in the interval, so that few commits meet.
+    this.#commitDueMs = this.#lake.clock.monotonicMs() + withJitter(this.#intervalMs * 0.75, this.#lake.random, 1 / 3);
+  }
+
+  get #intervalMs(): number {
+    return this.#context.settings.get("iceberg.control.commit.interval-ms");
+  }
+
+  async #write(records: readonly SinkRecord[]): Promise<void> {
+    const others = (): unknown[] =>
+      records.flatMap(({ value }) => [value, (value as { after?: unknown } | null)?.after]);
+    const reports: Promise<void>[] = [];
+    // If the next records fail, those of every partition must come again.
+    for (const { original } of records)
+      advance(this.#inputs.get(original.topic)![original.partition]!, original.offset, 0);
+    for (const record of records) {
+      const { offset, partition, topic } = record.original;
+      const input = this.#inputs.get(topic)![partition]!;
+      if (offset < input.position!) continue;
+      let names: readonly string[] = [];
+      try {
+        names = this.#route(record);
+      } catch (error) {
+        reports.push(this.#refuse(record, "any table", error));
+      }
+      for (const name of names)
+        try {
+          const work = this.#apply(this.#targets.get(name) ?? (await this.#addTarget(name)), input, record, others);
+          if (work !== null) await work;
+        } catch (error) {
+          reports.push(this.#refuse(record, name, error));
+        }
+      input.position = offset + 1;
+    }
+    // The offsets may pass a refused record only when its dead letter is stored.
+    await Promise.all(reports);
+    const writers = [...this.#targets.values()]
+      .flatMap(({ sink }) => sink.writer ?? [])
+      .sort((one, other) => one.heldBytes - other.heldBytes);
+    while (writers.reduce((sum, writer) => sum + writer.heldBytes, 0) > heldBytesMax) await writers.pop()!.write(0);
+  }
+
+  #apply(target: Target, input: Input, record: SinkRecord, others: () => unknown[]): Promise<void> | null {
+    if (record.original.offset < (target.offsets.get(input.name) ?? 0)) return null;
+    target.isTouched = true;
+    const change = this.#changeOf(record);
+    if (change === null) return null;
+    if (target.sink.writer === null)
+      return this.#create(target, record, change, others).then(async () => {
+        if (target.sink.writer !== null) await this.#apply(target, input, record, others);
+      });
+    if (change.operation === "truncate" && !this.#hasOnePartition(input.topic))
+      throw new DataError(
+        "a truncation has no order among the records of several partitions; give the topic one partition",
+      );
+    target.newestRecordMs = Math.max(target.newestRecordMs, record.timestamp ?? 0);
+    return target.sink.apply(record, change, others);
+  }
+
+  async #create(target: Target, record: SinkRecord, change: Change, others: () => unknown[]): Promise<void> {
+    this.#expectCreation(target, DataError);
+    if (change.operation === "write") await target.sink.create(record, change, others());
+    await target.reset(this.#lake.clock.wallMs());
+    if (target.sink.writer === null && change.operation === "write")
+      throw new LakeUnavailable(`the new table ${target.sink.name} cannot be loaded yet`);
+  }
+
+  #expectCreation({ sink }: Target, Failure: new (message: string) => Error): void {
+    if (!this.#context.settings.get("iceberg.tables.auto-create-enabled"))
+      throw new Failure(
+        `the table ${sink.name} does not exist; create it, or set iceberg.tables.auto-create-enabled=true`,
+      );
+  }
+
+  async #addTarget(name: string): Promise<Target> {
+    if (this.#targets.size >= tablesMax)
+      for (const [other, { sink }] of this.#targets) if (sink.writer === null) this.#targets.delete(other);
+    if (this.#targets.size >= tablesMax)
+      throw new TableProblem(
+        `a task writes at most ${tablesMax} tables; check iceberg.tables.route-field, or add tasks`,
+      );
+    const target = new Target(new TableSink(name, this.#context, this.#lake));
+    await target.reset(this.#lake.clock.wallMs());
+    this.#targets.set(name, target);
+    return target;
+  }
+
+  #refuse(record: SinkRecord, table: string, cause: unknown): Promise<void> {
+    if (!(cause instanceof DataError)) throw cause;
+    const { config, logger, report } = this.#context;
+    const { offset, partition, topic } = record.original;
+    const error = new DataError(
+      `the record ${topic}-${partition} at offset ${offset} does not fit ${table}: ${cause.message}`,
+    );
+    if (report !== null) return report(record, error);
+    if (config["errors.tolerance"]?.trim().toLowerCase() !== "all") throw new RecordFailure(error.message);
+    return Promise.resolve(logger.warn({ error: error.message }, "a record was skipped"));
+  }
+
+  async #commit(): Promise<void> {
+    const { clock, logger } = this.#lake;
+    const [inputs, targets] = [this.#allInputs, [...this.#targets.values()]];
+    this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
+    if (this.#state === "writing")
+      for (const target of targets) await target.seal(inputs, clock.wallMs(), targets.length === 1);
+    this.#state = "committing";
+    let isInStep = (await this.#namesOf(inputs)).every((name, at) => name === inputs[at]!.name);
+    for (const target of targets) isInStep &&= await target.commit(inputs, clock.wallMs());
+    this.#state = isInStep ? "writing" : "rewinding";
+    if (!isInStep) return logger.info({}, "a table has other offsets than this task, which continues at the table's");
+    for (const input of inputs) input.stored = input.position;
+    this.#context.requestCommit();
+    for (const target of targets) if (target.isMaintainedBy(inputs)) void target.sink.maintenance?.run();
+  }
+}
+
+function advance(input: Input, start: number, position: number): void {
+  input.stored ??= start;
+  input.position = Math.max(input.position ?? start, position);
+}
+
+function lowest(offsets: readonly (number | null | undefined)[]): number | null {
+  const known = offsets.filter((offset) => typeof offset === "number");
+  return known.length === 0 ? null : Math.min(...known);
+}

@@ -1,0 +1,57 @@
+// Avro files whose fields have Iceberg's ids, as manifests and manifest lists are.
+import { RecentMap } from "@blumfeld/core/base";
+import { ByteQueue, ContainerWriter, readHeader, readValues } from "@blumfeld/file-formats/avro-container";
+import { type AvroCodec, parseAvro } from "@blumfeld/schemas";
+import { type Properties, type Store, TableProblem } from "../format/index.ts";
+
+export const field = (id: number, name: string, type: unknown) => ({ name, type, "field-id": id });
+export const optional = (id: number, name: string, type: unknown) => ({
+  ...field(id, name, ["null", type]),
+  default: null,
+});
+export const record = (name: string, fields: readonly object[]) => ({ type: "record", name, fields });
+export const list = (id: number, items: unknown) => ({ type: "array", items, "element-id": id });
+
+const codecs = new RecentMap<string, AvroCodec>(16);
+
+function codecOf(schema: string): AvroCodec {
+  const codec = codecs.get(schema) ?? parseAvro(schema, [], { isNew: false }).codec({ logicalTypes: false });
+  codecs.set(schema, codec);
+  return codec;
+}
+
+export async function encodeAvro(
+  schema: object,
+  values: readonly object[],
+  location: string,
+  properties: Properties,
+): Promise<Buffer> {
+  const text = JSON.stringify(schema);
+  const codec = codecOf(text);
+  // A few entries are smaller than the schema in the header, which is never compressed.
+  const file = new ContainerWriter(text, values.length > 100 ? "deflate" : "null", location, properties);
+  const pieces: Uint8Array[] = [];
+  for (const value of values) {
+    file.add(codec.encode(value));
+    if (file.isFull) pieces.push(...(await file.encode()));
+  }
+  return Buffer.concat([...pieces, ...(await file.encode())]);
+}
+
+export async function readAvro<Value>(store: Store, location: string): Promise<Value[]> {
+  const whole = await store.read(location);
+  const bytes = new ByteQueue(
+    (async function* () {
+      yield whole;
+    })(),
+  );
+  try {
+    const header = await readHeader(bytes, "restore it, or roll the table back");
+    const codec = codecOf(`{"type":"array","items":${header.schema}}`);
+    const blocks: (readonly unknown[])[] = [];
+    while (await bytes.hasMore()) blocks.push(await readValues(bytes, header, codec));
+    return blocks.flat() as Value[];
+  } catch (cause) {
+    throw new TableProblem(`${location} ${(cause as Error).message}`, { cause });
+  }
+}

@@ -1,0 +1,137 @@
+// Reads a table's Parquet files, whoever wrote them. Columns are found by their ids, and arrive in today's types.
+import { codecByName } from "@blumfeld/core/compression";
+import {
+  type Compressors,
+  type FileMetaData,
+  parquetMetadataAsync,
+  parquetRead,
+  parquetSchema,
+  type SchemaTree,
+} from "hyparquet";
+import {
+  childrenOf,
+  type Field,
+  type Row,
+  type Store,
+  type StructType,
+  TableProblem,
+  type Type,
+} from "../format/index.ts";
+import { storedValueReader } from "../format/values.ts";
+import type { ContentFile } from "./manifest.ts";
+
+/** Other writers' row groups have millions of rows, which are decoded in parts. */
+const partRowsMax = 100_000;
+
+const inflater = (name: "gzip" | "zstd") => (input: Uint8Array, outputBytesMax: number) => {
+  const bytes = outputBytesMax === 0 ? Buffer.alloc(0) : codecByName(name)!.decompress(input, { outputBytesMax });
+  if (bytes instanceof Uint8Array) return new Uint8Array(bytes);
+  throw new TableProblem(`a page of a Parquet file cannot be read: ${bytes}`);
+};
+const compressors: Compressors = { GZIP: inflater("gzip"), ZSTD: inflater("zstd") };
+/** The library's own decoder drops a byte order mark. */
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+const parsers = { stringFromBytes: (bytes: Uint8Array) => decoder.decode(bytes) };
+
+/**
+ * Removes what the types mean, because the library would make doubles of decimals, milliseconds of microseconds and
+ * strings of a map's keys. It also trips over names with dots, so each element gets a number.
+ */
+function makePlain(metadata: FileMetaData): SchemaTree {
+  const paths = new Map<string, string[]>();
+  const schema: FileMetaData["schema"] = [];
+  const visit = ({ children, element, path }: SchemaTree, above: readonly string[]): void => {
+    const { converted_type: converted, logical_type: logical, ...physical } = element;
+    const name = `c${schema.length}`;
+    schema.push({
+      ...physical,
+      name,
+      ...((converted === "UTF8" || logical?.type === "STRING") && { converted_type: "UTF8" }),
+    });
+    const own = path.length === 0 ? [] : [...above, name];
+    paths.set(JSON.stringify(path), own);
+    for (const child of children) visit(child, own);
+  };
+  visit(parquetSchema(metadata), []);
+  metadata.schema = schema;
+  for (const { meta_data: column } of metadata.row_groups.flatMap(({ columns }) => columns))
+    column!.path_in_schema = paths.get(JSON.stringify(column!.path_in_schema))!;
+  return parquetSchema({ schema });
+}
+
+type Reader = (stored: unknown) => unknown;
+type Members = Readonly<Record<string, unknown>>;
+
+function memberReader({ id, type }: Field, parent: SchemaTree): Reader {
+  const node = parent.children.find(({ element }) => element.field_id === id);
+  if (node === undefined) return () => null;
+  const [read, { name }] = [valueReader(type, node), node.element];
+  return (members) => {
+    const stored = (members as Members)[name] ?? null;
+    return stored === null ? null : read(stored);
+  };
+}
+
+function valueReader(type: Type, node: SchemaTree): Reader {
+  if (typeof type === "string") return storedValueReader(type);
+  const group = type.type === "struct" ? node : node.children[0]!;
+  const members = childrenOf(type).map((field) => memberReader(field, group));
+  const row: Reader = (stored) => members.map((read) => read(stored));
+  if (type.type === "struct") return row;
+  const item = type.type === "list" ? members[0]! : row;
+  return (stored) => ((stored as Members)[group.element.name] as unknown[]).map(item);
+}
+
+/** Whether an element is stored in a way that Iceberg's specification does not have, as in imported files. */
+const isForeign = ({ converted_type, field_id, logical_type, num_children, type }: SchemaTree["element"]): boolean =>
+  type === "INT96" ||
+  (!num_children && field_id === undefined) ||
+  /MILLIS|NANOS|UINT_(32|64)/.test(`${converted_type} ${JSON.stringify(logical_type)}`);
+
+/** Yields the rows in parts, each with the position of its first row. `isWanted` lets it skip parts. */
+export async function* readRows(
+  store: Store,
+  { file_format: format, file_path: path, file_size_in_bytes: byteLength }: ContentFile,
+  schema: StructType,
+  isWanted: (start: number, end: number) => boolean = () => true,
+): AsyncGenerator<{ readonly start: number; readonly rows: readonly Row[] }> {
+  const unreadable = (why: string) =>
+    new TableProblem(`${path} ${why}; rewrite it as Parquet, for example with Spark's rewrite_data_files`);
+  if (format.toUpperCase() !== "PARQUET") throw unreadable(`has the format ${format}`);
+  const slice = async (start: number, end = byteLength) =>
+    new Uint8Array(await store.read(path, { start, end })).buffer;
+  const file = { byteLength, slice };
+  const metadata = await parquetMetadataAsync(file, { initialFetchSize: 64 * 1024 });
+  if (metadata.schema.some(isForeign)) throw unreadable("has columns without ids, or of types that are not Iceberg's");
+  const root = makePlain(metadata);
+  const read = valueReader(schema, root);
+  const used = root.children.filter(({ element }) => schema.fields.some(({ id }) => id === element.field_id));
+  const options = {
+    file,
+    metadata,
+    compressors,
+    parsers,
+    utf8: false,
+    useOffsetIndex: true,
+    columns: used.map(({ element }) => element.name),
+  };
+  let start = 0;
+  for (const group of metadata.row_groups) {
+    for (
+      const groupEnd = start + Number(group.num_rows);
+      start < groupEnd;
+      start = Math.min(start + partRowsMax, groupEnd)
+    ) {
+      const rowEnd = Math.min(start + partRowsMax, groupEnd);
+      if (!isWanted(start, rowEnd)) continue;
+      let rows: Row[] = [];
+      const onComplete = (stored: unknown[]): void => {
+        rows = stored.map(read) as Row[];
+      };
+      await parquetRead({ ...options, rowStart: start, rowEnd, rowFormat: "object", onComplete });
+      if (rows.length !== rowEnd - start)
+        throw unreadable(`has ${rows.length} rows where it announces ${rowEnd - start}`);
+      yield { start, rows };
+    }
+  }
+}

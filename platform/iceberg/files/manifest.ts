@@ -1,0 +1,204 @@
+// Manifests: lists of data files or of delete files, with each file's partition and bounds.
+import { bytesOfInteger } from "@blumfeld/core/java";
+import { writeExact } from "@blumfeld/core/json";
+import {
+  currentSchema,
+  decimalBytes,
+  kindOf,
+  type LoadedTable,
+  parametersOf,
+  partitionTypes,
+  type Row,
+  type SnapshotId,
+  specOf,
+  type TableMetadata,
+  writeWhole,
+} from "../format/index.ts";
+import { storedValueReader, ValueRange, valueBytes } from "../format/values.ts";
+import { encodeAvro, field, list, optional, readAvro, record } from "./avro-file.ts";
+import type { Manifest } from "./manifest-list.ts";
+
+export const contents = { rows: 0, positionDeletes: 1, equalityDeletes: 2 } as const;
+export const statuses = { existing: 0, added: 1, deleted: 2 } as const;
+
+export type ByColumn<Value> = readonly { readonly key: number; readonly value: Value }[];
+
+/** A partition of a table. */
+export interface Partition {
+  readonly specId: number;
+  readonly partition: Row;
+}
+
+/** A data file or a delete file. */
+export interface ContentFile extends Partition {
+  readonly content: number;
+  readonly file_path: string;
+  readonly file_format: string;
+  readonly record_count: number;
+  readonly file_size_in_bytes: number;
+  readonly value_counts?: ByColumn<number> | null;
+  readonly null_value_counts?: ByColumn<number> | null;
+  readonly nan_value_counts?: ByColumn<number> | null;
+  readonly lower_bounds?: ByColumn<Uint8Array> | null;
+  readonly upper_bounds?: ByColumn<Uint8Array> | null;
+  /** The data file whose rows a delete file deletes, if there is only one. */
+  readonly referenced_data_file?: string | null;
+}
+
+/** A null stands for the value of the snapshot that adds the manifest, so a repeated commit can use it again. */
+export interface Entry {
+  readonly status: number;
+  readonly snapshot_id: SnapshotId | null;
+  readonly sequence_number: number | null;
+  readonly file_sequence_number: number | null;
+  readonly data_file: ContentFile;
+}
+
+/** A manifest that no snapshot has yet. Its lowest sequence number is infinite if all its files are new. */
+export type NewManifest = Omit<Manifest, "sequence_number" | "added_snapshot_id">;
+
+const byColumn = (id: number, name: string, keyId: number, type: string) =>
+  optional(id, name, {
+    type: "array",
+    logicalType: "map",
+    items: record(`k${keyId}_v${keyId + 1}`, [field(keyId, "key", "int"), field(keyId + 1, "value", type)]),
+  });
+
+const entrySchema = (partition: readonly object[]) =>
+  record("manifest_entry", [
+    field(0, "status", "int"),
+    optional(1, "snapshot_id", "long"),
+    optional(3, "sequence_number", "long"),
+    optional(4, "file_sequence_number", "long"),
+    field(
+      2,
+      "data_file",
+      record("r2", [
+        field(134, "content", "int"),
+        field(100, "file_path", "string"),
+        field(101, "file_format", "string"),
+        field(102, "partition", record("r102", partition)),
+        field(103, "record_count", "long"),
+        field(104, "file_size_in_bytes", "long"),
+        byColumn(108, "column_sizes", 117, "long"),
+        byColumn(109, "value_counts", 119, "long"),
+        byColumn(110, "null_value_counts", 121, "long"),
+        byColumn(137, "nan_value_counts", 138, "long"),
+        byColumn(125, "lower_bounds", 126, "bytes"),
+        byColumn(128, "upper_bounds", 129, "bytes"),
+        optional(131, "key_metadata", "bytes"),
+        optional(132, "split_offsets", list(133, "long")),
+        optional(135, "equality_ids", list(136, "int")),
+        optional(140, "sort_order_id", "int"),
+        optional(143, "referenced_data_file", "string"),
+      ]),
+    ),
+  ]);
+
+function avroType(type: string, name: string): unknown {
+  const [size = 16, scale] = parametersOf(type);
+  const types: Readonly<Record<string, unknown>> = {
+    binary: "bytes",
+    date: { type: "int", logicalType: "date" },
+    time: { type: "long", logicalType: "time-micros" },
+    timestamp: { type: "long", logicalType: "timestamp-micros", "adjust-to-utc": false },
+    timestamptz: { type: "long", logicalType: "timestamp-micros", "adjust-to-utc": true },
+    fixed: { type: "fixed", name, size },
+    uuid: { type: "fixed", name, size, logicalType: "uuid" },
+    decimal: { type: "fixed", name, size: decimalBytes(size), logicalType: "decimal", precision: size, scale },
+  };
+  return types[kindOf(type)] ?? type;
+}
+
+const avroValue = (type: string, value: unknown): unknown =>
+  value !== null && kindOf(type) === "decimal"
+    ? bytesOfInteger(value as bigint, decimalBytes(parametersOf(type)[0]!))
+    : value;
+
+const avroName = (name: string): string =>
+  name.replace(/\W/g, (unit) => `_x${unit.charCodeAt(0).toString(16).toUpperCase()}`).replace(/^\d/, "_$&");
+
+const typesOf = (metadata: TableMetadata, specId: number): string[] =>
+  partitionTypes(specOf(metadata, specId), [currentSchema(metadata), ...metadata.schemas.toReversed()]);
+
+function summaryOf(type: string, values: readonly unknown[]): object {
+  const range = new ValueRange();
+  for (const value of values) range.add(value);
+  const bound = (value: unknown) => (value === null ? null : valueBytes(type, value));
+  return {
+    contains_null: range.nulls > 0,
+    contains_nan: range.nans > 0,
+    lower_bound: bound(range.lowest),
+    upper_bound: bound(range.highest),
+  };
+}
+
+/** The entries must have one partition spec, and be all of data files or all of delete files. */
+export async function writeManifest(
+  { metadata, store }: LoadedTable,
+  location: string,
+  entries: readonly Entry[],
+): Promise<NewManifest> {
+  const { content, specId } = entries[0]!.data_file;
+  const [{ fields }, types] = [specOf(metadata, specId), typesOf(metadata, specId)];
+  const partition = fields.map(({ "field-id": id, name }, at) =>
+    optional(id, avroName(name), avroType(types[at]!, `f${id}`)),
+  );
+  const stored = entries.map(({ data_file: file, ...entry }) => {
+    const values = partition.map(({ name }, at) => [name, avroValue(types[at]!, file.partition[at])]);
+    return { ...entry, data_file: { ...file, partition: Object.fromEntries(values) } };
+  });
+  const bytes = await encodeAvro(entrySchema(partition), stored, location, {
+    schema: writeExact(currentSchema(metadata)),
+    "schema-id": String(metadata["current-schema-id"]),
+    "partition-spec": JSON.stringify(fields),
+    "partition-spec-id": String(specId),
+    "format-version": "2",
+    content: content === contents.rows ? "data" : "deletes",
+  });
+  await writeWhole(store, location, bytes);
+  const [existing = [], added = [], deleted = []] = Object.values(statuses).map((one) =>
+    entries.filter(({ status }) => status === one),
+  );
+  const rows = (some: readonly Entry[]): number => some.reduce((sum, entry) => sum + entry.data_file.record_count, 0);
+  return {
+    manifest_path: location,
+    manifest_length: bytes.length,
+    partition_spec_id: specId,
+    content: Math.min(content, 1),
+    min_sequence_number: Math.min(...existing.map((entry) => entry.sequence_number!)),
+    added_files_count: added.length,
+    existing_files_count: existing.length,
+    deleted_files_count: deleted.length,
+    added_rows_count: rows(added),
+    existing_rows_count: rows(existing),
+    deleted_rows_count: rows(deleted),
+    partitions: types.map((type, at) =>
+      summaryOf(
+        type,
+        entries.map((entry) => entry.data_file.partition[at]),
+      ),
+    ),
+  };
+}
+
+/** The entries of the files that are not deleted, with the values that they inherit. */
+export async function readManifest({ metadata, store }: LoadedTable, manifest: Manifest): Promise<Entry[]> {
+  const specId = manifest.partition_spec_id;
+  const readers = typesOf(metadata, specId).map(storedValueReader);
+  const entries = await readAvro<Entry>(store, manifest.manifest_path);
+  return entries
+    .filter(({ status }) => status !== statuses.deleted)
+    .map(({ data_file: file, ...entry }) => ({
+      status: entry.status,
+      snapshot_id: entry.snapshot_id ?? manifest.added_snapshot_id,
+      sequence_number: entry.sequence_number ?? manifest.sequence_number,
+      file_sequence_number: entry.file_sequence_number ?? manifest.sequence_number,
+      data_file: {
+        ...file,
+        specId,
+        content: file.content ?? contents.rows,
+        partition: Object.values(file.partition).map((value, at) => (value === null ? null : readers[at]!(value))),
+      },
+    }));
+}

@@ -1,0 +1,68 @@
+// Schema evolution: the changes that let a table hold rows of another type, and that keep all its files readable.
+import { isDeepStrictEqual } from "node:util";
+import { currentSchema, type TableMetadata } from "./metadata.ts";
+import {
+  allFields,
+  childrenOf,
+  type Field,
+  kindOf,
+  nestedType,
+  parametersOf,
+  renumbered,
+  type Schema,
+  type StructType,
+  type Type,
+} from "./types.ts";
+
+function widened(have: string, want: string): string {
+  if ((have === "int" && want === "long") || (have === "float" && want === "double")) return want;
+  if (kindOf(have) !== "decimal" || kindOf(want) !== "decimal") return have;
+  const [[digits, scale], [wantedDigits, wantedScale]] = [parametersOf(have), parametersOf(want)];
+  return scale === wantedScale && wantedDigits! > digits! ? want : have;
+}
+
+export interface EvolutionRules {
+  /** Names are equal if this makes the same of them. */
+  readonly nameKey: (name: string) => string;
+  /** Whether the wanted type is only a guess from one value. The fields that it has then stay required. */
+  readonly isInferred: boolean;
+}
+
+/**
+ * Adds the columns that `wanted` has, widens types, and makes optional what it lacks. Other differences stay: a value
+ * that does not fit is refused when it is written. Null if nothing changes. The ids in `wanted` mean nothing.
+ */
+export function evolvedSchema(
+  metadata: TableMetadata,
+  wanted: StructType,
+  { isInferred, nameKey }: EvolutionRules,
+): Schema | null {
+  const schema = currentSchema(metadata);
+  const identifiers = schema["identifier-field-ids"] ?? [];
+  let lastId = metadata["last-column-id"];
+  const field = (have: Field, want: Field | undefined): Field => {
+    const identifies = [have, ...allFields(have.type)].some(({ id }) => identifiers.includes(id));
+    const required = have.required && (identifies || (want !== undefined && (want.required || isInferred)));
+    return { ...have, required, type: want === undefined ? have.type : merged(have.type, want.type) };
+  };
+  const merged = (have: Type, want: Type): Type => {
+    if (typeof have === "string") return typeof want === "string" ? widened(have, want) : have;
+    if (have.type !== kindOf(want)) return have;
+    const others = new Map(childrenOf(want).map((one) => [nameKey(one.name), one]));
+    const kept = childrenOf(have).map((one, at) => {
+      const other = others.get(nameKey(one.name));
+      others.delete(nameKey(one.name));
+      return have.type === "map" && at === 0 ? one : field(one, other);
+    });
+    const added = [...others.values()].map((one) => ({
+      ...one,
+      required: false,
+      id: ++lastId,
+      type: renumbered(one.type, () => ++lastId),
+    }));
+    return nestedType(have.type, [...kept, ...added]);
+  };
+  const { fields } = merged(schema, wanted) as StructType;
+  if (isDeepStrictEqual(fields, schema.fields)) return null;
+  return { ...schema, "schema-id": Math.max(...metadata.schemas.map((one) => one["schema-id"]!)) + 1, fields };
+}

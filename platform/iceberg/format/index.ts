@@ -1,0 +1,9 @@
+// The metadata of tables, and the ports. Catalogs and their clients need only this part, which loads no file format.
+export * from "./evolution.ts";
+export * from "./metadata.ts";
+export * from "./new-table.ts";
+export * from "./partitions.ts";
+export * from "./ports.ts";
+export * from "./requirements.ts";
+export * from "./types.ts";
+export * from "./updates.ts";

@@ -1,0 +1,51 @@
+// The first metadata of a table. The catalog gives the columns their ids, whatever the request says.
+import {
+  blankMetadata,
+  numberProperty,
+  type PartitionSpec,
+  type Properties,
+  type SortOrder,
+  type TableMetadata,
+} from "./metadata.ts";
+import { renumbered, type Schema } from "./types.ts";
+import { applyUpdates } from "./updates.ts";
+import { checkSchema, demand } from "./validity.ts";
+
+export interface NewTable {
+  readonly schema: Schema;
+  readonly "partition-spec"?: PartitionSpec | null;
+  readonly "write-order"?: SortOrder | null;
+  readonly properties?: Properties | null;
+}
+
+export function newMetadata(table: NewTable, uuid: string, location: string, nowMs: number): TableMetadata {
+  const { "format-version": _, ...properties } = table.properties ?? {};
+  const version = numberProperty(table.properties ?? {}, "format-version", 2);
+  checkSchema(table.schema, version);
+  const ids = new Map<number, number>();
+  const struct = renumbered(table.schema, (old) => ids.set(old, ids.size + 1).size) as Schema;
+  const identifiers = (table.schema["identifier-field-ids"] ?? []).map((id) => ids.get(id)!);
+  const moved = <Field extends { readonly "source-id": number }>(fields: readonly Field[] = []): Field[] => {
+    demand(Array.isArray(fields), "the fields of a partition spec or a sort order must be a list");
+    return fields.map((field) => ({ ...field, "source-id": ids.get(field?.["source-id"]) ?? -1 }));
+  };
+  const partitions = moved(table["partition-spec"]?.fields).map((field, at) => ({ ...field, "field-id": 1000 + at }));
+  return applyUpdates(
+    { ...blankMetadata, "table-uuid": uuid },
+    [
+      { action: "upgrade-format-version", "format-version": version },
+      { action: "set-location", location },
+      {
+        action: "add-schema",
+        schema: identifiers.length > 0 ? { ...struct, "identifier-field-ids": identifiers } : struct,
+      },
+      { action: "set-current-schema", "schema-id": -1 },
+      { action: "add-spec", spec: { "spec-id": 0, fields: partitions } },
+      { action: "set-default-spec", "spec-id": -1 },
+      { action: "add-sort-order", "sort-order": { "order-id": 0, fields: moved(table["write-order"]?.fields) } },
+      { action: "set-default-sort-order", "sort-order-id": -1 },
+      { action: "set-properties", updates: { "write.parquet.compression-codec": "zstd", ...properties } },
+    ],
+    nowMs,
+  );
+}

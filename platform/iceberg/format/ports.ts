@@ -1,0 +1,55 @@
+// What tables need from outside: a catalog that orders their commits, and a store for their files.
+import type { TableMetadata } from "./metadata.ts";
+import type { NewTable } from "./new-table.ts";
+import type { Requirement } from "./requirements.ts";
+import type { Update } from "./updates.ts";
+
+/** The catalog or the store has failed or did not respond. The request may have had its effect, or may still have it. */
+export class LakeUnavailable extends Error {
+  override readonly name = "LakeUnavailable";
+}
+
+export interface Commit {
+  readonly requirements: readonly Requirement[];
+  readonly updates: readonly Update[];
+}
+
+export interface LoadedTable {
+  readonly metadata: TableMetadata;
+  /** Has the keys that the catalog has handed out with the table. */
+  readonly store: Store;
+}
+
+/** A table's name is its namespaces and its own name, with dots between them. */
+export interface Catalog {
+  /** Null if the table does not exist. */
+  load(name: string): Promise<LoadedTable | null>;
+  /** Creates the table and its namespaces, unless they exist. */
+  create(name: string, table: NewTable): Promise<void>;
+  /** Rejects with a CommitConflict if a requirement does not hold. */
+  commit(name: string, commit: Commit): Promise<TableMetadata>;
+}
+
+/** Files by their full locations, such as `s3://bucket/orders/data/a.parquet`. None is ever changed. */
+export interface Store {
+  create(location: string): Promise<Upload>;
+  /** The whole file, or the bytes from `start` up to `end`. */
+  read(location: string, range?: { readonly start: number; readonly end: number }): Promise<Buffer>;
+  /** It is no error if the file does not exist. */
+  remove(location: string): Promise<void>;
+  /** The locations in a folder whose names begin with `prefix`. */
+  list(folder: string, prefix: string): AsyncIterable<string>;
+}
+
+export interface Upload {
+  write(pieces: readonly Uint8Array[]): Promise<void>;
+  /** Resolves when the file is durable. */
+  finish(): Promise<void>;
+  abort(): Promise<void>;
+}
+
+export async function writeWhole(store: Store, location: string, bytes: Uint8Array): Promise<void> {
+  const upload = await store.create(location);
+  await upload.write([bytes]);
+  await upload.finish();
+}

@@ -1,0 +1,240 @@
+// Applies the updates of a commit to a table's metadata, as a catalog does.
+import { isDeepStrictEqual } from "node:util";
+import {
+  currentSchema,
+  type PartitionSpec,
+  type Properties,
+  refOf,
+  type Snapshot,
+  type SnapshotId,
+  type SnapshotRef,
+  type SortOrder,
+  type StatisticsFile,
+  sequenceOf,
+  snapshotOf,
+  specOf,
+  type TableMetadata,
+} from "./metadata.ts";
+import { CommitConflict } from "./requirements.ts";
+import { allFields, type Schema, TableProblem } from "./types.ts";
+import { checkMetadata, checkSchema, demand, isLong, isStringMap } from "./validity.ts";
+
+export { checkMetadata, isStringMap };
+
+/** The members of each action. */
+interface Actions {
+  "assign-uuid": { uuid: string };
+  "upgrade-format-version": { "format-version": number };
+  "set-location": { location: string };
+  "set-properties": { updates: Properties };
+  "remove-properties": { removals: readonly string[] };
+  "add-schema": { schema: Schema; "last-column-id"?: number };
+  "set-current-schema": { "schema-id": number };
+  "remove-schemas": { "schema-ids": readonly number[] };
+  "add-spec": { spec: PartitionSpec };
+  "set-default-spec": { "spec-id": number };
+  "remove-partition-specs": { "spec-ids": readonly number[] };
+  "add-sort-order": { "sort-order": SortOrder };
+  "set-default-sort-order": { "sort-order-id": number };
+  "add-snapshot": { snapshot: Snapshot };
+  "set-snapshot-ref": SnapshotRef & { "ref-name": string };
+  "remove-snapshot-ref": { "ref-name": string };
+  "remove-snapshots": { "snapshot-ids": readonly SnapshotId[] };
+  "set-statistics": { statistics: StatisticsFile };
+  "remove-statistics": StatisticsFile;
+  "set-partition-statistics": { "partition-statistics": StatisticsFile };
+  "remove-partition-statistics": StatisticsFile;
+}
+type UpdateOf<Action extends keyof Actions> = Readonly<{ action: Action } & Actions[Action]>;
+export type Update = { [Action in keyof Actions]: UpdateOf<Action> }[keyof Actions];
+
+/** The ids of what this commit has added last. An update names them as -1. */
+type Added = Record<"schema" | "spec" | "order", number>;
+type Step<Given> = (table: TableMetadata, update: Given, added: Added) => Partial<TableMetadata>;
+
+const highest = (numbers: readonly number[], least: number): number => numbers.reduce((a, b) => Math.max(a, b), least);
+const orAdded = (id: number, added: number): number => (id === -1 ? added : id);
+const without = <Item extends StatisticsFile>(items: readonly Item[], { "snapshot-id": id }: StatisticsFile): Item[] =>
+  items.filter((item) => item["snapshot-id"] !== id);
+const filtered = <Value>(record: Readonly<Record<string, Value>>, keeps: (name: string, value: Value) => boolean) =>
+  Object.fromEntries(Object.entries(record).filter(([name, value]) => keeps(name, value)));
+
+const steps: { readonly [Action in keyof Actions]: Step<UpdateOf<Action>> } = {
+  "assign-uuid": (_, { uuid }) => ({ "table-uuid": uuid }),
+  "upgrade-format-version": (table, { "format-version": version }) => {
+    const old = table["format-version"];
+    demand(
+      version >= old || table.schemas.length === 0,
+      `a table cannot go back from format version ${old} to ${version}`,
+    );
+    return { "format-version": version, ...(version >= 3 && { "next-row-id": table["next-row-id"] ?? 0 }) };
+  },
+  "set-location": (_, { location }) => ({ location: location.replace(/\/$/, "") }),
+  "set-properties": ({ properties }, { updates }) => {
+    demand(isStringMap(updates), "set-properties needs updates whose values are strings");
+    return { properties: { ...properties, ...updates } };
+  },
+  "remove-properties": ({ properties }, { removals }) => ({
+    properties: filtered(properties, (name) => !removals.includes(name)),
+  }),
+  "add-schema": (table, { schema }, added) => {
+    checkSchema(schema, table["format-version"]);
+    const content = (one: Schema) => [one.fields, one["identifier-field-ids"] ?? []];
+    const same = table.schemas.find((one) => isDeepStrictEqual(content(one), content(schema)));
+    added.schema =
+      same?.["schema-id"] ??
+      highest(
+        table.schemas.map((one) => one["schema-id"]!),
+        -1,
+      ) + 1;
+    if (same !== undefined) return {};
+    return {
+      schemas: [...table.schemas, { ...schema, "schema-id": added.schema }],
+      "last-column-id": highest(
+        allFields(schema).map(({ id }) => id),
+        table["last-column-id"],
+      ),
+    };
+  },
+  "set-current-schema": (_, update, added) => ({ "current-schema-id": orAdded(update["schema-id"], added.schema) }),
+  "remove-schemas": ({ schemas }, { "schema-ids": ids }) => ({
+    schemas: schemas.filter((one) => !ids.includes(one["schema-id"]!)),
+  }),
+  "add-spec": ({ "last-partition-id": lastId, "partition-specs": specs }, { spec }, added) => {
+    const fields = spec.fields.map((field, at) => ({ ...field, "field-id": field["field-id"] ?? lastId + 1 + at }));
+    for (const field of fields)
+      demand(
+        isStringMap({ a: field.name, b: field.transform }) && isLong(field["source-id"]) && isLong(field["field-id"]),
+        "a partition field needs a name, a transform and a source-id",
+      );
+    const same = specs.find((one) => isDeepStrictEqual(one.fields, fields));
+    added.spec =
+      same?.["spec-id"] ??
+      highest(
+        specs.map((one) => one["spec-id"]),
+        -1,
+      ) + 1;
+    if (same !== undefined) return {};
+    return {
+      "partition-specs": [...specs, { "spec-id": added.spec, fields }],
+      "last-partition-id": highest(
+        fields.map((field) => field["field-id"]),
+        lastId,
+      ),
+    };
+  },
+  "set-default-spec": (_, update, added) => ({ "default-spec-id": orAdded(update["spec-id"], added.spec) }),
+  "remove-partition-specs": (table, { "spec-ids": ids }) => ({
+    "partition-specs": table["partition-specs"].filter((one) => !ids.includes(one["spec-id"])),
+  }),
+  "add-sort-order": ({ "sort-orders": orders }, { "sort-order": { fields } }, added) => {
+    demand(
+      fields.every((field) => ["transform", "direction", "null-order"].every((name) => name in field)),
+      "a sort field needs a transform, a direction and a null-order",
+    );
+    const same = orders.find((one) => isDeepStrictEqual(one.fields, fields));
+    added.order =
+      same?.["order-id"] ??
+      (fields.length === 0
+        ? 0
+        : highest(
+            orders.map((one) => one["order-id"]),
+            0,
+          ) + 1);
+    return same === undefined ? { "sort-orders": [...orders, { "order-id": added.order, fields }] } : {};
+  },
+  "set-default-sort-order": (_, update, added) => ({
+    "default-sort-order-id": orAdded(update["sort-order-id"], added.order),
+  }),
+  "add-snapshot": (table, { snapshot }) => withSnapshot(table, snapshot),
+  "set-snapshot-ref": (table, { action: _, "ref-name": name, ...ref }) => {
+    demand(
+      snapshotOf(table, ref["snapshot-id"]) !== undefined,
+      `there is no snapshot ${ref["snapshot-id"]} for ${name}`,
+    );
+    demand(
+      ref.type === "branch" || (ref.type === "tag" && name !== "main"),
+      `${name} cannot have the type ${ref.type}`,
+    );
+    return { refs: { ...table.refs, [name]: ref } };
+  },
+  "remove-snapshot-ref": ({ refs }, update) => ({ refs: filtered(refs, (name) => name !== update["ref-name"]) }),
+  "remove-snapshots": (table, update) => {
+    const ids = new Set(update["snapshot-ids"]);
+    const stays = (item: StatisticsFile): boolean => !ids.has(item["snapshot-id"]);
+    const log = table["snapshot-log"];
+    return {
+      snapshots: table.snapshots.filter(stays),
+      refs: filtered(table.refs, (_, ref) => stays(ref)),
+      statistics: table.statistics.filter(stays),
+      "partition-statistics": table["partition-statistics"].filter(stays),
+      // With a gap in the log, a query for a time in the gap would get an older snapshot.
+      "snapshot-log": log.slice(log.findLastIndex((entry) => !stays(entry)) + 1),
+    };
+  },
+  "set-statistics": (table, { statistics: file }) => ({ statistics: [...without(table.statistics, file), file] }),
+  "remove-statistics": (table, file) => ({ statistics: without(table.statistics, file) }),
+  "set-partition-statistics": (table, { "partition-statistics": file }) => ({
+    "partition-statistics": [...without(table["partition-statistics"], file), file],
+  }),
+  "remove-partition-statistics": (table, file) => ({
+    "partition-statistics": without(table["partition-statistics"], file),
+  }),
+};
+
+function withSnapshot(table: TableMetadata, snapshot: Snapshot): Partial<TableMetadata> {
+  const { "manifest-list": list, "snapshot-id": id, summary = {} } = snapshot;
+  const { "format-version": version, "last-sequence-number": last, "next-row-id": nextRowId = 0 } = table;
+  const sequence = sequenceOf(snapshot);
+  const isWhole =
+    isLong(id) && [sequence, snapshot["timestamp-ms"]].every(Number.isSafeInteger) && typeof list === "string";
+  demand(
+    isWhole && isStringMap(summary),
+    "a snapshot needs snapshot-id, timestamp-ms, manifest-list, and strings in its summary",
+  );
+  if (snapshotOf(table, id) !== undefined) throw new CommitConflict(`the snapshot ${id} exists already`);
+  if (version > 1 && sequence <= last && (snapshot["parent-snapshot-id"] ?? null) !== null)
+    throw new CommitConflict(`the snapshot's sequence number ${sequence} is not above the table's, ${last}`);
+  if (version >= 3 && (snapshot["first-row-id"] ?? 0) < nextRowId)
+    throw new CommitConflict(`the snapshot's first-row-id is below the table's next-row-id, ${nextRowId}`);
+  return {
+    snapshots: [...table.snapshots, snapshot],
+    "last-sequence-number": Math.max(last, sequence),
+    ...(version >= 3 && { "next-row-id": nextRowId + (snapshot["added-rows"] ?? 0) }),
+  };
+}
+
+/** Returns `base` itself if the updates change nothing. Throws a TableProblem if they are invalid. */
+export function applyUpdates(base: TableMetadata, updates: readonly Update[], nowMs: number): TableMetadata {
+  const added = { schema: -1, spec: -1, order: -1 };
+  let table = base;
+  for (const update of updates) {
+    demand(Object.hasOwn(steps, update?.action), `the update ${update?.action} is not supported`);
+    try {
+      table = { ...table, ...(steps[update.action] as Step<Update>)(table, update, added) };
+    } catch (cause) {
+      if (!(cause instanceof TypeError)) throw cause;
+      throw new TableProblem(`the update ${update.action} lacks a member, or has one of a wrong type`, { cause });
+    }
+  }
+  checkMetadata(table);
+  if (isDeepStrictEqual(table, base)) return base;
+  const head = refOf(table, "main")?.["snapshot-id"];
+  const log = table["snapshot-log"];
+  const isMoved = head !== undefined && head !== log.at(-1)?.["snapshot-id"];
+  const madeMs = isMoved && snapshotOf(base, head) === undefined ? snapshotOf(table, head)!["timestamp-ms"] : nowMs;
+  // Readers refuse a table whose times go back.
+  const atMs = Math.max(madeMs, base["last-updated-ms"]);
+  const isFirstVersion = table["format-version"] === 1;
+  const ofFirstVersion = {
+    schema: isFirstVersion ? currentSchema(table) : undefined,
+    "partition-spec": isFirstVersion ? specOf(table).fields : undefined,
+  };
+  return {
+    ...table,
+    ...ofFirstVersion,
+    "last-updated-ms": atMs,
+    "current-snapshot-id": head ?? (table["format-version"] < 3 ? -1 : null),
+    "snapshot-log": isMoved ? [...log, { "timestamp-ms": atMs, "snapshot-id": head }] : log,
+  };
+}

@@ -1,0 +1,73 @@
+// Checks metadata before a catalog stores it. One malformed member would make the table unreadable for everybody.
+import { currentSchema, specOf, type TableMetadata } from "./metadata.ts";
+import { partitioner } from "./partitions.ts";
+import { allFields, childrenOf, columnsOf, parametersOf, type Schema, TableProblem, type Type } from "./types.ts";
+
+const primitive =
+  /^(boolean|int|long|float|double|date|time|timestamp(tz)?|string|uuid|binary|fixed\[\d+\]|decimal\(\s*\d+\s*,\s*\d+\s*\))$/;
+const primitiveOfVersion3 = /^(timestamp(tz)?_ns|unknown|variant|(geometry|geography)(\(.*\))?)$/;
+
+export function demand(isTrue: boolean, problem: string): void {
+  if (!isTrue) throw new TableProblem(problem);
+}
+
+export const isLong = (value: unknown): boolean =>
+  typeof value === "bigint" ? BigInt.asIntN(64, value) === value : Number.isSafeInteger(value);
+
+export const isStringMap = (value: unknown): boolean =>
+  typeof value === "object" &&
+  value !== null &&
+  !Array.isArray(value) &&
+  Object.values(value).every((each) => typeof each === "string");
+
+const areUnique = (values: readonly unknown[]): boolean => new Set(values).size === values.length;
+
+function checkType(type: Type, version: number): void {
+  if (typeof type === "string") {
+    const isKnown = primitive.test(type) || (version >= 3 && primitiveOfVersion3.test(type));
+    demand(isKnown, `format version ${version} has no type ${type}`);
+    demand(!type.startsWith("decimal") || parametersOf(type)[0]! <= 38, `${type} has more than 38 digits`);
+    return;
+  }
+  demand(["struct", "list", "map"].includes(type?.type), "a type must be a name, a struct, a list or a map");
+  const children = childrenOf(type);
+  demand(areUnique(children.map(({ name }) => name)), "two fields of a struct have the same name");
+  for (const { id, name, required, type: inner } of children) {
+    const isWhole = id === (id | 0) && typeof name === "string" && typeof required === "boolean";
+    demand(isWhole, `the field ${name} needs an integer id, a name, and true or false for required`);
+    checkType(inner, version);
+  }
+}
+
+export function checkSchema(schema: Schema, version: number): void {
+  demand(schema?.type === "struct" && Array.isArray(schema.fields), "a schema must be a struct with fields");
+  checkType(schema, version);
+  demand(areUnique(allFields(schema).map(({ id }) => id)), "two fields of the schema have the same id");
+  const columns = columnsOf(schema);
+  for (const id of schema["identifier-field-ids"] ?? [])
+    demand(
+      columns.some((column) => column.id === id && column.required),
+      `the identifier field ${id} is not a required primitive column`,
+    );
+}
+
+export function checkMetadata(metadata: TableMetadata): void {
+  const { "format-version": version, location, properties, "table-uuid": uuid } = metadata;
+  demand([1, 2, 3].includes(version), `format version ${version} is not supported; use 1, 2 or 3`);
+  demand(
+    /^[\da-f-]{36}$/i.test(uuid) && typeof location === "string" && location !== "",
+    "a table needs a UUID and a location",
+  );
+  demand(isStringMap(properties), "the values of properties must be strings");
+  const [schema, spec] = [currentSchema(metadata), specOf(metadata)];
+  const order = metadata["sort-orders"].find((each) => each["order-id"] === metadata["default-sort-order-id"]);
+  demand(schema !== undefined, `there is no schema ${metadata["current-schema-id"]}`);
+  demand(spec !== undefined, `there is no partition spec ${metadata["default-spec-id"]}`);
+  demand(order !== undefined, `there is no sort order ${metadata["default-sort-order-id"]}`);
+  checkSchema(schema, version);
+  demand(areUnique(spec.fields.map(({ name }) => name)), "two partition fields have the same name");
+  if (version < 3) partitioner(spec, schema);
+  const ids = new Set(allFields(schema).map(({ id }) => id));
+  for (const { "source-id": id } of order!.fields)
+    demand(ids.has(id), `the sort order has no column with the id ${id}`);
+}

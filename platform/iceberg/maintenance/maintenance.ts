@@ -1,0 +1,58 @@
+// Keeps a table tidy beside its writer. A failure only delays this work, so it is logged and tried again later.
+import { dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
+import type { Table } from "../table/table.ts";
+import { expireSnapshots, removeOrphans, snapshotAgeMsMax } from "./expiry.ts";
+import { mergeFiles } from "./merge.ts";
+
+export class Maintenance {
+  readonly #table: Table;
+  readonly #unreadable = new Set<string>();
+  readonly #stop = new AbortController();
+  #running: Promise<void> | null = null;
+  #expiryDueMs = 0;
+  #orphansDueMs: number;
+
+  constructor(table: Table) {
+    this.#table = table;
+    this.#orphansDueMs = table.view.ports.clock.monotonicMs() + hourMs;
+  }
+
+  /** Does what is due, unless that is going on. Never rejects, and the caller need not wait. */
+  run(): Promise<void> {
+    this.#running ??= this.#work().finally(() => {
+      this.#running = null;
+    });
+    return this.#running;
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort();
+    await this.#running;
+  }
+
+  async #work(): Promise<void> {
+    const [table, { signal }] = [this.#table, this.#stop];
+    await this.#repeat("files were not merged", () => mergeFiles(table, this.#unreadable, signal));
+    const { ports, properties } = table.view;
+    const nowMs = ports.clock.monotonicMs();
+    if (properties["gc.enabled"]?.toLowerCase() === "false") return;
+    if (nowMs >= this.#expiryDueMs)
+      await this.#repeat("snapshots were not expired", () => {
+        this.#expiryDueMs = nowMs + Math.min(10 * minuteMs, snapshotAgeMsMax(properties));
+        return expireSnapshots(table, signal);
+      });
+    if (nowMs < this.#orphansDueMs) return;
+    this.#orphansDueMs = nowMs + dayMs;
+    await this.#repeat("orphan files were not removed", () => removeOrphans(table, signal).then(() => false));
+  }
+
+  /** Calls `step` while it finds work, but only so often that the other steps get their turn. */
+  async #repeat(failure: string, step: () => Promise<boolean>): Promise<void> {
+    const { ports, use } = this.#table.view;
+    try {
+      for (let round = 0; round < 10 && !this.#stop.signal.aborted; round++) if (!(await step())) return;
+    } catch (error) {
+      if (!this.#stop.signal.aborted) ports.logger.warn({ table: use.name, error: String(error) }, failure);
+    }
+  }
+}

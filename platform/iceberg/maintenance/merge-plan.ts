@@ -1,0 +1,46 @@
+// Decides which data files are merged. Each group becomes one file.
+import { groupBy } from "@blumfeld/core/base";
+import { type LiveFile, type LiveFiles, partitionKey } from "../table/live-files.ts";
+
+const filesMin = 10;
+const filesMax = 1000;
+/** A merge puts each row into a file with this many times the rows, so no row is written often. */
+const growthMin = 8;
+const deletedShareMax = 0.2;
+/** Bounds the time for which a merge holds up the index of keys, and the footer that its file has in memory. */
+const rowsMax = 5_000_000;
+
+export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (file: LiveFile) => boolean): LiveFile[][] {
+  const rowsOf = (file: LiveFile): number =>
+    live.ownDeletes(file).reduce((rest, one) => rest - one.record_count, file.record_count);
+  const isWorn = (file: LiveFile): boolean => rowsOf(file) <= file.record_count * (1 - deletedShareMax);
+  /** The longest start of the list that fits into one file and is worth a merge. */
+  const groupIn = (
+    files: readonly LiveFile[],
+    isWorth: (count: number, rows: number, last: LiveFile) => boolean,
+  ): LiveFile[] => {
+    let [bytes, rows, best] = [0, 0, 0];
+    for (const [at, file] of files.slice(0, filesMax).entries()) {
+      bytes += file.file_size_in_bytes;
+      rows += rowsOf(file);
+      if (at > 0 && (bytes > targetBytes || rows > rowsMax)) break;
+      if (isWorth(at + 1, rows, file)) best = at + 1;
+    }
+    // Rows stay in the order of their arrival, which keeps the bounds of row groups narrow.
+    return files.slice(0, best).sort((one, other) => one.sequence - other.sequence);
+  };
+  const candidates = [...live.data.values()].filter((file) => isReadable(file) && !live.mayHaveEqualityDeletes(file));
+  const groups = [...groupBy(candidates, partitionKey).values()].flatMap((files) => {
+    files.sort((one, other) => rowsOf(one) - rowsOf(other));
+    const small = groupIn(files, (count, rows, largest) => count >= filesMin && rows >= growthMin * rowsOf(largest));
+    return [small, groupIn(files.slice(small.length).filter(isWorn), () => true)].filter((group) => group.length > 0);
+  });
+  // One snapshot has about one file's worth of work, so that a conflict or a stop loses little.
+  let [bytes, count] = [0, 0];
+  return groups.filter((group) => {
+    const hasRoom = bytes < targetBytes && count < filesMax;
+    bytes += group.reduce((sum, file) => sum + file.file_size_in_bytes, 0);
+    count += group.length;
+    return hasRoom;
+  });
+}

@@ -1,0 +1,117 @@
+// Rewrites small files, and files with many deleted rows, while the table is being written.
+import { readRows } from "../files/file-reader.ts";
+import type { FileWriter } from "../files/file-writer.ts";
+import type { ContentFile } from "../files/manifest.ts";
+import { TableProblem } from "../format/index.ts";
+import type { LiveFile } from "../table/live-files.ts";
+import type { Table } from "../table/table.ts";
+import type { TableView } from "../table/table-view.ts";
+import { mergePlan } from "./merge-plan.ts";
+
+interface Input {
+  readonly file: LiveFile;
+  readonly deletes: readonly LiveFile[];
+  /** A 1 for each row that was not copied. */
+  readonly omitted: Uint8Array;
+  /** The position of its first copied row in the output. */
+  readonly start: number;
+}
+
+interface Merged {
+  readonly inputs: readonly Input[];
+  /** Null if no row is left. */
+  readonly output: ContentFile | null;
+}
+
+/** Makes one round of merges. Resolves with whether it has changed the table. `unreadable`: files that it leaves alone. */
+export async function mergeFiles(table: Table, unreadable: Set<string>, signal: AbortSignal): Promise<boolean> {
+  const { view } = table;
+  const live = await view.files();
+  const groups = mergePlan(
+    live,
+    view.targetFileBytes,
+    (file) => /^parquet$/i.test(file.file_format) && !unreadable.has(file.file_path),
+  );
+  if (groups.length === 0 && live.dangling.length === 0) return false;
+  const intent = table.newIntent();
+  const merges: Merged[] = [];
+  const outputs = (): ContentFile[] => merges.flatMap(({ output }) => output ?? []);
+  let isCommitted = false;
+  try {
+    for (const group of groups) merges.push(await copy(view, group, unreadable, signal));
+    const manifests = await view.listNew(outputs());
+    const committed = await table.commit(intent, async (now) => {
+      const deleting = await replacement(now, merges);
+      return deleting && { isRewrite: true, files: outputs(), manifests, ...deleting };
+    });
+    isCommitted = committed !== null;
+    return isCommitted;
+  } finally {
+    if (!isCommitted && !intent.isInDoubt) await view.discard(outputs().map((file) => file.file_path));
+  }
+}
+
+async function copy(
+  view: TableView,
+  group: readonly LiveFile[],
+  unreadable: Set<string>,
+  signal: AbortSignal,
+): Promise<Merged> {
+  const live = await view.files();
+  const inputs: Input[] = [];
+  let writer = null as FileWriter | null;
+  try {
+    for (const file of group) {
+      const deletes = live.deletes(file);
+      const omitted = await view.deletedRows(file, deletes);
+      const start = writer?.rowCount ?? 0;
+      for await (const part of readRows(view.store, file, view.schema, (from, to) =>
+        omitted.subarray(from, to).includes(0),
+      )) {
+        signal.throwIfAborted();
+        writer ??= await view.openDataFile(file);
+        await writer.write(part.rows.filter((_, at) => omitted[part.start + at] !== 1));
+      }
+      inputs.push({ file, deletes, omitted, start });
+    }
+    return { inputs, output: (await writer?.finish()) ?? null };
+  } catch (error) {
+    if (error instanceof TableProblem && inputs.length < group.length) unreadable.add(group[inputs.length]!.file_path);
+    await writer?.abort();
+    throw error;
+  }
+}
+
+/**
+ * What the merges remove from the table as it is now. Rows that were deleted in the meantime are deleted in the
+ * outputs. Null if an input is gone, or a rollback has brought back a row that was not copied.
+ */
+async function replacement(view: TableView, merges: readonly Merged[]) {
+  const live = await view.files();
+  const removed = [...live.dangling];
+  const moved = new Map<ContentFile, number[]>();
+  const names = (files: readonly LiveFile[]): string =>
+    files
+      .map((file) => file.file_path)
+      .sort()
+      .join();
+  for (const { inputs, output } of merges) {
+    const positions: number[] = [];
+    for (const input of inputs) {
+      const file = live.data.get(input.file.file_path);
+      if (file === undefined || live.mayHaveEqualityDeletes(file)) return null;
+      removed.push(file, ...live.ownDeletes(file));
+      if (names(live.deletes(file)) === names(input.deletes)) continue;
+      const deleted = await view.deletedRows(file, live.deletes(file));
+      for (let at = 0, position = input.start; at < deleted.length; at++) {
+        if (deleted[at]! < input.omitted[at]!) return null;
+        if (deleted[at]! > input.omitted[at]!) positions.push(position);
+        if (input.omitted[at] === 0) position++;
+      }
+    }
+    if (positions.length > 0) moved.set(output!, positions);
+  }
+  const deletes: ContentFile[] = [];
+  for (const [output, positions] of moved) deletes.push(await view.writeDeletes(output, positions));
+  return removed.length === 0 ? null : { deletes, removed };
+}

@@ -1,0 +1,86 @@
+// The files of one snapshot, and which delete files apply to which data file.
+import { groupBy } from "@blumfeld/core/base";
+import { type ByColumn, type ContentFile, contents, type Entry, type Partition } from "../files/manifest.ts";
+import type { StructType } from "../format/index.ts";
+import { identityOf } from "../format/values.ts";
+
+const pathId = 2_147_483_546;
+export const positionDeleteSchema: StructType = {
+  type: "struct",
+  fields: [
+    { id: pathId, name: "file_path", required: true, type: "string" },
+    { id: pathId - 1, name: "pos", required: true, type: "long" },
+  ],
+};
+
+/** A file without its counts and bounds, which would take most of the memory. */
+export interface LiveFile extends ContentFile {
+  readonly sequence: number;
+  /** The location of the manifest that lists it. */
+  readonly manifest: string;
+}
+
+export function liveFileOf({ data_file: file, sequence_number }: Entry, manifest: string): LiveFile {
+  const { content, file_format, file_path, file_size_in_bytes, partition, record_count, specId } = file;
+  const pathIn = (bounds?: ByColumn<Uint8Array> | null): string =>
+    Buffer.from(bounds?.find(({ key }) => key === pathId)?.value ?? []).toString();
+  const only = pathIn(file.lower_bounds) === pathIn(file.upper_bounds) ? pathIn(file.lower_bounds) : "";
+  const referenced_data_file = file.referenced_data_file ?? (only || null);
+  return {
+    content,
+    file_format,
+    file_path,
+    file_size_in_bytes,
+    partition,
+    record_count,
+    specId,
+    referenced_data_file,
+    manifest,
+    sequence: sequence_number!,
+  };
+}
+
+export const partitionKey = ({ partition, specId }: Partition): string => identityOf([specId, ...partition]);
+
+export class LiveFiles {
+  readonly all: readonly LiveFile[];
+  /** The data files by their locations. */
+  readonly data: ReadonlyMap<string, LiveFile>;
+  /** The position delete files, by their data file if they have only one, and otherwise by their partition. */
+  readonly #deletes: ReadonlyMap<string, readonly LiveFile[]>;
+  readonly #equalitySequence: number;
+
+  constructor(all: readonly LiveFile[]) {
+    const byContent = groupBy(all, ({ content }) => content);
+    this.all = all;
+    this.data = new Map(byContent.get(contents.rows)?.map((file) => [file.file_path, file]));
+    this.#deletes = groupBy(
+      byContent.get(contents.positionDeletes) ?? [],
+      (file) => file.referenced_data_file ?? partitionKey(file),
+    );
+    this.#equalitySequence = (byContent.get(contents.equalityDeletes) ?? []).reduce(
+      (most, { sequence }) => Math.max(most, sequence),
+      0,
+    );
+  }
+
+  /** The delete files that are about this data file alone. */
+  ownDeletes(file: ContentFile): readonly LiveFile[] {
+    return this.#deletes.get(file.file_path) ?? [];
+  }
+
+  /** All position delete files that may name rows of this data file. */
+  deletes(file: LiveFile): readonly LiveFile[] {
+    const all = [...this.ownDeletes(file), ...(this.#deletes.get(partitionKey(file)) ?? [])];
+    return all.filter(({ sequence }) => sequence >= file.sequence);
+  }
+
+  mayHaveEqualityDeletes({ sequence }: LiveFile): boolean {
+    return sequence < this.#equalitySequence;
+  }
+
+  /** The delete files whose data file somebody has removed. */
+  get dangling(): readonly LiveFile[] {
+    return this.all.filter(({ referenced_data_file: path }) => typeof path === "string" && !this.data.has(path));
+  }
+}

@@ -1,0 +1,83 @@
+// A writer's offsets in the table. They are committed with the rows, so the table alone says what it has.
+import {
+  historyOf,
+  offsetsPrefix,
+  type Properties,
+  sequenceOf,
+  type TableMetadata,
+  TableProblem,
+} from "../format/index.ts";
+
+/** The next offset of each input. An input's name ends with a slash and its number, such as `orders/TOPIC_ID/0`. */
+export type Offsets = ReadonlyMap<string, number>;
+
+export interface Progress {
+  readonly offsets: Offsets;
+  /** Where the writer began in each input. A rollback to before an input's first commit goes back to there. */
+  readonly starts: Offsets;
+}
+
+/** Every snapshot has this, so the inputs of one topic share their name. */
+function offsetsText(offsets: Offsets): string {
+  const groups = new Map<string, Record<string, number>>();
+  for (const [input, offset] of offsets) {
+    const cut = input.lastIndexOf("/");
+    const group = groups.get(input.slice(0, cut)) ?? {};
+    group[input.slice(cut + 1)] = offset;
+    groups.set(input.slice(0, cut), group);
+  }
+  return JSON.stringify(Object.fromEntries(groups));
+}
+
+function readOffsets(text = "{}"): [string, number][] {
+  return Object.entries(JSON.parse(text) as Record<string, Record<string, number>>).flatMap(([name, group]) =>
+    Object.entries(group).map(([number, offset]): [string, number] => [`${name}/${number}`, offset]),
+  );
+}
+
+function propertyNames(branch: string, writer: string) {
+  const name = branch === "main" ? writer : `${writer}@${branch}`;
+  return { offsets: offsetsPrefix + name, starts: `blumfeld.starts.${name}`, commits: `blumfeld.commits.${name}` };
+}
+
+export function progressOf(metadata: TableMetadata, branch: string, writer: string): Progress {
+  const { properties } = metadata;
+  const names = propertyNames(branch, writer);
+  const history = historyOf(metadata, branch);
+  let text = history.find(({ summary }) => summary?.[offsetsPrefix + writer] !== undefined)?.summary?.[
+    offsetsPrefix + writer
+  ];
+  if (text === undefined) {
+    // The sequence numbers of the writer's first and last commit tell an expiry from a rollback.
+    const [first = 0, last = 0] = properties[names.commits]?.split("-").map(Number) ?? [];
+    const oldest = history.at(-1);
+    const isWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
+    if (sequenceOf(oldest) >= last) text = properties[names.offsets];
+    else if (sequenceOf(oldest) > first && !isWhole)
+      throw new TableProblem(
+        `the table was rolled back to a snapshot whose offsets of ${writer} have expired; roll it forward, or correct the table property ${names.offsets} and remove ${names.commits}`,
+      );
+  }
+  const starts = new Map(readOffsets(properties[names.starts]));
+  return { starts, offsets: new Map([...starts, ...readOffsets(text)]) };
+}
+
+/** What the next commit has to store. */
+export function progressEntries(
+  metadata: TableMetadata,
+  branch: string,
+  writer: string,
+  { offsets, starts }: Progress,
+): { summary: Properties; properties: Properties } {
+  const names = propertyNames(branch, writer);
+  const sequence = metadata["last-sequence-number"] + 1;
+  const text = offsetsText(offsets);
+  return {
+    summary: { [offsetsPrefix + writer]: text },
+    properties: {
+      [names.offsets]: text,
+      [names.starts]: offsetsText(starts),
+      [names.commits]: `${metadata.properties[names.commits]?.split("-")[0] ?? sequence}-${sequence}`,
+    },
+  };
+}

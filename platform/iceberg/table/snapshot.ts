@@ -1,0 +1,139 @@
+// Makes the next snapshot of a branch: writes its manifests and their list, and returns the commit for the catalog.
+import { type ContentFile, contents, type Entry, type NewManifest, readManifest, statuses } from "../files/manifest.ts";
+import { type Manifest, writeManifestList } from "../files/manifest-list.ts";
+import {
+  type Commit,
+  numberProperty,
+  offsetsPrefix,
+  type Properties,
+  refOf,
+  type Snapshot,
+  type SnapshotId,
+  unchangedRefs,
+} from "../format/index.ts";
+import type { LiveFile } from "./live-files.ts";
+import { manifestEntriesMax, type TableView } from "./table-view.ts";
+
+export interface Change {
+  /** Whether the table has the same rows afterwards. */
+  readonly isRewrite: boolean;
+  /** New data files and the manifests that list them. Every attempt of a commit has the same. */
+  readonly files: readonly ContentFile[];
+  readonly manifests: readonly NewManifest[];
+  /** New delete files, which were written for this attempt. */
+  readonly deletes: readonly ContentFile[];
+  readonly removed: readonly LiveFile[];
+  readonly summary?: Properties;
+  readonly properties?: Properties;
+}
+
+export const engineName = "blumfeld";
+
+/** `written`: the files that are of no use if this attempt fails. */
+export async function nextSnapshot(
+  view: TableView,
+  id: SnapshotId,
+  change: Change,
+): Promise<{ commit: Commit; written: string[] }> {
+  const { head, metadata, use } = view;
+  const sequence = metadata["last-sequence-number"] + 1;
+  const { kept, rewritten } = await carryOver(view, id, change.removed);
+  const own = [...(await view.listNew(change.deletes)), ...rewritten];
+  const snapshot: Snapshot = {
+    "snapshot-id": id,
+    "parent-snapshot-id": head?.["snapshot-id"],
+    "sequence-number": sequence,
+    "timestamp-ms": Math.max(Math.floor(view.ports.clock.wallMs()), metadata["last-updated-ms"]),
+    "manifest-list": view.newLocation("metadata", "-list.avro"),
+    "schema-id": metadata["current-schema-id"],
+    summary: summaryOf(head, change),
+  };
+  const added = [...change.manifests, ...own].map((manifest) => ({
+    ...manifest,
+    sequence_number: sequence,
+    min_sequence_number: Math.min(manifest.min_sequence_number, sequence),
+    added_snapshot_id: id,
+  }));
+  await writeManifestList(view.store, snapshot, [...added, ...kept]);
+  const commit: Commit = {
+    requirements: unchangedRefs(metadata, [use.branch]),
+    updates: [
+      { action: "add-snapshot", snapshot },
+      {
+        ...refOf(metadata, use.branch),
+        action: "set-snapshot-ref",
+        "ref-name": use.branch,
+        type: "branch",
+        "snapshot-id": id,
+      },
+      ...(change.properties === undefined ? [] : [{ action: "set-properties", updates: change.properties } as const]),
+    ],
+  };
+  return {
+    commit,
+    written: [
+      snapshot["manifest-list"],
+      ...own.map((one) => one.manifest_path),
+      ...change.deletes.map((one) => one.file_path),
+    ],
+  };
+}
+
+/** Rewrites the manifests that list a removed file, and the small ones if there are too many. */
+async function carryOver(view: TableView, id: SnapshotId, removed: readonly LiveFile[]) {
+  const fileCount = (manifest: Manifest): number => manifest.added_files_count + manifest.existing_files_count;
+  const manifests = (await view.manifests()).filter((manifest) => fileCount(manifest) !== 0);
+  const small = manifests.filter((manifest) => fileCount(manifest) < manifestEntriesMax / 2);
+  const isMerging =
+    view.properties["commit.manifest-merge.enabled"] !== "false" &&
+    small.length >= numberProperty(view.properties, "commit.manifest.min-count-to-merge", 100);
+  const replaced = new Set([
+    ...removed.map((file) => file.manifest),
+    ...(isMerging ? small : []).map((one) => one.manifest_path),
+  ]);
+  const gone = new Set(removed.map((file) => file.file_path));
+  const rewritten: NewManifest[] = [];
+  const entries: Entry[] = [];
+  for (const manifest of manifests.filter((one) => replaced.has(one.manifest_path))) {
+    for (const entry of await readManifest(view, manifest))
+      entries.push(
+        gone.has(entry.data_file.file_path)
+          ? { ...entry, status: statuses.deleted, snapshot_id: id }
+          : { ...entry, status: statuses.existing },
+      );
+    if (entries.length >= manifestEntriesMax) rewritten.push(...(await view.writeManifests(entries.splice(0))));
+  }
+  rewritten.push(...(await view.writeManifests(entries)));
+  return { rewritten, kept: manifests.filter((one) => !replaced.has(one.manifest_path)) };
+}
+
+const rowsOf = (content: number) => (file: ContentFile) => (file.content === content ? file.record_count : 0);
+const measures: readonly (readonly [name: string, removal: string, of: (file: ContentFile) => number])[] = [
+  ["data-files", "deleted", ({ content }) => Number(content === contents.rows)],
+  ["records", "deleted", rowsOf(contents.rows)],
+  ["delete-files", "removed", ({ content }) => Number(content !== contents.rows)],
+  ["position-deletes", "removed", rowsOf(contents.positionDeletes)],
+  ["equality-deletes", "removed", rowsOf(contents.equalityDeletes)],
+  ["files-size", "removed", (file) => file.file_size_in_bytes],
+];
+
+function summaryOf(parent: Snapshot | undefined, { deletes, files, isRewrite, removed, summary }: Change): Properties {
+  const removal = files.length > 0 ? "overwrite" : "delete";
+  const made: Record<string, string> = {
+    operation: isRewrite ? "replace" : deletes.length + removed.length > 0 ? removal : "append",
+    "engine-name": engineName,
+  };
+  for (const [name, word, of] of measures) {
+    const [plus = 0, minus = 0] = [[...files, ...deletes], removed].map((some) =>
+      some.reduce((sum, file) => sum + of(file), 0),
+    );
+    if (plus > 0) made[`added-${name}`] = String(plus);
+    if (minus > 0) made[`${word}-${name}`] = String(minus);
+    const total = (parent === undefined ? 0 : Number(parent.summary?.[`total-${name}`])) + plus - minus;
+    if (total >= 0) made[`total-${name}`] = String(total);
+  }
+  const inherited = Object.entries(parent?.summary ?? {}).filter(
+    ([name]) => isRewrite && name.startsWith(offsetsPrefix),
+  );
+  return { ...made, ...Object.fromEntries(inherited), ...summary };
+}

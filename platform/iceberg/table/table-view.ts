@@ -1,0 +1,183 @@
+// A table as it was loaded, for one writer: reads the files of its branch, and writes new ones beside them.
+import { createHash } from "node:crypto";
+import { type Clock, groupBy, type Logger, type Random, type Timers } from "@blumfeld/core/base";
+import { readRows } from "../files/file-reader.ts";
+import { FileWriter } from "../files/file-writer.ts";
+import {
+  type ContentFile,
+  contents,
+  type Entry,
+  type NewManifest,
+  type Partition,
+  readManifest,
+  statuses,
+  writeManifest,
+} from "../files/manifest.ts";
+import { type Manifest, readManifestList } from "../files/manifest-list.ts";
+import {
+  type Catalog,
+  currentSchema,
+  headOf,
+  type LoadedTable,
+  numberProperty,
+  type Properties,
+  type Schema,
+  type Snapshot,
+  type Store,
+  type TableMetadata,
+} from "../format/index.ts";
+import { type LiveFile, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
+
+export interface TablePorts {
+  readonly catalog: Catalog;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+export interface TableUse {
+  readonly name: string;
+  readonly branch: string;
+  /** The name under which the table keeps the offsets, such as that of a connector. */
+  readonly writer: string;
+  /** For this writer, these replace the table's properties. */
+  readonly properties: Properties;
+}
+
+/** The files of the manifests that were read last. Manifests never change, so the views of a table share this. */
+export type ManifestCache = Map<string, readonly LiveFile[]>;
+
+export const manifestEntriesMax = 2000;
+
+export class TableView implements LoadedTable {
+  readonly metadata: TableMetadata;
+  readonly store: Store;
+  readonly use: TableUse;
+  readonly ports: TablePorts;
+  readonly schema: Schema;
+  readonly head: Snapshot | undefined;
+  readonly properties: Properties;
+  /** What the names of this writer's files begin with. The time of their making follows. */
+  readonly filePrefix: string;
+  readonly #cache: ManifestCache;
+  #manifests: readonly Manifest[] | null = null;
+  #files: LiveFiles | null = null;
+
+  constructor({ metadata, store }: LoadedTable, use: TableUse, ports: TablePorts, cache: ManifestCache) {
+    this.metadata = metadata;
+    this.store = store;
+    this.use = use;
+    this.ports = ports;
+    this.#cache = cache;
+    this.schema = currentSchema(metadata);
+    this.head = headOf(metadata, use.branch);
+    this.properties = { ...metadata.properties, ...use.properties };
+    this.filePrefix = `blum-${createHash("sha256")
+      .update(metadata["table-uuid"] + use.writer)
+      .digest("hex")
+      .slice(0, 12)}-`;
+  }
+
+  get targetFileBytes(): number {
+    return numberProperty(this.properties, "write.target-file-size-bytes", 512 * 2 ** 20);
+  }
+
+  folder(kind: "data" | "metadata"): string {
+    return (this.properties[`write.${kind}.path`] ?? `${this.metadata.location.replace(/\/$/, "")}/${kind}`).replace(
+      /\/$/,
+      "",
+    );
+  }
+
+  newLocation(kind: "data" | "metadata", ending: string): string {
+    const { clock, random } = this.ports;
+    return `${this.folder(kind)}/${this.filePrefix}${Math.floor(clock.wallMs())}-${random.bytes(8).toString("hex")}${ending}`;
+  }
+
+  async manifests(): Promise<readonly Manifest[]> {
+    this.#manifests ??= this.head === undefined ? [] : await readManifestList(this.store, this.head);
+    return this.#manifests;
+  }
+
+  async filesIn(manifest: Manifest): Promise<readonly LiveFile[]> {
+    const path = manifest.manifest_path;
+    return this.#cache.get(path) ?? (await readManifest(this, manifest)).map((entry) => liveFileOf(entry, path));
+  }
+
+  async files(): Promise<LiveFiles> {
+    if (this.#files !== null) return this.#files;
+    const read: ManifestCache = new Map();
+    for (const manifest of await this.manifests()) read.set(manifest.manifest_path, await this.filesIn(manifest));
+    this.#cache.clear();
+    for (const [path, files] of read) this.#cache.set(path, files);
+    this.#files = new LiveFiles([...read.values()].flat());
+    return this.#files;
+  }
+
+  /** Returns a 1 for each row of the data file that one of these delete files names. */
+  async deletedRows(file: ContentFile, deletes: readonly ContentFile[]): Promise<Uint8Array> {
+    const flags = new Uint8Array(file.record_count);
+    for (const each of deletes)
+      for await (const { rows } of readRows(this.store, each, positionDeleteSchema))
+        for (const [path, position] of rows) if (path === file.file_path) flags[Number(position)] = 1;
+    return flags;
+  }
+
+  openDataFile({ partition, specId }: Partition): Promise<FileWriter> {
+    const { properties, schema } = this;
+    return FileWriter.open(this.store, {
+      location: this.newLocation("data", ".parquet"),
+      schema,
+      properties,
+      partition,
+      specId,
+    });
+  }
+
+  /** Writes the delete file for these rows of a data file. */
+  async writeDeletes(
+    { file_path: path, partition, specId }: ContentFile,
+    positions: readonly number[],
+  ): Promise<ContentFile> {
+    const file = await FileWriter.open(this.store, {
+      location: this.newLocation("data", "-deletes.parquet"),
+      schema: positionDeleteSchema,
+      properties: { ...this.properties, "write.metadata.metrics.column.file_path": "full" },
+      partition,
+      specId,
+    });
+    const sorted = Float64Array.from(positions).sort();
+    await file.write(
+      (function* () {
+        for (const [at, position] of sorted.entries()) if (position !== sorted[at - 1]) yield [path, BigInt(position)];
+      })(),
+    );
+    return { ...(await file.finish()), content: contents.positionDeletes, referenced_data_file: path };
+  }
+
+  async writeManifests(entries: readonly Entry[]): Promise<NewManifest[]> {
+    const manifests: NewManifest[] = [];
+    for (const group of groupBy(entries, ({ data_file: file }) => `${file.specId} ${file.content > 0}`).values())
+      for (let at = 0; at < group.length; at += manifestEntriesMax)
+        manifests.push(
+          await writeManifest(this, this.newLocation("metadata", "-m.avro"), group.slice(at, at + manifestEntriesMax)),
+        );
+    return manifests;
+  }
+
+  /** Writes the manifests with which a snapshot adds these files. */
+  listNew(files: readonly ContentFile[]): Promise<NewManifest[]> {
+    const inherited = { status: statuses.added, snapshot_id: null, sequence_number: null, file_sequence_number: null };
+    return this.writeManifests(files.map((data_file) => ({ ...inherited, data_file })));
+  }
+
+  /** Removes files that no snapshot has. If that fails, they are removed as orphans later. */
+  async discard(locations: Iterable<string>): Promise<void> {
+    try {
+      for (const location of locations) await this.store.remove(location);
+    } catch (error) {
+      this.ports.logger.warn({ table: this.use.name, error: String(error) }, "unused files were not removed");
+    }
+  }
+}

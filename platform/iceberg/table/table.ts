@@ -1,0 +1,152 @@
+// A table in a catalog: loads it, and commits to it until no other writer is in the way.
+import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
+import {
+  allFields,
+  type Commit,
+  CommitConflict,
+  LakeUnavailable,
+  type LoadedTable,
+  refOf,
+  type Schema,
+  type SnapshotId,
+  snapshotOf,
+  type TableMetadata,
+  TableProblem,
+  unchangedRefs,
+} from "../format/index.ts";
+import { type Change, nextSnapshot } from "./snapshot.ts";
+import { type ManifestCache, type TablePorts, type TableUse, TableView } from "./table-view.ts";
+
+export type { TablePorts };
+
+/** One snapshot, through all attempts to commit it. */
+export interface Intent {
+  readonly snapshotId: SnapshotId;
+  /** Whether a request got no clear response. It may have been applied or may still be, so its files must stay. */
+  isInDoubt: boolean;
+}
+
+const conflictsMax = 20;
+
+export class Table {
+  /** The table as it was seen last. */
+  view: TableView;
+  readonly #use: TableUse;
+  readonly #ports: TablePorts;
+  readonly #cache: ManifestCache = new Map();
+  /** Rows and maintenance take turns, so that frequent commits cannot starve a merge. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  private constructor(loaded: LoadedTable, use: TableUse, ports: TablePorts) {
+    this.#use = use;
+    this.#ports = ports;
+    this.view = this.#viewOf(loaded);
+  }
+
+  /** Null if the table does not exist. */
+  static async open(use: TableUse, ports: TablePorts): Promise<Table | null> {
+    const loaded = await ports.catalog.load(use.name);
+    return loaded && new Table(loaded, use, ports);
+  }
+
+  async load(): Promise<TableView> {
+    const loaded = await this.#ports.catalog.load(this.#use.name);
+    if (loaded?.metadata["table-uuid"] !== this.view.metadata["table-uuid"])
+      throw new TableProblem(
+        `the table ${this.#use.name} was dropped or renamed while ${this.#use.writer} wrote it; restore it, or fill a new table from the beginning`,
+      );
+    this.view = this.#viewOf(loaded);
+    return this.view;
+  }
+
+  newIntent(): Intent {
+    return { snapshotId: (this.#ports.random.bytes(8).readBigUInt64BE() >> 2n) | (1n << 62n), isInDoubt: false };
+  }
+
+  /**
+   * Commits a snapshot. `plan` gets the newest table before each attempt, and may give up by returning null. Resolves
+   * with a view that has the snapshot, or with null. After a LakeUnavailable, call it again with the same intent.
+   */
+  commit(intent: Intent, plan: (view: TableView) => Promise<Change | null>): Promise<TableView | null> {
+    let leftOver: readonly string[] = [];
+    return this.#untilAlone(async (view) => {
+      if (snapshotOf(view.metadata, intent.snapshotId) !== undefined) return view;
+      await view.discard(leftOver);
+      const change = await plan(view);
+      if (change === null) return null;
+      const { commit, written } = await nextSnapshot(view, intent.snapshotId, change);
+      leftOver = written;
+      return this.#send(view, commit).catch((error: unknown) => {
+        if (!(error instanceof CommitConflict)) intent.isInDoubt = true;
+        throw error;
+      });
+    });
+  }
+
+  /** Commits a change of the metadata alone, unless `plan` returns null. */
+  update(plan: (view: TableView) => Commit | null): Promise<TableView> {
+    return this.#untilAlone(async (view) => {
+      const commit = plan(view);
+      return commit === null ? view : this.#send(view, commit);
+    });
+  }
+
+  evolve(plan: (metadata: TableMetadata) => Schema | null): Promise<TableView> {
+    return this.update(({ metadata }) => {
+      const schema = plan(metadata);
+      if (schema === null) return null;
+      const lastId = Math.max(metadata["last-column-id"], ...allFields(schema).map(({ id }) => id));
+      return {
+        requirements: [
+          ...unchangedRefs(metadata, []),
+          { type: "assert-current-schema-id", "current-schema-id": metadata["current-schema-id"] },
+          { type: "assert-last-assigned-field-id", "last-assigned-field-id": metadata["last-column-id"] },
+        ],
+        updates: [
+          { action: "add-schema", schema, "last-column-id": lastId },
+          { action: "set-current-schema", "schema-id": -1 },
+        ],
+      };
+    });
+  }
+
+  #untilAlone<Result>(attempt: (view: TableView) => Promise<Result>): Promise<Result> {
+    const { random, timers } = this.#ports;
+    const run = async (): Promise<Result> => {
+      for (let conflicts = 0; ; conflicts++) {
+        try {
+          return await attempt(await this.load());
+        } catch (error) {
+          if (!(error instanceof CommitConflict)) throw error;
+          if (conflicts === conflictsMax)
+            throw new LakeUnavailable(
+              `other writers of ${this.#use.name} came first ${conflicts} times: ${error.message}`,
+            );
+        }
+        await sleep(timers, withJitter(backoffMs(50, 1000, conflicts), random, 1));
+      }
+    };
+    const result = this.#turn.then(run, run);
+    this.#turn = result;
+    return result;
+  }
+
+  async #send({ store }: TableView, commit: Commit): Promise<TableView> {
+    this.view = this.#viewOf({ store, metadata: await this.#ports.catalog.commit(this.#use.name, commit) });
+    return this.view;
+  }
+
+  #viewOf(loaded: LoadedTable): TableView {
+    const { branch, name } = this.#use;
+    const { "format-version": version, properties } = loaded.metadata;
+    const refuse = (why: string) => new TableProblem(`the table ${name} ${why}`);
+    if (version !== 2)
+      throw refuse(
+        `has format version ${version}, and only version 2 can be written; ${version < 2 ? "set its property format-version to 2" : "create a table with format-version=2"}`,
+      );
+    if (properties["encryption.key-id"] !== undefined)
+      throw refuse("is encrypted, which is not supported; let the store encrypt it");
+    if (refOf(loaded.metadata, branch)?.type === "tag") throw refuse(`has a tag ${branch}; commit to a branch`);
+    return new TableView(loaded, this.#use, this.#ports, this.#cache);
+  }
+}

@@ -1,0 +1,166 @@
+// Where the row of each key is in a table. It is only a cache: the key columns of the table's files have the same.
+import { createHash } from "node:crypto";
+import type { StateStore } from "@blumfeld/state";
+import { readRows } from "../files/file-reader.ts";
+import type { ContentFile } from "../files/manifest.ts";
+import {
+  columnsOf,
+  historyOf,
+  type Row,
+  type Snapshot,
+  type StructType,
+  selected,
+  TableProblem,
+} from "../format/index.ts";
+import { identityOf } from "../format/values.ts";
+import type { TableView } from "../table/table-view.ts";
+import { fileAt, fileNumbersMax, placeOf, positionAt, type RowPlace } from "./row-files.ts";
+
+/** What the entries describe. It is removed while they are changed, so that a crash leaves no half index. */
+interface Indexed {
+  /** The table's UUID and the ids of its key columns. */
+  readonly subject: string;
+  snapshotId: string;
+  nextNumber: number;
+  /** Whether a key was found in several rows, as other writers may leave it. */
+  hasDuplicates: boolean;
+}
+
+/** No row's key is a zero byte. */
+const aboutKey = Buffer.of(0);
+const keyCharactersMax = 256;
+const keysInTurn = 10_000;
+const noId = "undefined";
+
+/** Returns the function that makes the key of a row. */
+export function keyReader(schema: StructType, keyIds: readonly number[]): (row: Row) => string {
+  const all = columnsOf(schema);
+  const columns = keyIds.flatMap((id) => all.find((column) => column.id === id) ?? []);
+  if (columns.length < keyIds.length)
+    throw new TableProblem("a key column was dropped from the table; name other key columns");
+  return (row) => {
+    const key = identityOf(columns.map(({ read }) => read(row)));
+    return key.length <= keyCharactersMax ? key : `#${createHash("sha256").update(key).digest("base64")}`;
+  };
+}
+
+/** Calls `visit` for each key, and lets other work run in between. */
+export async function forEachKey<Value>(
+  view: TableView,
+  keys: ReadonlyMap<string, Value>,
+  visit: (key: string, value: Value) => void,
+): Promise<void> {
+  let count = 0;
+  for (const [key, value] of keys) {
+    visit(key, value);
+    if (++count % keysInTurn === 0) await new Promise<void>((resolve) => view.ports.timers.nextTurn(resolve));
+  }
+}
+
+export class KeyIndex {
+  readonly keyIds: readonly number[];
+  readonly #store: StateStore;
+  /** The locations of the data files by their numbers. An entry that names another number is outdated. */
+  readonly #paths: Map<number, string>;
+  #indexed: Indexed | null;
+
+  constructor(store: StateStore, keyIds: readonly number[]) {
+    this.#store = store;
+    this.keyIds = keyIds;
+    const [indexed, paths] = JSON.parse(store.get(aboutKey)?.toString() ?? "[null,[]]");
+    this.#indexed = indexed;
+    this.#paths = new Map(paths);
+  }
+
+  /** The rows of a key, the newest last. Another writer may have deleted one; it does no harm to delete it again. */
+  find(key: string): { readonly path: string; readonly position: number }[] {
+    return this.#placesOf(Buffer.from(key)).map((place) => ({
+      path: this.#paths.get(fileAt(place))!,
+      position: positionAt(place),
+    }));
+  }
+
+  /** Brings the index to the view's snapshot, by reading the files that it does not know. */
+  async catchUp(view: TableView): Promise<void> {
+    const subject = `${view.metadata["table-uuid"]} ${this.keyIds}`;
+    const headId = String(view.head?.["snapshot-id"]);
+    const known =
+      this.#indexed?.subject === subject && this.#indexed.nextNumber < fileNumbersMax / 2 ? this.#indexed : null;
+    if (known?.snapshotId === headId) return;
+    const live = await view.files();
+    const history = historyOf(view.metadata, view.use.branch);
+    const since = history.slice(0, history.findIndex((one) => parentIdOf(one) === known?.snapshotId) + 1);
+    // After a rollback, deleted rows are back in files that the index knows.
+    const indexed = since.length > 0 ? known! : { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false };
+    const areKeysUnique =
+      since.length > 0 && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
+    await this.#change(indexed, headId, async () => {
+      if (since.length === 0) this.#store.deleteRange({});
+      for (const [number, path] of this.#paths)
+        if (since.length === 0 || !live.data.has(path)) this.#paths.delete(number);
+      const had = new Set(this.#paths.values());
+      const schema = selected(view.schema, this.keyIds);
+      const keyOf = keyReader(schema, this.keyIds);
+      const added = [...live.data.values()].filter((file) => !had.has(file.file_path));
+      for (const file of added.sort((one, other) => one.sequence - other.sequence)) {
+        const number = indexed.nextNumber++;
+        this.#paths.set(number, file.file_path);
+        const deleted = await view.deletedRows(file, live.deletes(file));
+        for await (const { rows, start } of readRows(view.store, file, schema))
+          for (const [at, row] of rows.entries()) {
+            if (deleted[start + at] === 1) continue;
+            const key = Buffer.from(keyOf(row));
+            const others = areKeysUnique ? [] : this.#placesOf(key);
+            indexed.hasDuplicates ||= others.length > 0;
+            this.#set(key, [...others, placeOf(number, start + at)]);
+          }
+      }
+    });
+  }
+
+  /** Takes the writer's own snapshot without reading it. `keys`: places in `files`, or null for a deleted key. */
+  async follow(
+    view: TableView,
+    snapshot: Snapshot,
+    files: readonly ContentFile[],
+    keys: ReadonlyMap<string, RowPlace | null>,
+  ): Promise<void> {
+    const indexed = this.#indexed;
+    if (indexed?.snapshotId !== parentIdOf(snapshot)) return;
+    await this.#change(indexed, String(snapshot["snapshot-id"]), () => {
+      const first = placeOf(indexed.nextNumber, 0);
+      for (const file of files) this.#paths.set(indexed.nextNumber++, file.file_path);
+      return forEachKey(view, keys, (key, place) => this.#set(Buffer.from(key), place === null ? [] : [first + place]));
+    });
+  }
+
+  async #change(indexed: Indexed, snapshotId: string, work: () => Promise<void>): Promise<void> {
+    this.#indexed = null;
+    this.#store.delete(aboutKey);
+    await work();
+    indexed.snapshotId = snapshotId;
+    this.#store.put(aboutKey, Buffer.from(JSON.stringify([indexed, [...this.#paths]])));
+    this.#store.commit();
+    this.#indexed = indexed;
+  }
+
+  #placesOf(key: Buffer): RowPlace[] {
+    const value = this.#store.get(key);
+    const places: RowPlace[] = [];
+    for (let at = 0; value !== null && at < value.length; at += 8) {
+      const place = value.readDoubleLE(at);
+      if (this.#paths.has(fileAt(place))) places.push(place);
+    }
+    return places;
+  }
+
+  #set(key: Buffer, places: readonly RowPlace[]): void {
+    const value = Buffer.allocUnsafe(8 * places.length);
+    for (const [at, place] of places.entries()) value.writeDoubleLE(place, 8 * at);
+    if (places.length > 0) this.#store.put(key, value);
+    else this.#store.delete(key);
+    if (this.#store.uncommittedBytes > 2 ** 20) this.#store.commit();
+  }
+}
+
+const parentIdOf = (snapshot: Snapshot): string => String(snapshot["parent-snapshot-id"] ?? noId);

@@ -1,0 +1,219 @@
+// Writes rows to a table exactly once. `seal` makes a batch of them durable, and `commit` makes it visible together with
+// the offsets that it reaches, but only if the table still has the offsets at which it begins.
+import type { ContentFile, NewManifest } from "../files/manifest.ts";
+import {
+  newestRecordProperty,
+  type Row,
+  type Schema,
+  selected,
+  snapshotOf,
+  type TableMetadata,
+} from "../format/index.ts";
+import { progressEntries, progressOf } from "../table/progress.ts";
+import type { Intent, Table } from "../table/table.ts";
+import type { TableView } from "../table/table-view.ts";
+import { type KeyIndex, keyReader } from "./key-index.ts";
+import { RowFiles } from "./row-files.ts";
+import { deletesFor, type KeyChanges, Upserts } from "./upserts.ts";
+
+/** The part of one input that a batch has. */
+export interface Stretch {
+  readonly input: string;
+  /** The offset that the table must have for the input. Null: none. */
+  readonly expected: number | null;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Plain data, which a checkpoint can store. */
+export interface Batch extends Intent {
+  readonly files: readonly ContentFile[];
+  readonly manifests: readonly NewManifest[];
+  readonly changes: KeyChanges | null;
+  readonly stretches: readonly Stretch[];
+  readonly newestRecordMs: number;
+}
+
+/** The keys and the files of a batch are in memory until its commit. */
+const batchKeysMax = 250_000;
+const batchFilesMax = 5000;
+
+/** After an error of any method but `commit`, the rows that are not sealed are lost: call `abort`. */
+export class TableWriter {
+  readonly table: Table;
+  /** Whether anything has changed since the last `seal`. */
+  hasChanges = false;
+  #view: TableView;
+  #files: RowFiles;
+  #keyed: { readonly index: KeyIndex; readonly upserts: Upserts } | null = null;
+  #keyOfRow!: (row: Row) => string;
+  #keyOfKey!: (key: Row) => string;
+
+  constructor(table: Table) {
+    this.table = table;
+    this.#view = table.view;
+    this.#files = new RowFiles(table.view);
+  }
+
+  /** The metadata with the schema that rows must have. It changes only in `evolve`, `renew` and `commit`. */
+  get metadata(): TableMetadata {
+    return this.#view.metadata;
+  }
+
+  /** From now on, a row replaces that with the same key. A key by itself has the type `selected(schema, keyIds)`. */
+  useKeys(index: KeyIndex): void {
+    this.#keyed = { index, upserts: new Upserts(this.table, index, this.#files, false) };
+    this.#use(this.#view);
+  }
+
+  /** Whether the caller has to wait for `write` before it adds more. */
+  get isFull(): boolean {
+    return (this.#keyed?.upserts ?? this.#files).isFull;
+  }
+
+  get heldBytes(): number {
+    return (this.#keyed?.upserts ?? this.#files).heldBytes;
+  }
+
+  /** Whether the caller should commit before its time. */
+  get isOverdue(): boolean {
+    const { keys, replaced } = this.#keyed?.upserts.changes ?? {};
+    return (
+      (keys?.size ?? 0) >= batchKeysMax ||
+      (replaced?.length ?? 0) >= 4 * batchKeysMax ||
+      this.#files.files.length >= batchFilesMax
+    );
+  }
+
+  /** A row may have `unchanged` values only if `hasFormer` says so. */
+  add(row: Row): void {
+    this.hasChanges = true;
+    if (this.#keyed === null) this.#files.add(row);
+    else this.#keyed.upserts.set(this.#keyOfRow(row), row);
+  }
+
+  delete(key: Row): void {
+    this.hasChanges = true;
+    this.#keyed!.upserts.set(this.#keyOfKey(key), null);
+  }
+
+  /** Deletes all rows of a table with keys. */
+  async truncate(): Promise<void> {
+    await this.#begin(true).abort();
+  }
+
+  /** A string that is equal for equal keys. */
+  identityOf(key: Row): string {
+    return this.#keyOfKey(key);
+  }
+
+  hasFormer(row: Row): Promise<boolean> {
+    return this.#keyed!.upserts.has(this.#keyOfRow(row));
+  }
+
+  /** The present row of a key. This reads a file, so it is for rare cases. */
+  async rowOf(key: Row): Promise<Row | null> {
+    await this.write();
+    for await (const [, row] of this.#keyed!.upserts.read(this.#view, [this.#keyOfKey(key)])) return row;
+    return null;
+  }
+
+  /** Frees memory by writing rows to files. */
+  write(keptBytes?: number): Promise<void> {
+    return this.#keyed?.upserts.write(this.#view) ?? this.#files.write(keptBytes);
+  }
+
+  /** Commits the schema that `plan` makes for the newest metadata, if any. The next rows have the table's newest schema. */
+  async evolve(plan: (metadata: TableMetadata) => Schema | null): Promise<void> {
+    await this.#finishFiles();
+    this.#use(await this.table.evolve(plan));
+  }
+
+  /** Takes the schema, the partition spec and the store's keys that were loaded last, unless rows are waiting. */
+  renew(): void {
+    if (!this.hasChanges) this.#use(this.table.view);
+  }
+
+  async seal(stretches: readonly Stretch[], newestRecordMs: number): Promise<Batch> {
+    const files = await this.#finishFiles();
+    const manifests = await this.#view.listNew(files);
+    const changes = this.#keyed?.upserts.changes ?? null;
+    this.#begin(false);
+    return { ...this.table.newIntent(), files, manifests, changes, stretches, newestRecordMs };
+  }
+
+  /**
+   * Resolves with false if the table has other offsets than the batch expects: another writer has taken over, or the
+   * table was rolled back. After a LakeUnavailable, call it again with the same batch.
+   */
+  async commit(batch: Batch): Promise<boolean> {
+    const { changes, files, manifests, stretches } = batch;
+    const committed = await this.table.commit(batch, async (view) => {
+      const { metadata, use } = view;
+      const { offsets, starts } = progressOf(metadata, use.branch, use.writer);
+      if (!this.continues(offsets, stretches)) return null;
+      const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
+        starts: new Map([...stretches.map(({ input, start }) => [input, start] as const), ...starts]),
+        offsets: new Map([...offsets, ...stretches.map(({ end, input }) => [input, end] as const)]),
+      });
+      const newestMs = Math.max(batch.newestRecordMs, Number(metadata.properties[newestRecordProperty]) || 0);
+      const deleting =
+        changes === null ? { deletes: [], removed: [] } : await deletesFor(view, this.#keyed!.index, files, changes);
+      return {
+        isRewrite: false,
+        files,
+        manifests,
+        ...deleting,
+        summary,
+        properties: { ...properties, [newestRecordProperty]: String(newestMs) },
+      };
+    });
+    if (committed === null) return false;
+    if (changes?.isTruncation === false)
+      await this.#keyed!.index.follow(
+        committed,
+        snapshotOf(committed.metadata, batch.snapshotId)!,
+        files,
+        changes.keys,
+      );
+    this.renew();
+    return true;
+  }
+
+  /** Whether the stretches begin where the table ends. This alone fences a writer that was replaced. */
+  continues(offsets: ReadonlyMap<string, number>, stretches: readonly Stretch[]): boolean {
+    return stretches.every(({ expected, input }) => (offsets.get(input) ?? null) === expected);
+  }
+
+  /** Drops the rows that are not sealed, and a batch that was not committed. */
+  async abort(batch: Batch | null = null): Promise<void> {
+    await this.#begin(false).abort();
+    if (batch?.isInDoubt === false)
+      await this.#view.discard([
+        ...batch.files.map((file) => file.file_path),
+        ...batch.manifests.map((one) => one.manifest_path),
+      ]);
+  }
+
+  async #finishFiles(): Promise<readonly ContentFile[]> {
+    await this.write(0);
+    return this.#files.finish();
+  }
+
+  /** Begins the next batch. Returns the files of the last one. */
+  #begin(isTruncation: boolean): RowFiles {
+    const last = this.#files;
+    this.hasChanges = isTruncation;
+    this.#files = new RowFiles(this.#view);
+    this.#keyed &&= { ...this.#keyed, upserts: new Upserts(this.table, this.#keyed.index, this.#files, isTruncation) };
+    return last;
+  }
+
+  #use(view: TableView): void {
+    const keyIds = this.#keyed?.index.keyIds ?? [];
+    this.#view = view;
+    this.#files.use(view);
+    this.#keyOfRow = keyReader(view.schema, keyIds);
+    this.#keyOfKey = keyReader(selected(view.schema, keyIds), keyIds);
+  }
+}

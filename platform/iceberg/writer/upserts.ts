@@ -1,0 +1,143 @@
+// The changes by key since the last commit, and the position deletes that they cause.
+import { groupBy } from "@blumfeld/core/base";
+import { readRows } from "../files/file-reader.ts";
+import type { ContentFile } from "../files/manifest.ts";
+import { LakeUnavailable, type Row } from "../format/index.ts";
+import type { LiveFile } from "../table/live-files.ts";
+import type { Table } from "../table/table.ts";
+import type { TableView } from "../table/table-view.ts";
+import { forEachKey, type KeyIndex } from "./key-index.ts";
+import { fileAt, heldBytesMax, positionAt, type RowFiles, type RowPlace, rowBytes } from "./row-files.ts";
+
+/** In a row, stands for the value that the column has in the key's former row. */
+export const unchanged = Symbol("unchanged");
+
+export interface KeyChanges {
+  /** For each changed key, the place of its row in the new files. Null: it is deleted. */
+  readonly keys: Map<string, RowPlace | null>;
+  /** Rows in the new files whose keys were changed again. */
+  readonly replaced: RowPlace[];
+  /** Whether all rows of earlier commits are deleted. */
+  readonly isTruncation: boolean;
+}
+
+const heldKeysMax = 10_000;
+/** A reader opens all delete files of a data file. The next one after this many replaces them. */
+const deleteFilesMax = 4;
+
+const completed = (row: Row, former: Row): Row => row.map((value, at) => (value === unchanged ? former[at] : value));
+
+export class Upserts {
+  readonly changes: KeyChanges;
+  heldBytes = 0;
+  readonly #table: Table;
+  readonly #index: KeyIndex;
+  readonly #files: RowFiles;
+  /** The last change of each key that is not in a file yet. */
+  readonly #held = new Map<string, Row | null>();
+
+  constructor(table: Table, index: KeyIndex, files: RowFiles, isTruncation: boolean) {
+    this.#table = table;
+    this.#index = index;
+    this.#files = files;
+    this.changes = { keys: new Map(), replaced: [], isTruncation };
+    files.onWritten = (key, place) => this.#note(key, place);
+  }
+
+  get isFull(): boolean {
+    return this.#held.size >= heldKeysMax || this.heldBytes >= heldBytesMax;
+  }
+
+  set(key: string, row: Row | null): void {
+    const former = this.#held.get(key);
+    this.heldBytes += (row ? rowBytes(row) : 0) - (former ? rowBytes(former) : 0);
+    this.#held.set(key, row && former ? completed(row, former) : row);
+  }
+
+  /** Whether the key has a row now. */
+  async has(key: string): Promise<boolean> {
+    const change = this.#held.has(key) ? this.#held.get(key) : this.changes.keys.get(key);
+    if (change !== undefined || this.changes.isTruncation) return (change ?? null) !== null;
+    await this.#index.catchUp(this.#table.view);
+    return this.#index.find(key).length > 0;
+  }
+
+  /** Writes the held changes. `view` has the schema of their rows. */
+  async write(view: TableView): Promise<void> {
+    const partial = new Map<string, Row>();
+    for (const [key, row] of this.#held) {
+      if (row === null) this.#note(key, null);
+      else if (row.includes(unchanged)) partial.set(key, row);
+      else this.#files.add(row, key);
+    }
+    this.#held.clear();
+    this.heldBytes = 0;
+    for await (const [key, former] of this.read(view, [...partial.keys()])) {
+      this.#files.add(completed(partial.get(key)!, former), key);
+      partial.delete(key);
+      if (this.#files.isFull) await this.#files.write();
+    }
+    if (partial.size > 0)
+      throw new LakeUnavailable(`another writer has removed rows of ${view.use.name} that were being changed`);
+    await this.#files.write(0);
+  }
+
+  /** Reads the rows that were written last for these keys. Each row group is read once. */
+  async *read({ schema }: TableView, keys: readonly string[]): AsyncGenerator<readonly [key: string, row: Row]> {
+    if (keys.length === 0) return;
+    const view = await this.#table.load();
+    await this.#index.catchUp(view);
+    const { data } = await view.files();
+    const own = keys.some((key) => this.changes.keys.has(key)) ? await this.#files.finish() : [];
+    const wanted = keys.flatMap((key) => {
+      const place = this.changes.keys.get(key);
+      if (typeof place === "number") return [{ key, file: own[fileAt(place)]!, position: positionAt(place) }];
+      const found = place === null || this.changes.isTruncation ? [] : this.#index.find(key).slice(-1);
+      return found.map(({ path, position }) => ({ key, file: data.get(path)!, position }));
+    });
+    for (const [file, some] of groupBy(wanted, (one) => one.file)) {
+      const between = (start: number, end: number) =>
+        some.filter(({ position }) => position >= start && position < end);
+      for await (const { rows, start } of readRows(
+        view.store,
+        file,
+        schema,
+        (from, to) => between(from, to).length > 0,
+      ))
+        for (const { key, position } of between(start, start + rows.length)) yield [key, rows[position - start]!];
+    }
+  }
+
+  #note(key: string, place: RowPlace | null): void {
+    const former = this.changes.keys.get(key);
+    if (typeof former === "number") this.changes.replaced.push(former);
+    this.changes.keys.set(key, place);
+  }
+}
+
+/** Writes the delete files with which the changes apply to this view. */
+export async function deletesFor(view: TableView, index: KeyIndex, files: readonly ContentFile[], changes: KeyChanges) {
+  const live = await view.files();
+  const positions = new Map<ContentFile, number[]>();
+  const add = (file: ContentFile, position: number) =>
+    positions.get(file)?.push(position) ?? positions.set(file, [position]);
+  for (const place of changes.replaced) add(files[fileAt(place)]!, positionAt(place));
+  if (!changes.isTruncation) {
+    await index.catchUp(view);
+    await forEachKey(view, changes.keys, (key) => {
+      for (const { path, position } of index.find(key)) add(live.data.get(path)!, position);
+    });
+  }
+  const removed: LiveFile[] = changes.isTruncation ? [...live.all] : [];
+  const deletes: ContentFile[] = [];
+  for (const [file, deleted] of positions) {
+    const earlier = live.ownDeletes(file);
+    if (earlier.length >= deleteFilesMax) {
+      const flags = await view.deletedRows(file, earlier);
+      for (let at = flags.indexOf(1); at >= 0; at = flags.indexOf(1, at + 1)) deleted.push(at);
+      removed.push(...earlier);
+    }
+    deletes.push(await view.writeDeletes(file, deleted));
+  }
+  return { deletes, removed };
+}

@@ -1,0 +1,142 @@
+// An Iceberg table whose commits follow a job's checkpoints. A checkpoint stores the batches that are written and not
+// yet committed. The table counts the batches in place of offsets, so a restarted job commits each of them once.
+import { deserialize, serialize } from "node:v8";
+import { type Lake, newTableProperties, openLake, rowConverter } from "@blumfeld/connectors/iceberg";
+import {
+  type Batch,
+  columnNamed,
+  currentSchema,
+  KeyIndex,
+  LakeUnavailable,
+  Maintenance,
+  partitionSpec,
+  progressOf,
+  selected,
+  Table,
+  TableProblem,
+  TableWriter,
+} from "@blumfeld/iceberg";
+import { isRemoval, type RowKind } from "../../operators/index.ts";
+import type { Row } from "../../values/value.ts";
+import { rowForm } from "../connect/connect-data.ts";
+import type { ConnectedTable, SinkHost } from "../connector.ts";
+import { icebergTable } from "./iceberg-options.ts";
+
+interface Prepared {
+  /** A job that starts from a savepoint keeps this name, and so fences the job before it. */
+  readonly writer: string;
+  readonly tableUuid: string;
+  /** The number of all batches, with these. */
+  readonly count: number;
+  readonly batches: readonly Batch[];
+}
+
+const input = "batches/0";
+
+export class CheckpointedTable {
+  readonly #table: ConnectedTable;
+  readonly #host: SinkHost;
+  readonly #batches: Batch[] = [];
+  #lake: Lake | undefined;
+  #index: ReturnType<Lake["openIndex"]> | undefined;
+  #maintenance: Maintenance | undefined;
+  #writer: TableWriter | undefined;
+  #keyIds: readonly number[] = [];
+  #count = 0;
+
+  constructor(table: ConnectedTable, host: SinkHost) {
+    this.#table = table;
+    this.#host = host;
+  }
+
+  async open(bytes: Uint8Array | null): Promise<void> {
+    const [{ gateway, jobId, logger, number }, { columns, primaryKey }] = [this.#host, this.#table];
+    const { branch, config, isMaintained, name, properties, schema } = icebergTable(this.#table);
+    const prepared = bytes && (deserialize(bytes) as Prepared);
+    const use = { name, branch, properties, writer: prepared?.writer ?? `sql-${jobId}-${number}` };
+    const lake = await openLake(config, gateway, logger);
+    this.#lake = lake;
+    const created = {
+      schema,
+      "partition-spec": partitionSpec(this.#table.table.partitionKeys.join(), schema),
+      properties: { ...newTableProperties, ...properties },
+    };
+    const table =
+      (await Table.open(use, lake)) ?? (await lake.catalog.create(name, created).then(() => Table.open(use, lake)));
+    if (table === null) throw new LakeUnavailable(`the new table ${name} cannot be loaded yet`);
+    const { filePrefix, metadata } = table.view;
+    this.#writer = new TableWriter(table);
+    if (isMaintained) this.#maintenance = new Maintenance(table);
+    if (primaryKey.length > 0) {
+      this.#keyIds = primaryKey.map((at) => columnNamed(table.view.schema, columns[at]!.name, "key").id);
+      this.#index = lake.openIndex(filePrefix);
+      this.#writer.useKeys(new KeyIndex(this.#index.store, this.#keyIds));
+    }
+    const stored = progressOf(metadata, branch, use.writer).offsets.get(input) ?? 0;
+    const isOtherTable = prepared !== null && prepared.tableUuid !== metadata["table-uuid"];
+    if (isOtherTable)
+      logger.warn({ table: name }, "the checkpoint is of another table; this one gets only the later rows");
+    const { batches = [], count = 0 } = isOtherTable ? {} : (prepared ?? {});
+    if (stored > count || stored < count - batches.length)
+      throw new TableProblem(
+        `the table ${name} has ${stored} commits of this job, and the job's checkpoint has ${count}, so rows would be repeated or lost; roll the table to the checkpoint's snapshot, or write into a new table`,
+      );
+    this.#count = count;
+    this.#batches.push(...batches.slice(batches.length - (count - stored)));
+    await this.commit();
+  }
+
+  /** Resolves with whether the table needs a commit soon. */
+  async write(changes: readonly (readonly [RowKind, Row])[]): Promise<boolean> {
+    const writer = this.#writer!;
+    const [type, form] = [currentSchema(writer.metadata), rowForm(this.#table.columns)];
+    const rules = { nameKey: (name: string) => name, isEvolving: false, onUnknown() {} };
+    const onUnknown = (column: string): never => {
+      throw new TableProblem(
+        `the table ${writer.table.view.use.name} has no column ${column}; add it there, or remove it here`,
+      );
+    };
+    const [rowOf, keyOf] = [
+      rowConverter(type, form.schema, { ...rules, onUnknown }),
+      rowConverter(selected(type, this.#keyIds), form.schema, rules),
+    ];
+    for (const [kind, row] of changes) {
+      if (isRemoval(kind)) writer.delete(keyOf(form.toConnect(row)));
+      else writer.add(rowOf(form.toConnect(row)));
+      if (writer.isFull) await writer.write();
+    }
+    return writer.isOverdue;
+  }
+
+  async prepare(): Promise<Uint8Array> {
+    const { metadata, use } = this.#writer!.table.view;
+    if (this.#writer!.hasChanges) {
+      const start = this.#count++;
+      const expected = start === 0 && !progressOf(metadata, use.branch, use.writer).offsets.has(input) ? null : start;
+      this.#batches.push(await this.#writer!.seal([{ input, expected, start, end: start + 1 }], this.#host.now()));
+    }
+    return serialize({
+      writer: use.writer,
+      tableUuid: metadata["table-uuid"],
+      count: this.#count,
+      batches: this.#batches,
+    } satisfies Prepared);
+  }
+
+  async commit(): Promise<void> {
+    for (const batch of this.#batches.splice(0)) {
+      if (!(await this.#writer!.commit(batch)))
+        throw new TableProblem(
+          `another run of this job writes the table ${this.#writer!.table.view.use.name}, or it was rolled back`,
+        );
+      void this.#maintenance?.run();
+    }
+  }
+
+  async close(isHealthy: boolean): Promise<void> {
+    await this.#maintenance?.stop();
+    await this.#writer?.abort();
+    this.#lake?.close();
+    await this.#index?.close(isHealthy);
+  }
+}

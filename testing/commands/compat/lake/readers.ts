@@ -1,0 +1,106 @@
+// Starts DuckDB and pyiceberg, and for the long tests Spark and ClickHouse, as judges of Iceberg tables.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { LakeServer } from "../connect/lake.ts";
+import { cached, compatDir, requireTool } from "../runner/cache.ts";
+import { fetchArtifacts } from "../runner/kafka.ts";
+import { mustRun } from "../runner/process.ts";
+
+export const icebergVersion = "1.12.0";
+export type Reader = "duckdb" | "pyiceberg" | "spark" | "clickhouse";
+type Store = Readonly<Record<string, string>>;
+
+/** DuckDB's extensions come from packages, so that a test downloads nothing. They need its exact version. */
+const light = [
+  "pyiceberg[pyarrow]==0.12.0",
+  "pytz",
+  ...["", "-extension-iceberg", "-extension-avro", "-extension-httpfs"].map((name) => `duckdb${name}==1.5.5`),
+];
+
+/** Returns the path of a Python that has the readers. */
+export async function fetchTableReaders(hasEngines = false): Promise<string> {
+  const packages = hasEngines ? [...light, "pyspark==4.1.4", "chdb==4.5.1"] : light;
+  const folder = await cached(hasEngines ? "iceberg-engines" : "iceberg-readers", packages.join(), async (target) => {
+    await requireTool("python3", ["--version"], "its libraries read the Iceberg tables");
+    await mustRun("python3", ["-m", "venv", join(target, "venv")]);
+    await mustRun(join(target, "venv", "bin", "pip"), ["install", "-q", "--no-compile", ...packages]);
+  });
+  return join(folder, "venv", "bin", "python");
+}
+
+export const fetchSparkJars = (): Promise<string> =>
+  fetchArtifacts(
+    "iceberg-spark",
+    ["spark-runtime-4.1_2.13", "aws-bundle"].map((name) => `org.apache.iceberg:iceberg-${name}:${icebergVersion}`),
+  );
+
+/** The properties with which Iceberg's clients reach the test's S3 server. */
+export const storeOf = ({ settings }: LakeServer): Store => ({
+  "s3.endpoint": settings["store.url"]!,
+  "s3.access-key-id": settings["aws.access.key.id"]!,
+  "s3.secret-access-key": settings["aws.secret.access.key"]!,
+  "s3.path-style-access": "true",
+  "client.region": "us-east-1",
+});
+
+export type Readers = Awaited<ReturnType<typeof startReaders>>;
+
+/** DuckDB and Spark know the catalog as `blum`. */
+export async function startReaders(url: string, store: Store = {}, hasEngines = false) {
+  const jars = hasEngines ? join(await fetchSparkJars(), "*") : "";
+  const env = {
+    ...process.env,
+    TZ: "UTC",
+    ICEBERG_JARS: jars,
+    SPARK_LOCAL_IP: "127.0.0.1",
+    AWS_EC2_METADATA_DISABLED: "true",
+  };
+  const child = spawn(
+    await fetchTableReaders(hasEngines),
+    [join(compatDir, "lake", "readers.py"), url, JSON.stringify(store)],
+    { env, cwd: tmpdir() },
+  );
+  const [lines, ended] = [createInterface({ input: child.stdout })[Symbol.asyncIterator](), once(child, "exit")];
+  let log = "";
+  child.stderr.on("data", (text) => {
+    log = `${log}${text}`.slice(-3000);
+  });
+  const call = async (...request: unknown[]): Promise<unknown[][]> => {
+    child.stdin.write(`${JSON.stringify(request)}\n`);
+    for (let line = await lines.next(); !line.done; line = await lines.next()) {
+      if (!line.value.startsWith("answer ")) continue;
+      const { error, result } = JSON.parse(line.value.slice(7));
+      if (error !== undefined) throw new Error(error);
+      return result;
+    }
+    throw new Error(`the readers have ended: ${log}`);
+  };
+  const sql = (text: string) => call("sql", text);
+  const { "s3.access-key-id": key, "s3.endpoint": endpoint, "s3.secret-access-key": secret } = store;
+  if (endpoint)
+    await sql(
+      `CREATE SECRET (TYPE s3, KEY_ID '${key}', SECRET '${secret}', REGION 'us-east-1', ENDPOINT '${new URL(endpoint).host}', URL_STYLE 'path', USE_SSL false)`,
+    );
+  await sql(
+    `ATTACH '' AS blum (TYPE iceberg, ENDPOINT '${url}', AUTHORIZATION_TYPE 'none', ACCESS_DELEGATION_MODE 'none')`,
+  );
+  return {
+    sql,
+    sparkSql: (text: string) => call("spark_sql", text),
+    missed: (reader: Reader, table: string, columns: readonly string[]) => call("missed", reader, table, columns),
+    /** Some of the rows that only the reader finds, or that only DuckDB's table `expected` has. */
+    async differences(reader: Reader, table: string) {
+      await call("read", reader, table);
+      const only = (one: string, other: string) =>
+        `(SELECT '${one}', left(rest::VARCHAR, 900) FROM (FROM ${one} EXCEPT ALL FROM ${other}) rest LIMIT 3)`;
+      return sql(`${only("found", "expected")} UNION ALL ${only("expected", "found")}`);
+    },
+    async [Symbol.asyncDispose]() {
+      child.stdin.end();
+      await ended;
+    },
+  };
+}
