@@ -1,6 +1,7 @@
 // One broker node: creates its parts, and starts and stops them in order. The logic is in the parts. Start: partitions from the metadata image, then listeners,
 // so that no request is answered before the logs are open. Stop: no new connections; waiting requests are answered; appended records are written; connections
 // are closed. The log manager stays open: whoever passed it in closes it.
+
 import type { Clock, Disk, Logger, Meter, Network, Random, Timers, Uuid } from "@blumfeld/core/base";
 import type { LogManager } from "@blumfeld/core/log";
 import type { RemoteStorage } from "@blumfeld/core/tiering";
@@ -15,6 +16,7 @@ import type {
 } from "./base/interfaces.ts";
 import { type Authorizer, allowAll } from "./base/security-interfaces.ts";
 import type { BrokerConfig } from "./broker-config.ts";
+import { BucketReplication } from "./bucket/bucket-replication.ts";
 import { type Coordinators, createCoordinators } from "./coordinators/coordinators.ts";
 import { DelayedDelivery } from "./delivery/index.ts";
 import { FetchSessionCache } from "./fetch/fetch-session.ts";
@@ -165,7 +167,11 @@ export class Broker {
   async start(): Promise<void> {
     const { metadata } = this.parts;
     this.parts.partitions.loadImage(metadata.image);
-    this.forgetImage = metadata.onImage((delta, image) => this.parts.partitions.onImage(delta, image));
+    this.forgetImage = metadata.onImage((delta, image) => {
+      if (delta.isWhole || delta.changedConfigs.size > 0 || delta.removedTopics.length > 0)
+        this.parts.replication?.onTopicSettings();
+      this.parts.partitions.onImage(delta, image);
+    });
     this.isOpen = true;
     if (!this.isBound) await this.bind();
     this.parts.tieredStorage?.start();
@@ -212,16 +218,20 @@ function replicationOf(options: BrokerOptions, partitions: PartitionManager): Re
   const { cluster, config, metadata, peers } = options;
   if (peers === undefined) return null;
   const listener = config.listeners.find(({ isInterBroker }) => isInterBroker) ?? config.listeners[0];
-  const replication = new Replication({
+  const common = {
     ...options,
-    partitions,
-    peers,
-    logger: named(options.logger, "state.change.logger"),
     nodeId: config.nodeId,
     settings: cluster.settings,
-    interBrokerListener: listener?.name ?? "",
     image: () => metadata.image,
     brokerEpoch: () => cluster.brokerEpoch,
+  };
+  const replication = new Replication({
+    ...common,
+    partitions,
+    peers,
+    bucket: options.remoteStorage == null ? null : new BucketReplication({ ...common, storage: options.remoteStorage }),
+    logger: named(options.logger, "state.change.logger"),
+    interBrokerListener: listener?.name ?? "",
     channel: options.controllerChannel,
     directories: directoriesOf(options),
   });

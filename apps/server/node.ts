@@ -6,6 +6,7 @@
 //        metadata shows the registration → take up partitions → unfence → ready.
 // Stop:  hand over partitions → close the listeners, finish appends → close the logs and mark them clean → close the controller's listeners →
 //        close the metadata log → release the locks.
+
 import { isDeepStrictEqual } from "node:util";
 import { Broker, type BrokerLoggers, followMovedReplica, named, takeDirectoryOffline } from "@blumfeld/broker";
 import { TopicWriter, type TopicWriterParts } from "@blumfeld/broker/audit";
@@ -34,6 +35,7 @@ import {
 } from "@blumfeld/core/model/settings";
 import type { MetadataRecordInit } from "@blumfeld/core/protocol";
 import type { Storage } from "@blumfeld/core/quorum";
+import type { RemoteStorage } from "@blumfeld/core/tiering";
 import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -68,6 +70,8 @@ export interface NodeParts {
   readonly topics?: readonly FirstTopic[] | undefined;
   /** A clock, disk and network to use instead of the machine's, for example in a simulation. */
   readonly ports?: NodePorts | undefined;
+  /** The remote storage to use instead of the one that the settings name. */
+  readonly remoteStorage?: RemoteStorage | undefined;
   /** Receives the broker before it starts, so that a simulation or a test can inspect it. */
   readonly onBroker?: ((broker: Broker) => void) | undefined;
   readonly onProgress?: ((progress: OpeningProgress) => void) | undefined;
@@ -272,7 +276,7 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   const { closers, incarnationId, network, parts, ports, security, storage } = composition;
   const peers = peersTowards("brokers", composition);
   const { logger, registry, settings } = parts;
-  const remoteStorage = remoteStorageFrom(settings, ports.disk);
+  const remoteStorage = parts.remoteStorage ?? remoteStorageFrom(settings, ports.disk);
   await node.catchUp();
   const onOffline: ((directory: string) => void)[] = [(directory) => node.onDirectoryFailure(directory)];
   const onMoved: NonNullable<LogManagerOptions["onMoved"]>[] = [];

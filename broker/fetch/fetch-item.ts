@@ -1,4 +1,5 @@
 // One partition of a fetch: what the client asks for, what was found, and, in a session, what the client was last told.
+
 import type { FileBytes, Uuid } from "@blumfeld/core/base";
 import type { LogSlice } from "@blumfeld/core/log";
 import {
@@ -6,6 +7,7 @@ import {
   type FetchRequestFetchPartition,
   type FetchResponsePartitionDataInit,
 } from "@blumfeld/core/protocol";
+import type { Pointer } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
 
 export class FetchItem {
@@ -32,6 +34,8 @@ export class FetchItem {
   lastStableOffset = -1;
   logStartOffset = -1;
   slice: LogSlice | null = null;
+  /** For a follower, in place of `slice`: where the records are in the bucket. */
+  pointers: readonly Pointer[] | null = null;
   /** True while the partition's records are being read from remote storage. The response waits for them. */
   isAwaited = false;
   divergingEpoch: { epoch: number; endOffset: number } | null = null;
@@ -74,6 +78,7 @@ export class FetchItem {
     this.lastStableOffset = -1;
     this.logStartOffset = -1;
     this.slice = null;
+    this.pointers = null;
     this.isAwaited = false;
     this.divergingEpoch = null;
     this.preferredReadReplica = -1;
@@ -85,6 +90,7 @@ export class FetchItem {
   /** Drops the references to the partition, its log and the records, which are not needed after the answer. */
   release(): void {
     this.slice = null;
+    this.pointers = null;
     this.records = null;
     this.lent = null;
     this.partition = null;
@@ -97,11 +103,13 @@ export class FetchItem {
     this.lastStableOffset = -1;
     this.logStartOffset = -1;
     this.slice = null;
+    this.pointers = null;
     this.preferredReadReplica = -1;
   }
 
+  /** The bytes of the records that the response has or points to. */
   get recordsBytes(): number {
-    return this.slice?.sizeBytes ?? 0;
+    return this.slice?.sizeBytes ?? this.pointers?.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0;
   }
 
   /**
@@ -137,6 +145,7 @@ export class FetchItem {
       abortedTransactions: this.isRefusedEarly ? [] : this.abortedTransactions,
       preferredReadReplica: this.preferredReadReplica,
       records: this.lent ?? this.records ?? noRecords,
+      pointers: this.pointers,
       ...(this.divergingEpoch === null ? {} : { divergingEpoch: this.divergingEpoch }),
       ...(currentLeader === undefined ? {} : { currentLeader }),
     };

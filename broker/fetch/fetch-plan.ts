@@ -1,9 +1,11 @@
 // Plans a fetch: finds the byte range that each partition will return, without reading the records. A waiting fetch may be planned again.
+
 import { DiskError } from "@blumfeld/core/base";
 import type { MetadataImage, TopicImage } from "@blumfeld/core/controller";
 import { type PartitionLog, type ReadOptions, readErrorCode } from "@blumfeld/core/log";
 import { type Offset, offsetOf } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
+import type { Pointer } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import type { FetchItem } from "./fetch-item.ts";
@@ -26,6 +28,10 @@ export interface FetchGuide {
   readReplicaOf(partition: Partition, fetchOffset: number): number;
   /** Whether a follower of this partition gets no records for now, because its replication quota is used up (KIP-73). */
   isThrottled(partition: Partition): boolean;
+  /** Only for a follower that reads from a bucket: its pointers, or the offset up to which it gets records. */
+  readonly pointersOf?:
+    | ((partition: Partition, fetchOffset: number, bytesMax: number) => readonly Pointer[] | number)
+    | undefined;
 }
 
 export interface FetchPlanner {
@@ -103,7 +109,7 @@ export function planFetch(items: readonly FetchItem[], bounds: FetchBounds, guid
   let isAwaited = false;
   for (const item of items) {
     if (item.isRefusedEarly) continue;
-    planItem(item, bounds, guide, Math.min(item.bytesMax, left), minOneBatch);
+    planItem(item, bounds, guide, left, minOneBatch);
     if (item.errorCode !== ErrorCode.NONE || item.divergingEpoch !== null || item.preferredReadReplica >= 0)
       isUrgent = true;
     if (item.isAwaited) isAwaited = true;
@@ -139,11 +145,12 @@ function planItem(
   item: FetchItem,
   bounds: FetchBounds,
   guide: FetchGuide,
-  bytesMax: number,
+  bytesLeft: number,
   minOneBatch: boolean,
 ): void {
   const { partition } = item;
   item.slice = null;
+  item.pointers = null;
   item.divergingEpoch = null;
   item.preferredReadReplica = -1;
   item.isAwaited = false;
@@ -165,7 +172,7 @@ function planItem(
     return;
   }
   try {
-    readItem(item, partition, bounds, guide, bytesMax, minOneBatch);
+    readItem(item, partition, bounds, guide, bytesLeft, minOneBatch);
   } catch (error) {
     // A DiskError means that a batch header could not be read or is corrupt. Only this partition gets an error in the response.
     if (!(error instanceof DiskError)) throw error;
@@ -178,7 +185,7 @@ function readItem(
   partition: Partition,
   bounds: FetchBounds,
   guide: FetchGuide,
-  bytesMax: number,
+  bytesLeft: number,
   minOneBatch: boolean,
 ): void {
   const log = partition.log!;
@@ -191,12 +198,23 @@ function readItem(
     if (item.preferredReadReplica >= 0) return;
   }
   if (item.lastFetchedEpoch >= 0 && hasDiverged(item, partition)) return;
-  const upTo = readableEndOffset(log, bounds);
+  let upTo = readableEndOffset(log, bounds);
   if (item.fetchOffset < log.logStartOffset || item.fetchOffset > log.logEndOffset) {
     item.refuse(ErrorCode.OFFSET_OUT_OF_RANGE);
     item.abortedTransactions = null;
     return;
   }
+  if (guide.pointersOf !== undefined) {
+    // The limit for one partition does not apply: each further fetch would cost another read of the bucket.
+    const offered = guide.pointersOf(
+      partition,
+      item.fetchOffset,
+      guide.isThrottled(partition) ? 0 : Math.max(bytesLeft, Number(minOneBatch)),
+    );
+    if (typeof offered !== "number") item.pointers = offered;
+    upTo = offsetOf(typeof offered === "number" ? offered : item.fetchOffset);
+  }
+  const bytesMax = Math.min(item.bytesMax, bytesLeft);
   if (item.fetchOffset >= upTo || (bytesMax <= 0 && !minOneBatch)) return;
   if (bounds.replicaId >= 0 && guide.isThrottled(partition)) return;
   const options = { bytesMax: Math.max(0, bytesMax), upTo, minOneBatch };

@@ -23,6 +23,7 @@ export interface SessionReader {
   readonly brokerEpoch: number;
   readonly rackId: string;
   readonly isReadCommitted: boolean;
+  readonly takesPointers: boolean;
 }
 
 export interface SessionRequest {
@@ -38,12 +39,14 @@ class Registration implements WaitingFetch {
   readonly item: FetchItem;
   readonly partition: Partition;
   readonly isFollower: boolean;
+  readonly takesPointers: boolean;
 
-  constructor(watch: SessionWatch, item: FetchItem, partition: Partition, isFollower: boolean) {
+  constructor(watch: SessionWatch, item: FetchItem, partition: Partition, reader: SessionReader) {
     this.watch = watch;
     this.item = item;
     this.partition = partition;
-    this.isFollower = isFollower;
+    this.isFollower = reader.replicaId >= 0;
+    this.takesPointers = reader.takesPointers;
   }
 
   onReadable(): void {
@@ -159,7 +162,7 @@ export class SessionWatch {
     if (this.registrations.get(item)?.partition === partition) return;
     this.unregister(item);
     if (partition === null) return;
-    const registration = new Registration(this, item, partition, this.reader!.replicaId >= 0);
+    const registration = new Registration(this, item, partition, this.reader!);
     this.registrations.set(item, registration);
     partition.park(registration);
   }
@@ -176,6 +179,7 @@ function isSameReader(one: SessionReader, other: SessionReader): boolean {
   return (
     one.replicaId === other.replicaId &&
     one.brokerEpoch === other.brokerEpoch &&
+    one.takesPointers === other.takesPointers &&
     one.rackId === other.rackId &&
     one.isReadCommitted === other.isReadCommitted
   );

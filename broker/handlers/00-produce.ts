@@ -371,6 +371,13 @@ class Produce extends WheelTimer {
     if (this.acks === 0) return;
     this.waitFor(part, partition);
     partition.wait(part);
+    if (partition.offer !== null && part.needsCommit)
+      this.parts.replication!.bucket!.heldBack.onBatch(
+        this.context.connection,
+        this.context.clientId ?? "",
+        this,
+        records.length,
+      );
     // Without followers the commit depends on no other broker, so it needs no timeout.
     if (part.needsCommit && partition.waitsForFollowers && this.wheelTick < 0)
       this.parts.requestWheel.set(this, this.timeoutMs);
@@ -413,6 +420,10 @@ class Produce extends WheelTimer {
   }
 
   // --- answering ---------------------------------------------------------------------------------
+
+  get isWaiting(): boolean {
+    return this.waitingCount > 0;
+  }
 
   private waitFor(part: ProducePartition, partition: Partition | null): void {
     if (!part.isWaiting) this.waitingCount++;

@@ -73,6 +73,7 @@ class Fetch extends WheelTimer implements WaitingFetch {
   private readonly guide: FetchGuide;
   private readonly brokerEpoch: number;
   readonly isFollower: boolean;
+  readonly takesPointers: boolean;
   private bytesMin: number;
   private waitMs: number;
   private readonly isLarge: boolean;
@@ -109,7 +110,9 @@ class Fetch extends WheelTimer implements WaitingFetch {
       replicaId,
       onlyFromLeader: this.isFollower || (replicaId === consumerId && apiVersion < rackVersion),
     };
-    this.guide = parts.replication?.guideOf(replicaId, request.rackId, context.listenerName) ?? noGuide;
+    this.guide =
+      parts.replication?.guideOf(replicaId, request.rackId, context.listenerName, request.takesPointers) ?? noGuide;
+    this.takesPointers = this.guide.pointersOf !== undefined;
     this.bytesMin = Math.min(request.minBytes, bytesMax);
     this.waitMs = Math.min(request.maxWaitMs, fetchWaitMsMax);
     this.watch = fetchContext.session?.watch ?? null;
@@ -193,7 +196,13 @@ class Fetch extends WheelTimer implements WaitingFetch {
     if (watch !== null) {
       const { isReadCommitted, replicaId } = this.bounds;
       watch.begin({
-        reader: { replicaId, brokerEpoch: this.brokerEpoch, rackId: this.rackId, isReadCommitted },
+        reader: {
+          replicaId,
+          brokerEpoch: this.brokerEpoch,
+          rackId: this.rackId,
+          isReadCommitted,
+          takesPointers: this.takesPointers,
+        },
         nowMs: this.fetchContext.session!.lastUsedMs,
         lagMsMax: parts.cluster.settings.get("replica.lag.time.max.ms"),
         mayRead,
@@ -308,7 +317,10 @@ class Fetch extends WheelTimer implements WaitingFetch {
 
   private read(bytes: number): Promise<void> | null {
     if (bytes === 0) return null;
-    const readBytes = bytes - this.lend();
+    const sentBytes = this.takesPointers
+      ? this.items.reduce((sum, { slice }) => sum + (slice?.sizeBytes ?? 0), 0)
+      : bytes;
+    const readBytes = sentBytes - this.lend();
     if (readBytes === 0) return null;
     const { responseBuffers } = this.parts;
     const buffer = responseBuffers.take(readBytes);

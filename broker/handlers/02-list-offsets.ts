@@ -145,6 +145,14 @@ function find(
     case latestTiered:
     case earliestPendingUpload: {
       if (!log.isTiered) return null;
+      const isNewReplica =
+        timestamp === earliestPendingUpload &&
+        partition.replicas.includes(replicaId) &&
+        !partition.isr.includes(replicaId);
+      if (isNewReplica && parts.partitions.remote?.hurries(partition) === true) {
+        answer.errorCode = ErrorCode.OFFSET_NOT_AVAILABLE;
+        return null;
+      }
       const end = parts.partitions.remote?.tieredEnd(partition) ?? null;
       if (end === null) {
         // This broker knows no segments of the log in remote storage. If the local log starts after the log start offset, there must be some, so the next

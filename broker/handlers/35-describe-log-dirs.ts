@@ -9,7 +9,7 @@ import type { Handler } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 
-type Parts = Pick<BrokerParts, "authorizer" | "logManager" | "disk" | "metadata">;
+type Parts = Pick<BrokerParts, "replication" | "authorizer" | "logManager" | "disk" | "metadata">;
 type Directory = DescribeLogDirsResponseInit["results"][number];
 
 /** Kafka's value for the size of a file system if that size is unknown. */
@@ -40,7 +40,9 @@ export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKe
     const results = parts.logManager.directories.map(({ isOffline, path }) =>
       isOffline ? offlineDirectory(path) : describedDirectory(parts, path, byDirectory.get(path) ?? new Map(), lagOf),
     );
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results };
+    const bucket = parts.replication?.bucket;
+    const ofBucket = bucket && { bucketProblem: bucket.problem, heldBackClientIds: bucket.heldBack.clientIds };
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, ...ofBucket };
   };
 }
 

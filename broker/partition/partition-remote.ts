@@ -28,6 +28,8 @@ export interface PartitionRemote {
   offsetForTimestamp(partition: Partition, timestamp: number): Promise<TimestampedOffset | null>;
   /** The offset after the last record in remote storage; null if remote storage has nothing, or if that is not known yet. */
   tieredEnd(partition: Partition): Offset | null;
+  /** For a new replica: has all that the log holds now copied to remote storage. Returns whether that is still going on. */
+  hurries(partition: Partition): boolean;
   /** Called when this broker no longer leads the partition, leads it in a new epoch, or no longer has a replica of it. */
   onLeadership(partition: Partition): void;
 }

@@ -3,6 +3,14 @@ import type { Uuid } from "@blumfeld/core/base";
 import type { IsrChange, ReplicaMembership } from "@blumfeld/core/replication";
 import type { Partition } from "./partition.ts";
 
+/** What a leader tells the shipper while a follower reads the partition from a bucket. */
+export interface PartitionOffer {
+  /** That follower can get no records from here on. */
+  readonly offeredEnd: number;
+  onAppend(batch: Buffer): void;
+  onWritten(): void;
+}
+
 export interface PartitionReplication {
   readonly membership: ReplicaMembership;
   /** replica.lag.time.max.ms: for how long an in-sync replica may lag behind the leader before it is removed from the in-sync replicas. */

@@ -9,7 +9,7 @@ import type { Offset } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { type IsrAnswer, type IsrAnswerVerdict, type IsrChange, LeaderReplicas } from "@blumfeld/core/replication";
 import type { PartitionRemote, RemoteEarlierLog, RemoteReadOutcome } from "./partition-remote.ts";
-import type { PartitionReplication } from "./partition-replication.ts";
+import type { PartitionOffer, PartitionReplication } from "./partition-replication.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
 import type { WaitingAppend, WaitingDeletion, WaitingFetch } from "./waiting.ts";
 import type { WritePace } from "./write-pace.ts";
@@ -71,6 +71,8 @@ export class Partition {
    * field `followers` holds the same object.
    */
   leaderReplicas: LeaderReplicas | null = null;
+  /** Set while a follower of this leader epoch reads from a bucket. */
+  offer: PartitionOffer | null = null;
   isDirty = false;
   /** True while records of this partition are being written on the thread pool. Records that are appended in the meantime are written after that. */
   isWriting = false;
@@ -177,6 +179,7 @@ export class Partition {
     const outcome = log.append(this.ownedIfWrittenLater(log, bytes), options);
     if (outcome.kind !== "appended") return outcome;
     this.host.markDirty(this);
+    this.offer?.onAppend(bytes);
     if (origin === "client") {
       this.traffic.bytesIn += bytes.length;
       this.traffic.recordsIn += outcome.lastOffset - outcome.firstOffset + 1;
@@ -319,10 +322,21 @@ export class Partition {
   /** Wakes the waiting fetches of followers if the log has grown. */
   wakeFollowers(): void {
     if (this.isUnwritten) this.callFollowers();
+    this.offer?.onWritten();
     if (this.waitingFollowers === null || this.log === null) return;
     if (this.log.writtenEndOffset === this.reportedEndOffset) return;
     this.reportedEndOffset = this.log.writtenEndOffset;
-    wake(this.waitingFollowers);
+    if (this.offer === null) wake(this.waitingFollowers);
+    else for (const fetch of [...this.waitingFollowers]) if (fetch.takesPointers !== true) fetch.onReadable();
+  }
+
+  wakePointerTakers(): void {
+    for (const fetch of [...(this.waitingFollowers ?? [])]) if (fetch.takesPointers === true) fetch.onReadable();
+  }
+
+  /** A follower that has this much is caught up. With the log's end, a slow upload would push out healthy followers. */
+  private offeredEnd(log: PartitionLog): number {
+    return this.offer?.offeredEnd ?? log.writtenEndOffset;
   }
 
   private callFollowers(): void {
@@ -344,7 +358,7 @@ export class Partition {
     const { leaderReplicas, log } = this;
     if (leaderReplicas === null || log === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const nowMs = this.host.nowMs();
-    const fetch = { brokerEpoch, fetchOffset, logStartOffset, nowMs, leaderEndOffset: log.writtenEndOffset };
+    const fetch = { brokerEpoch, fetchOffset, logStartOffset, nowMs, leaderEndOffset: this.offeredEnd(log) };
     if (leaderReplicas.onFetch(brokerId, fetch) !== "taken") return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     // A follower fetches from an idle partition twice a second. That only shows that the follower is alive, so nothing else has to be updated.
     const isIdle = fetchOffset >= log.writtenEndOffset && log.highWatermark === log.writtenEndOffset;
@@ -449,6 +463,7 @@ export class Partition {
     if (image.leaderEpoch === this.leaderEpoch && image.partitionEpoch < this.partitionEpoch) return "same";
     const wasLeader = this.isLeader;
     const epochBefore = this.leaderEpoch;
+    if (image.leaderEpoch !== epochBefore || image.leader !== this.leaderId) this.offer = null;
     this.leaderId = image.leader;
     this.leaderEpoch = image.leaderEpoch;
     this.partitionEpoch = image.partitionEpoch;
@@ -479,6 +494,7 @@ export class Partition {
   /** Called when this broker no longer has the partition, or is stopping. */
   retire(): void {
     this.isRetired = true;
+    this.offer = null;
     this.leaderId = -1;
     this.followers = null;
     this.leaderReplicas = null;

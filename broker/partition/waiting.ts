@@ -16,6 +16,8 @@ export interface WaitingAppend {
 export interface WaitingFetch {
   /** True for a follower, which waits for the log to grow. A consumer waits for committed records. */
   readonly isFollower?: boolean;
+  /** True for a follower that reads from a bucket. It waits for the upload of new records, and not for their write. */
+  readonly takesPointers?: boolean;
   /** Called when the partition has more to read, or when this broker can no longer serve it. */
   onReadable(): void;
   /** Called for a follower when a watermark or the log start offset has moved. The fetch goes on waiting, and the next response has the new values. */

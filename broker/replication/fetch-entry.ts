@@ -7,6 +7,7 @@ import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/c
 import {
   afterTruncation,
   type FetchPosition,
+  type Pointer,
   positionAtStart,
   rangeStepOf,
   stepOf,
@@ -23,7 +24,13 @@ export const refusalRetryMsMin = 20;
 /** The pause before a replica tries again to truncate its log. A log that is being written on the thread pool cannot be truncated at the same time. */
 export const busyLogRetryMs = 20;
 
+/** How long a new replica tries to start after the tiered records. Then it copies the leader's whole local log. */
+const seekingMsMax = 30_000;
+const seekingRetryMs = 100;
+
 export interface FetchEntryParts {
+  /** Whether this replica, if it is empty, copies only what is not in remote storage (KIP-1023). */
+  readonly startsAfterTiered: (partition: Partition) => boolean;
   readonly logger: Logger;
   /** replica.fetch.backoff.ms: the pause after an error, before the partition is fetched again. */
   readonly backoffMs: () => number;
@@ -41,6 +48,7 @@ export class FetchEntry {
   onReady: () => void = () => {};
   /** How often the leader has refused to return records since its last successful response. The pause before the next fetch grows with it. */
   private refusals = 0;
+  private seekingUntilMs = 0;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -48,11 +56,33 @@ export class FetchEntry {
     this.leaderId = partition.leaderId;
     this.position = positionAtStart(log, partition.leaderEpoch);
     this.parts = parts;
+    if (log.isTiered && log.logEndOffset === 0 && parts.startsAfterTiered(partition))
+      this.seekingUntilMs = parts.monotonicMs() + seekingMsMax;
+  }
+
+  /** Whether this is a new replica that has yet to learn where the records in remote storage end. */
+  get seeksTieredEnd(): boolean {
+    return this.seekingUntilMs > 0 && this.parts.monotonicMs() < this.seekingUntilMs;
+  }
+
+  /** Whether the leader is to be asked for that now. */
+  beginsSeeking(): boolean {
+    const { position } = this;
+    if (!this.seeksTieredEnd || position.state !== "fetching" || position.readyAtMs > this.parts.monotonicMs())
+      return false;
+    position.state = "resolving";
+    return true;
+  }
+
+  /** Whether the leader epoch and the log's end are still those for which the leader has sent this pointer. */
+  continuesAt({ firstOffset, leaderEpoch }: Pointer): boolean {
+    const { log, position } = this;
+    return position.state === "fetching" && leaderEpoch === position.leaderEpoch && firstOffset === log?.logEndOffset;
   }
 
   /** Whether a fetch may include this partition now. */
   isReady(nowMs: number): boolean {
-    return this.position.state === "fetching" && this.position.readyAtMs <= nowMs;
+    return this.position.state === "fetching" && this.position.readyAtMs <= nowMs && !this.seeksTieredEnd;
   }
 
   /** The log of this replica; null if the partition now has another leader or epoch. */
@@ -205,7 +235,9 @@ export class FetchEntry {
     const step = rangeStepOf(log, leader);
     if (step.kind === "start-over" && log.isTiered) return this.buildOnRemote(log, step.offset);
     const fields = { partition: partition.name, logEndOffset: log.logEndOffset, leader };
-    parts.logger.warn(fields, `the replica's position was outside the leader's log: ${step.kind}`);
+    if (!this.seeksTieredEnd)
+      parts.logger.warn(fields, `the replica's position was outside the leader's log: ${step.kind}`);
+    this.seekingUntilMs = 0;
     if (log.isWriting) {
       position.state = "fetching";
       return this.delay(busyLogRetryMs);
@@ -223,19 +255,22 @@ export class FetchEntry {
    */
   private buildOnRemote(log: PartitionLog, leaderLocalStart: number): void {
     const { parts, partition, position } = this;
+    this.delay(seekingRetryMs);
     void partition.earlierLog(leaderLocalStart as Offset).then(
       ({ earlier, endOffset }) => {
         if (this.log !== log || position.state !== "resolving") return;
         if (log.isWriting) return this.onNoRange();
         this.onDisk(() => {
           log.truncateFullyAndStartAt(endOffset, earlier);
+          this.seekingUntilMs = 0;
           afterTruncation(position, log);
           const fields = { partition: partition.name, logStartOffset: log.logStartOffset, endOffset };
           parts.logger.info(fields, "the replica continues after the records that are in remote storage");
         });
       },
       (error: unknown) => {
-        parts.logger.warn({ partition: partition.name }, `the replica waits for remote storage: ${String(error)}`);
+        const level = this.seeksTieredEnd ? "debug" : "warn";
+        parts.logger[level]({ partition: partition.name }, `the replica waits for remote storage: ${String(error)}`);
         this.onNoRange();
       },
     );
@@ -244,7 +279,7 @@ export class FetchEntry {
   onNoRange(): void {
     if (this.position.state !== "resolving") return;
     this.position.state = "fetching";
-    this.delay();
+    this.delay(this.seeksTieredEnd ? seekingRetryMs : undefined);
   }
 
   private onDisk(work: () => void): void {

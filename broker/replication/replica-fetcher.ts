@@ -8,10 +8,18 @@
 import type { Clock, Logger, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import { groupBy } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
-import { ApiKey, ErrorCode, errorOf, type FetchResponse } from "@blumfeld/core/protocol";
-import { type FetchedSpan, FetchSessionClient } from "@blumfeld/core/replication";
+import {
+  ApiKey,
+  ErrorCode,
+  errorOf,
+  type FetchResponse,
+  type FetchResponsePartitionData,
+} from "@blumfeld/core/protocol";
+import { type FetchedSpan, FetchSessionClient, type Pointer } from "@blumfeld/core/replication";
+import { type PointerReads, pointedBytesMax } from "../bucket/pointer-reads.ts";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
-import type { FetchEntry } from "./fetch-entry.ts";
+import { busyLogRetryMs, type FetchEntry } from "./fetch-entry.ts";
+import { resolveRanges } from "./leader-ranges.ts";
 
 /** The fetcher's settings. Each is a function that returns the current value, because settings may change at run time. */
 export interface FetcherSettings {
@@ -23,8 +31,6 @@ export interface FetcherSettings {
   readonly backoffMs: () => number;
   /** replica.socket.timeout.ms: a leader that does not answer within this time counts as unreachable. */
   readonly timeoutMs: () => number;
-  /** follower.fetch.last.tiered.offset.enable (KIP-1023): an empty replica copies only what is not in remote storage. */
-  readonly isAfterTiered: () => boolean;
 }
 
 export interface ReplicaFetcherParts {
@@ -44,13 +50,14 @@ export interface ReplicaFetcherParts {
 /** If the replication quota holds back a partition, the fetcher tries again after this time. */
 export const throttledRetryMs = 100;
 
-const latestTimestamp = -1n;
-const earliestLocalTimestamp = -4n;
-const earliestPendingUploadTimestamp = -6n;
+/** After this many bytes from the bucket, other requests get their turn. */
+const turnBytesMax = 256 * 1024;
 
 export class ReplicaFetcher {
   readonly leaderId: number;
   readonly lane: string;
+  /** Set for the partitions that go through a bucket. They have a lane of their own, so that a read delays no others. */
+  readonly reads: PointerReads | null;
   private readonly parts: ReplicaFetcherParts;
   private readonly session = new FetchSessionClient<FetchEntry>(
     ({ partition }) => `${partition.topicId}${partition.index}`,
@@ -69,10 +76,13 @@ export class ReplicaFetcher {
    * ends of their logs.
    */
   private appended: FetchEntry[] = [];
+  /** The pointers of the last response. Its `records` must not be used any more. */
+  private readonly pointed: { entry: FetchEntry; fetched: FetchResponsePartitionData; pointer: Pointer }[] = [];
 
-  constructor(leaderId: number, fetcherId: number, parts: ReplicaFetcherParts) {
+  constructor(leaderId: number, fetcherId: number, parts: ReplicaFetcherParts, reads: PointerReads | null) {
     this.leaderId = leaderId;
-    this.lane = `replica-${fetcherId}`;
+    this.lane = reads === null ? `replica-${fetcherId}` : "replica-bucket";
+    this.reads = reads;
     this.parts = parts;
   }
 
@@ -142,6 +152,8 @@ export class ReplicaFetcher {
         await this.pause(this.parts.settings.backoffMs());
         continue;
       }
+      const fresh = this.delayed.size === 0 ? [] : [...this.delayed].filter((entry) => entry.beginsSeeking());
+      if (fresh.length > 0) await this.resolve(leader, fresh);
       const request = this.nextRequest();
       if (request === null) {
         await this.pause(this.nextReadyMs());
@@ -154,6 +166,7 @@ export class ReplicaFetcher {
       }
       const out = this.onAnswer(answer);
       await this.written();
+      if (this.pointed.length > 0) await this.followPointers();
       if (out.length > 0) await this.resolve(leader, out);
     }
     this.isRunning = false;
@@ -177,7 +190,9 @@ export class ReplicaFetcher {
       this.session.reset(true);
       return null;
     }
+    const takesPointers = this.reads?.takesPointersOf(this.leaderId) ?? false;
     return {
+      takesPointers,
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       // A delayed partition is in no fetch until this one is over, and may hold back its high watermark meanwhile.
       maxWaitMs: Math.min(
@@ -185,7 +200,7 @@ export class ReplicaFetcher {
         this.delayed.size > 0 ? Math.ceil(this.nextReadyMs()) : Number.POSITIVE_INFINITY,
       ),
       minBytes: settings.bytesMin(),
-      maxBytes: settings.responseBytesMax(),
+      maxBytes: takesPointers ? pointedBytesMax : settings.responseBytesMax(),
       sessionId,
       sessionEpoch,
       topics: this.byTopicId(named, ({ key }) => key).map(([topicId, spans]) => ({
@@ -214,6 +229,9 @@ export class ReplicaFetcher {
   private spanOf(entry: FetchEntry, nowMs: number, bytesMax: number): FetchedSpan | null {
     const { log, position } = entry;
     if (log === null || position.state === "fenced" || position.state === "failed") return null;
+    // A fetch acknowledges its offset, and the partition's former fetcher may have left records that are not written yet.
+    const isUnwritten = position.fetchOffset > log.writtenEndOffset && log.logEndOffset > log.writtenEndOffset;
+    if ((isUnwritten || position.state === "resolving") && position.readyAtMs <= nowMs) entry.delay(busyLogRetryMs);
     if (!entry.isReady(nowMs)) {
       this.delayed.add(entry);
       return null;
@@ -274,16 +292,49 @@ export class ReplicaFetcher {
       for (const fetched of partitions) {
         const entry = entries.get(fetched.partitionIndex);
         if (entry === undefined || !this.session.isSent(entry)) continue;
-        const bytes = entry.onFetched(fetched);
-        if (bytes > 0) {
-          this.appended.push(entry);
-          this.parts.onBytes(entry, bytes);
-        }
+        this.take(entry, fetched);
         if (entry.position.state === "resolving") outOfRange.push(entry);
-        this.session.touch(entry);
+        if (fetched.pointers === null || this.reads === null) continue;
+        for (const one of fetched.pointers)
+          this.pointed.push({
+            entry,
+            fetched,
+            pointer: { ...one, firstOffset: Number(one.firstOffset), nextOffset: Number(one.nextOffset) },
+          });
       }
     }
     return outOfRange;
+  }
+
+  private take(entry: FetchEntry, fetched: FetchResponsePartitionData): void {
+    const bytes = entry.onFetched(fetched);
+    if (bytes > 0) {
+      this.appended.push(entry);
+      this.parts.onBytes(entry, bytes);
+    }
+    this.session.touch(entry);
+  }
+
+  /** Reads what the last response has pointed to, and appends it as if the response had contained it. */
+  private followPointers(): Promise<void> {
+    const pointed = this.pointed.splice(0);
+    return this.reads!.read(
+      this.leaderId,
+      pointed.map(({ pointer }) => pointer),
+      async (ranges) => {
+        let bytes = 0;
+        for (const { entry, fetched, pointer } of pointed) {
+          if (this.isClosed || !this.session.isSent(entry) || !entry.continuesAt(pointer)) continue;
+          this.take(entry, { ...fetched, records: ranges.get(pointer)! });
+          bytes += pointer.sizeBytes;
+          if (bytes < turnBytesMax) continue;
+          bytes = 0;
+          await this.written();
+          await new Promise<void>((resolve) => this.parts.timers.nextTurn(resolve));
+        }
+        await this.written();
+      },
+    );
   }
 
   /** Resolves when the records are written: at the end of this round of the event loop, or later on the thread pool if the disk is slow. */
@@ -326,64 +377,12 @@ export class ReplicaFetcher {
     this.session.touch(entry);
   }
 
-  /** Asks the leader for the start and end offsets of these partitions, and adjusts their logs. */
   private async resolve(leader: PeerAddress, entries: readonly FetchEntry[]): Promise<void> {
-    const ends = await this.listOffsets(leader, entries, latestTimestamp);
-    const starts = ends === null ? null : await this.listOffsets(leader, entries, earliestLocalTimestamp);
-    const tieredEnds = starts === null ? null : await this.tieredEnds(leader, entries);
-    for (const entry of entries) {
-      const endOffset = ends?.get(entry);
-      const localStart = starts?.get(entry);
-      if (endOffset === undefined || localStart === undefined) entry.onNoRange();
-      else entry.onLeaderRange({ startOffset: Math.max(localStart, tieredEnds?.get(entry) ?? localStart), endOffset });
-      this.session.touch(entry);
-    }
-  }
-
-  /**
-   * For empty replicas of logs with remote storage: asks the leader at which offset its next upload begins. These replicas start there, because remote storage
-   * has all earlier records.
-   */
-  private async tieredEnds(
-    leader: PeerAddress,
-    entries: readonly FetchEntry[],
-  ): Promise<Map<FetchEntry, number> | null> {
-    if (!this.parts.settings.isAfterTiered()) return null;
-    const empty = entries.filter(({ log }) => log?.isTiered === true && log.logEndOffset === 0);
-    return empty.length === 0 ? null : this.listOffsets(leader, empty, earliestPendingUploadTimestamp);
-  }
-
-  private async listOffsets(
-    leader: PeerAddress,
-    entries: readonly FetchEntry[],
-    timestamp: bigint,
-  ): Promise<Map<FetchEntry, number> | null> {
-    const { nodeId, peers, settings } = this.parts;
-    const byName = new Map<string, FetchEntry[]>();
-    for (const entry of entries)
-      byName.set(entry.partition.topic, [...(byName.get(entry.partition.topic) ?? []), entry]);
-    const topics = Array.from(byName, ([name, some]) => ({
-      name,
-      partitions: some.map(({ partition, position }) => ({
-        partitionIndex: partition.index,
-        currentLeaderEpoch: position.leaderEpoch,
-        timestamp,
-      })),
-    }));
-    try {
-      const options = { timeoutMs: settings.timeoutMs(), hasOwnSetting: true, lane: this.lane };
-      const answer = await peers.request(leader, ApiKey.ListOffsets, { replicaId: nodeId, topics }, options);
-      const found = new Map<FetchEntry, number>();
-      for (const { name, partitions } of answer.topics) {
-        for (const { errorCode, offset, partitionIndex } of partitions) {
-          const entry = byName.get(name)?.find(({ partition }) => partition.index === partitionIndex);
-          if (entry !== undefined && errorCode === ErrorCode.NONE) found.set(entry, Number(offset));
-        }
-      }
-      return found;
-    } catch {
-      return null;
-    }
+    await resolveRanges(
+      { ...this.parts, leader, lane: this.lane, timeoutMs: this.parts.settings.timeoutMs() },
+      entries,
+    );
+    for (const entry of entries) this.session.touch(entry);
   }
 
   // --- pausing -----------------------------------------------------------------------------------

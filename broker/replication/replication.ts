@@ -1,12 +1,14 @@
 // Replication of this broker's partitions: which leaders they follow, which followers they accept, and from which replica consumers may read. Follows the
 // metadata, gives each partition to one of the fetchers for its leader, and passes in-sync replica changes to the controller. The rules are in
 // core/replication.
+
 import type { Clock, Logger, Meter, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { javaStringHash } from "@blumfeld/core/java";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { type IsrChange, type ReadReplica, type ReplicaMembership, rackAwareReplica } from "@blumfeld/core/replication";
 import type { ControllerChannel } from "../base/interfaces.ts";
+import type { BucketReplication } from "../bucket/bucket-replication.ts";
 import type { FetchItem } from "../fetch/fetch-item.ts";
 import type { FetchGuide } from "../fetch/fetch-plan.ts";
 import type { Partition } from "../partition/partition.ts";
@@ -33,6 +35,8 @@ export interface ReplicationParts {
   readonly brokerEpoch: () => number;
   readonly partitions: PartitionManager;
   readonly peers: Peers;
+  /** Null without remote storage. */
+  readonly bucket: BucketReplication | null;
   readonly channel: ControllerChannel;
   /** This broker's log directories with their ids. */
   readonly directories: readonly { readonly path: string; readonly directoryId: Uuid }[];
@@ -47,6 +51,7 @@ export class Replication implements PartitionReplication {
   readonly isrChanges: IsrChanges;
   private readonly assignments: DirectoryAssignments;
   readonly throttles: Throttles;
+  readonly bucket: BucketReplication | null;
   readonly followerCalls: FollowerCalls;
   private readonly parts: ReplicationParts;
   private readonly entryParts: FetchEntryParts;
@@ -59,6 +64,7 @@ export class Replication implements PartitionReplication {
   constructor(parts: ReplicationParts) {
     const { clock, logger, nodeId, settings, timers } = parts;
     this.parts = parts;
+    this.bucket = parts.bucket;
     this.membership = membershipOf(parts.image);
     this.isrChanges = new IsrChanges({
       nodeId,
@@ -81,6 +87,9 @@ export class Replication implements PartitionReplication {
     this.entryParts = {
       logger,
       backoffMs,
+      startsAfterTiered: ({ isr, topic }) =>
+        !isr.includes(nodeId) &&
+        (settings.get("follower.fetch.last.tiered.offset.enable") || this.bucket?.isUsedBy(topic) === true),
       wallMs: () => clock.wallMs(),
       monotonicMs: () => clock.monotonicMs(),
     };
@@ -99,7 +108,6 @@ export class Replication implements PartitionReplication {
         bytesMax: () => settings.get("replica.fetch.max.bytes"),
         responseBytesMax: () => settings.get("replica.fetch.response.max.bytes"),
         timeoutMs: () => settings.get("replica.socket.timeout.ms"),
-        isAfterTiered: () => settings.get("follower.fetch.last.tiered.offset.enable"),
       },
       isThrottled: ({ partition }) =>
         !partition.isr.includes(nodeId) && this.throttles.isThrottled("follower", partition),
@@ -135,13 +143,33 @@ export class Replication implements PartitionReplication {
   onPartition(partition: Partition, directoryId: Uuid | undefined): void {
     if (this.isClosed) return;
     this.assignments.check(partition, directoryId);
+    this.follow(partition);
+  }
+
+  /** Call this when the settings of topics have changed. Their partitions may go through the bucket now, or no longer. */
+  onTopicSettings(): void {
+    if (this.bucket === null || this.isClosed) return;
+    this.bucket.forgetTopics();
+    for (const partition of this.parts.partitions.all()) {
+      if (this.entries.has(partition)) this.follow(partition);
+      if (partition.offer === null || this.bucket.isUsedBy(partition.topic)) continue;
+      partition.offer = null;
+      partition.wakePointerTakers();
+    }
+  }
+
+  private readsOf({ leaderId, topic }: Partition): BucketReplication["reads"] | null {
+    return this.bucket?.isUsedBy(topic) === true && this.bucket.isApartFrom(leaderId) ? this.bucket.reads : null;
+  }
+
+  private follow(partition: Partition): void {
     const { isLeader, leaderEpoch, leaderId, log } = partition;
     const known = this.entries.get(partition);
     const isFollowed = !isLeader && leaderId >= 0 && log !== null;
     if (known !== undefined) {
       const { entry } = known;
       const isSame = isFollowed && entry.leaderId === leaderId && entry.position.leaderEpoch === leaderEpoch;
-      if (isSame) return;
+      if (isSame && known.fetcher.reads === this.readsOf(partition)) return;
       this.forget(partition);
     }
     if (!isFollowed) return;
@@ -166,11 +194,12 @@ export class Replication implements PartitionReplication {
     this.fetchers.delete(`${fetcher.leaderId} ${fetcher.lane}`);
   }
 
-  private fetcherOf({ index, leaderId, topic }: Partition): ReplicaFetcher {
+  private fetcherOf(partition: Partition): ReplicaFetcher {
+    const { index, leaderId, topic } = partition;
     const count = this.parts.settings.get("num.replica.fetchers");
     const hash = (Math.imul(31, javaStringHash(topic)) + index) | 0;
     const fetcherId = (hash === -0x8000_0000 ? 0 : Math.abs(hash)) % count;
-    const made = new ReplicaFetcher(leaderId, fetcherId, this.fetcherParts);
+    const made = new ReplicaFetcher(leaderId, fetcherId, this.fetcherParts, this.readsOf(partition));
     const key = `${leaderId} ${made.lane}`;
     const known = this.fetchers.get(key);
     if (known !== undefined) return known;
@@ -200,9 +229,16 @@ export class Replication implements PartitionReplication {
    * Returns the decisions about a fetch that do not depend on the logs: from which replica a consumer should read, and whether the replication quota holds back
    * a follower.
    */
-  guideOf(replicaId: number, rackId: string, listenerName: string): FetchGuide {
+  guideOf(replicaId: number, rackId: string, listenerName: string, takesPointers: boolean): FetchGuide {
+    const bucket = takesPointers && replicaId >= 0 && this.bucket?.isApartFrom(replicaId) ? this.bucket : undefined;
     const isRackAware = replicaId < 0 && rackId !== "" && this.isRackAware;
     return {
+      pointersOf:
+        bucket &&
+        ((partition, fetchOffset, bytesMax) =>
+          bucket.isUsedBy(partition.topic) && partition.leaderReplicas !== null
+            ? bucket.shipper.planFor(partition, replicaId, fetchOffset, bytesMax)
+            : partition.leaderLog.writtenEndOffset),
       readReplicaOf: (partition, fetchOffset) =>
         isRackAware ? this.readReplicaOf(partition, fetchOffset, rackId, listenerName) : -1,
       // In-sync followers are never held back: that would delay acknowledgements to producers.
@@ -249,6 +285,7 @@ export class Replication implements PartitionReplication {
   close(): void {
     this.isClosed = true;
     this.timer?.cancel();
+    this.bucket?.close();
     this.isrChanges.close();
     this.assignments.close();
     for (const fetcher of this.fetchers.values()) fetcher.close();

@@ -15,6 +15,7 @@ import {
   isCopyDue,
 } from "@blumfeld/core/log";
 import {
+  bytesSource,
   type RemoteFileSuffix,
   type RemoteSegment,
   type RemoteSegments,
@@ -68,15 +69,16 @@ export class SegmentCopier {
 
   /**
    * Copies all segments that are closed, committed and not in remote storage yet. Rejects if a copy fails; earlier copies stay. `signal` aborts with
-   * CopyStopped, which also ends a running upload.
+   * CopyStopped, which also ends a running upload. Segments up to `urgentEnd` are copied whatever `remote.copy.lag.…` says.
    */
-  async copy(partition: Partition, remote: RemoteSegments, signal: AbortSignal): Promise<void> {
+  async copy(partition: Partition, remote: RemoteSegments, signal: AbortSignal, urgentEnd = 0): Promise<void> {
     const { log } = partition;
     if (log === null) return;
     const { endOffset } = remote.chain(log.localLogStartOffset, log.leaderEpochs);
     for (const closed of closedSegments(log, endOffset, log.lastStableOffset, segmentsPerRoundMax)) {
       if (closed.endOffset <= endOffset) continue;
-      if (signal.aborted || !isCopyDue(log, closed, this.parts.clock.wallMs())) return;
+      if (signal.aborted || (closed.endOffset > urgentEnd && !isCopyDue(log, closed, this.parts.clock.wallMs())))
+        return;
       await this.copySegment(partition, closed, signal);
     }
   }
@@ -153,13 +155,7 @@ export class SegmentCopier {
       [".leader-epoch-checkpoint", files.leaderEpochs],
     ];
     for (const [suffix, bytes] of small)
-      if (bytes !== null) await storage.put(remoteKey(segment, suffix), sourceOf(bytes), signal);
+      if (bytes !== null) await storage.put(remoteKey(segment, suffix), bytesSource(bytes), signal);
     copiedBytes.add(closed.sizeBytes);
   }
-}
-
-function sourceOf(bytes: Buffer): RemoteSource {
-  const readLater = (target: Uint8Array, position: number) =>
-    Promise.resolve(bytes.copy(target, 0, position, position + target.length));
-  return { sizeBytes: bytes.length, readLater };
 }

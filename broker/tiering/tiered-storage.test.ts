@@ -178,7 +178,7 @@ class HinderedStorage extends DirectoryStorage {
     await this.before(this.operations++);
     return super.put(...args);
   }
-  override async read(...args: Parameters<RemoteStorage["read"]>): Promise<number> {
+  override async read(...args: Parameters<DirectoryStorage["read"]>): Promise<number> {
     await this.before(this.operations++);
     return super.read(...args);
   }

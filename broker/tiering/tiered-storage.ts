@@ -1,6 +1,7 @@
 // Tiered storage on this broker (KIP-405). Copies and deletes segments in regular rounds, and reads remote segments for fetches. Also reads the leader epochs
 // and producer state with which a follower's log starts if the records before it are only in remote storage. A partition has one round at a time, so copying
 // and deleting its segments never overlap.
+
 import {
   backoffMs,
   type Clock,
@@ -12,6 +13,8 @@ import {
   type Uuid,
 } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
+import { localBytesFrom } from "@blumfeld/core/log";
+import { offsetOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import {
   metadataPartitionOf,
@@ -63,6 +66,10 @@ interface Round {
 
 /** When the metadata of a partition's remote segments has changed, a follower waits this long before it tells its log which local segments may be deleted. */
 const soonMs = 20;
+/** How long a new replica waits for the copies at most. An open transaction or a failing store holds them up. */
+const hurryMsMax = 15_000;
+/** A new replica fetches fewer bytes than this sooner than they are copied as a segment. */
+const hurriedBytesMin = 1024 * 1024;
 
 export class TieredStorage {
   readonly metadata: RemoteLogMetadata;
@@ -84,6 +91,8 @@ export class TieredStorage {
    * broker has. So if such a record names a topic that the cluster metadata lacks, the topic was deleted and is not a new one.
    */
   private readonly endsAtStart = new Map<number, number>();
+  /** For partitions with a new replica: the offset up to which it waits for their copies. */
+  private readonly hurried = new WeakMap<Partition, { partitionEpoch: number; endOffset: number; untilMs: number }>();
   private readonly removals = new Set<string>();
   private readonly closing = new AbortController();
   private timer: TimerHandle | null = null;
@@ -132,6 +141,7 @@ export class TieredStorage {
       earlierLog: (...asked) => earlierLogOf(lookUps, ...asked),
       offsetForTimestamp: (...asked) => remoteOffsetForTimestamp(lookUps, ...asked),
       tieredEnd: (partition) => remoteEnd(lookUps, partition),
+      hurries: (partition) => this.hurries(partition, remoteEnd(lookUps, partition) ?? 0),
       onLeadership: (partition) =>
         this.rounds.get(partition)?.stop.abort(new CopyStopped("this broker no longer leads the partition")),
     };
@@ -175,6 +185,23 @@ export class TieredStorage {
     }
     for (const partition of this.rounds.keys()) if (partition.log === null) this.rounds.delete(partition);
     this.removeDeletedTopics();
+  }
+
+  private hurries(partition: Partition, tieredEnd: number): boolean {
+    const { leaderLog: log, partitionEpoch } = partition;
+    const nowMs = this.parts.clock.monotonicMs();
+    let hurry = this.hurried.get(partition);
+    if (hurry?.partitionEpoch !== partitionEpoch) {
+      if (log.config.remoteLogCopyDisable || localBytesFrom(log, offsetOf(tieredEnd)) < hurriedBytesMin) return false;
+      log.roll();
+      this.parts.partitions.markDirty(partition);
+      hurry = { partitionEpoch, endOffset: log.logEndOffset, untilMs: nowMs + hurryMsMax };
+      this.hurried.set(partition, hurry);
+    }
+    if (tieredEnd >= hurry.endOffset || nowMs > hurry.untilMs) return false;
+    // The segment's producer snapshot is written with the roll.
+    if (!log.hasPending && !log.isWriting) this.begin(partition);
+    return true;
   }
 
   private begin(partition: Partition): void {
@@ -234,7 +261,7 @@ export class TieredStorage {
     const { config, isTiered } = partition.log!;
     if (isTiered && !config.remoteLogCopyDisable) {
       try {
-        await this.copier.copy(partition, segments, signal);
+        await this.copier.copy(partition, segments, signal, this.hurried.get(partition)?.endOffset);
       } finally {
         this.note(partition);
       }

@@ -1,4 +1,6 @@
 // Replication of one partition: in-sync replicas, committed records, and where logs diverge.
+
+export * from "./bucket-health.ts";
 export * from "./fetch-position.ts";
 export {
   type FetchedSpan,
@@ -7,5 +9,6 @@ export {
 } from "./fetch-session.ts";
 export * from "./follower-state.ts";
 export * from "./leader-replicas.ts";
+export * from "./offered-ranges.ts";
 export * from "./replica-selector.ts";
 export * from "./throttle.ts";

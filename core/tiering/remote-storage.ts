@@ -15,11 +15,19 @@ export class RemoteStorageError extends Error {
 /** Bytes to upload, which are read during the upload. */
 export interface RemoteSource {
   readonly sizeBytes: number;
+  /** All the bytes, if they are in memory. */
+  readonly bytes?: Buffer;
   /**
    * Fills `target` with the source's bytes from `position` on and returns how many bytes there were, like DiskFile.readLater. `target` must not be used until
    * the promise settles.
    */
   readLater(target: Uint8Array, position: number): Promise<number>;
+}
+
+export function bytesSource(bytes: Buffer): RemoteSource {
+  const readLater = async (target: Uint8Array, position: number) =>
+    bytes.copy(target, 0, position, position + target.length);
+  return { sizeBytes: bytes.length, bytes, readLater };
 }
 
 /** The storage for the segments' files. If an operation fails, it rejects with RemoteStorageError. */
@@ -32,11 +40,13 @@ export interface RemoteStorage {
    */
   put(key: string, source: RemoteSource, signal?: AbortSignal): Promise<void>;
   /** Fills `target` with the object's bytes from `position` on. Returns how many bytes there were. */
-  read(key: string, target: Buffer, position: number): Promise<number>;
+  read(key: string, target: Buffer, position: number, signal?: AbortSignal): Promise<number>;
   /** Reads the whole object. Rejects if it is larger than `bytesMax`. */
   readWhole(key: string, bytesMax: number): Promise<Buffer>;
   /** Removes the objects with these keys. It is no error if an object does not exist. */
   remove(keys: readonly string[]): Promise<void>;
+  /** The objects at any depth below a folder, whose name ends with a slash. */
+  list(folder: string): AsyncIterable<{ readonly key: string; readonly modifiedMs: number }>;
   /** Closes the storage. Operations that are in progress reject. */
   close(): void;
 }

@@ -56,6 +56,16 @@ export class DirectoryStorage implements RemoteStorage {
     });
   }
 
+  async *list(folder: string): ReturnType<RemoteStorage["list"]> {
+    const path = this.path(folder.slice(0, -1));
+    if (this.disk.status(path) === null) return;
+    for (const { name } of await this.reported("list", folder, () => this.disk.listDirectoryLater(path))) {
+      const status = this.disk.status(`${path}/${name}`);
+      if (status?.isDirectory === true) yield* this.list(`${folder}${name}/`);
+      else if (status !== null) yield { key: folder + name, modifiedMs: status.modifiedMs };
+    }
+  }
+
   close(): void {}
 
   private path(key: string): string {

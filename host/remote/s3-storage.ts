@@ -3,7 +3,7 @@
 // again.
 
 import { Readable } from "node:stream";
-import { backoffMs, sleep } from "@blumfeld/core/base";
+import { backoffMs, onAbort, sleep } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 import { systemTimers } from "../process/system-timers.ts";
 import { type AnsweredError, S3Connection, type S3Operation, type S3Place, s3AttemptsMax } from "./s3-connection.ts";
@@ -46,7 +46,10 @@ export class S3Storage implements RemoteStorage {
   }
 
   private async upload({ client, library, stop }: S3Operation, key: string, source: RemoteSource): Promise<void> {
-    const Body = source.sizeBytes === 0 ? Buffer.alloc(0) : Readable.from(piecesOf(source), { objectMode: false });
+    const Body =
+      source.sizeBytes === 0
+        ? Buffer.alloc(0)
+        : Readable.from(source.bytes ? [source.bytes] : piecesOf(source), { objectMode: false });
     const request = new AbortController();
     let sourceFailure: unknown;
     const onAbort = (): void => request.abort();
@@ -81,8 +84,10 @@ export class S3Storage implements RemoteStorage {
     }
   }
 
-  read(key: string, target: Buffer, position: number): Promise<number> {
+  read(key: string, target: Buffer, position: number, signal?: AbortSignal): Promise<number> {
     return this.connection.run("read", key, async ({ client, library, stop }) => {
+      signal?.throwIfAborted();
+      const forget = signal && onAbort(signal, () => stop.abort(signal.reason));
       const Range = `bytes=${position}-${position + target.length - 1}`;
       const { Body } = await client.send(new library.GetObjectCommand({ ...this.connection.named(key), Range }), {
         abortSignal: stop.signal,
@@ -96,6 +101,7 @@ export class S3Storage implements RemoteStorage {
           );
         at += (chunk as Buffer).copy(target, at);
       }
+      forget?.();
       return at;
     });
   }
@@ -122,6 +128,15 @@ export class S3Storage implements RemoteStorage {
       await this.connection.run("remove", key, async ({ client, library, stop }) => {
         await client.send(new library.DeleteObjectCommand(this.connection.named(key)), { abortSignal: stop.signal });
       });
+  }
+
+  async *list(folder: string): ReturnType<RemoteStorage["list"]> {
+    for (
+      let page = await this.connection.list(folder, null);
+      page.length > 0;
+      page = await this.connection.list(folder, page.at(-1)!.key)
+    )
+      yield* page;
   }
 
   close(): void {

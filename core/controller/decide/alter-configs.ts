@@ -316,7 +316,7 @@ function settingProblems(
 ): readonly Pick<SettingProblem, "message">[] {
   switch (type) {
     case configResourceType.topic:
-      return checkTopicSettings(context.settings, after);
+      return checkTopicSettings(context.settings, after, name);
     case configResourceType.broker:
       return checkDynamicBrokerSettings(after, name !== "");
     case configResourceType.group:

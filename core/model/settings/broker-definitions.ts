@@ -166,6 +166,12 @@ export const nodeDefinitions = define({
   "blumfeld.cores.id.step": blumfeldOnly(int(1000, low, atLeast(1))),
   "blumfeld.cores.port.step": blumfeldOnly(int(1, low, atLeast(1))),
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
+  "blumfeld.replication.bucket.bytes.per.second.min": blumfeldOnly(long(1048576, low, atLeast(0))),
+  "blumfeld.replication.bucket.keep.ms": blumfeldOnly(int(600000, low, atLeast(1000))),
+  "blumfeld.replication.bucket.wait.ms": blumfeldOnly(int(2000, medium, atLeast(-1))),
+  "blumfeld.replication.bucket.window.bytes": blumfeldOnly(int(8388608, low, between(1, 16777216))),
+  "blumfeld.replication.bucket.window.ms": blumfeldOnly(int(250, medium, between(1, 10000))),
+  "blumfeld.replication.via": blumfeldOnly(string("direct", medium, oneOf("direct", "bucket"))),
   // Settings for the connection to the Schema Registry that the broker asks when it validates records. The names are those of Confluent Server.
   "confluent.basic.auth.credentials.source": blumfeldOnly(string("USER_INFO", medium)),
   "confluent.basic.auth.user.info": blumfeldOnly(password(null, medium)),

@@ -35,6 +35,7 @@ function groupTimes<G extends "consumer" | "share" | "streams">(group: G) {
 }
 
 export function limitRules(settings: Settings<BrokerDefinitions>, wrong: Wrong): void {
+  bucketRules(settings, wrong);
   for (const [left, right] of ordered) {
     const bound = settings.get(right);
     if (settings.get(left) > bound) wrong(left, `is above ${right}=${bound}`, `lower it or raise ${right}`);
@@ -80,4 +81,12 @@ export function limitRules(settings: Settings<BrokerDefinitions>, wrong: Wrong):
       wrong("max.connections.per.ip.overrides", `contains ${JSON.stringify(entry)}`, "write entries as address:count");
   if (!settings.get("group.coordinator.rebalance.protocols").includes("classic"))
     wrong("group.coordinator.rebalance.protocols", "does not contain classic", "add classic");
+}
+
+function bucketRules(settings: Settings<BrokerDefinitions>, wrong: Wrong): void {
+  const [wait, window] = ["blumfeld.replication.bucket.wait.ms", "blumfeld.replication.bucket.window.ms"] as const;
+  if (settings.get(wait) !== -1 && settings.get(wait) <= settings.get(window))
+    wrong(wait, `is not above ${window}=${settings.get(window)}`, "leave time for the window and an upload, or use -1");
+  if (settings.get("blumfeld.replication.via") === "bucket" && !settings.get("remote.log.storage.system.enable"))
+    wrong("blumfeld.replication.via", "needs the bucket of tiered storage", "set remote.log.storage.system.enable");
 }

@@ -13,6 +13,7 @@ const same = (name: string): readonly Synonym[] => [{ name, factor: 1 }];
 
 /** Topic setting → broker settings, the one with the highest priority first. A topic setting that is missing here has no broker-wide default setting. */
 export const topicSynonyms: Readonly<Record<string, readonly Synonym[]>> = {
+  "blumfeld.replication.via": same("blumfeld.replication.via"),
   "cleanup.policy": same("log.cleanup.policy"),
   "compression.gzip.level": same("compression.gzip.level"),
   "compression.lz4.level": same("compression.lz4.level"),

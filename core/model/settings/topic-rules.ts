@@ -8,8 +8,15 @@ import { type TopicSettings, topicSettingsOf } from "./topic-settings.ts";
 
 type Pairs = ReadonlyMap<string, string>;
 
+const via = "blumfeld.replication.via";
+const isBrokersOwn = (topic: string): boolean => topic.startsWith("__");
+
+/** The brokers' default does not apply to internal topics. */
+export const isReplicatedViaBucket = (broker: BrokerSettings, topic: string, overrides: Pairs): boolean =>
+  !isBrokersOwn(topic) && topicSettingsOf(broker, overrides).get(via) === "bucket";
+
 /** Checks a topic's own settings as they would be after the change. */
-export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs): SettingProblem[] {
+export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs, topicName = ""): SettingProblem[] {
   const parsed = parseSettings(topicDefinitions, overrides, { unknownNames: "refuse" });
   if (!parsed.ok) return [...parsed.problems];
   const topic = topicSettingsOf(broker, overrides);
@@ -24,6 +31,12 @@ export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs): Se
       `is above max.compaction.lag.ms=${maxLag}`,
       "lower it or raise max.compaction.lag.ms",
     );
+  if (topic.isOverridden(via) && topic.get(via) === "bucket") {
+    if (isBrokersOwn(topicName))
+      wrong(via, "is not possible for an internal topic, on which every client waits", "remove it");
+    else if (!broker.get("remote.log.storage.system.enable"))
+      wrong(via, "needs the bucket of tiered storage", "set remote.log.storage.system.enable on all nodes");
+  }
   if (!topic.get("remote.storage.enable")) return problems;
   if (!broker.get("remote.log.storage.system.enable"))
     wrong(

@@ -16,6 +16,7 @@ export interface FetchRequest {
   topics: FetchRequestFetchTopic[]; // 0+
   forgottenTopicsData: FetchRequestForgottenTopic[]; // 7+
   rackId: string; // 11+, default "", ignorable
+  takesPointers: boolean; // 15+, tag 10001, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -32,6 +33,7 @@ export interface FetchRequestInit {
   readonly topics: readonly FetchRequestFetchTopicInit[];
   readonly forgottenTopicsData?: readonly FetchRequestForgottenTopicInit[];
   readonly rackId?: string;
+  readonly takesPointers?: boolean;
 }
 
 /** Part of FetchRequest. */
@@ -120,6 +122,7 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
     for (let left = version >= 13 ? reader.compactArrayCount(18) : version >= 12 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) forgottenTopicsData.push(decodeFetchRequestForgottenTopic(reader, version));
   }
   const rackId: string = version >= 12 ? reader.compactString() : version >= 11 ? reader.string() : "";
+  let takesPointers: boolean = false;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -135,13 +138,19 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
             replicaState = decodeFetchRequestReplicaState(reader, version);
           }
           break;
+        case 10001:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            takesPointers = reader.bool();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId };
+  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId, takesPointers };
 }
 
 function decodeFetchRequestReplicaState(reader: ByteReader, version: number): FetchRequestReplicaState {
@@ -241,10 +250,12 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
   const rackId = message.rackId ?? "";
   if (version >= 12) writer.compactString(rackId);
   else if (version >= 11) writer.string(rackId);
+  const takesPointers = message.takesPointers ?? false;
   if (version >= 12) {
     const hasClusterId = clusterId !== null;
     const hasReplicaState = version >= 15 && replicaState !== undefined && !isDefaultFetchRequestReplicaState(replicaState);
-    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0));
+    const hasTakesPointers = version >= 15 && takesPointers;
+    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0) + (hasTakesPointers ? 1 : 0));
     if (hasClusterId) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactNullableString(clusterId);
@@ -255,6 +266,7 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
       encodeFetchRequestReplicaState(writer, replicaState, version);
       writer.taggedFieldEnd(begin);
     }
+    if (hasTakesPointers) { writer.unsignedVarint(10001); writer.unsignedVarint(1); writer.bool(takesPointers); }
   }
 }
 
@@ -375,6 +387,7 @@ export interface FetchResponsePartitionData {
   abortedTransactions: FetchResponseAbortedTransaction[] | null; // 4+, ignorable
   preferredReadReplica: number; // 11+, default -1
   records: Buffer | null; // 0+
+  pointers: FetchResponsePointer[] | null; // 15+, tag 10001, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -390,6 +403,7 @@ export interface FetchResponsePartitionDataInit {
   readonly abortedTransactions?: readonly FetchResponseAbortedTransactionInit[] | null;
   readonly preferredReadReplica?: number;
   readonly records: RecordsInit | null;
+  readonly pointers?: readonly FetchResponsePointerInit[] | null;
 }
 
 /** Part of FetchResponse. */
@@ -438,6 +452,28 @@ export interface FetchResponseAbortedTransaction {
 export interface FetchResponseAbortedTransactionInit {
   readonly producerId: bigint | number;
   readonly firstOffset: bigint | number;
+}
+
+/** Part of FetchResponse. */
+export interface FetchResponsePointer {
+  leaderEpoch: number; // 15+
+  firstOffset: bigint; // 15+
+  nextOffset: bigint; // 15+
+  object: string; // 15+
+  position: number; // 15+
+  sizeBytes: number; // 15+
+  crc: number; // 15+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface FetchResponsePointerInit {
+  readonly leaderEpoch?: number;
+  readonly firstOffset?: bigint | number;
+  readonly nextOffset?: bigint | number;
+  readonly object?: string;
+  readonly position?: number;
+  readonly sizeBytes?: number;
+  readonly crc?: number;
 }
 
 /** Part of FetchResponse. */
@@ -527,6 +563,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
   }
   const preferredReadReplica: number = version >= 11 ? reader.int32() : -1;
   const records: Buffer | null = version >= 12 ? reader.compactNullableBytes() : reader.nullableBytes();
+  let pointers: FetchResponsePointer[] | null = null;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -542,13 +579,26 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
         case 2:
           snapshotId = decodeFetchResponseSnapshotId(reader, version);
           break;
+        case 10001:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            {
+              const count = reader.compactNullableArrayCount(34);
+              if (count < 0) pointers = null;
+              else {
+                pointers = [];
+                for (let left = count; left > 0; left--) pointers.push(decodeFetchResponsePointer(reader, version));
+              }
+            }
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records };
+  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers };
 }
 
 function decodeFetchResponseEpochEndOffset(reader: ByteReader, version: number): FetchResponseEpochEndOffset {
@@ -577,6 +627,18 @@ function decodeFetchResponseAbortedTransaction(reader: ByteReader, version: numb
   const firstOffset: bigint = reader.int64();
   if (version >= 12) reader.skipTaggedFields();
   return { producerId, firstOffset };
+}
+
+function decodeFetchResponsePointer(reader: ByteReader, version: number): FetchResponsePointer {
+  const leaderEpoch: number = version >= 15 ? reader.int32() : 0;
+  const firstOffset: bigint = version >= 15 ? reader.int64() : 0n;
+  const nextOffset: bigint = version >= 15 ? reader.int64() : 0n;
+  const object: string = version >= 15 ? reader.compactString() : "";
+  const position: number = version >= 15 ? reader.int32() : 0;
+  const sizeBytes: number = version >= 15 ? reader.int32() : 0;
+  const crc: number = version >= 15 ? reader.uint32() : 0;
+  if (version >= 12) reader.skipTaggedFields();
+  return { leaderEpoch, firstOffset, nextOffset, object, position, sizeBytes, crc };
 }
 
 function decodeFetchResponseNodeEndpoint(reader: ByteReader, version: number): FetchResponseNodeEndpoint {
@@ -655,11 +717,13 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
   const records = message.records;
   if (version >= 12) writer.compactNullableRecords(records);
   else writer.nullableRecords(records);
+  const pointers = message.pointers ?? null;
   if (version >= 12) {
     const hasDivergingEpoch = divergingEpoch !== undefined && !isDefaultFetchResponseEpochEndOffset(divergingEpoch);
     const hasCurrentLeader = currentLeader !== undefined && !isDefaultFetchResponseLeaderIdAndEpoch(currentLeader);
     const hasSnapshotId = snapshotId !== undefined && !isDefaultFetchResponseSnapshotId(snapshotId);
-    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0));
+    const hasPointers = version >= 15 && pointers !== null;
+    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0));
     if (hasDivergingEpoch) {
       const begin = writer.taggedFieldBegin(0);
       encodeFetchResponseEpochEndOffset(writer, divergingEpoch, version);
@@ -673,6 +737,12 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
     if (hasSnapshotId) {
       const begin = writer.taggedFieldBegin(2);
       encodeFetchResponseSnapshotId(writer, snapshotId, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasPointers) {
+      const begin = writer.taggedFieldBegin(10001);
+      writer.compactArrayCount(pointers === null ? -1 : pointers.length);
+      if (pointers !== null) for (const element of pointers) encodeFetchResponsePointer(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
   }
@@ -735,6 +805,31 @@ function encodeFetchResponseAbortedTransaction(writer: ByteWriter, message: Fetc
   writer.int64(producerId);
   const firstOffset = message.firstOffset;
   writer.int64(firstOffset);
+  if (version >= 12) writer.int8(0);
+}
+
+function encodeFetchResponsePointer(writer: ByteWriter, message: FetchResponsePointerInit, version: number): void {
+  const leaderEpoch = message.leaderEpoch ?? 0;
+  if (version < 15 && leaderEpoch !== 0) throw new UnsupportedVersion("FetchResponse", version, "leaderEpoch");
+  if (version >= 15) writer.int32(leaderEpoch);
+  const firstOffset = message.firstOffset ?? 0n;
+  if (version < 15 && firstOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "firstOffset");
+  if (version >= 15) writer.int64(firstOffset);
+  const nextOffset = message.nextOffset ?? 0n;
+  if (version < 15 && nextOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "nextOffset");
+  if (version >= 15) writer.int64(nextOffset);
+  const object = message.object ?? "";
+  if (version < 15 && object !== "") throw new UnsupportedVersion("FetchResponse", version, "object");
+  if (version >= 15) writer.compactString(object);
+  const position = message.position ?? 0;
+  if (version < 15 && position !== 0) throw new UnsupportedVersion("FetchResponse", version, "position");
+  if (version >= 15) writer.int32(position);
+  const sizeBytes = message.sizeBytes ?? 0;
+  if (version < 15 && sizeBytes !== 0) throw new UnsupportedVersion("FetchResponse", version, "sizeBytes");
+  if (version >= 15) writer.int32(sizeBytes);
+  const crc = message.crc ?? 0;
+  if (version < 15 && crc !== 0) throw new UnsupportedVersion("FetchResponse", version, "crc");
+  if (version >= 15) writer.uint32(crc);
   if (version >= 12) writer.int8(0);
 }
 

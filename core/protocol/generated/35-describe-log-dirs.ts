@@ -72,6 +72,8 @@ export interface DescribeLogDirsResponse {
   throttleTimeMs: number; // 0+
   errorCode: number; // 3+, ignorable
   results: DescribeLogDirsResponseDescribeLogDirsResult[]; // 0+
+  bucketProblem: string | null; // 4+, tag 10001, default null, ignorable
+  heldBackClientIds: string[]; // 4+, tag 10002, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -79,6 +81,8 @@ export interface DescribeLogDirsResponseInit {
   readonly throttleTimeMs: number;
   readonly errorCode?: number;
   readonly results: readonly DescribeLogDirsResponseDescribeLogDirsResultInit[];
+  readonly bucketProblem?: string | null;
+  readonly heldBackClientIds?: readonly string[];
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -135,8 +139,34 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
   const errorCode: number = version >= 3 ? reader.int16() : 0;
   const results: DescribeLogDirsResponseDescribeLogDirsResult[] = [];
   for (let left = version >= 5 ? reader.compactArrayCount(22) : version >= 4 ? reader.compactArrayCount(21) : version >= 2 ? reader.compactArrayCount(5) : reader.arrayCount(8); left > 0; left--) results.push(decodeDescribeLogDirsResponseDescribeLogDirsResult(reader, version));
-  if (version >= 2) reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, results };
+  let bucketProblem: string | null = null;
+  let heldBackClientIds: string[] = [];
+  if (version >= 2) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10001:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            bucketProblem = reader.compactNullableString();
+          }
+          break;
+        case 10002:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            heldBackClientIds = [];
+            for (let left = reader.compactArrayCount(1); left > 0; left--) heldBackClientIds.push(reader.compactString());
+          }
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsResult {
@@ -178,7 +208,24 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
   if (version >= 2) writer.compactArrayCount(results.length);
   else writer.arrayCount(results.length);
   for (const element of results) encodeDescribeLogDirsResponseDescribeLogDirsResult(writer, element, version);
-  if (version >= 2) writer.int8(0);
+  const bucketProblem = message.bucketProblem ?? null;
+  const heldBackClientIds = message.heldBackClientIds ?? [];
+  if (version >= 2) {
+    const hasBucketProblem = version >= 4 && bucketProblem !== null;
+    const hasHeldBackClientIds = version >= 4 && heldBackClientIds.length !== 0;
+    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0));
+    if (hasBucketProblem) {
+      const begin = writer.taggedFieldBegin(10001);
+      writer.compactNullableString(bucketProblem);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasHeldBackClientIds) {
+      const begin = writer.taggedFieldBegin(10002);
+      writer.compactArrayCount(heldBackClientIds.length);
+      for (const element of heldBackClientIds) writer.compactString(element);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeDescribeLogDirsResponseDescribeLogDirsResult(writer: ByteWriter, message: DescribeLogDirsResponseDescribeLogDirsResultInit, version: number): void {

@@ -141,6 +141,9 @@ export class SlowStorage implements RemoteStorage {
     this.attempt(() => {
       for (const key of keys) this.objects.delete(key);
     });
+  list(): never {
+    throw new Error("segments are found by their metadata, not by a listing");
+  }
   close(): void {}
 
   private find(key: string): Buffer {

@@ -1,0 +1,81 @@
+// Replication through a bucket (docs/design/replication.md). Leaders upload new records and send pointers; followers read
+// the bucket and write ordinary logs. A broker without remote storage has none of this.
+
+import { sleep } from "@blumfeld/core/base";
+import { hourMs } from "@blumfeld/core/java";
+import { isReplicatedViaBucket } from "@blumfeld/core/model/settings";
+import { HeldBackProducers } from "./held-back-producers.ts";
+import { type BucketOptions, type BucketParts, bucketParts } from "./parts.ts";
+import { PointerReads } from "./pointer-reads.ts";
+import { Shipper } from "./shipper.ts";
+
+export class BucketReplication {
+  readonly shipper: Shipper;
+  readonly reads: PointerReads;
+  readonly heldBack: HeldBackProducers;
+  private readonly parts: BucketParts;
+  private readonly topics = new Map<string, boolean>();
+  private isSweeping = false;
+
+  constructor(options: BucketOptions) {
+    this.parts = bucketParts(options);
+    this.shipper = new Shipper(this.parts);
+    this.reads = new PointerReads(this.parts);
+    this.heldBack = new HeldBackProducers(options.clock);
+    options.meter.gauge(
+      "blumfeld_bucket_failing",
+      "1 while uploads or reads for replication fail again and again.",
+      () => Number(this.problem !== null),
+    );
+  }
+
+  get problem(): string | null {
+    const { health, problem } = this.shipper.uploads;
+    return health.isFailing ? problem : this.reads.problem;
+  }
+
+  isUsedBy(topic: string): boolean {
+    const isUsed =
+      this.topics.get(topic) ??
+      isReplicatedViaBucket(this.parts.settings, topic, this.parts.image().configs.topic(topic));
+    this.topics.set(topic, isUsed);
+    if (isUsed && !this.isSweeping) void this.sweep();
+    return isUsed;
+  }
+
+  /** Whether traffic to this broker may cost money. Brokers without racks count as apart. */
+  isApartFrom(brokerId: number): boolean {
+    const rackOf = (id: number) => this.parts.image().brokers.get(id)?.rack ?? null;
+    return rackOf(brokerId) === null || rackOf(brokerId) !== rackOf(this.parts.nodeId);
+  }
+
+  /** Call this when the settings of topics may have changed. */
+  forgetTopics(): void {
+    this.topics.clear();
+  }
+
+  close(): void {
+    this.parts.closing.abort();
+    this.shipper.close();
+  }
+
+  /** Once an hour, the broker with the lowest id deletes the objects that dead brokers have left. */
+  private async sweep(): Promise<void> {
+    const { clock, closing, image, keepMs, logger, nodeId, root, storage, timers } = this.parts;
+    this.isSweeping = true;
+    for (
+      await sleep(timers, keepMs, closing.signal);
+      !closing.signal.aborted;
+      await sleep(timers, hourMs, closing.signal)
+    ) {
+      if ([...image().brokers].some(([id, { fenced }]) => id < nodeId && !fenced)) continue;
+      try {
+        for await (const { key, modifiedMs } of storage.list(root))
+          if (modifiedMs < clock.wallMs() - keepMs) await storage.remove([key]);
+      } catch (error) {
+        if (!closing.signal.aborted)
+          logger.warn({ error: String(error) }, `old objects below ${root} were not deleted`);
+      }
+    }
+  }
+}

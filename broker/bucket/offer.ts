@@ -1,0 +1,59 @@
+// A partition that this broker leads while a follower reads it from the bucket. It ends with its leader epoch, and a
+// leader never truncates its log within one.
+import { batchIsControl } from "@blumfeld/core/model";
+import { OfferedRanges } from "@blumfeld/core/replication";
+import type { Partition } from "../partition/partition.ts";
+import type { PartitionOffer } from "../partition/partition-replication.ts";
+
+export class Offer implements PartitionOffer {
+  readonly partition: Partition;
+  readonly leaderEpoch: number;
+  readonly ranges: OfferedRanges;
+  /** Older ranges that were shipped for a follower which is far behind, by its id. */
+  readonly catchUps = new Map<number, OfferedRanges>();
+  /** When a follower last asked for pointers. */
+  askedMs = 0;
+  /** The bytes that the shipper has not heard of, without transaction markers. */
+  private newBytes = 0;
+  private readonly tell: (offer: Offer, bytes: number) => void;
+
+  constructor(partition: Partition, tell: (offer: Offer, bytes: number) => void) {
+    this.partition = partition;
+    this.leaderEpoch = partition.leaderEpoch;
+    this.ranges = new OfferedRanges(partition.leaderLog.writtenEndOffset);
+    this.tell = tell;
+  }
+
+  get isCurrent(): boolean {
+    return this.partition.offer === this && this.partition.log !== null;
+  }
+
+  get offeredEnd(): number {
+    return this.ranges.offeredEnd;
+  }
+
+  onAppend(batch: Buffer): void {
+    if (!batchIsControl(batch, 0)) this.newBytes += batch.length;
+  }
+
+  onWritten(): void {
+    const { log } = this.partition;
+    if (log === null || log.writtenEndOffset <= this.ranges.takenEnd) return;
+    const bytes = this.newBytes;
+    // On a slow disk some of these bytes are not written yet, and must not pass for markers then.
+    this.newBytes = log.writtenEndOffset < log.logEndOffset ? Math.min(bytes, 1) : 0;
+    this.tell(this, bytes);
+  }
+
+  /** Lets followers have the records that no upload has taken. */
+  sendDirectly(): void {
+    if (this.isCurrent) this.ranges.take(this.partition.log!.writtenEndOffset, "direct");
+    this.publish(0);
+  }
+
+  publish(untilMs: number): void {
+    const before = this.offeredEnd;
+    this.ranges.publish(untilMs);
+    if (this.isCurrent && this.offeredEnd > before) this.partition.wakePointerTakers();
+  }
+}

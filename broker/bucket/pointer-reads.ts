@@ -1,0 +1,125 @@
+// A follower's reads of the bucket. Whatever goes wrong, the follower asks its leader for the records instead.
+import { backoffMs, mebibyte, timedOut, within } from "@blumfeld/core/base";
+import { crc32c } from "@blumfeld/core/model";
+import { type ObjectRead, objectReads, type Pointer } from "@blumfeld/core/replication";
+import { LimitedLog } from "../base/limited-log.ts";
+import { type BucketParts, heldBytesMax } from "./parts.ts";
+
+/** The most that a follower asks to be pointed to in one response. */
+export const pointedBytesMax = 24 * mebibyte;
+const wastedBytesMax = 8 * mebibyte;
+const directMsMin = 1000;
+const directMsMax = 10_000;
+
+interface Failures {
+  readonly count: number;
+  readonly untilMs: number;
+  readonly reason: string;
+}
+
+export class PointerReads {
+  private readonly parts: BucketParts;
+  private readonly log: LimitedLog;
+  /** By the id of the leader, because one broker may have another bucket by mistake. */
+  private readonly failures = new Map<number, Failures>();
+  private readonly waitingForRoom: (() => void)[] = [];
+  private heldBytes = 0;
+
+  constructor(parts: BucketParts) {
+    this.parts = parts;
+    this.log = new LimitedLog(parts.logger, parts.clock);
+  }
+
+  /** Why reads fail again and again. Null if they do not. */
+  get problem(): string | null {
+    const sinceMs = this.parts.clock.monotonicMs() - directMsMax;
+    return [...this.failures.values()].find(({ count, untilMs }) => count > 1 && untilMs > sinceMs)?.reason ?? null;
+  }
+
+  takesPointersOf(leaderId: number): boolean {
+    return this.parts.clock.monotonicMs() >= (this.failures.get(leaderId)?.untilMs ?? 0);
+  }
+
+  /** Calls `use` with the checked bytes of each pointer, unless a read fails. They are reused when it has resolved. */
+  async read(
+    leaderId: number,
+    pointers: readonly Pointer[],
+    use: (ranges: ReadonlyMap<Pointer, Buffer>) => Promise<void>,
+  ): Promise<void> {
+    const { buffers, clock, settings, timers, waitMs } = this.parts;
+    const reads = objectReads(pointers, wastedBytesMax);
+    const bytes = reads.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const isValid = pointers.every(
+      ({ object, position, sizeBytes }) => /^[\d-]+$/.test(object) && position >= 0 && sizeBytes > 0,
+    );
+    if (!isValid || bytes > heldBytesMax)
+      return this.onFailure(leaderId, `its pointers are invalid, or name more than ${heldBytesMax} bytes`);
+    // A follower must not leave the in-sync replicas while it waits.
+    const msMax = Math.min(waitMs, settings.get("replica.lag.time.max.ms") / 3);
+    const deadlineMs = clock.monotonicMs() + msMax;
+    while (this.heldBytes + bytes > heldBytesMax)
+      await new Promise<void>((resolve) => this.waitingForRoom.push(resolve));
+    this.heldBytes += bytes;
+    const [stop, ranges] = [new AbortController(), new Map<Pointer, Buffer>()];
+    const targets = reads.map(({ sizeBytes }) => buffers.take(sizeBytes));
+    const running = reads.map((read, at) => this.readObject(leaderId, read, targets[at]!, ranges, stop.signal));
+    try {
+      const outcome = await within(
+        timers,
+        Math.max(0, deadlineMs - clock.monotonicMs()),
+        Promise.all(running).then(() => null, String),
+      );
+      if (outcome !== null)
+        return this.onFailure(leaderId, outcome === timedOut ? `no response within ${msMax} ms` : outcome);
+      this.failures.delete(leaderId);
+      await use(ranges);
+    } finally {
+      stop.abort();
+      this.heldBytes -= bytes;
+      for (const resolve of this.waitingForRoom.splice(0)) resolve();
+      // A read that is late may still write into its buffer.
+      void Promise.allSettled(running).then(() => targets.map((target) => buffers.give(target)));
+    }
+  }
+
+  private async readObject(
+    leaderId: number,
+    read: ObjectRead,
+    target: Buffer,
+    ranges: Map<Pointer, Buffer>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { counts, root, storage } = this.parts;
+    const key = `${root}${leaderId}/${read.object}`;
+    counts.gets.add(1);
+    const count = await storage.read(key, target.subarray(0, read.sizeBytes), read.position, signal);
+    counts.getBytes.add(count);
+    if (count !== read.sizeBytes) throw new Error(`${key} gave ${count} of ${read.sizeBytes} bytes`);
+    for (const pointer of read.pointers) {
+      const range = target.subarray(pointer.position - read.position).subarray(0, pointer.sizeBytes);
+      if (!this.isIntact(pointer, range)) throw new Error(`${key} has a wrong checksum at byte ${pointer.position}`);
+      ranges.set(pointer, range);
+    }
+  }
+
+  private isIntact({ crc }: Pointer, range: Buffer): boolean {
+    return crc32c(range) === crc;
+  }
+
+  private onFailure(leader: number, reason: string): void {
+    const { clock, closing, counts } = this.parts;
+    if (closing.signal.aborted) return;
+    const count = this.failures.get(leader)?.count ?? 0;
+    this.failures.set(leader, {
+      count: count + 1,
+      reason,
+      untilMs: clock.monotonicMs() + backoffMs(directMsMin, directMsMax, count),
+    });
+    counts.getFailures.add(1);
+    this.log.warn(
+      `${leader}`,
+      { leader, error: reason },
+      "a read of the bucket failed, so the follower fetches directly, which costs money between zones",
+    );
+  }
+}

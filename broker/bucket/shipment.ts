@@ -1,0 +1,75 @@
+// One object: ranges of several logs, one after another.
+import { DiskError, mebibyte } from "@blumfeld/core/base";
+import type { LogSlice, PartitionLog } from "@blumfeld/core/log";
+import { crc32c, offsetOf } from "@blumfeld/core/model";
+import type { Pointer } from "@blumfeld/core/replication";
+import type { BucketParts } from "./parts.ts";
+import type { Uploads } from "./uploads.ts";
+
+export interface Cargo {
+  readonly firstOffset: number;
+  readonly nextOffset: number;
+  readonly slice: LogSlice;
+}
+
+/** A follower checks and writes a range in one turn of its event loop. */
+const rangeBytesMax = mebibyte / 2;
+/** Smaller ranges are read from the page cache at once, which costs less than the thread pool. */
+const pooledReadBytesMin = 64 * 1024;
+
+/** Divides a log's records into ranges of whole batches, until they have `bytesMax`. Stops where the log cannot be read. */
+export function cargoOf(log: PartitionLog, from: number, to: number, bytesMax: number): Cargo[] {
+  const cargo: Cargo[] = [];
+  try {
+    for (let firstOffset = from, bytes = 0; firstOffset < to && bytes < bytesMax; ) {
+      const read = (upTo: number) =>
+        log.read(offsetOf(firstOffset), { bytesMax: rangeBytesMax, upTo: offsetOf(upTo), minOneBatch: true });
+      let slice = read(to);
+      const nextOffset: number = slice.kind === "slice" ? log.endOffsetOf(slice) : firstOffset;
+      if (nextOffset > firstOffset && nextOffset < to) slice = read(nextOffset);
+      if (slice.kind !== "slice" || nextOffset <= firstOffset) break;
+      cargo.push({ firstOffset, nextOffset, slice });
+      bytes += slice.sizeBytes;
+      firstOffset = nextOffset;
+    }
+  } catch (error) {
+    // The direct fetch of these offsets meets the same error, and reports it.
+    if (!(error instanceof DiskError)) throw error;
+  }
+  return cargo;
+}
+
+export const bytesOf = (cargo: readonly Cargo[]): number => cargo.reduce((sum, { slice }) => sum + slice.sizeBytes, 0);
+
+/** Reads and uploads the ranges. Resolves with their places in the same order, or with null if they were not stored. */
+export async function ship(
+  { buffers }: BucketParts,
+  uploads: Uploads,
+  cargo: readonly Cargo[],
+  deadlineMs: number,
+): Promise<Omit<Pointer, "leaderEpoch">[] | null> {
+  const buffer = buffers.take(bytesOf(cargo));
+  const places: Omit<Pointer, "leaderEpoch" | "object">[] = [];
+  let position = 0;
+  try {
+    for (const { firstOffset, nextOffset, slice } of cargo) {
+      const { file, isRecent, sizeBytes } = slice;
+      const target = buffer.subarray(position, position + sizeBytes);
+      const count =
+        isRecent && sizeBytes < pooledReadBytesMin
+          ? file.read(target, slice.position)
+          : await file.readLater(target, slice.position);
+      if (count < sizeBytes) return null;
+      places.push({ firstOffset, nextOffset, position, sizeBytes, crc: crc32c(target) });
+      position += sizeBytes;
+    }
+    const object = await uploads.put(buffer.subarray(0, position), deadlineMs);
+    return object === null ? null : places.map((place) => ({ ...place, object }));
+  } catch (error) {
+    // A segment was deleted meanwhile, or the disk fails, which the direct fetch reports.
+    if (error instanceof DiskError) return null;
+    throw error;
+  } finally {
+    buffers.give(buffer);
+  }
+}

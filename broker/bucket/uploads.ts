@@ -1,0 +1,108 @@
+// Stores this broker's objects, and deletes them when they are old. A lost object costs a direct copy, never a record.
+import { onAbort, sleep, type TimerHandle } from "@blumfeld/core/base";
+import { BucketHealth } from "@blumfeld/core/replication";
+import { bytesSource } from "@blumfeld/core/tiering";
+import type { BucketParts } from "./parts.ts";
+
+const retryMs = 1000;
+
+export class Uploads {
+  readonly health = new BucketHealth();
+  /** Why the last upload has failed. */
+  problem = "";
+  private readonly parts: BucketParts;
+  /** Also those that have failed, because the store may have them all the same. */
+  private readonly begun: { readonly key: string; readonly untilMs: number }[] = [];
+  private isRemoving = false;
+  private count = 0;
+
+  constructor(parts: BucketParts) {
+    this.parts = parts;
+  }
+
+  /** Resolves with the object's name, or with null at the deadline. `bytes` may be reused then. */
+  async put(bytes: Buffer, deadlineMs: number): Promise<string | null> {
+    const { clock, closing, counts, logger, timers } = this.parts;
+    for (; !closing.signal.aborted; await sleep(timers, retryMs, closing.signal)) {
+      const beganMs = clock.monotonicMs();
+      try {
+        const object = await this.race(bytes, deadlineMs - beganMs);
+        if (this.health.isFailing) logger.info({}, "the bucket works again, and replication goes through it");
+        this.health.onStored(clock.monotonicMs() - beganMs);
+        counts.putBytes.add(bytes.length);
+        return object;
+      } catch (error) {
+        if (!closing.signal.aborted) this.onFailure(error);
+        if (Number.isFinite(deadlineMs)) break;
+      }
+    }
+    return null;
+  }
+
+  private onFailure(error: unknown): void {
+    const { clock, counts, logger, waitMs } = this.parts;
+    const wasFailing = this.health.isFailing;
+    this.problem = (error as Error).message;
+    this.health.onFailed(clock.monotonicMs());
+    counts.putFailures.add(1);
+    const effect = Number.isFinite(waitMs)
+      ? "replication goes directly, which costs money between zones"
+      : "producers wait";
+    if (this.health.isFailing && !wasFailing)
+      logger.warn({ error: this.problem }, `uploads to the bucket fail, so ${effect}`);
+  }
+
+  /** Starts the upload again under another name if it is slow. The first that succeeds counts. */
+  private race(bytes: Buffer, leftMs: number): Promise<string> {
+    const { closing, storage, timers, waitMs, windowMs } = this.parts;
+    const { slowMs } = this.health;
+    const [stop, handles] = [new AbortController(), [] as TimerHandle[]];
+    return new Promise<string>((resolve, reject) => {
+      let running = 0;
+      const begin = (): void => {
+        running++;
+        this.attempt(bytes, stop.signal).then(resolve, (error: unknown) => --running === 0 && reject(error));
+      };
+      handles.push({ cancel: onAbort(closing.signal, () => reject(closing.signal.reason)) });
+      if (slowMs !== null && !this.health.isFailing) handles.push(timers.after(Math.max(slowMs, windowMs), begin));
+      if (Number.isFinite(leftMs))
+        handles.push(
+          timers.after(Math.max(0, leftMs), () =>
+            reject(new Error(`${storage.place} did not store an object within ${waitMs} ms`)),
+          ),
+        );
+      begin();
+    }).finally(() => {
+      for (const handle of handles) handle.cancel();
+      stop.abort();
+    });
+  }
+
+  private async attempt(bytes: Buffer, signal: AbortSignal): Promise<string> {
+    const { brokerEpoch, clock, counts, keepMs, nodeId, root, storage } = this.parts;
+    const object = `${brokerEpoch()}-${this.count++}`;
+    const key = `${root}${nodeId}/${object}`;
+    this.begun.push({ key, untilMs: clock.monotonicMs() + keepMs });
+    if (!this.isRemoving) void this.removeOld();
+    counts.puts.add(1);
+    await storage.put(key, bytesSource(bytes), signal);
+    return object;
+  }
+
+  /** What cannot be deleted now is left to the hourly sweep. */
+  private async removeOld(): Promise<void> {
+    const { clock, closing, keepMs, logger, storage, timers } = this.parts;
+    this.isRemoving = true;
+    while (this.begun.length > 0) {
+      await sleep(timers, Math.min(keepMs / 4, 1000), closing.signal);
+      if (closing.signal.aborted) break;
+      const old = this.begun.splice(0, this.begun.findLastIndex(({ untilMs }) => untilMs <= clock.monotonicMs()) + 1);
+      // One request after another could be slower than the uploads.
+      const shares = [0, 1, 2, 3].map((share) => old.filter((_, at) => at % 4 === share).map(({ key }) => key));
+      await Promise.all(shares.filter((keys) => keys.length > 0).map((keys) => storage.remove(keys))).catch(
+        (error: unknown) => logger.debug({ error: String(error) }, "old objects were not deleted"),
+      );
+    }
+    this.isRemoving = false;
+  }
+}
