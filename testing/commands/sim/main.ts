@@ -3,6 +3,7 @@
 // it.
 // npm run sim -- cluster --seeds 50: does the same with whole clusters.
 // npm run sim -- connect --seeds 10000: does the same with groups of Connect's workers.
+// npm run sim -- lake --seeds 200: does the same with the Iceberg sink.
 // npm run sim -- planted [--suite cluster] [--seeds 300] [--planted NAME]: puts known bugs into the code on purpose, and prints which seed found each.
 // npm run sim -- quorum --seed 42: runs one seed and prints its whole trace.
 import { type ChildProcess, fork } from "node:child_process";
@@ -17,7 +18,7 @@ const jobsDefaultMax = 4;
 const progressEvery = 1000;
 /** To test the simulator, known bugs are put into the code on purpose. The simulator must find at least this many percent of them, or the run fails. */
 const foundPercentMin = 95;
-const seedsDefault = { quorum: 1000, cluster: 50, connect: 10_000 } as const;
+const seedsDefault = { quorum: 1000, cluster: 50, connect: 10_000, lake: 20, bucket: 10 } as const;
 
 interface Options {
   readonly from: number;
@@ -117,14 +118,14 @@ async function runPlanted(suite: SuiteName, { from, jobs, planted, seeds: asked 
   return total > 0 && percent >= foundPercentMin;
 }
 
-const usage = `npm run sim                              all suites as the CI runs them: 1,000 quorums, 50 clusters, 10,000 groups of Connect's workers
-npm run sim -- quorum|cluster|connect [options]  one suite
+const usage = `npm run sim                              all suites as the CI runs them: 1,000 quorums, 50 clusters, 10,000 groups of Connect's workers, 20 lakes, 10 clusters with a bucket
+npm run sim -- quorum|cluster|connect|lake|bucket [options]  one suite
 npm run sim -- planted [options]         planted faults: which seed found each
   --seeds N      so many seeds
   --from N       from this one on
   --seed N       this one alone, with its whole trace
   --jobs N       processes
-  --planted NAME one planted fault; --suite quorum|cluster: those of one suite
+  --planted NAME one planted fault; --suite quorum|cluster|lake|bucket: those of one suite
 `;
 
 async function main(): Promise<boolean> {

@@ -1,13 +1,17 @@
 // Runs many seeds of a simulation one after another in this process. Either the code is as it is, or it has a bug that was put into it on purpose. In the
 // second case, seeds are run only until one of them shows the bug. `main` starts several such processes, and gives each a share of the seeds.
-import { runClusterSeed } from "./cluster/cluster-sim.ts";
+
+import { runBucketSeed, runClusterSeed } from "./cluster/cluster-sim.ts";
 import { runConnectSeed } from "./connect/workers-sim.ts";
+import { runLakeSeed } from "./lake/lake-sim.ts";
 import { balancerBugs } from "./planted/balancer-bugs.ts";
+import { bucketBugs } from "./planted/bucket-bugs.ts";
 import { type ClusterBug, clusterBugs } from "./planted/cluster-bugs.ts";
+import { lakeBugs } from "./planted/lake-bugs.ts";
 import { quorumBugs } from "./planted/quorum-bugs.ts";
 import { runQuorumSeed } from "./quorum/quorum-sim.ts";
 
-export const suiteNames = ["quorum", "cluster", "connect"] as const;
+export const suiteNames = ["quorum", "cluster", "connect", "lake", "bucket"] as const;
 export type SuiteName = (typeof suiteNames)[number];
 
 /**
@@ -20,6 +24,8 @@ export const suites = {
   quorum: { run: runQuorumSeed, bugs: quorumBugs, plantedSeeds: 400 },
   cluster: { run: runClusterSeed, bugs: [...clusterBugs, ...balancerBugs], plantedSeeds: 200 },
   connect: { run: runConnectSeed, bugs: [], plantedSeeds: 0 },
+  bucket: { run: runBucketSeed, bugs: bucketBugs, plantedSeeds: 400 },
+  lake: { run: runLakeSeed, bugs: lakeBugs, plantedSeeds: 400 },
 } as const;
 
 /** The part of the simulations that one process runs: every `step`th seed, or every `step`th of the bugs that are put into the code on purpose. */

@@ -1,5 +1,6 @@
 // A machine of a simulated cluster: a disk that outlives the processes on it, and the node's process, composed as `blum start` does it. It can be killed, lose
 // power, be stopped as an operator would stop it, and get a new disk.
+
 import type { Broker } from "@blumfeld/broker";
 import { MetadataNode } from "@blumfeld/broker/metadata";
 import { DiskError, type Uuid } from "@blumfeld/core/base";
@@ -10,6 +11,7 @@ import type { InitialControllers } from "blumfeld/format-options";
 import { type RunningNode, startNode } from "blumfeld/node";
 import { configureNode } from "blumfeld/options";
 import { InvariantBroken, type SimProcess, type SimWorld } from "../world.ts";
+import { bucketSettings, type SimBucket } from "./bucket.ts";
 
 export const brokerPort = 9092;
 export const controllerPort = 9093;
@@ -54,6 +56,8 @@ export interface ClusterPlan {
   readonly isDynamic: boolean;
   /** `replica.fetch.max.bytes`. With 1, a follower gets one batch per fetch, so it takes long to catch up. Default: Kafka's. */
   readonly fetchBytesMax?: number;
+  /** With this, topics replicate through it by default. */
+  readonly bucket?: SimBucket;
 }
 
 export class ClusterNode {
@@ -126,6 +130,7 @@ export class ClusterNode {
       ...(plan.fetchBytesMax === undefined ? {} : { "replica.fetch.max.bytes": plan.fetchBytesMax }),
       ...(this.rack === null ? {} : { "broker.rack": this.rack }),
       ...(this.fate === null ? {} : brokerAlone),
+      ...(plan.bucket && bucketSettings),
       ...clusterSettings,
     };
     return configureNode({ properties }).settings;
@@ -147,6 +152,7 @@ export class ClusterNode {
     startNode({
       settings: this.settings(),
       isInMemory: false,
+      ...(this.plan.bucket && { remoteStorage: this.plan.bucket.storageOf(process) }),
       logger: world.loggerOf(process),
       registry: new MetricRegistry(),
       ports: {

@@ -1,12 +1,14 @@
 // A whole cluster in a simulated world: three to five combined nodes, composed as `blum start` does it, and this project's clients, on simulated disks, links
 // and time. The clients work under faults. Then the faults end and everything must finish. Last, what the clients were told is compared with what the cluster
 // holds.
+
 import { Admin, Consumer } from "@blumfeld/client";
 import { randomUuid } from "@blumfeld/core/base";
 import type { Voter } from "@blumfeld/core/quorum";
 import { SimLinks } from "@blumfeld/host/simulated";
 import { InvariantBroken, type SimProcess, SimWorld } from "../world.ts";
 import { Balancing } from "./balancing.ts";
+import { SimBucket, switching } from "./bucket.ts";
 import { ClusterChecker } from "./cluster-checker.ts";
 import { ClusterFaults } from "./cluster-faults.ts";
 import { ClusterNode, type ClusterPlan, ClusterProcess, controllerPort, fates } from "./cluster-node.ts";
@@ -57,13 +59,16 @@ export interface ClusterScenario extends ClusterPlan {
   readonly lengthMs: number;
 }
 
+export const runBucketSeed = (seed: number, keepsTrace = false) => runClusterSeed(seed, keepsTrace, null, true);
+
 export async function runClusterSeed(
   seed: number,
   keepsTrace = false,
   scenario: ClusterScenario | null = null,
+  hasBucket = false,
 ): Promise<ClusterSimResult> {
   const world = new SimWorld(seed, { keepsTrace });
-  const sim = new ClusterSim(world, scenario, seed % balancedEvery === 0);
+  const sim = new ClusterSim(world, scenario, seed % balancedEvery === 0, hasBucket);
   let failure: string | null = null;
   try {
     await sim.run();
@@ -108,11 +113,11 @@ class ClusterSim {
   private readonly faults: ClusterFaults;
   private readonly scenario: ClusterScenario | null;
 
-  constructor(world: SimWorld, scenario: ClusterScenario | null, isBalanced: boolean) {
+  constructor(world: SimWorld, scenario: ClusterScenario | null, isBalanced: boolean, hasBucket: boolean) {
     this.world = world;
     this.scenario = scenario;
     this.links = new SimLinks(world);
-    const plan = scenario ?? drawPlan(world, isBalanced);
+    const plan = scenario ?? { ...drawPlan(world, isBalanced), ...(hasBucket && { bucket: new SimBucket(world) }) };
     const { nodeCount } = plan;
     this.plan = plan;
     const ids = Array.from(
@@ -148,6 +153,7 @@ class ClusterSim {
     const loads: Load[] = [new Orders(clients)];
     if (world.chance(0.5)) loads.push(new Copies(clients));
     if (world.chance(0.35)) loads.push(new Tasks(clients));
+    if (this.plan.bucket) loads.push(switching(world, this.plan.bucket, clients, loads));
     return loads;
   }
 

@@ -1,0 +1,89 @@
+// The real task of the Iceberg sink, driven as a worker drives it.
+import { type Config, RetriableError, type SinkRecord } from "@blumfeld/connect";
+import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
+import { sinkSettings } from "@blumfeld/connectors/iceberg/settings.ts";
+import { IcebergSinkTask } from "@blumfeld/connectors/iceberg/task.ts";
+import { sleep } from "@blumfeld/core/base";
+import { MemoryStore } from "@blumfeld/state";
+import { topic } from "./topic.ts";
+import { connector, type LakeWorld } from "./world.ts";
+
+export interface TaskProcess {
+  isAlive: boolean;
+  /** The group no longer takes its offsets, and it does not know. */
+  isReplaced: boolean;
+  readonly stop: AbortController;
+  /** The indexes on its machine's disk. */
+  readonly indexes: Map<string, MemoryStore>;
+}
+
+export async function runTask(
+  world: LakeWorld,
+  config: Config,
+  numbers: readonly number[],
+  process: TaskProcess,
+): Promise<void> {
+  const { groupOffsets, random, time } = world;
+  const [timers, logger, { signal }] = [time.timersOf(process), world.loggerOf(`task ${numbers}`), process.stop];
+  const partitions = numbers.map((partition) => ({ topic, partition }));
+  const [positions, seeks] = [new Map(partitions.map((one) => [one, groupOffsets[one.partition] ?? 0])), new Map()];
+  const nothing = (): void => {};
+  const task = new IcebergSinkTask(
+    {
+      connector,
+      task: 0,
+      config,
+      logger,
+      signal,
+      pause: nothing,
+      resume: nothing,
+      requestCommit: nothing,
+      settings: readPluginSettings(sinkSettings, config),
+      assignment: () => partitions,
+      seek: (partition, offset) => void seeks.set(partition, offset),
+      report: (record) => sleep(timers, random.below(200)).then(() => void world.deadLetters.add(record)),
+      worker: {
+        describeTopics: async () => new Map([[topic, { id: "id", partitionCount: world.topic.partitions.length }]]),
+        committed: async () => numbers.map((number) => groupOffsets[number] ?? null),
+        requirePlace: async () => {},
+        catalog: () => null,
+      },
+    },
+    {
+      clock: time,
+      timers,
+      random,
+      logger,
+      close: nothing,
+      catalog: world.lake.catalog(world.wayOf(timers)),
+      openIndex: (name) => ({
+        store: process.indexes.get(name) ?? process.indexes.set(name, new MemoryStore()).get(name)!,
+        close: async () => {},
+      }),
+    },
+  );
+  const applySeeks = (): void => {
+    for (const [partition, offset] of seeks) positions.set(partition, offset);
+    seeks.clear();
+  };
+  await task.open(partitions);
+  applySeeks();
+  for (let batch: SinkRecord[] | null = null; !signal.aborted; await sleep(timers, 100 + random.below(300))) {
+    batch ??= [...positions].flatMap(([{ partition }, from]) =>
+      world.topic.partitions[partition]!.filter(({ offset }) => offset >= from).slice(0, random.below(30)),
+    );
+    try {
+      await task.put(batch);
+      for (const { offset, partition } of batch) positions.set(partitions[numbers.indexOf(partition)]!, offset + 1);
+      batch = null;
+      applySeeks();
+    } catch (error) {
+      if (!(error instanceof RetriableError)) throw error;
+    }
+    if (random.below(8) === 0)
+      for (const [{ partition }, offset] of await task.preCommit(positions))
+        if (!process.isReplaced) groupOffsets[partition] = offset;
+  }
+  await task.close();
+  await task.stop();
+}

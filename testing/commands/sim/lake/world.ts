@@ -1,0 +1,108 @@
+// What the tasks of one simulation share, and the checks that follow every commit.
+import { deepStrictEqual, ok } from "node:assert";
+import type { SinkRecord } from "@blumfeld/connect";
+import { type Logger, seededRandom, sleep, type Timers } from "@blumfeld/core/base";
+import { VirtualTime } from "@blumfeld/host/simulated";
+import { currentSchema, headOf, LakeUnavailable, type SnapshotId } from "@blumfeld/iceberg";
+import { contentOf, MemoryLake, scan, type Way } from "@blumfeld/iceberg/test-support/memory-lake.ts";
+import { rowText, SimulatedTopic } from "./topic.ts";
+
+export const connector = "sink";
+
+export class LakeWorld {
+  readonly time = new VirtualTime();
+  readonly lake = new MemoryLake(this.time);
+  readonly random: ReturnType<typeof seededRandom>;
+  readonly isKeyed: boolean;
+  readonly topic: SimulatedTopic;
+  readonly groupOffsets: number[] = [];
+  readonly deadLetters = new Set<SinkRecord>();
+  readonly trace: string[] = [];
+  hasFaults = true;
+  failure: string | null = null;
+  checks: Promise<void> = Promise.resolve();
+  /** For each snapshot that ever was: how far it has the topic, and its files. */
+  readonly #offsets = new Map<SnapshotId | undefined, readonly number[]>();
+  readonly #locations = new Map<SnapshotId, readonly string[]>();
+
+  constructor(seed: number) {
+    this.random = seededRandom(seed);
+    this.isKeyed = seed % 2 === 0;
+    this.topic = new SimulatedTopic(this.random, this.isKeyed);
+    this.lake.onCommit = (name) => this.check(name);
+  }
+
+  note(line: string): void {
+    this.trace.push(`${Math.round(this.time.nowMs)} ${line}`);
+  }
+
+  readonly fail = (error: unknown): void => {
+    this.failure ??= (error as Error).stack ?? String(error);
+  };
+
+  loggerOf(who: string): Logger {
+    const say = (fields: { error?: string }, message: string): void => {
+      this.note(`${who}: ${message} ${fields.error ?? ""}`);
+      if (fields.error?.startsWith("LakeUnavailable") === false) this.fail(`${message}: ${fields.error}`);
+    };
+    return { debug() {}, info: say, warn: say, error: say, child: () => this.loggerOf(who) };
+  }
+
+  /** The requests of a process. It may be killed or frozen before and after each, and a request may arrive late. */
+  wayOf(timers: Timers): Way {
+    const { below } = this.random;
+    const pause = () => sleep(timers, this.hasFaults && below(400) === 0 ? below(15_000) : below(10));
+    return async (what, work) => {
+      await pause();
+      const fault = this.hasFaults ? below(what === "commit" ? 20 : 400) : -1;
+      if (fault === 0) void Promise.allSettled([sleep(this.time, below(3000)).then(work)]);
+      if (fault === 0 || fault === 1) throw new LakeUnavailable(`${what} timed out`);
+      const result = work();
+      await pause();
+      if (fault === 2) throw new LakeUnavailable(`the response to ${what} was lost`);
+      return result;
+    };
+  }
+
+  offsetsOf(name: string): readonly number[] {
+    const metadata = this.lake.tables.get(name);
+    return this.#offsets.get(metadata && headOf(metadata)?.["snapshot-id"]) ?? [];
+  }
+
+  /** The files of all snapshots that exist, as of the last check. */
+  get neededFiles(): Set<string> {
+    return new Set(
+      [...this.lake.tables.values()].flatMap(({ snapshots }) =>
+        snapshots.flatMap((one) => this.#locations.get(one["snapshot-id"])!),
+      ),
+    );
+  }
+
+  check(name: string): void {
+    const [table, files] = [this.lake.frozen(name), new Set(this.lake.files.keys())];
+    const head = headOf(table.metadata);
+    if (head === undefined) return;
+    const [stated] = Object.values(JSON.parse(head.summary![`blumfeld.offsets.${connector}`] ?? "{}"));
+    const offsets = Object.assign([], this.#offsets.get(head["parent-snapshot-id"]), stated);
+    this.#offsets.set(head["snapshot-id"], offsets);
+    this.note(
+      `${name}: ${head.summary!.operation} ${head["sequence-number"]} at ${offsets}, ${table.metadata.snapshots.length} snapshots`,
+    );
+    const hasDeadLetters = this.topic.misfits(offsets).every((record) => this.deadLetters.has(record));
+    const check = async (): Promise<void> => {
+      ok(hasDeadLetters, "the offsets have passed a refused record without a dead letter");
+      for (const snapshot of table.metadata.snapshots) {
+        const id = snapshot["snapshot-id"];
+        if (!this.#locations.has(id)) this.#locations.set(id, (await contentOf(table, snapshot)).locations);
+        for (const location of this.#locations.get(id)!)
+          ok(files.has(location), `a snapshot lacks its file ${location}`);
+      }
+      const { fields } = currentSchema(table.metadata);
+      const rows = (await scan(table)).map((row) =>
+        rowText(Object.fromEntries(fields.map((field, at) => [field.name, row[at]]))),
+      );
+      deepStrictEqual(rows.sort(), this.topic.rowsAt(offsets));
+    };
+    this.checks = this.checks.then(check).catch(this.fail);
+  }
+}
