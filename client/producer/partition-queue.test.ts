@@ -13,8 +13,25 @@ function batchOf(queue: PartitionQueue, order = queue.nextOrder()): ProducerBatc
   return batch;
 }
 
-test("batches that follow one whose fate is unknown stop before its repeat would be forgotten", () => {
+/** The partition's leader has acknowledged a batch of this producer. It had no records, so sequences still begin at 0. */
+function knownQueue(): PartitionQueue {
   const queue = new PartitionQueue("t", 0);
+  queue.putBack(Object.assign(batchOf(queue, -1), { recordCount: 0 }));
+  const { batch } = queue.take(identity);
+  queue.leftWire(batch);
+  queue.acknowledged(batch);
+  return queue;
+}
+
+test("no batch can overtake a partition's first, which a new leader would not notice", () => {
+  const queue = new PartitionQueue("t", 0);
+  for (let index = 0; index < 2; index++) queue.putBack(batchOf(queue));
+  queue.take(identity);
+  expect(queue.mayGo(identity)).toBe(false);
+});
+
+test("batches that follow one whose fate is unknown stop before its repeat would be forgotten", () => {
+  const queue = knownQueue();
   for (let index = 0; index < 12; index++) queue.putBack(batchOf(queue));
   const lost = queue.take(identity).batch;
   // The oldest batch was sent to a broker that has failed since, so its request stays unanswered. The partition's next leader acknowledges the later batches
@@ -39,7 +56,7 @@ test("batches that follow one whose fate is unknown stop before its repeat would
 });
 
 test("the halves of a split batch count as two", () => {
-  const queue = new PartitionQueue("t", 0);
+  const queue = knownQueue();
   for (let index = 0; index < 12; index++) queue.putBack(batchOf(queue));
   queue.putBack(batchOf(queue, 0.5));
   while (queue.mayGo(identity)) queue.take(identity);

@@ -33,6 +33,8 @@ export class PartitionQueue {
   readonly onWire: ProducerBatch[] = [];
   /** The sequence number that follows the last acknowledged batch. */
   #sequenceAcknowledged = 0;
+  /** The producer id of that batch. */
+  #acknowledgedId: number | undefined;
   #identity: ProducerIdentity | null = null;
   #sequenceNext = 0;
   /** How many batches have got a sequence number. */
@@ -69,7 +71,8 @@ export class PartitionQueue {
     if (first === undefined) return false;
     if (identity === null) return true;
     if (this.onWire.length === 0) return true;
-    if (this.#mustRenumber) return false;
+    // A leader accepts any sequence from a producer that it does not know, so a second batch could overtake the first.
+    if (this.#mustRenumber || this.#acknowledgedId !== identity.producerId) return false;
     const [oldest] = this.onWire;
     if (first.hasSequence) return oldest!.order > first.order;
     return (
@@ -103,6 +106,7 @@ export class PartitionQueue {
   }
 
   acknowledged(batch: ProducerBatch): void {
+    this.#acknowledgedId = this.#identity?.producerId;
     if (batch.hasSequence) this.#sequenceAcknowledged = sequencePlus(batch.baseSequence, batch.recordCount);
   }
 
