@@ -43,7 +43,7 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
 async function recordCount(admin: Admin, topic: string): Promise<number | null> {
   const [described] = await admin.describeTopics([topic]);
   if (described!.error !== null) return null;
-  const ends = await admin.listOffsets(
+  const ends = await admin.findOffsets(
     described!.partitions.map(({ partition }) => ({ topic, partition, spec: "latest" as const })),
   );
   return ends.some(({ error }) => error !== null) ? null : ends.reduce((sum, { offset }) => sum + offset, 0);

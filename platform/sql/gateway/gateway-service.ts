@@ -1,4 +1,5 @@
 // A service with the REST API of Flink's SQL gateway, for Flink's clients and for other programs.
+
 import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import type { DiskLock } from "@blumfeld/core/base";
@@ -10,6 +11,7 @@ import {
   type HttpMethod,
   type HttpRequest,
   holdLock,
+  homeCatalog,
   type Service,
   type ServiceContext,
   type StartedService,
@@ -85,6 +87,11 @@ async function start(
     random,
     logger,
     print: (line) => logger.info({ line }, "print"),
+    // A job with an owner, or under lists of places, has a guard that replaces this.
+    gateway: {
+      catalog: () => homeCatalog(Object.fromEntries(context.settings.givenTexts()), context.owners.userOf(null)),
+      requirePlace: async () => {},
+    },
     ...registry,
     ...home,
   });

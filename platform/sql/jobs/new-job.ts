@@ -13,6 +13,8 @@ import type { Turn } from "./savepoint.ts";
 import type { SubtaskThreads } from "./subtask-messages.ts";
 
 export interface JobsOptions {
+  /** For jobs without a guard. */
+  readonly gateway?: JobGuard["gateway"];
   readonly connectors: Connectors;
   /** Makes the connectors of a job that asks the registry as its user. Only jobs with a guard need it. */
   readonly connectorsWith?: (registry: RegistryConnection | undefined) => Connectors;

@@ -65,7 +65,7 @@ export class RunningJob {
       writerName,
       timeZone,
       checkFile,
-      gateway: guard?.gateway,
+      gateway: guard?.gateway ?? options.gateway,
       login: () => this.#login,
     });
     const { logger } = this.#host.connector;

@@ -29,6 +29,8 @@ import { workerThreads } from "./subtask-threads.ts";
 
 /** The options of an SqlEngine. All of them may be left out. */
 export interface SqlEngineOptions {
+  /** The catalog for Iceberg tables that name none. */
+  readonly gateway?: JobGuard["gateway"];
   /** Functions of the program, by the names under which all sessions can call them. */
   readonly functions?: Readonly<Record<string, AnyUserFunction>>;
   /** The connectors of Kafka Connect that tables can use. */
@@ -58,7 +60,7 @@ export interface SqlEngineOptions {
   readonly home?: JobHome;
 }
 
-type OptionalParts = "catalogDirectory" | "cluster" | "home" | "onRestart" | "onWarning" | "registry";
+type OptionalParts = "gateway" | "catalogDirectory" | "cluster" | "home" | "onRestart" | "onWarning" | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({

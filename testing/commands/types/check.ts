@@ -1,5 +1,7 @@
 // Sends seeded random tables through each source, converter and sink, and compares what arrives with the database.
+
 import { createHash } from "node:crypto";
+import { startCatalog } from "@blumfeld/catalog";
 import type { Config, ConnectRecord, Schema } from "@blumfeld/connect";
 import { seededRandom } from "@blumfeld/core/base";
 import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
@@ -14,7 +16,7 @@ import { openMariadb, openPostgresql } from "./databases.ts";
 import { startFileReader, UnreadableError } from "./file-reader.ts";
 import { differences } from "./judge.ts";
 import type { Convention, FoundFields } from "./meaning.ts";
-import { type Delivery, databaseSink, type Form, fileSink, type Sink, searchSink } from "./sinks.ts";
+import { type Delivery, databaseSink, type Form, fileSink, lakeSink, type Sink, searchSink } from "./sinks.ts";
 import { capture, type Source, sources } from "./sources.ts";
 import { sqlSink } from "./sql-sink.ts";
 import { type Table, tableOf } from "./tables.ts";
@@ -54,6 +56,11 @@ export async function checkTypes(options: CheckOptions): Promise<{ results: Resu
   await using bucket = await BucketDouble.start();
   await using search = takesSink("Elasticsearch") ? await startOpenSearch() : null;
   await using sql = sqlSink(broker.bootstrap, registry.url);
+  await using catalog = await startCatalog({
+    bootstrapServers: broker.bootstrap,
+    port: 0,
+    properties: { warehouse: files.folder },
+  });
   const sinks = [
     ...[postgresql, mariadb].flatMap((database) => [databaseSink(database, false), databaseSink(database, true)]),
     fileSink(bucket, files, "Json", "json"),
@@ -62,6 +69,7 @@ export async function checkTypes(options: CheckOptions): Promise<{ results: Resu
     fileSink(bucket, files, "Parquet", "DuckDB"),
     ...(search === null ? [] : [searchSink(search.url, files)]),
     sql,
+    lakeSink(catalog.url, files),
   ].filter(({ name }) => takesSink(name));
 
   const random = seededRandom(seed);

@@ -8,9 +8,11 @@ import { fileURLToPath } from "node:url";
 import { fetchLakeReaders } from "../compat/connect/lake.ts";
 import { type FoundFields, Numeral } from "./meaning.ts";
 
-export type ReaderName = "json" | "fastavro" | "pyarrow" | "DuckDB";
+export type ReaderName = "json" | "fastavro" | "pyarrow" | "DuckDB" | "pyiceberg";
 
 export interface FileReader extends AsyncDisposable {
+  /** A temporary folder, which is removed at the end. */
+  readonly folder: string;
   /** Only one call may run at a time. */
   read(reader: ReaderName, content: Buffer | string): Promise<FoundFields[]>;
 }
@@ -31,6 +33,7 @@ export async function startFileReader(): Promise<FileReader> {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-types-"));
   let count = 0;
   return {
+    folder,
     async read(reader, content) {
       // DuckDB caches files by their paths, so each file gets a new one.
       const path = join(folder, String(count++));

@@ -3,6 +3,7 @@
 import decimal
 import json
 import sys
+import uuid
 
 import duckdb
 import fastavro
@@ -36,7 +37,7 @@ def from_arrow(scalar):
         return counted(getattr(kind, "unit", "day"))(scalar.value)
     if pyarrow.types.is_struct(kind):
         return {name: from_arrow(each) for name, each in scalar.items()}
-    if pyarrow.types.is_list(kind):
+    if pyarrow.types.is_list(kind) or pyarrow.types.is_large_list(kind):
         return [from_arrow(each) for each in scalar.values]
     return scalar.as_py()
 
@@ -55,6 +56,11 @@ def read(reader, path):
     if reader == "DuckDB":
         return rows_of(duckdb.read_parquet(path).to_arrow_table())
     with open(path, "rb") as file:
+        if reader == "pyiceberg":
+            from pyiceberg.catalog.rest import RestCatalog
+
+            url, table = file.read().decode().split()
+            return rows_of(RestCatalog("blum", uri=url).load_table(table).scan().to_arrow())
         if reader == "fastavro":
             return list(fastavro.reader(file))
         return [json.loads(line, parse_float=decimal.Decimal, parse_constant=refuse) for line in file]
@@ -69,7 +75,7 @@ def tagged(value):
         return {"$bytes": value.hex()}
     if isinstance(value, (int, float, decimal.Decimal)) and not isinstance(value, bool):
         return {"$number": str(value)}
-    return value
+    return str(value) if isinstance(value, uuid.UUID) else value
 
 
 for line in sys.stdin:

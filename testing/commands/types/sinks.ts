@@ -1,7 +1,7 @@
 // The sinks of the check. Each writes a table's records, and returns the rows that an outside reader then finds.
 import { setTimeout as delay } from "node:timers/promises";
-import type { Config, SinkConnector, SinkRecord } from "@blumfeld/connect";
-import { connectors, elasticsearchSink, jdbcSink, s3Sink } from "@blumfeld/connectors";
+import { type Config, runSink, type SinkConnector, type SinkRecord } from "@blumfeld/connect";
+import { connectors, elasticsearchSink, icebergSink, jdbcSink, s3Sink } from "@blumfeld/connectors";
 import type { BucketDouble } from "../../support/connect/bucket-double.ts";
 import { startSink } from "../../support/connect/connector-lab.ts";
 import { databasePassword } from "../compat/connect/databases.ts";
@@ -111,6 +111,30 @@ export function searchSink(url: string, files: FileReader): Sink {
       } finally {
         await fetch(`${url}/${topic}`, { method: "DELETE" });
       }
+    },
+  };
+}
+
+/** `url` is that of a catalog. The options are those of `blum lake add`. */
+export function lakeSink(url: string, files: FileReader): Sink {
+  const flags = ["auto-create", "evolve-schema", "database-types", "upsert-mode"].map((name) => [
+    `iceberg.tables.${name}-enabled`,
+    "true",
+  ]);
+  let count = 0;
+  return {
+    name: "Iceberg table",
+    takes: () => true,
+    async deliver({ form, records, table }) {
+      const name = `types.t${count++}`;
+      const key = form === "rows" && { "iceberg.tables.default-id-columns": table.key.join() };
+      const { reported } = await runSink(
+        icebergSink,
+        { ...Object.fromEntries(flags), ...key, "iceberg.catalog.uri": url, "iceberg.tables": name },
+        records,
+      );
+      if (reported.length > 0) throw reported[0]!.error;
+      return files.read("pyiceberg", `${url} ${name}`);
     },
   };
 }

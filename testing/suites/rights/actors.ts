@@ -6,6 +6,8 @@ const topicRules = (user: string, prefix: string): string[] => [
   `allow ${user} read topic:${prefix}*`,
   `allow ${user} write topic:${prefix}*`,
   `allow ${user} describe-configs topic:${prefix}*`,
+  `allow ${user} read table:${prefix}*`,
+  `allow ${user} write table:${prefix}*`,
   `allow ${user} read group:${prefix}*`,
   `allow ${user} read group:$share/${prefix}*`,
   `allow ${user} all group:connect-${prefix}*`,

@@ -1,7 +1,9 @@
 // The matrix of rights: every route and operation of every service, for each kind of user and each kind of login, directly
 // and through the console. The routes come from the running services, so a route without a row fails the test.
 // With BLUMFELD_SUBJECT=kafka and `-t "by (password|certificate)"`, the cluster is Apache Kafka.
+
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { catalogTable } from "./rows/catalog.ts";
 import { connectTable } from "./rows/connect.ts";
 import { consoleTable } from "./rows/console.ts";
 import { ksqlTable } from "./rows/ksql.ts";
@@ -14,6 +16,7 @@ import { type ServiceName, startWorld, type World } from "./world.ts";
 
 const tables: Record<ServiceName, (world: World) => Promise<Table>> = {
   registry: registryTable,
+  catalog: catalogTable,
   connect: connectTable,
   rest: restTable,
   mqtt: mqttTable,

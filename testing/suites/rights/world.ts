@@ -16,7 +16,16 @@ import { authority } from "../security/certificates.ts";
 import { type Actor, actors, rulesOf, secrets, who } from "./actors.ts";
 
 export type Login = "password" | "bearer token" | "certificate";
-export type ServiceName = "registry" | "connect" | "rest" | "mqtt" | "sql" | "ksql" | "balancer" | "console";
+export type ServiceName =
+  | "registry"
+  | "catalog"
+  | "connect"
+  | "rest"
+  | "mqtt"
+  | "sql"
+  | "ksql"
+  | "balancer"
+  | "console";
 export type World = Awaited<ReturnType<typeof startWorld>>;
 
 export interface Request {

@@ -1,13 +1,15 @@
-// The two tutorials that need other people's servers. The system tests give them stand-ins for those that need a JVM,
+// The tutorials that need other people's servers. The system tests give them stand-ins for those that need a JVM,
 // and the long tests the real ones.
-import { mkdirSync, writeFileSync } from "node:fs";
+
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import { databasePassword, startPostgresql } from "../../commands/compat/connect/databases.ts";
+import { fetchTableReaders } from "../../commands/compat/lake/readers.ts";
 import { Reader } from "./reader.ts";
 
-export async function followDatabaseToSearch(searchUrl: string): Promise<void> {
-  await using server = await startPostgresql(["wal_level=logical"]);
+async function startDatabase() {
+  const server = await startPostgresql(["wal_level=logical"]);
   const database = new pg.Client({
     host: "127.0.0.1",
     port: server.port,
@@ -17,6 +19,18 @@ export async function followDatabaseToSearch(searchUrl: string): Promise<void> {
   await database.connect();
   await database.query("ALTER USER postgres PASSWORD 'secret'");
   await database.end();
+  return server;
+}
+
+export async function followDatabaseToDuckDb(): Promise<void> {
+  await using server = await startDatabase();
+  await using reader = await Reader.begin({ 5432: server.port });
+  symlinkSync(join(await fetchTableReaders(), "..", ".."), join(reader.project, "venv"));
+  await reader.follow("database-to-duckdb");
+}
+
+export async function followDatabaseToSearch(searchUrl: string): Promise<void> {
+  await using server = await startDatabase();
   await using reader = await Reader.begin({ 5432: server.port, 9200: Number(new URL(searchUrl).port) });
   await reader.follow("database-to-search");
 }

@@ -15,7 +15,7 @@ import { installedProject } from "../../support/installed-packages.ts";
 
 const patiently = { timeout: 180_000, interval: 500 };
 /** The ports on which the pages' own commands listen. */
-const ownPorts = { broker: 9092, controller: 9093, registry: 8081, connect: 8083, sql: 8084 } as const;
+const ownPorts = { broker: 9092, controller: 9093, registry: 8081, connect: 8083, sql: 8084, catalog: 8181 } as const;
 
 interface Terminal {
   readonly service: Service;
@@ -112,8 +112,11 @@ export class Reader implements AsyncDisposable {
       BLUM_BOOTSTRAP: address(ownPorts.broker),
       BLUM_REGISTRY: `http://${address(ownPorts.registry)}`,
       BLUM_CONNECT: `http://${address(ownPorts.connect)}`,
+      BLUM_CATALOG: `http://${address(ownPorts.catalog)}`,
       BLUM_GATEWAY: `http://${address(ownPorts.sql)}`,
       XDG_CONFIG_HOME: join(this.project, ".config"),
+      PYTHONPATH: join(projectDir, "testing/commands/compat/lake/offline"),
+      PYTHONDONTWRITEBYTECODE: "1",
       NO_COLOR: "1",
       FORCE_COLOR: undefined,
     };

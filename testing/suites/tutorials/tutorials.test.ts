@@ -4,13 +4,14 @@ import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { SearchDouble } from "../../support/connect/search-double.ts";
 import { installMsMax } from "../../support/installed-packages.ts";
-import { followDatabaseToSearch, followMovingFromKafka } from "./other-servers.ts";
+import { followDatabaseToDuckDb, followDatabaseToSearch, followMovingFromKafka } from "./other-servers.ts";
 import { Reader } from "./reader.ts";
 
 const slow = { timeout: installMsMax + 600_000 };
 
 test("every tutorial has a test here", () => {
   expect(readdirSync(new URL("../../../docs/tutorials", import.meta.url)).sort()).toEqual([
+    "database-to-duckdb.md",
     "database-to-search.md",
     "first-application.md",
     "moving-from-kafka.md",
@@ -29,3 +30,5 @@ test("database-to-search", slow, async () => {
 });
 
 test("moving-from-kafka", slow, () => followMovingFromKafka((script) => ["node_modules/.bin/blum", script]));
+
+test("database-to-duckdb", slow, followDatabaseToDuckDb);

@@ -26,7 +26,7 @@ const optional = { isOptional: true };
 const optionalText = schemaOf("string", optional);
 const asText = (json: Json): string | null => (json === null || typeof json === "string" ? json : writeJson(json));
 const asMap = (json: JsonObject): Typed => ({
-  schema: mapOf(schemaOf("string"), optionalText, optional),
+  schema: mapOf(schemaOf("string"), schemaOf("string", { isOptional: [...json.values()].includes(null) }), optional),
   value: new Map([...json].map(([name, member]) => [name, asText(member)])),
 });
 

@@ -1,6 +1,9 @@
 // The connector `iceberg`: writes rows into a table of Apache Iceberg exactly once. With a primary key it applies changes.
+
 import type { SinkConnector } from "@blumfeld/connect";
 import { icebergSink } from "@blumfeld/connectors";
+import { TableProblem } from "@blumfeld/iceberg/format";
+import { SqlError } from "../../errors.ts";
 import { type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import { type ConnectedTable, type Connector, type Sink, type SinkHost, sinkOnly } from "../connector.ts";
@@ -38,7 +41,11 @@ function icebergSinkOf(table: ConnectedTable, host: SinkHost): Sink {
     open: (prepared) =>
       inTurn(async () => {
         target = new (await import("./checkpointed-table.ts")).CheckpointedTable(table, host);
-        await target.open(prepared);
+        await target.open(prepared).catch((error: unknown) => {
+          // A new job would only meet such a problem again after each restart.
+          const isFinal = prepared === null && error instanceof TableProblem;
+          throw isFinal ? new SqlError("validate", error.message.replace("iceberg.catalog.uri", "'uri'")) : error;
+        });
       }),
     onRow: (kind, row) => void waiting.push([kind, row as Row]),
     onWatermark() {},

@@ -45,7 +45,13 @@ export async function startLake(): Promise<LakeServer> {
   const ports = [`-s3.port=${port}`, "-s3.port.iceberg=0", `-s3.port.grpc=${await freePort()}`];
   for (const part of ["master", "volume", "filer"])
     ports.push(`-${part}.port=${await freePort()}`, `-${part}.port.grpc=${await freePort()}`);
-  const place = ["-ip=127.0.0.1", "-ip.bind=127.0.0.1", `-dir=${folder}`, "-master.volumeSizeLimitMB=64"];
+  const place = [
+    "-ip=127.0.0.1",
+    "-ip.bind=127.0.0.1",
+    `-dir=${folder}`,
+    "-master.volumeSizeLimitMB=1024",
+    "-volume.max=60",
+  ];
   const logFile = join(folder, "server.log");
   const endpoint = `http://127.0.0.1:${port}`;
   const objects = new S3Objects({ bucket, prefix: "", endpoint, region: null, isPathStyle: true, credentials: keys });

@@ -41,7 +41,10 @@ test.each([...partitions.entries()])(
     const filtered = (await writeEveryType(readers, config)).filter((name) => at === 0 || partitionBy.includes(name));
     for (const reader of ["duckdb", "pyiceberg"] as const) {
       expect(await readers.differences(reader, table), reader).toEqual([]);
-      expect(await readers.missed(reader, table, filtered), reader).toEqual([]);
+      // DuckDB 1.5 looks for a moment before 1970 in the wrong day's partition. Spark and pyiceberg find it.
+      const known =
+        reader === "duckdb" && partitionBy.includes("day(seen)") ? [["seen", "1969-12-31 23:59:59.999000+00:00"]] : [];
+      expect(await readers.missed(reader, table, filtered), reader).toEqual(known);
     }
   },
 );
@@ -62,14 +65,14 @@ test("blum lake add keeps committed records, follows new fields, refuses a misfi
   await send(true, '{"id":0}');
   await send(false, '{"id":1,"price":3}', '{"id":2,"price":0.5,"to":{"city":"Oslo"}}', '{"id":"three"}', "no JSON");
   expect(await command.blum("lake", "add", topic, "--interval", "0.2")).toContain("lake.web_orders gets every record");
+  await expect
+    .poll(() => command.blum("lake", "status"), patiently)
+    .toMatch(/lake\.web_orders +\d+ s ago +2 +\d .* 2 +lake-web_orders +RUNNING/);
   const rows = () => readers.sql("FROM blum.lake.web_orders ORDER BY id");
   await expect.poll(rows, patiently).toEqual([
     [1, 3, null],
     [2, 0.5, { city: "Oslo" }],
   ]);
-  expect(await command.blum("lake", "status")).toMatch(
-    /lake\.web_orders +\d+ s ago +2 +\d .* 2 +lake-web_orders +RUNNING/,
-  );
   await admin.deleteTopics([topic]);
   await admin.createTopic({ name: topic, partitions: 1 });
   await send(false, '{"id":4}');
@@ -81,7 +84,7 @@ test("an SQL job keeps an aggregate in a table, and appends each row once, acros
   const iceberg = "WITH ('connector' = 'iceberg', 'catalog-database' = 'jobs')";
   await command.blum(
     "sql",
-    "-e",
+    "--detach",
     `
     SET 'execution.checkpointing.interval' = '200 ms';
     CREATE TABLE numbers (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '250',
