@@ -91,6 +91,8 @@ export interface ConnectionContext {
 }
 
 export interface RequestContext<Key extends ApiKey = ApiKey> {
+  /** Set by a produce request that waits for a bucket, so that its connection takes further ones meanwhile. */
+  isPipelined?: boolean;
   readonly apiKey: Key;
   readonly apiVersion: number;
   readonly correlationId: number;

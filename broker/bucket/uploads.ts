@@ -15,6 +15,7 @@ export class Uploads {
   private readonly begun: { readonly key: string; readonly untilMs: number }[] = [];
   private isRemoving = false;
   private count = 0;
+  private storedMs = 0;
 
   constructor(parts: BucketParts) {
     this.parts = parts;
@@ -29,21 +30,23 @@ export class Uploads {
         const object = await this.race(bytes, deadlineMs - beganMs);
         if (this.health.isFailing) logger.info({}, "the bucket works again, and replication goes through it");
         this.health.onStored(clock.monotonicMs() - beganMs);
+        this.storedMs = clock.monotonicMs();
         counts.putBytes.add(bytes.length);
         return object;
       } catch (error) {
-        if (!closing.signal.aborted) this.onFailure(error);
+        const isSilent = this.storedMs <= beganMs && clock.monotonicMs() - beganMs > this.parts.waitMs / 2;
+        if (!closing.signal.aborted) this.onFailure(error, isSilent);
         if (Number.isFinite(deadlineMs)) break;
       }
     }
     return null;
   }
 
-  private onFailure(error: unknown): void {
+  private onFailure(error: unknown, isSilent: boolean): void {
     const { clock, counts, logger, waitMs } = this.parts;
     const wasFailing = this.health.isFailing;
     this.problem = (error as Error).message;
-    this.health.onFailed(clock.monotonicMs());
+    this.health.onFailed(clock.monotonicMs(), isSilent);
     counts.putFailures.add(1);
     const effect = Number.isFinite(waitMs)
       ? "replication goes directly, which costs money between zones"

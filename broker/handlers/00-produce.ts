@@ -371,13 +371,15 @@ class Produce extends WheelTimer {
     if (this.acks === 0) return;
     this.waitFor(part, partition);
     partition.wait(part);
-    if (partition.offer !== null && part.needsCommit)
+    if (partition.offer !== null && part.needsCommit) {
+      this.context.isPipelined = true;
       this.parts.replication!.bucket!.heldBack.onBatch(
         this.context.connection,
         this.context.clientId ?? "",
         this,
         records.length,
       );
+    }
     // Without followers the commit depends on no other broker, so it needs no timeout.
     if (part.needsCommit && partition.waitsForFollowers && this.wheelTick < 0)
       this.parts.requestWheel.set(this, this.timeoutMs);

@@ -25,6 +25,7 @@ export class RequestInWork implements RequestContext<ApiKey> {
    */
   handlerMs = -1;
   isExempt = false;
+  isPipelined = false;
 
   constructor(
     connection: Session,

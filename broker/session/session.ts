@@ -35,6 +35,9 @@ import { tokenAnswer } from "../security/token-answer.ts";
 import { RequestInWork } from "./request-in-work.ts";
 import type { Router } from "./router.ts";
 
+/** The most requests of a connection that wait for a bucket while it is still read. */
+const pipelinedMax = 64;
+
 /** While more bytes than this wait to be sent, the connection's next request is not handled. */
 export const unsentBytesHigh = 1024 * 1024;
 
@@ -253,7 +256,7 @@ export class Session implements ConnectionHandler, ConnectionContext {
    */
   onTurnEnd(): void {
     this.isTurnEndQueued = false;
-    if (this.inWork.length > 0) this.pause();
+    if (this.inWork.length > pipelinedMax || this.inWork.some(({ isPipelined }) => !isPipelined)) this.pause();
   }
 
   private pause(): void {

@@ -23,8 +23,10 @@ export class BucketHealth {
     if (this.durationsMs.push(tookMs) > samplesMax) this.durationsMs.shift();
   }
 
-  onFailed(nowMs: number): void {
-    if (++this.failures === failuresMax) this.probeAtMs = nowMs + probeIntervalMs;
+  /** `isSilent`: nothing was stored in all its time. That suffices, since waiting producers would cause three such waits in turn. */
+  onFailed(nowMs: number, isSilent: boolean): void {
+    if (!this.isFailing) this.probeAtMs = nowMs + probeIntervalMs;
+    this.failures += isSilent ? failuresMax : 1;
   }
 
   takesProbe(nowMs: number): boolean {

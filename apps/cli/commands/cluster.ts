@@ -8,6 +8,7 @@ import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { addBalanceCommands } from "../balance/balance-commands.ts";
+import { addCostCommand } from "../bucket/cost-command.ts";
 import { nodeFacts, nodesText } from "../cluster/node-list.ts";
 import { addReplicaCommands } from "../cluster/replica-commands.ts";
 
@@ -60,6 +61,7 @@ export function createClusterCommand(io: CliIo): Command {
   ).action((flags: ConnectionFlags) => quorum(io, flags));
   addReplicaCommands(io, command);
   addBalanceCommands(io, command);
+  addCostCommand(io, command);
   return command;
 }
 

@@ -71,7 +71,7 @@ async function tier(io: CliIo, topics: readonly string[], flags: TierFlags): Pro
  * Reads the topic in which brokers record what is in remote storage, from start to end. The result is empty if the topic does not exist, because then nothing
  * was ever copied.
  */
-async function readMetadata(io: CliIo, flags: TierFlags): Promise<RemoteLogStore> {
+export async function readMetadata(io: CliIo, flags: TierFlags): Promise<RemoteLogStore> {
   const store = new RemoteLogStore();
   const isThere = await withAdmin(io, flags, async (admin) => {
     const topics = await admin.listTopics();

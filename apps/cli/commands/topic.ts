@@ -7,6 +7,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { type Column, textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { disklessSettings, warnOfDistantReads } from "../bucket/diskless.ts";
 import { addHotCommand } from "../diagnosis/diagnosis-commands.ts";
 import { addReplayCommand } from "../records/replay-command.ts";
 import { addTruncateCommand } from "./truncate-topic.ts";
@@ -16,6 +17,7 @@ interface TopicFlags extends ConnectionFlags {
   readonly replicationFactor?: string;
   readonly set: readonly string[];
   readonly unset: readonly string[];
+  readonly diskless?: boolean;
   readonly ifNotExists?: boolean;
   readonly ifExists?: boolean;
   readonly internal?: boolean;
@@ -42,6 +44,7 @@ export function createTopicCommand(io: CliIo): Command {
       "the number of replicas of each partition (default: the brokers' default.replication.factor)",
     )
     .option("-s, --set <name=value>", "a setting of the topic; may be repeated", collect, [])
+    .option("--diskless", "replicate through the bucket of tiered storage, and keep only minutes on the disks")
     .option("--if-not-exists", "succeed if the topic already exists")
     .action((names: string[], flags: TopicFlags) => create(io, names, flags));
   withConnection(topic.command("list").description("List topics."))
@@ -95,17 +98,19 @@ function finish(
 }
 
 async function create(io: CliIo, names: readonly string[], flags: TopicFlags): Promise<void> {
+  const given = parsePairs("--set", flags.set);
   const options = {
     ...(flags.partitions === undefined ? {} : { partitions: parseWhole("--partitions", flags.partitions, 1) }),
     ...(flags.replicationFactor === undefined
       ? {}
       : { replicationFactor: parseWhole("--replication-factor", flags.replicationFactor, 1) }),
-    configs: parsePairs("--set", flags.set),
+    configs: flags.diskless ? disklessSettings(given) : given,
   };
   const results = await withAdmin(io, flags, (admin) =>
     admin.createTopics(names.map((name) => ({ name, ...options }))),
   );
   finish(io, flags, results, "created", flags.ifNotExists === true ? "TOPIC_ALREADY_EXISTS" : null);
+  if (flags.diskless) await withAdmin(io, flags, (admin) => warnOfDistantReads(io, admin));
 }
 
 async function remove(io: CliIo, names: readonly string[], flags: TopicFlags): Promise<void> {

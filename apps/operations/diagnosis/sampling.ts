@@ -34,7 +34,7 @@ export async function waitForSample(options: SampleOptions, look?: () => Promise
 export async function offsetsByName(
   admin: Admin,
   places: readonly Place[],
-  which: "earliest" | "latest" | "stable",
+  which: "earliest" | "earliest-local" | "latest" | "stable",
 ): Promise<Map<string, number>> {
   const spec = which === "stable" ? "latest" : which;
   const asked = new Map(places.map((one) => [nameOf(one), { topic: one.topic, partition: one.partition, spec }]));

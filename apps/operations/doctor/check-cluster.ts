@@ -4,6 +4,7 @@ import type { Admin } from "@blumfeld/client";
 import { type Finding, problem } from "../base/finding.ts";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
+import { checkBucket } from "./bucket.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";
@@ -25,6 +26,7 @@ export async function checkCluster(
         : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
     ),
     guarded("disks", () => checkDisks(admin)),
+    guarded("bucket", () => checkBucket(admin, cluster, options)),
     partitions.then((seen) => (Array.isArray(seen) ? seen : seen.replicas)),
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("transactions", () => checkTransactions(admin, seen)),

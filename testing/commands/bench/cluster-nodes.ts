@@ -38,6 +38,8 @@ export interface ClusterOptions {
    * must configure both.
    */
   readonly isSecure?: boolean;
+  /** Whether the nodes take three racks in turn. */
+  readonly hasRacks?: boolean;
   /** The heap of each JVM. */
   readonly heap?: string;
 }
@@ -174,7 +176,7 @@ function propertiesOf(
   { controllerPort, id, port, securePort }: Place,
   dataDirectory: string,
   voters: string,
-  { isSecure = false, properties: others }: ClusterOptions,
+  { hasRacks = false, isSecure = false, properties: others }: ClusterOptions,
 ): string {
   const advertised = `PLAINTEXT://127.0.0.1:${port}${isSecure ? `,SASL_SSL://127.0.0.1:${securePort}` : ""}`;
   const properties: Record<string, string | number> = {
@@ -192,6 +194,7 @@ function propertiesOf(
     "offsets.topic.replication.factor": 3,
     "log.retention.ms": -1,
     "log.segment.delete.delay.ms": 100,
+    ...(hasRacks && { "broker.rack": `rack${id % 3}` }),
     ...others,
   };
   return Object.entries(properties)

@@ -1,5 +1,6 @@
 // The table of the measures of the services and libraries around the broker, with their sizes.
 
+import { bucketSuite } from "./bucket/bucket-suite.ts";
 import { connectMeasureNames, connectRows } from "./connect/connect-measures.ts";
 import { consoleFigures, measureConsole } from "./console/console-measures.ts";
 import { ksqlNames, ksqlRows } from "./ksql/ksql-measures.ts";
@@ -56,6 +57,7 @@ export function platformSuites(options: Options): Suite[] {
   return [
     registrySuite(options),
     lakeSuite(options),
+    bucketSuite(options),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("console", consoleFigures, 1, () => measureConsole(isQuick ? 1000 : 10_000, isQuick ? 5 : 60)),

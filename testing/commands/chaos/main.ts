@@ -1,10 +1,12 @@
 // Runs three node processes with idempotent producers, a group, and copiers, which copy records to another topic in transactions. Kills, pauses and cuts off
 // nodes in turn. The exit code is 0 only if no record is lost, repeated or reordered, every copy is exact, no copier was fenced without being replaced, and all
 // replicas have the same bytes.
+
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
+import { bucketByDefault, startSlowBucket } from "../compat/bucket/slow-bucket.ts";
 import { type FaultKind, faultKinds } from "./faults.ts";
 import { type ChaosOutcome, type ChaosProgress, ChaosRun } from "./run.ts";
 
@@ -12,6 +14,7 @@ const usage = `npm run chaos
   --minutes N        (default 3)
   --faults KIND,…    of ${faultKinds.join(", ")}; default: all
   --directory DIR    the nodes' data and logs stay there
+  --bucket           all topics replicate through an S3 server behind a proxy that delays
   --seed N
 `;
 
@@ -53,6 +56,7 @@ async function main(): Promise<number> {
       minutes: { type: "string", default: "3" },
       seed: { type: "string", default: String(Date.now() % 1_000_000) },
       faults: { type: "string", default: faultKinds.join(",") },
+      bucket: { type: "boolean", default: false },
       directory: { type: "string" },
     },
   });
@@ -66,7 +70,9 @@ async function main(): Promise<number> {
     return kind;
   });
   let lastMs = 0;
+  await using bucket = values.bucket ? await startSlowBucket() : null;
   const run = new ChaosRun({
+    settings: bucket === null ? {} : { ...bucket.properties, ...bucketByDefault },
     minutes,
     seed,
     kinds,
@@ -83,7 +89,8 @@ async function main(): Promise<number> {
   try {
     const [text, isClean] = report(await run.run(), seed);
     process.stdout.write(`${process.stderr.isTTY ? "\n" : ""}${text}\n`);
-    return isClean ? 0 : 1;
+    if (bucket !== null) process.stdout.write(`followers read the bucket ${bucket.counts.GET} times\n`);
+    return isClean && bucket?.counts.GET !== 0 ? 0 : 1;
   } catch (error) {
     process.stdout.write(
       `${run.story.map((line) => `  ${line}\n`).join("")}NOT CLEAN: ${String(error)}; seed ${seed}\n`,

@@ -48,7 +48,12 @@ export class Nodes {
    * Prepares the nodes' folders, settings and ports. `file` is the bundle of node-process.ts, the program that runs one node. `onLine` gets each line that a
    * node prints.
    */
-  static async prepare(directory: string, file: string, onLine: (id: number, line: string) => void): Promise<Nodes> {
+  static async prepare(
+    directory: string,
+    file: string,
+    onLine: (id: number, line: string) => void,
+    settings: Readonly<Record<string, string | number>>,
+  ): Promise<Nodes> {
     const ports = await freePorts(nodeIds.length * listenerNames.length * 2);
     const portOf = (id: number, listener: ListenerName, kind: "real" | "proxy"): number =>
       ports[((id - 1) * listenerNames.length + listenerNames.indexOf(listener)) * 2 + (kind === "real" ? 0 : 1)]!;
@@ -57,7 +62,7 @@ export class Nodes {
       const home = join(directory, `node-${id}`);
       mkdirSync(home, { recursive: true });
       const propertiesFile = join(home, "server.properties");
-      writeFileSync(propertiesFile, propertiesOf(id, join(home, "data"), portOf));
+      writeFileSync(propertiesFile, propertiesOf(id, join(home, "data"), portOf, settings));
       const data = join(home, "data");
       formatStorage({
         disk: new FileDisk(),
@@ -218,6 +223,7 @@ function propertiesOf(
   id: number,
   dataDirectory: string,
   portOf: (id: number, listener: ListenerName, kind: "real" | "proxy") => number,
+  settings: Readonly<Record<string, string | number>>,
 ): string {
   const at = (kind: "real" | "proxy", names: readonly ListenerName[]): string =>
     names.map((name) => `${name}://127.0.0.1:${portOf(id, name, kind)}`).join(",");
@@ -257,6 +263,7 @@ function propertiesOf(
     "log.cleaner.enable": "false",
     "log.retention.ms": -1,
     "log.segment.bytes": 4_194_304,
+    ...settings,
   };
   return Object.entries(properties)
     .map(([name, value]) => `${name}=${value}\n`)

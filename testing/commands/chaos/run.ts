@@ -17,6 +17,8 @@ export interface ChaosOptions {
   readonly seed: number;
   readonly directory: string;
   readonly isKept: boolean;
+  /** Further settings of all nodes. */
+  readonly settings: Readonly<Record<string, string | number>>;
   readonly kinds: readonly FaultKind[];
   readonly onProgress: (progress: ChaosProgress) => void;
 }
@@ -64,8 +66,11 @@ export class ChaosRun {
   async run(): Promise<ChaosOutcome> {
     const { directory, isKept, kinds, minutes, seed } = this.options;
     const bundles = await Bundles.create(["chaos/node-process", "exactly-once/copier-process"]);
-    const nodes = await Nodes.prepare(directory, bundles.file("chaos/node-process"), (id, line) =>
-      this.onNodeLine(id, line),
+    const nodes = await Nodes.prepare(
+      directory,
+      bundles.file("chaos/node-process"),
+      (id, line) => this.onNodeLine(id, line),
+      this.options.settings,
     );
     const { bootstrapServers } = nodes;
     const admin = new Admin({ bootstrapServers, apiTimeoutMs: 60_000, requestTimeoutMs: 5_000 });

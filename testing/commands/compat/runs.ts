@@ -1,6 +1,7 @@
 // All runs of `npm run compat`. To add one, add an entry to `runs`.
 
 import { balancerRun, runBalancer } from "./balancer/run.ts";
+import { bucketRuns } from "./bucket/runs.ts";
 import { cdcRuns, runCdc } from "./cdc/runs.ts";
 import { clientRun, runClient } from "./client/run.ts";
 import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
@@ -115,12 +116,12 @@ const runs: readonly Run[] = [
   ...connectRuns.map(
     (name): Run => ({ names: [name], isOnlyByName: true, run: (options, names) => runConnect(names, options) }),
   ),
-  ...lakeRuns.map(
-    ({ name }): Run => ({
+  ...[...lakeRuns, ...bucketRuns].map(
+    ({ name }, _, runs): Run => ({
       names: [name],
       isOnlyByName: true,
       places: 2,
-      run: (options, names) => runConnect(names, options, lakeRuns),
+      run: (options, names) => runConnect(names, options, runs),
     }),
   ),
   ...cdcRuns.map(
@@ -159,6 +160,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   security: [...securityRuns, gssapiRun],
   connect: connectRuns,
   lake: lakeRuns.map(({ name }) => name),
+  bucket: bucketRuns.map(({ name }) => name),
   cdc: cdcRuns,
   ksql: ksqlRuns,
   deploy: deployRuns,

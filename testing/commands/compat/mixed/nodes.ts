@@ -13,6 +13,8 @@ export type NodePlan = {
   readonly id: number;
   readonly make: "ours" | "kafka";
   readonly roles: "broker" | "controller" | "broker,controller";
+  /** Settings of this node alone. */
+  readonly properties?: Readonly<Record<string, string | number>>;
 };
 
 type Node = NodePlan & {
@@ -146,6 +148,7 @@ export class MixedNodes {
       listeners: [...broker, ...controller].join(","),
       "advertised.listeners": broker.join(","),
       ...this.#properties,
+      ...node.properties,
     };
     const options = { dataDir, port: isBroker(node) ? port : controllerPort, properties };
     node.running =

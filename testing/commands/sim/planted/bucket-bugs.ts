@@ -18,7 +18,7 @@ export const bucketBugs: readonly PlantedBug[] = [
         "attempt",
         (real) =>
           async function (...args) {
-            void Promise.allSettled([real.apply(this, args)]);
+            void Promise.allSettled([real.call(this, ...args)]);
             return (this.begun as { key: string }[]).at(-1)!.key.split("/").at(-1);
           },
       ),

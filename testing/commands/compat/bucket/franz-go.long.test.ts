@@ -1,0 +1,44 @@
+// The tests that franz-go's authors run against a cluster, from its module, with the bucket as the default of all topics.
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { BenchCluster } from "../../bench/cluster-nodes.ts";
+import { cacheDir, compatDir } from "../runner/cache.ts";
+import { run } from "../runner/process.ts";
+import { bucketByDefault, startSlowBucket } from "./slow-bucket.ts";
+
+test("franz-go's own suite passes", { timeout: 1_700_000 }, async () => {
+  await using bucket = await startSlowBucket();
+  const cluster = await BenchCluster.start("blumfeld", undefined, {
+    hasRacks: true,
+    properties: { ...bucket.properties, ...bucketByDefault },
+  });
+  onTestFinished(() => cluster.stop());
+  const env = {
+    GOMODCACHE: join(cacheDir, "go-modules"),
+    GOCACHE: join(cacheDir, "go-build"),
+    GOFLAGS: "-modcacherw",
+    KGO_SEEDS: cluster.bootstrapServers,
+    KGO_TEST_RF: "3",
+  };
+  const args = [
+    "test",
+    "-v",
+    "-vet=off",
+    "-count=1",
+    "-parallel=16",
+    "-timeout=25m",
+    "github.com/twmb/franz-go/pkg/kgo",
+  ];
+  const { code, output } = await run("go", args, { cwd: join(compatDir, "franz-go"), env, deadlineMs: 1_600_000 });
+  process.stdout.write(
+    `${output.match(/--- PASS/g)?.length} tests passed, with ${bucket.counts.GET} reads of the bucket\n`,
+  );
+  expect(
+    code,
+    output
+      .match(/^.*(FAIL|_test\.go|panic).*$/gm)
+      ?.slice(-80)
+      .join("\n"),
+  ).toBe(0);
+  expect(bucket.counts.GET).toBeGreaterThan(100);
+});

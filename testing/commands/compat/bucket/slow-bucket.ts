@@ -1,0 +1,55 @@
+// SeaweedFS behind a proxy that makes it as slow as a cloud's store, counts requests, and can freeze.
+import { once } from "node:events";
+import { createServer, request } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import { startLake } from "../connect/lake.ts";
+
+/** The least time until the response to such a request begins. */
+export const latencyMs = { PUT: 100, GET: 50 };
+
+/** Sends all topics through the bucket, however little they get. */
+export const bucketByDefault = {
+  "blumfeld.replication.via": "bucket",
+  "blumfeld.replication.bucket.bytes.per.second.min": 0,
+};
+
+export async function startSlowBucket() {
+  const lake = await startLake();
+  const { settings } = lake;
+  // The first write waits until the server has made its volumes.
+  await lake.objects.put("first", Buffer.alloc(1024 * 1024));
+  const proxy = createServer((incoming, outgoing) => {
+    const { headers, method, url } = incoming;
+    if (bucket.isFrozen) return;
+    const isCounted = method === "PUT" || method === "GET";
+    if (isCounted && url!.includes("/transit/")) bucket.counts[method]++;
+    const due = delay(isCounted ? latencyMs[method] : 0);
+    const passed = request(settings["store.url"]! + url, { method, headers }, (response) => {
+      response.on("error", () => outgoing.destroy());
+      void due.then(() => response.pipe(outgoing.writeHead(response.statusCode!, response.headers)));
+    });
+    outgoing.on("close", () => outgoing.writableFinished || passed.destroy());
+    incoming.pipe(passed.on("error", () => outgoing.destroy()));
+  }).listen(0, "127.0.0.1");
+  await once(proxy, "listening");
+  const bucket = {
+    isFrozen: false,
+    /** Of the objects for replication. */
+    counts: { PUT: 0, GET: 0 },
+    properties: {
+      "remote.log.storage.system.enable": "true",
+      "rsm.config.storage.s3.bucket.name": settings["s3.bucket.name"]!,
+      "rsm.config.storage.s3.region": "us-east-1",
+      "rsm.config.storage.s3.endpoint.url": `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+      "rsm.config.storage.s3.path.style.access.enabled": "true",
+      "rsm.config.storage.aws.access.key.id": settings["aws.access.key.id"]!,
+      "rsm.config.storage.aws.secret.access.key": settings["aws.secret.access.key"]!,
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      proxy.close().closeAllConnections();
+      await lake[Symbol.asyncDispose]();
+    },
+  };
+  return bucket;
+}
