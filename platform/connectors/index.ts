@@ -2,16 +2,21 @@
 // does not use them.
 
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
+import { datagenSource } from "./datagen/index.ts";
 import { elasticsearchSink, openSearchSink } from "./elasticsearch/index.ts";
 import { fileStreamSink } from "./file/file-sink.ts";
 import { fileStreamSource } from "./file/file-source.ts";
-import { httpSink } from "./http/index.ts";
+import { httpSink, httpSource } from "./http/index.ts";
 import { icebergSink } from "./iceberg/index.ts";
 import { debeziumJdbcSink, jdbcSink, jdbcSource } from "./jdbc/index.ts";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "./mirror/index.ts";
 import { mariadbCdc, mysqlCdc } from "./mysql-cdc/connectors.ts";
 import { postgresCdc } from "./postgres-cdc/connector.ts";
+import { rabbitmqSink } from "./rabbitmq/sink.ts";
+import { rabbitmqSource } from "./rabbitmq/source.ts";
+import { redisSink } from "./redis/index.ts";
 import { s3Sink, s3Source } from "./s3/index.ts";
+import { spoolDirCsvSource, spoolDirJsonSource } from "./spooldir/index.ts";
 
 export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   fileStreamSource,
@@ -21,6 +26,13 @@ export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   debeziumJdbcSink,
   postgresCdc,
   httpSink,
+  datagenSource,
+  httpSource,
+  spoolDirCsvSource,
+  spoolDirJsonSource,
+  redisSink,
+  rabbitmqSource,
+  rabbitmqSink,
   elasticsearchSink,
   openSearchSink,
   s3Sink,
@@ -33,9 +45,11 @@ export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   mariadbCdc,
 ];
 export {
+  datagenSource,
   debeziumJdbcSink,
   elasticsearchSink,
   httpSink,
+  httpSource,
   icebergSink,
   jdbcSink,
   jdbcSource,
@@ -46,6 +60,11 @@ export {
   mysqlCdc,
   openSearchSink,
   postgresCdc,
+  rabbitmqSink,
+  rabbitmqSource,
+  redisSink,
   s3Sink,
   s3Source,
+  spoolDirCsvSource,
+  spoolDirJsonSource,
 };

@@ -4,6 +4,7 @@ import { nearestName } from "@blumfeld/core/model/settings";
 import type { Converter, Predicate, Transform } from "../api/conversion.ts";
 import type { Connector, ConnectPlugin } from "../api/plug-in.ts";
 import type { PluginFacts } from "../service/parts.ts";
+import { whyLeftOut } from "./left-out.ts";
 
 export type { Connector, ConnectPlugin } from "../api/plug-in.ts";
 
@@ -67,7 +68,7 @@ export class PluginTable {
     const near = nearestName(name, known);
     const own = [...new Set(this.#byName.get(role)?.values() ?? [])].map((plugin) => plugin.name).sort();
     const nextStep = near === null ? `there are ${own.join(", ") || "none"}` : `did you mean ${near}?`;
-    return `there is no ${roleNames[role]} ${JSON.stringify(name.slice(0, 200))}; ${nextStep}`;
+    return `there is no ${roleNames[role]} ${JSON.stringify(name.slice(0, 200))}; ${whyLeftOut(name) ?? nextStep}`;
   }
 
   /** The plug-in with this name, whichever kind of plug-in it is. Null if there is none. */

@@ -2,6 +2,7 @@
 
 import { answer, HttpError, type User } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
+import { whyLeftOut } from "../plugins/left-out.ts";
 import { configIn } from "./bodies.ts";
 import { configOffsetParameter } from "./forwarding.ts";
 import { type Declare, done, isVisible, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
@@ -59,7 +60,11 @@ export function declareAbout(declare: Declare, parts: RestParts): void {
     if (kind === undefined)
       throw new HttpError(400, "Connector config contains no connector type: set connector.class");
     const connector = plugins.connector(kind);
-    if (connector === null) throw new HttpError(400, `There is no connector ${kind}; GET /connector-plugins lists all`);
+    if (connector === null)
+      throw new HttpError(
+        400,
+        `There is no connector ${kind}; ${whyLeftOut(kind) ?? "GET /connector-plugins lists all"}`,
+      );
     const { plugin } = request.params;
     if (plugins.connector(plugin!)?.class !== connector.class)
       throw new HttpError(400, `Included connector type ${kind} does not match request type ${plugin}`);

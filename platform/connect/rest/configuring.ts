@@ -4,6 +4,7 @@ import { HttpError, type Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
+import { whyLeftOut } from "../plugins/left-out.ts";
 import { secretsOf } from "../runtime/config/secrets.ts";
 import type { TargetState } from "../runtime/runtime.ts";
 import type { RestParts, RestRequest } from "./route.ts";
@@ -74,6 +75,8 @@ export async function checkConfig({ plugins }: RestParts, config: Config): Promi
   if (kind === undefined || kind === "")
     throw new HttpError(400, "Connector config contains no connector type: set connector.class");
   if (plugins.connector(kind) === null) {
+    const why = whyLeftOut(kind);
+    if (why !== null) throw new HttpError(400, `${kind}: ${why}`);
     const known = plugins.plugins.flatMap((one) => (one.type === "source" || one.type === "sink" ? [one.class] : []));
     throw new HttpError(
       400,

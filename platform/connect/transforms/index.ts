@@ -1,8 +1,9 @@
-// The transforms of Kafka 4.3, and those of Debezium.
+// The transforms of Kafka 4.3, and those of Debezium and Confluent.
 
 import type { Transform } from "../api/conversion.ts";
 import { transform } from "./base.ts";
 import { cast } from "./cast.ts";
+import { confluentTransforms } from "./confluent/index.ts";
 import { debeziumTransforms } from "./debezium/index.ts";
 import { namingTransforms } from "./debezium/naming.ts";
 import { extractField } from "./extract-field.ts";
@@ -23,6 +24,7 @@ const filter = transform("Filter", {}, () => () => null);
 
 export const transforms: readonly Transform[] = [
   ...cast,
+  ...confluentTransforms,
   ...debeziumTransforms,
   dropHeaders,
   ...extractField,

@@ -1,6 +1,6 @@
 // The Authorization header of requests. A token from OAuth 2 is kept until shortly before it expires, or until the server refuses it.
 import { basicAuthorization, callHttp, type HttpClient } from "@blumfeld/host/http";
-import type { HttpSettings } from "./settings.ts";
+import type { LoginSettings } from "./settings.ts";
 import { type Headers, parseHeaders } from "./template.ts";
 
 export interface Login {
@@ -9,7 +9,7 @@ export interface Login {
   renew(): boolean;
 }
 
-export function loginFor(settings: HttpSettings, client: HttpClient, signal: AbortSignal): Login {
+export function loginFor(settings: LoginSettings, client: HttpClient, signal: AbortSignal): Login {
   const fixed = (value: string): Login => ({ headers: async () => ({ Authorization: value }), renew: () => false });
   switch (settings.get("auth.type").toUpperCase()) {
     case "BASIC":
@@ -34,14 +34,14 @@ const tokenBytesMax = 1024 * 1024;
 const unknownLifeMs = 300_000;
 
 class TokenLogin implements Login {
-  readonly #settings: HttpSettings;
+  readonly #settings: LoginSettings;
   readonly #client: HttpClient;
   readonly #signal: AbortSignal;
   /** The user's headers for the request that gets a token. */
   readonly #ownHeaders: Headers;
   #token: { readonly value: string; readonly endMs: number; readonly isNew: boolean } | null = null;
 
-  constructor(settings: HttpSettings, client: HttpClient, signal: AbortSignal) {
+  constructor(settings: LoginSettings, client: HttpClient, signal: AbortSignal) {
     this.#settings = settings;
     this.#client = client;
     this.#signal = signal;

@@ -220,11 +220,25 @@ export const httpSettings = definePluginSettings({
 });
 export type HttpSettings = SettingsOf<typeof httpSettings>;
 
-const neededFor: Readonly<Record<string, readonly (keyof typeof httpSettings)[]>> = {
+export type LoginOption = Extract<
+  keyof typeof httpSettings,
+  `${"auth" | "connection" | "bearer" | "oauth2"}.${string}`
+>;
+export type LoginSettings = Pick<SettingsOf<Pick<typeof httpSettings, LoginOption>>, "get">;
+
+const neededFor: Readonly<Record<string, readonly LoginOption[]>> = {
   BASIC: ["connection.user", "connection.password"],
   BEARER: ["bearer.token"],
   OAUTH2: ["oauth2.token.url", "oauth2.client.id", "oauth2.client.secret"],
 };
+
+export function loginProblems(settings: LoginSettings): ConfigProblem[] {
+  const problems: ConfigProblem[] = [];
+  const type = settings.get("auth.type").toUpperCase();
+  for (const name of neededFor[type] ?? [])
+    if (settings.get(name) === null) problems.push({ name, message: `auth.type=${type} needs ${name}` });
+  return problems;
+}
 
 /** Finds mistakes that involve several settings, which the definition of a single setting cannot check. Sends no request. */
 export function httpProblems(settings: HttpSettings): ConfigProblem[] {
@@ -242,9 +256,7 @@ export function httpProblems(settings: HttpSettings): ConfigProblem[] {
       name: "retry.on.status.codes",
       message: `retry.on.status.codes=${codes} is not a valid list of status codes; write for example 429,500-599`,
     });
-  const type = settings.get("auth.type").toUpperCase();
-  for (const name of neededFor[type] ?? [])
-    if (settings.get(name) === null) problems.push({ name, message: `auth.type=${type} needs ${name}` });
+  problems.push(...loginProblems(settings));
   const count = (name: "regex.patterns" | "regex.replacements"): number =>
     settings.get(name)?.split(settings.get("regex.separator")).length ?? 0;
   if (count("regex.patterns") !== count("regex.replacements"))

@@ -227,7 +227,7 @@ function placeOf({ original }: SinkRecord): object {
 }
 
 /** The wait that a header `Retry-After` asks for. Null: it asks for none. */
-function retryAfterMs(header: string | null): number | null {
+export function retryAfterMs(header: string | null): number | null {
   if (header === null) return null;
   const ms = /^\d+$/.test(header) ? Number(header) * 1000 : Date.parse(header) - Date.now();
   return Number.isNaN(ms) ? null : Math.max(0, ms);

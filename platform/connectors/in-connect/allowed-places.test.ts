@@ -94,3 +94,17 @@ test("a name is looked up when the connector starts, and its addresses decide", 
   expect(await problems("127.0.0.0/8,::1")).toEqual([]);
   expect(await problems("10.0.0.0/8")).toMatchObject([{ name: "http.api.url" }]);
 });
+
+test.each([
+  ["RedisSink", "redis.hosts", "127.0.0.1:1"],
+  ["RabbitMQSource", "rabbitmq.host", "127.0.0.1"],
+  ["RabbitMQSink", "rabbitmq.host", "127.0.0.1"],
+  ["HttpSource", "url", "http://127.0.0.1:1"],
+  ["Datagen", "schema.filename", secret],
+  ["SpoolDirCsvSource", "finished.path", secret],
+  ["SpoolDirJsonSource", "input.path", secret],
+])("the worker's lists hold for %s's %s", async (kind, name, value) => {
+  const worker = { "blumfeld.connector.hosts": "127.0.0.2", "blumfeld.connector.folders": data };
+  expect(await refused(worker, { "connector.class": kind, [name]: value })).toEqual([name]);
+  if (name.includes("host")) expect(await refused(worker, { "connector.class": kind })).toEqual([name]);
+});

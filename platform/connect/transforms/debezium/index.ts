@@ -4,10 +4,14 @@ import { byLogicalTableRouter } from "./by-logical-table-router.ts";
 import { eventRouter } from "./event-router.ts";
 import { extractChangedRecordState } from "./extract-changed-record-state.ts";
 import { extractNewRecordState } from "./extract-new-record-state.ts";
+import { headerToValue } from "./header-to-value.ts";
+import { timezoneConverter } from "./timezone-converter.ts";
 
 export const debeziumTransforms: readonly Transform[] = [
   byLogicalTableRouter,
   eventRouter,
   extractChangedRecordState,
   extractNewRecordState,
+  headerToValue,
+  timezoneConverter,
 ];

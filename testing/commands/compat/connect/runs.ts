@@ -9,6 +9,7 @@ import { runTests } from "../runner/vitest.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "./databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "./lake.ts";
 import { fetchMirrorMaker } from "./mirror-makers.ts";
+import { fetchRabbitmq, fetchRedis } from "./queue-servers.ts";
 import { fetchElasticsearch, fetchOpenSearch } from "./search.ts";
 import { fetchJavaWorker } from "./workers.ts";
 
@@ -30,6 +31,7 @@ const runs: readonly ConnectRun[] = [
   },
   { name: "connect-search", file: "search.long", needs: [fetchElasticsearch, fetchOpenSearch] },
   { name: "connect-lake", file: "lake.system", needs: [fetchSeaweed, fetchLakeReaders] },
+  { name: "connect-queues", file: "queues.long", needs: [fetchRedis, fetchRabbitmq] },
   { name: "connect-mirror", file: "mirror.long", needs: [fetchMirrorMaker, fetchKafkaJars] },
   { name: "connect-kills", file: "kills.long", needs: [requirePostgresql, fetchSeaweed] },
 ];

@@ -1,0 +1,99 @@
+// The datagen source: random records for tutorials and tests, with the options of Confluent's kafka-connect-datagen.
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { defineSource, type SettingsOf, schemaOf } from "@blumfeld/connect";
+import { sleep } from "@blumfeld/core/base";
+import { otherOptions } from "@blumfeld/core/settings";
+import { systemTimers } from "@blumfeld/host/process";
+import { sameTasks } from "../base/same-tasks.ts";
+import { count, needed, text } from "../base/short-settings.ts";
+import { quickstarts } from "./quickstarts.ts";
+
+const names = [...quickstarts.keys()].join(", ");
+const settings = {
+  "kafka.topic": needed("The topic.", { leadsTo: "topic" }),
+  quickstart: text("", `A built-in schema: ${names}.`),
+  "schema.string": text("", "An Avro schema with arg.properties."),
+  "schema.filename": text("", "A file with such a schema.", { leadsTo: "file" }),
+  "schema.keyfield": text("", "The field that is the key."),
+  "max.interval": count(500, 0, "The longest pause between two records, in milliseconds."),
+  iterations: count(-1, -1, "How many records each task sends. Below 1: no limit."),
+  "random.seed": text("", "The same seed gives the same records."),
+  ...otherOptions({ withoutEffect: { "generate.timeout": "records are made without waiting" } }),
+};
+const optionalString = schemaOf("string", { isOptional: true });
+
+async function planOf(own: SettingsOf<typeof settings>, random: () => number) {
+  const { generatorOf } = await import("./generator.ts");
+  const [name, file] = [own.get("quickstart"), own.get("schema.filename")];
+  const quickstart = quickstarts.get(name.toLowerCase());
+  if (name !== "" && !quickstart) throw new Error(`there is no quickstart ${name}; there are ${names}`);
+  const root =
+    quickstart?.schema ?? JSON.parse(file ? (await readFile(file, "utf8")).trim() : own.get("schema.string"));
+  const generator = generatorOf(root, random);
+  const keyName = own.get("schema.keyfield") || quickstart?.key;
+  const key = generator.schema.fields?.find((field) => field.name === keyName);
+  if (keyName && !key) throw new Error(`the schema has no field ${keyName}; correct schema.keyfield`);
+  return { ...generator, key };
+}
+
+export const datagenSource = defineSource({
+  kind: "source",
+  name: "Datagen",
+  otherNames: ["io.confluent.kafka.connect.datagen.DatagenConnector"],
+  version: "1.0.0",
+  settings,
+  async validate(own) {
+    const [name, second] = (["quickstart", "schema.string", "schema.filename"] as const).filter((each) =>
+      own.get(each),
+    );
+    if (!name || second)
+      return [{ name: "quickstart", message: "set exactly one of quickstart, schema.string and schema.filename" }];
+    // Only the task reads a file, after the owner's permissions have been checked.
+    if (name === "schema.filename") return [];
+    return planOf(own, Math.random).then(
+      () => [],
+      (error: Error) => [{ name, message: `${name}: ${error.message}` }],
+    );
+  },
+  dryRunSettings: { "max.interval": "0" },
+  exactlyOnceSupport: () => true,
+  start: () => sameTasks,
+  async startTask(context) {
+    const { settings: own, signal, task } = context;
+    const sourcePartition = { "task.id": task };
+    let index = Number((await context.offsets([sourcePartition]))[0]?.["current.iteration"] ?? 0);
+    let [draws, dueMs] = [0, 0];
+    const seed = own.get("random.seed");
+    // Seeded numbers depend on the record's index alone, so a restart changes no record.
+    const seeded = () =>
+      createHash("sha256").update(`${seed} ${task} ${index} ${draws++}`).digest().readUIntBE(0, 6) / 2 ** 48;
+    const { key, make, schema } = await planOf(own, seed === "" ? Math.random : seeded);
+    const end = own.get("iterations") > 0 ? own.get("iterations") : Number.POSITIVE_INFINITY;
+    const next = () => {
+      draws = 0;
+      const value = make(index++) as Record<string, unknown>;
+      return {
+        topic: own.get("kafka.topic"),
+        partition: null,
+        timestamp: null,
+        keySchema: key?.schema ?? optionalString,
+        key: key ? value[key.name] : null,
+        valueSchema: schema,
+        value,
+        headers: [],
+        sourcePartition,
+        sourceOffset: { "current.iteration": index },
+      };
+    };
+    return {
+      async poll() {
+        const waitMs = index >= end ? 1000 : Math.max(0, Math.ceil(dueMs - performance.now()));
+        await sleep(systemTimers, Math.min(waitMs, 1000), signal);
+        if (waitMs >= 1000) return [];
+        dueMs = performance.now() + Math.random() * own.get("max.interval");
+        return Array.from({ length: own.get("max.interval") > 0 ? 1 : Math.min(200, end - index) }, next);
+      },
+    };
+  },
+});

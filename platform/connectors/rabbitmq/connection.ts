@@ -1,0 +1,91 @@
+// The connection of the RabbitMQ connectors, and its settings.
+import { type Config, hostPlace, type Place, pluginSetting, type SettingsOf, tlsOptions } from "@blumfeld/connect";
+import { high, otherOptions, password } from "@blumfeld/core/settings";
+import { dialOptions } from "@blumfeld/host/transport";
+import type { ConfirmChannel } from "amqplib";
+import { licenceSettings } from "../base/other-options.ts";
+import { choice, count, text } from "../base/short-settings.ts";
+import { tlsFrom } from "../base/tls.ts";
+
+export const connectionSettings = {
+  "rabbitmq.host": text("localhost", "The server.", { leadsTo: "address" }),
+  "rabbitmq.port": count(5672, 1, "Its port."),
+  "rabbitmq.username": text("guest", "The user."),
+  "rabbitmq.password": pluginSetting(password("guest", high), "The password."),
+  "rabbitmq.virtual.host": text("/", "The virtual host."),
+  "rabbitmq.security.protocol": choice(["PLAINTEXT", "SSL"], "SSL: TLS, with the options rabbitmq.https.ssl.…"),
+  "rabbitmq.connection.timeout.ms": count(60_000, 0, "The longest wait for a connection."),
+  "rabbitmq.requested.heartbeat.seconds": count(60, 0, "The heartbeat timeout."),
+  ...licenceSettings,
+  ...tlsOptions("rabbitmq.https."),
+  ...otherOptions({
+    refused: { "rabbitmq.ssl": ["write rabbitmq.security.protocol=SSL", "false"] },
+    withoutEffect: {
+      "rabbitmq.*.recovery.*": "the worker restarts a task that has lost its connection",
+      "rabbitmq.requested.*.max": "the driver negotiates it",
+      "rabbitmq.handshake.timeout.ms": "rabbitmq.connection.timeout.ms covers the handshake",
+      "rabbitmq.shutdown.timeout.ms": "the worker limits how long a task may take to stop",
+    },
+  }),
+};
+
+export const places = (config: Config): Place[] => [
+  hostPlace("rabbitmq.host", config["rabbitmq.host"]?.trim() ?? "localhost", Number(config["rabbitmq.port"] ?? 5672)),
+];
+
+/** Opens a channel and runs `prepare` on it. `check` throws once the channel is lost. */
+export async function connect(
+  own: Pick<SettingsOf<typeof connectionSettings>, "get">,
+  config: Config,
+  prepare: (channel: ConfirmChannel) => Promise<unknown>,
+) {
+  const amqp = await import("amqplib");
+  const [hostname, port] = [own.get("rabbitmq.host"), own.get("rabbitmq.port")];
+  const isSecure = own.get("rabbitmq.security.protocol").toUpperCase() === "SSL";
+  const tls = isSecure ? tlsFrom(config, "rabbitmq.https.") : null;
+  const connection = await amqp.connect(
+    {
+      protocol: isSecure ? "amqps" : "amqp",
+      hostname,
+      port,
+      username: own.get("rabbitmq.username"),
+      password: own.get("rabbitmq.password"),
+      vhost: encodeURIComponent(own.get("rabbitmq.virtual.host")),
+      heartbeat: own.get("rabbitmq.requested.heartbeat.seconds"),
+    },
+    {
+      ...(tls && (dialOptions(hostname, tls) as object)),
+      noDelay: true,
+      timeout: own.get("rabbitmq.connection.timeout.ms"),
+    },
+  );
+  let [isOpen, failure] = [true, null as Error | null];
+  const lose = (error?: Error): void => {
+    failure ??= new Error(`RabbitMQ at ${hostname}:${port}: ${error?.message ?? "the connection is closed"}`);
+  };
+  connection.on("error", lose);
+  connection.on("close", (error?: Error) => {
+    isOpen = false;
+    lose(error);
+  });
+  try {
+    const channel = await connection.createConfirmChannel();
+    channel.on("error", lose);
+    await prepare(channel);
+    return {
+      channel,
+      isLost: () => failure !== null,
+      check(): void {
+        if (failure !== null) throw failure;
+      },
+      async close(): Promise<void> {
+        // Closing the channel first delivers its last acknowledgements.
+        if (failure === null) await channel.close();
+        if (isOpen) await connection.close();
+      },
+    };
+  } catch (error) {
+    if (isOpen) await connection.close();
+    throw error;
+  }
+}

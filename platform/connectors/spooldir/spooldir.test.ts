@@ -1,0 +1,79 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Config, connectorPlaces, Decimal, logicalNames, runSource } from "@blumfeld/connect";
+import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { spoolDirCsvSource as csv, spoolDirJsonSource as json } from "./index.ts";
+
+function folderWith(contents: string | Buffer, more: Config = {}) {
+  const folder = mkdtempSync(join(tmpdir(), "spool-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  mkdirSync(join(folder, "in"));
+  writeFileSync(join(folder, "in", "a"), contents);
+  return {
+    topic: "t",
+    "input.path": join(folder, "in"),
+    "finished.path": join(folder, "done"),
+    "error.path": join(folder, "bad"),
+    "input.file.pattern": "a",
+    "schema.generation.enabled": "true",
+    "csv.first.row.as.header": "true",
+    "empty.poll.wait.ms": "1",
+    ...more,
+  };
+}
+
+test.each([
+  "id,city\n1,Köln",
+  '\ufeffid;city;\r\n;;\r\n1;"Köln";\r\n',
+  "sep=|\nid|city\n1|Köln\n",
+  Buffer.from("\ufeffid\tcity\r1\tKöln", "utf16le"),
+])("CSV as people save it (%#)", async (contents) => {
+  const config = folderWith(contents);
+  expect((await runSource(csv, config)).records.map(({ value }) => value)).toEqual([{ id: "1", city: "Köln" }]);
+  expect(readdirSync(config["finished.path"])).toEqual(["a"]);
+});
+
+test("JSON keeps digits and later fields", async () => {
+  const { records } = await runSource(
+    json,
+    folderWith('[{"a":7},\n{"a":9007199254740993,"b":"\\"}","c":{"d":[1,1.5]}}]'),
+  );
+  expect(records.map(({ value }) => value)).toEqual([
+    { a: "7" },
+    { a: "9007199254740993", b: '"}', c: '{"d":[1,1.5]}' },
+  ]);
+});
+
+test.each([
+  [{ type: "INT8" }, "-128", -128, "128"],
+  [{ type: "INT64" }, "9007199254740993", 9007199254740993n, "1.5"],
+  [{ type: "FLOAT64" }, "1e3", 1000, "0x1"],
+  [{ type: "BOOLEAN" }, "FALSE", false, "yes"],
+  [{ type: "BYTES", name: logicalNames.decimal, parameters: { scale: "2" } }, "-0.5", new Decimal(-50n, 2), "1.234"],
+  [{ type: "INT64", name: logicalNames.timestamp }, "1970-01-01 00:00:01", new Date(1000), "2024-13-01"],
+])("%j takes %s", async (x, good, value, bad) => {
+  const schema = { "value.schema": JSON.stringify({ fieldSchemas: { x } }) };
+  expect((await runSource(csv, folderWith(`X\n${good}`, schema))).records[0]!.value).toEqual({ x: value });
+  const config = folderWith(`x\n${bad}`, schema);
+  await expect(runSource(csv, config)).rejects.toThrow(`record 1: x is "${bad}"`);
+  expect(readdirSync(config["error.path"])).toEqual(["a"]);
+});
+
+test("a file stays until Kafka has it, is continued, and is told from a new one of its name", async () => {
+  const config = folderWith("n\n1\n2\n");
+  await using first = await startSource(csv, config);
+  const [one] = await first.read(3);
+  const offsets = [{ partition: one!.sourcePartition, offset: one!.sourceOffset }];
+  expect((await runSource(csv, config, { offsets })).records).toMatchObject([{ value: { n: "2" } }]);
+  writeFileSync(join(config["input.path"], "a"), "n\n3\n");
+  expect((await runSource(csv, config, { offsets })).records).toMatchObject([{ value: { n: "3" } }]);
+  expect(readdirSync(config["finished.path"])).toEqual(["a", "a.1"]);
+});
+
+test("the owner must be allowed to write all three folders", () => {
+  expect(connectorPlaces(csv, folderWith(""))).toMatchObject(
+    ["read", "write", "write", "write"].map((operation) => ({ operation })),
+  );
+});

@@ -1,0 +1,86 @@
+// Redis and RabbitMQ from conda-forge, on loopback, for tests that kill them.
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { fetchFromConda } from "../runner/conda.ts";
+import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
+
+export const fetchRedis = () => fetchFromConda("redis", "redis-server=8");
+export const fetchRabbitmq = () => fetchFromConda("rabbitmq", "rabbitmq-server=4");
+
+/** `ready`: what the server logs when it takes connections. */
+async function startServer(ready: string, ...[command, args, options]: Parameters<typeof startService>) {
+  let service: Service;
+  const log = () => readFileSync(options.logFile, "utf8");
+  const start = async (): Promise<void> => {
+    writeFileSync(options.logFile, "");
+    service = startService(command, args, options);
+    for (; !log().includes(ready); await delay(100))
+      if (service.exitCode() !== undefined) throw new Error(`${command} has ended:\n${log().slice(-3000)}`);
+  };
+  await start();
+  return { start, kill: () => service.kill(), [Symbol.asyncDispose]: () => service.kill() };
+}
+
+export async function startRedis(folder: string) {
+  const [bin, port] = [await fetchRedis(), `${await freePort()}`];
+  const args = [
+    "--bind",
+    "127.0.0.1",
+    "--port",
+    port,
+    "--dir",
+    folder,
+    "--appendonly",
+    "yes",
+    "--appendfsync",
+    "always",
+  ];
+  const server = await startServer("Ready to accept", join(bin, "redis-server"), args, {
+    logFile: join(folder, "redis.log"),
+  });
+  return {
+    ...server,
+    port,
+    ask: async (...words: string[]) =>
+      (await mustRun(join(bin, "redis-cli"), ["-p", port, "-n", "1", ...words])).trim(),
+  };
+}
+
+/** The server has the durable queue `rows`. */
+export async function startRabbitmq(folder: string) {
+  const [bin, port] = [await fetchRabbitmq(), `${await freePort()}`];
+  const [definitions, config] = [join(folder, "definitions.json"), join(folder, "rabbitmq.conf")];
+  writeFileSync(
+    definitions,
+    JSON.stringify({
+      vhosts: [{ name: "/" }],
+      users: [{ name: "guest", password: "guest", tags: [] }],
+      permissions: [{ user: "guest", vhost: "/", configure: ".*", read: ".*", write: ".*" }],
+      queues: [{ name: "rows", vhost: "/", durable: true, auto_delete: false, arguments: {} }],
+    }),
+  );
+  writeFileSync(config, `listeners.tcp.1 = 127.0.0.1:${port}\nload_definitions = ${definitions}\n`);
+  const env = {
+    PATH: `${bin}:${process.env.PATH}`,
+    HOME: folder,
+    ERL_EPMD_ADDRESS: "127.0.0.1",
+    ERL_EPMD_PORT: `${await freePort()}`,
+    RABBITMQ_NODENAME: "rabbit@localhost",
+    RABBITMQ_DIST_PORT: `${await freePort()}`,
+    RABBITMQ_CONFIG_FILE: config,
+    RABBITMQ_MNESIA_BASE: join(folder, "rabbitmq"),
+    RABBITMQ_LOG_BASE: folder,
+    RABBITMQ_LOGS: "-",
+    RABBITMQ_ENABLED_PLUGINS_FILE: join(folder, "plugins"),
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "-kernel inet_dist_use_interface {127,0,0,1}",
+  };
+  // Erlang would otherwise start its port mapper as a daemon, which outlives the test.
+  const mapper = startService(join(bin, "epmd"), [], { env, logFile: join(folder, "epmd.log") });
+  const server = await startServer("Server startup complete", join(bin, "../lib/rabbitmq/sbin/rabbitmq-server"), [], {
+    env,
+    cwd: folder,
+    logFile: join(folder, "rabbitmq.log"),
+  });
+  return { ...server, port, [Symbol.asyncDispose]: () => server.kill().then(() => mapper.kill()) };
+}
