@@ -41,7 +41,7 @@ export class AllowedPlaces {
   async problems(settings: PluginSettings, config: Config, { asksNames }: PlaceCheck): Promise<ConfigProblem[]> {
     const places = [
       ...declaredPlaces(settings, config, "read").filter(
-        ({ setting }) => asksNames || !hasPlaceholder(config[setting]!),
+        ({ setting }) => asksNames || !hasPlaceholder(config[setting] ?? ""),
       ),
       ...clientKeysIn(config)
         .filter(([, path]) => asksNames || !hasPlaceholder(path))
@@ -64,8 +64,8 @@ export class AllowedPlaces {
 
 /** The places of the settings that have `leadsTo`. `operation`: what the plug-in does with their files. */
 export function declaredPlaces(settings: PluginSettings, config: Config, operation: "read" | "write"): Place[] {
-  return Object.entries(settings).flatMap(([setting, { leadsTo, type }]) => {
-    const text = config[setting]?.trim() ?? "";
+  return Object.entries(settings).flatMap(([setting, { defaultText, leadsTo, type }]) => {
+    const text = config[setting]?.trim() || (leadsTo === "address" && defaultText) || "";
     if (leadsTo === undefined || leadsTo === "topic" || text === "") return [];
     return (type === "LIST" ? listIn(text) : [text]).flatMap((value): Place[] => {
       if (leadsTo === "file") return filePlaces(setting, value, operation);

@@ -104,7 +104,7 @@ test.each([
   ["SpoolDirCsvSource", "finished.path", secret],
   ["SpoolDirJsonSource", "input.path", secret],
 ])("the worker's lists hold for %s's %s", async (kind, name, value) => {
-  const worker = { "blumfeld.connector.hosts": "127.0.0.2", "blumfeld.connector.folders": data };
+  const worker = { "blumfeld.connector.hosts": "db.example.com", "blumfeld.connector.folders": data };
   expect(await refused(worker, { "connector.class": kind, [name]: value })).toEqual([name]);
   if (name.includes("host")) expect(await refused(worker, { "connector.class": kind })).toEqual([name]);
 });

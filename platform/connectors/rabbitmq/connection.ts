@@ -39,7 +39,7 @@ export async function connect(
   config: Config,
   prepare: (channel: ConfirmChannel) => Promise<unknown>,
 ) {
-  const amqp = await import("amqplib");
+  const { default: amqp } = await import("amqplib");
   const [hostname, port] = [own.get("rabbitmq.host"), own.get("rabbitmq.port")];
   const isSecure = own.get("rabbitmq.security.protocol").toUpperCase() === "SSL";
   const tls = isSecure ? tlsFrom(config, "rabbitmq.https.") : null;

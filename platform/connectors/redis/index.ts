@@ -60,7 +60,7 @@ export const redisSink = defineSink({
 
 async function startTask(context: SinkTaskContext<typeof settings>): Promise<SinkTask> {
   const own = context.settings;
-  const { Redis } = await import("ioredis");
+  const { default: Redis } = await import("ioredis");
   const server = serverOf(own.get("redis.hosts"));
   const tls = own.get("redis.ssl.enabled") ? tlsFrom(context.config, "redis.") : null;
   const redis = new Redis({
