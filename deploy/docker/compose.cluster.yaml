@@ -30,6 +30,7 @@ x-service: &service
 
 x-brokers: &brokers kafka-1:19092,kafka-2:19092,kafka-3:19092
 x-registry: &registry http://registry:8081
+x-catalog: &catalog http://catalog:8181
 
 services:
   kafka-1:
@@ -64,13 +65,24 @@ services:
       SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: *brokers
       SCHEMA_REGISTRY_HOST_NAME: registry
     ports: ["127.0.0.1:8081:8081"]
+  catalog:
+    <<: *service
+    environment:
+      CATALOG_BOOTSTRAP_SERVERS: *brokers
+      CATALOG_HOST_NAME: catalog
+      # Every writer and reader of the tables mounts the volume at this path.
+      CATALOG_WAREHOUSE: /var/lib/lake
+    ports: ["127.0.0.1:8181:8181"]
+    volumes: [lake:/var/lib/lake]
   connect:
     <<: *service
     environment:
       CONNECT_BOOTSTRAP_SERVERS: *brokers
       CONNECT_REST_ADVERTISED_HOST_NAME: connect
       CONNECT_SCHEMA_REGISTRY_URL: *registry
+      CONNECT_BLUMFELD_CATALOG_URL: *catalog
     ports: ["127.0.0.1:8083:8083"]
+    volumes: [lake:/var/lib/lake]
   rest:
     <<: *service
     environment:
@@ -88,8 +100,9 @@ services:
     environment:
       SQL_GATEWAY_CLIENT_BOOTSTRAP_SERVERS: *brokers
       SQL_GATEWAY_SCHEMA_REGISTRY_URL: *registry
+      SQL_GATEWAY_BLUMFELD_CATALOG_URL: *catalog
     ports: ["127.0.0.1:8084:8084"]
-    volumes: [sql:/var/lib/blumfeld]
+    volumes: [sql:/var/lib/blumfeld, lake:/var/lib/lake]
   ksql:
     <<: *service
     environment:
@@ -112,6 +125,7 @@ services:
       CONSOLE_BOOTSTRAP_SERVERS: *brokers
       CONSOLE_BLUMFELD_HOSTS: localhost,console
       CONSOLE_SCHEMA_REGISTRY_URL: *registry
+      CONSOLE_BLUMFELD_CATALOG_URL: *catalog
       CONSOLE_BLUMFELD_CONNECT_URL: http://connect:8083
       CONSOLE_BLUMFELD_REST_URL: http://rest:8082
       CONSOLE_BLUMFELD_MQTT_URL: http://mqtt:1883
@@ -137,4 +151,4 @@ services:
       - ../grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/blumfeld.yaml:ro
       - ../../docs/grafana:/etc/grafana/blumfeld:ro
 
-volumes: { kafka-1: {}, kafka-2: {}, kafka-3: {}, sql: {}, ksql: {} }
+volumes: { kafka-1: {}, kafka-2: {}, kafka-3: {}, sql: {}, ksql: {}, lake: {} }

@@ -25,8 +25,9 @@ services:
       - 127.0.0.1:8083:8083 # Kafka Connect
       - 127.0.0.1:8084:8084 # SQL gateway
       - 127.0.0.1:8088:8088 # ksqlDB
+      - 127.0.0.1:8181:8181 # Iceberg catalog
       - 127.0.0.1:1883:1883 # MQTT
-    # The volume has the broker's data and, in data-services, the SQL jobs.
+    # The volume has the broker's data and, in data-services, the SQL jobs and the Iceberg tables.
     volumes: [blumfeld:/var/lib/blumfeld]
     # Longer than the services' shutdown.graceful.ms and the broker's stop together.
     stop_grace_period: 30s

@@ -5,7 +5,7 @@ own=/usr/local/lib/blumfeld
 chmod 755 "$own/entrypoint.sh"
 useradd --uid 10001 --home-dir /var/lib/blumfeld blumfeld
 # A container that is run as another user has the group 0.
-install -d -o 10001 -g 0 -m 775 /var/lib/blumfeld /var/lib/kafka /var/lib/kafka/data
+install -d -o 10001 -g 0 -m 775 /var/lib/blumfeld /var/lib/lake /var/lib/kafka /var/lib/kafka/data
 mkdir -p /etc/kafka/secrets /mnt/shared/config /opt/kafka/bin /etc/kafka/docker /etc/confluent/docker
 # The default plugin.path of Confluent's image, which compose files repeat.
 mkdir -p /usr/share/java /usr/share/confluent-hub-components

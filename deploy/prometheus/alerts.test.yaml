@@ -65,3 +65,13 @@ tests:
       - expr: count by (job) (count_over_time(ALERTS{alertstate="firing"}[2h]))
         eval_time: 70m
         exp_samples: [{ labels: '{job="lasting"}', value: 4 }]
+
+  - name: a bucket raises an alert only if it keeps failing
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_bucket_failing{job="brief"}', values: 0 1 1 0x7 }
+      - { series: 'blumfeld_bucket_failing{job="lasting"}', values: 0 1x9 }
+    promql_expr_test:
+      - expr: count by (job, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 10m
+        exp_samples: [{ labels: '{job="lasting", alertname="BlumfeldBucketFailing"}', value: 1 }]

@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.logDirectory }} on {{ $labels.instance }} is more than 85 % full"
           description: "Enlarge it, or shorten retention.ms or retention.bytes of large topics."
+      - alert: BlumfeldBucketFailing
+        expr: blumfeld_bucket_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot replicate through its bucket"
+          description: "Its log has the reason. Replication goes directly, which costs money between zones; with blumfeld.replication.bucket.wait.ms=-1, producers wait."
       - alert: BlumfeldConsumerGroupBehind
         expr: max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds{blumfeld_service="broker"}) > 900
         for: 10m

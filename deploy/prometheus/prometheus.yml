@@ -9,6 +9,7 @@ scrape_configs:
     static_configs:
       - { labels: { blumfeld_service: broker }, targets: ["kafka-1:9400", "kafka-2:9400", "kafka-3:9400"] }
       - { labels: { blumfeld_service: registry }, targets: ["registry:8081"] }
+      - { labels: { blumfeld_service: catalog }, targets: ["catalog:8181"] }
       - { labels: { blumfeld_service: connect }, targets: ["connect:8083"] }
       - { labels: { blumfeld_service: rest }, targets: ["rest:8082"] }
       - { labels: { blumfeld_service: mqtt }, targets: ["mqtt:1883"] }

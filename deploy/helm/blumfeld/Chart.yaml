@@ -1,6 +1,6 @@
 apiVersion: v2
 name: blumfeld
-description: A cluster for Kafka clients, with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and a web console
+description: A cluster for Kafka clients, with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB, an Iceberg catalog and a web console
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -47,7 +47,7 @@ tls:
 auth:
   # Logins with SCRAM-SHA-512, and ACLs.
   enabled: true
-  # A Secret with the keys node, token, admin, prometheus and one for each service but the balancer.
+  # A Secret with the keys node, token, admin, prometheus and one for each service but the balancer and the catalog.
   # Default: random passwords.
   existingSecret: ""
 
@@ -79,6 +79,8 @@ services:
   mqtt: { enabled: false }
   sql: { enabled: false, storage: { size: 10Gi } }
   ksql: { enabled: false, storage: { size: 10Gi } }
+  # For Iceberg tables. It needs `settings: { warehouse: s3://BUCKET/PREFIX }`.
+  catalog: { enabled: false }
   # It only plans until you add `settings: { mode: full }`, or run `blum balancer set mode=full`.
   balancer: { enabled: true }
   console: { enabled: true }

@@ -10,17 +10,23 @@ connect:
   client: ""
   listener: listeners.https.
   ownName: rest.advertised.host.name
-  uses: { registry: schema.registry.url }
+  uses: { registry: schema.registry.url, catalog: blumfeld.catalog.url }
 rest: { port: 8082, client: client., listener: "", ownName: host.name, uses: { registry: schema.registry.url } }
 mqtt: { port: 1883, securePort: 8883, client: "", listener: listeners.mqtts., ownName: blumfeld.gateway.name, uses: {} }
-sql: { port: 8084, client: client., listener: "", isSingle: true, uses: { registry: schema.registry.url } }
+sql:
+  port: 8084
+  client: client.
+  listener: ""
+  isSingle: true
+  uses: { registry: schema.registry.url, catalog: blumfeld.catalog.url }
 ksql:
   port: 8088
   client: ""
   listener: listeners.https.
   uses: { registry: ksql.schema.registry.url, connect: ksql.connect.url }
-# Users are created at a cluster's first start, which may have been before there was a balancer.
+# Users are created at a cluster's first start, which may have been before there was a balancer or a catalog.
 balancer: { port: 8089, client: "", listener: listeners.https., user: admin, uses: {} }
+catalog: { port: 8181, client: "", listener: listeners.https., ownName: host.name, user: admin, uses: {} }
 console:
   port: 8080
   client: ""
@@ -28,6 +34,7 @@ console:
   isSingle: true
   uses:
     registry: schema.registry.url
+    catalog: blumfeld.catalog.url
     connect: blumfeld.connect.url
     rest: blumfeld.rest.url
     mqtt: blumfeld.mqtt.url

@@ -108,7 +108,7 @@ config.providers.directory.class: org.apache.kafka.common.config.provider.Direct
 
 {{/* The users of the services, with spaces between them. */}}
 {{- define "blumfeld.serviceUsers" -}}
-{{ omit .Values.services "balancer" | keys | sortAlpha | join " " }}
+{{ omit .Values.services "balancer" "catalog" | keys | sortAlpha | join " " }}
 {{- end }}
 
 {{/* The volumes with the certificate and the passwords. Takes (list ROOT USER); an empty user stands for all. */}}

@@ -29,7 +29,7 @@ authentication.skip.paths: /health
 {{- range $other, $setting := $service.uses }}
 {{- if hasKey $all $other }}
 {{ $setting }}: {{ $http }}://{{ $name }}-{{ $other }}.{{ $root.Release.Namespace }}.svc:{{ include "blumfeld.port" (list $root (get $all $other)) }}
-{{- if and (eq $other "registry") $tls }}
+{{- if and $tls (or (eq $other "registry") (and (eq $other "catalog") (ne $part "console"))) }}
 {{ trimSuffix "url" $setting }}ssl.truststore.location: /etc/blumfeld-tls/ca.crt
 {{- end }}
 {{- if and (eq $other "registry") $auth }}

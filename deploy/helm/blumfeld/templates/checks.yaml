@@ -8,6 +8,9 @@
 {{- if and $service.isSingle (gt (int $service.replicas) 1) -}}
 {{- fail (printf "services.%s.replicas must be 1: its instances would not share their sessions" $name) -}}
 {{- end -}}
+{{- if and (eq $name "catalog") (not $service.settings.warehouse) -}}
+{{- fail "services.catalog.settings.warehouse is missing; set it to s3://BUCKET/PREFIX, or to a folder that all writers and readers mount" -}}
+{{- end -}}
 {{- if ne $service.serviceType "ClusterIP" }}{{ $open = append $open (printf "services.%s.serviceType" $name) }}{{ end -}}
 {{- end -}}
 {{- if and $open (not (and .Values.tls.enabled .Values.auth.enabled)) (not .Values.external.allowInsecure) -}}

@@ -19,6 +19,12 @@ const targets = volumeWith({ "machine.json": "[]" });
 const machineJob =
   "  - { job_name: machine, scrape_interval: 7s, scrape_timeout: 7s, file_sd_configs: [{ files: [/srv/machine.json] }] }\n";
 const smallDisk = volumeWith();
+const bucket = volumeWith();
+const withBucket = {
+  KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE: "true",
+  KAFKA_RSM_CONFIG_DIR: "/srv",
+  KAFKA_BLUMFELD_REPLICATION_BUCKET_BYTES_PER_SECOND_MIN: "0",
+};
 const shell = (script: string): Promise<string> =>
   containers.console!.shell(`export BLUM_BOOTSTRAP=kafka-1:19092; ${script}`);
 
@@ -79,8 +85,8 @@ beforeAll(async () => {
     const own = JSON.parse(JSON.stringify(environment).replaceAll("0.0.0.0", addressOf(name)));
     const second = name === "kafka-3" ? { KAFKA_LOG_DIRS: "/var/lib/blumfeld/data,/mnt" } : {};
     const command = ["container", "run", "--metrics", `${name}:9400`];
-    const volumes = { "/var/lib/blumfeld": volumeWith(), "/mnt": smallDisk };
-    containers[name] = new Container({ name, command, environment: { ...own, ...second }, volumes });
+    const volumes = { "/var/lib/blumfeld": volumeWith(), "/mnt": smallDisk, "/srv": bucket };
+    containers[name] = new Container({ name, command, environment: { ...own, ...second, ...withBucket }, volumes });
   }
   for (const node of Object.values(containers)) await node.healthy(["curl", "-sSf", `${node.spec.name}:9400/health`]);
   const services = described.filter(([name]) => !name.startsWith("kafka-"));
@@ -147,7 +153,7 @@ test("every query of every dashboard returns something", async () => {
   await shell(
     "blum quota set produce=100 --client slow; head -c 3000 /dev/zero | tr '\\0' x | blum kcat -P -b kafka-1:19092 -X client.id=slow -t old",
   );
-  await shell("curl -sSf registry:8081/subjects");
+  await shell("curl -sSf registry:8081/subjects catalog:8181/v1/namespaces");
   await containers.connect!.shell("echo one > /tmp/in");
   await mustPost("connect:8083", "/connectors", {
     name: "in",
@@ -215,6 +221,13 @@ test("a balancer that has to give moves up, and cannot use a broker", async () =
   await shell("blum config alter broker 2 --set 'cordoned.log.dirs=*'");
   await fires("BalancerObstructed");
   await shell("blum cluster drain 2 --cancel; blum balancer unset interval.ms");
+});
+
+test("a bucket that takes no objects", async () => {
+  await shell("blum topic create shipped --set blumfeld.replication.via=bucket");
+  await mustRun("chmod", ["-R", "a-w", bucket]);
+  await fires("BucketFailing", "", () => produce("shipped", 1));
+  await mustRun("chmod", ["-R", "u+w", bucket]);
 });
 
 test("faults of processes", async () => {

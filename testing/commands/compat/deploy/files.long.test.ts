@@ -59,7 +59,7 @@ test("only a change of the count has hooks, and the balancer needs no user that 
   expect([hooksOf({}), hooksOf({ previousCount: 3 })]).toEqual([null, null]);
   expect(hooksOf({ previousCount: 4 })).toEqual(["pre-upgrade", "post-upgrade"]);
   expect(hooksOf({ count: 4, previousCount: 3 })).toEqual(["post-upgrade"]);
-  expect(renderChart({})).not.toMatch(/(User:|username="|key: |FIRST_USERS.*)balancer/);
+  expect(renderChart({})).not.toMatch(/(User:|username="|key: |FIRST_USERS.*)(balancer|catalog)/);
   expect(renderChart({ services: { balancer: { settings: { mode: "full" } } } })).toContain(" mode=full\n");
   // The values of an older release, as `helm upgrade --reuse-values` takes them.
   expect(renderChart({ nodes: { previousCount: null }, services: { balancer: null } })).not.toContain("balancer");
@@ -73,6 +73,7 @@ test.each([
   [{ ...open, external: { enabled: true, hosts: ["a", "b", "c"] } }, "external.allowInsecure"],
   [{ ...open, services: { console: { serviceType: "NodePort" } } }, "external.allowInsecure"],
   [{ services: { sql: { enabled: true, replicas: 2 } } }, "services.sql.replicas must be 1"],
+  [{ services: { catalog: { enabled: true } } }, "services.catalog.settings.warehouse is missing"],
 ])("the chart refuses %j", (values, message) => {
   expect(() => renderChart(values)).toThrow(message);
 });

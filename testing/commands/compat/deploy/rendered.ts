@@ -5,8 +5,11 @@ import { projectDir } from "../runner/cache.ts";
 
 export const deployDir = join(projectDir, "deploy");
 export const chartDir = join(deployDir, "helm/blumfeld");
-export const serviceNames = ["registry", "connect", "rest", "mqtt", "sql", "ksql", "balancer", "console"];
-export const allServices = Object.fromEntries(serviceNames.map((name) => [name, { enabled: true }]));
+export const serviceNames = ["registry", "catalog", "connect", "rest", "mqtt", "sql", "ksql", "balancer", "console"];
+export const allServices = {
+  ...Object.fromEntries(serviceNames.map((name) => [name, { enabled: true }])),
+  catalog: { enabled: true, settings: { warehouse: "/var/lib/blumfeld/lake" } },
+};
 
 /** The manifests of the release `shop` in the namespace `data`. Throws with helm's message. */
 export function renderChart(values: object, ...options: string[]): string {
