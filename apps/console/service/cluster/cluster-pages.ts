@@ -52,6 +52,8 @@ export async function brokersPage(view: ClusterView): Promise<BrokersPage> {
       error: errors[at]!,
     };
   });
+  // A cluster names its brokers in any order.
+  rows?.sort((one, other) => one.id - other.id);
   const diskRows = disks.value?.dirs.map((dir): DiskRow => {
     const { brokerId: broker, error, path, replicas, totalBytes, usableBytes, usedBytes } = dir;
     const fullAtMs = view.diskFullAtMs(broker, path);

@@ -65,6 +65,8 @@ describe("changes on the page", { timeout: testMsMax }, () => {
 
   test("check 44: a setting is changed, shows where it comes from, and is set back", async () => {
     const { page } = await lab().open("#/topics/payments/settings");
+    // Only the rows in view are in the document.
+    await page.getByLabel("Filter settings").fill("retention.ms");
     const row = page
       .locator("tr", { hasText: "retention.ms" })
       .filter({ hasNotText: "local" })

@@ -53,7 +53,7 @@ describe("half a cluster", { timeout: testMsMax }, () => {
     await nodes.kill(3);
 
     await page
-      .locator("tbody tr:nth-child(3)")
+      .locator("tbody tr", { has: page.getByRole("link", { name: "3", exact: true }) })
       .getByRole("img", { name: /Problem|Warning/ })
       .waitFor();
     await visit(page, "#/topics/single");
