@@ -17,12 +17,20 @@ It listens on this machine only. docs/console.md tells how to give it to others.
 
 /**
  * Creates the command `blum console`, in which the word `start` may be left out. The environment variables
- * BLUM_REGISTRY, BLUM_CONNECT, BLUM_GATEWAY and BLUM_KSQL, which other commands use too, name the console's services.
+ * BLUM_REGISTRY, BLUM_CATALOG, BLUM_CONNECT, BLUM_GATEWAY and BLUM_KSQL, which other commands use too, name the
+ * console's services.
  */
 export function createConsoleCommand(io: CliIo, row: ServiceRow): Command {
-  const { BLUM_CONNECT: connect, BLUM_GATEWAY: sql, BLUM_KSQL: ksql, BLUM_REGISTRY: registry } = io.environment;
+  const {
+    BLUM_CATALOG: catalog,
+    BLUM_CONNECT: connect,
+    BLUM_GATEWAY: sql,
+    BLUM_KSQL: ksql,
+    BLUM_REGISTRY: registry,
+  } = io.environment;
   const known = {
     ...(registry === undefined ? {} : { "schema.registry.url": registry }),
+    ...(catalog === undefined ? {} : { "blumfeld.catalog.url": catalog }),
     ...(connect === undefined ? {} : { "blumfeld.connect.url": connect }),
     ...(sql === undefined ? {} : { "blumfeld.sql.url": sql }),
     ...(ksql === undefined ? {} : { "blumfeld.ksql.url": ksql }),

@@ -72,12 +72,13 @@ export const serviceTable: readonly ServiceRow[] = [
     secured: (folder) => ({
       ...registryLoginIn(folder),
       ...Object.fromEntries(
-        ["connect", "sql", "ksql", "rest", "mqtt"].map((name) => [`blumfeld.${name}.login`, "SASL_INHERIT"]),
+        ["catalog", "connect", "sql", "ksql", "rest", "mqtt"].map((name) => [`blumfeld.${name}.login`, "SASL_INHERIT"]),
       ),
     }),
     opened: { "blumfeld.hosts": "localhost" },
     neighbours: {
       registry: "schema.registry.url",
+      catalog: "blumfeld.catalog.url",
       connect: "blumfeld.connect.url",
       sql: "blumfeld.sql.url",
       ksql: "blumfeld.ksql.url",

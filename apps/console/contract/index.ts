@@ -16,4 +16,5 @@ export type * from "./session.ts";
 export type * from "./settings.ts";
 export type * from "./sql.ts";
 export type * from "./sql-names.ts";
+export type * from "./tables.ts";
 export type * from "./topics.ts";

@@ -44,9 +44,15 @@ export interface Pipeline {
 }
 
 /** The systems outside Kafka that connectors and jobs read or write. */
-export type SystemKind = "database" | "file" | "search" | "system";
+export type SystemKind = "database" | "file" | "search" | "table" | "system";
 
-export interface PipelineNode extends UserName {
+export interface TableSubject {
+  readonly kind: "table";
+  readonly name: string;
+}
+
+export interface PipelineNode extends Omit<UserName, "about"> {
+  readonly about: Subject | TableSubject | null;
   readonly id: string;
   readonly kind: Exclude<UserKind, "service"> | SystemKind | "topic";
   /** Why it does no work although nothing is wrong, such as `paused`. */

@@ -29,6 +29,7 @@ import type { LoggedOut, Login, Session } from "./session.ts";
 import type { ComparedTopics, SettingsOwner, SettingsPage } from "./settings.ts";
 import type { JobList, JobPage, QueryPage, QueryRequest, SqlDialect } from "./sql.ts";
 import type { SqlNames } from "./sql-names.ts";
+import type { TablesPage } from "./tables.ts";
 import type { TopicPage, TopicRow } from "./topics.ts";
 
 interface Since {
@@ -82,6 +83,7 @@ export interface GetRoutes {
     readonly query: { readonly subject: string; readonly v?: number; readonly with?: number };
     readonly answer: SchemaPage;
   };
+  readonly "api/tables": { readonly query: object; readonly answer: TablesPage };
   readonly "api/jobs": { readonly query: object; readonly answer: JobList };
   readonly "api/job": { readonly query: { readonly id: string }; readonly answer: JobPage };
   readonly "api/sql-names": {

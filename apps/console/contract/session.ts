@@ -57,6 +57,7 @@ export interface ClusterFacts {
 /** The services around the cluster, such as the Schema Registry. Null: not configured. */
 export interface Services {
   readonly registry: ServiceFacts | null;
+  readonly catalog: ServiceFacts | null;
   readonly connect: ServiceFacts | null;
   readonly sql: ServiceFacts | null;
   readonly ksql: ServiceFacts | null;

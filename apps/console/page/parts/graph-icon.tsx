@@ -11,6 +11,7 @@ const shapes: Partial<Record<GraphIconName, string>> = {
   streams: "M2 5c2-2.5 4 2.5 6 0s4 2.5 6 0M2 11c2-2.5 4 2.5 6 0s4 2.5 6 0",
   database: "M3 4c0-2.5 10-2.5 10 0S3 6.5 3 4v8c0 2.5 10 2.5 10 0V4M3 8c0 2.5 10 2.5 10 0",
   file: "M3.5 2H9l3.5 3.5V14h-9zM9 2v3.5h3.5",
+  table: "M2 3h12v10H2zM2 6.5h12M2 9.8h12M6 6.5V13",
   system: "M8 1.8 13.5 5v6L8 14.2 2.5 11V5zM2.5 5 8 8l5.5-3M8 8v6",
 };
 const borrowed: Partial<Record<GraphIconName, IconName>> = {

@@ -1,5 +1,5 @@
 // What the pages say about the users of topics: links to them, their lag, and why some may be missing.
-import type { Failure, Lag, Subject, UserName } from "../../contract/index.ts";
+import type { Failure, Lag, Subject, TableSubject, UserName } from "../../contract/index.ts";
 import { formatAddress } from "../lib/address.ts";
 import { bytes, count } from "../lib/numbers.ts";
 import { hrefOf } from "../lib/things.ts";
@@ -7,8 +7,10 @@ import { duration } from "../lib/time.ts";
 import { Notice } from "./notice.tsx";
 import { sentence, Words } from "./words.tsx";
 
-export const subjectHref = (subject: Subject): string =>
-  subject.kind === "job" ? formatAddress(["job"], { id: subject.id }) : hrefOf(subject);
+export function subjectHref(subject: Subject | TableSubject): string {
+  if (subject.kind === "table") return formatAddress(["tables"], { name: subject.name });
+  return subject.kind === "job" ? formatAddress(["job"], { id: subject.id }) : hrefOf(subject);
+}
 
 export const pipelineHref = (name: string): string => formatAddress(["pipeline"], { q: name });
 

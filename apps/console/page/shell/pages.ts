@@ -45,6 +45,14 @@ export const pageLinks: readonly PageLink[] = [
     covers: ["sql", "job", "query"],
     isThere: (session) => session?.services.sql !== null || session.services.ksql !== null,
   },
+  {
+    name: "Tables",
+    path: ["tables"],
+    key: "b",
+    icon: "table",
+    covers: ["tables"],
+    isThere: (session) => session?.services.catalog !== null,
+  },
   { name: "Access", path: ["access"], key: "a", icon: "access", covers: ["access"] },
   { name: "Cluster", path: ["cluster"], key: "l", icon: "cluster", covers: ["cluster"] },
 ];

@@ -22,6 +22,7 @@ import { Empty } from "../parts/notice.tsx";
 import { lazyPage } from "./lazy-page.tsx";
 
 const PipelinePage = lazyPage(async () => (await import("../pages/pipeline/pipeline-page.tsx")).PipelinePage);
+const TablesPage = lazyPage(async () => (await import("../pages/tables/tables-page.tsx")).TablesPage);
 
 type Query = Readonly<Record<string, string>>;
 
@@ -59,6 +60,8 @@ export function pageFor(path: readonly string[], query: Query): { title: string;
       return { title: "Job", content: <JobPage key={query.id} id={query.id ?? ""} /> };
     case "query":
       return { title: query.id || "Query", content: <QueryPage key={query.id} id={query.id ?? ""} /> };
+    case "tables":
+      return { title: query.name || "Tables", content: <TablesPage /> };
     case "access":
       return { title: "Access", content: <AccessPage /> };
     case "cluster":

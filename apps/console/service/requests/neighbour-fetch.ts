@@ -7,7 +7,7 @@ import type { Clock } from "@blumfeld/core/base";
 import { callHttp, type HttpFetch } from "@blumfeld/host/http";
 import type { ServiceContext, User } from "@blumfeld/service";
 
-export type NeighbourName = "registry" | "connect" | "sql" | "ksql" | "rest" | "mqtt";
+export type NeighbourName = "registry" | "catalog" | "connect" | "sql" | "ksql" | "rest" | "mqtt";
 
 /** A user of the console. */
 export interface Person {
@@ -42,6 +42,7 @@ interface Challenge {
 /** For each service, a path that reads little, and needs a login if the service has logins. */
 const probePaths = {
   registry: "/config",
+  catalog: "/v1/config",
   connect: "/connector-plugins",
   sql: "/jobs/overview",
   ksql: "/info",
@@ -50,6 +51,7 @@ const probePaths = {
 } as const;
 const titles = {
   registry: "The Schema Registry",
+  catalog: "The Iceberg catalog",
   connect: "Connect",
   sql: "The SQL gateway",
   ksql: "ksqlDB",
@@ -130,6 +132,7 @@ export class Neighbour {
         : ["knows only the console's fixed login", "let it check the cluster's users, and remove that login"];
     const who = name === "registry" ? "administrators and users with an ACL for the subject" : "administrators";
     const message = `${titles[name]} ${reason}, so only ${who} may do this through the console, not User:${user.name}; ${nextStep}`;
+    if (name === "catalog") return Response.json({ error: { message } }, { status: 403 });
     return Response.json({ error_code: 40301, message, errors: [message] }, { status: 403 });
   }
 

@@ -60,7 +60,7 @@ export function neighboursFrom(
   };
   const all = [
     registryOptions(settings, isLoginNeeded),
-    ...(["connect", "sql", "ksql", "rest", "mqtt"] as const).map(other),
+    ...(["catalog", "connect", "sql", "ksql", "rest", "mqtt"] as const).map(other),
   ];
   const known = new Map(
     all
@@ -85,6 +85,7 @@ export function neighboursFrom(
       connect: connect === null ? null : new ConnectClient(connect),
       targets: {
         registry: target("registry"),
+        catalog: target("catalog"),
         connect,
         sql: target("sql"),
         ksql: target("ksql"),

@@ -90,6 +90,14 @@ export const consoleSettings = defineServiceSettings({
     password(null, medium),
     "A fixed login for that server, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
   ),
+  "blumfeld.catalog.url": setting(
+    string("", medium),
+    "The Iceberg catalog whose tables the page shows, such as `http://127.0.0.1:8181`. Empty: none.",
+  ),
+  "blumfeld.catalog.login": setting(
+    password(null, medium),
+    "A fixed login for that catalog, as `user:password`. If users log in to the console, only administrators get it. Not set, or SASL_INHERIT: the login of the user who asks.",
+  ),
   "blumfeld.rest.url": setting(string("", low), "The REST proxy, whose figures the page shows. Empty: none."),
   "blumfeld.rest.login": setting(
     password(null, low),

@@ -1,4 +1,4 @@
-// Declares the console's requests about schemas and connectors, which it answers with data from the Schema Registry and the Connect worker.
+// Declares the console's requests about schemas, connectors and tables, which it answers with data from the services that hold them.
 import type { ConnectClient } from "@blumfeld/connect/client";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import type { ConnectorDraft, ConnectorRow, SchemaCandidate } from "../../contract/index.ts";
@@ -16,6 +16,7 @@ import {
   requireWritable,
   Sent,
 } from "../requests/router.ts";
+import { tablesPage } from "../tables/table-pages.ts";
 import { usageOf } from "../usage/usage.ts";
 import { passOn } from "./passed-on.ts";
 
@@ -50,6 +51,10 @@ export function declareServices(router: Router): void {
   router.get("/api/connector", async (asked) => {
     const { neighbours, query, view } = asked;
     return connectorPage(connectOf(asked), view, await usageOf(view, neighbours).read(), needed(query, "name"));
+  });
+  router.get("/api/tables", ({ neighbours, view }) => {
+    const catalog = neededService(neighbours.targets.catalog, "Iceberg catalog", "blumfeld.catalog.url");
+    return tablesPage(view, catalog, usageOf(view, neighbours).read());
   });
   router.get("/api/plugins", (asked) => plugins(connectOf(asked)));
   router.post("/api/connector-form", (asked) => connectorForm(connectOf(asked), asked.body as ConnectorDraft));

@@ -46,7 +46,7 @@ export const loginNeeded = ({ clusters, isReadOnly, logins, version }: SessionOp
   principal: null,
   cluster: null,
   clusters,
-  services: { registry: null, connect: null, sql: null, ksql: null, rest: null, mqtt: null },
+  services: { registry: null, catalog: null, connect: null, sql: null, ksql: null, rest: null, mqtt: null },
   can: Object.fromEntries(Object.keys(operations).map((action) => [action, unknownPermission])) as Session["can"],
   missing: [],
 });
@@ -70,7 +70,7 @@ export async function sessionPage(
   if (error !== null && error.code !== "READING") view.awaySinceMs ??= clock.wallMs();
   else if (error === null) view.awaySinceMs = null;
   const service = (target: object | null): ServiceFacts | null => (target === null ? null : { error: null });
-  const { connect, ksql, mqtt, registry, rest, sql } = neighbours.targets;
+  const { catalog, connect, ksql, mqtt, registry, rest, sql } = neighbours.targets;
   return {
     nowMs: clock.wallMs(),
     consoleVersion: options.version,
@@ -90,6 +90,7 @@ export async function sessionPage(
     clusters: options.clusters,
     services: {
       registry: service(registry),
+      catalog: service(catalog),
       connect: service(connect),
       sql: service(sql),
       ksql: service(ksql),

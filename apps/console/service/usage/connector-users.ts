@@ -2,8 +2,8 @@
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import type { Lag } from "../../contract/index.ts";
 import { connectorRowOf, type Expanded, groupOf } from "../connectors/connector-pages.ts";
-import { systemOfConnector } from "./outer-systems.ts";
-import { faultOf, matching, type Told, type User, unique, userOf } from "./user.ts";
+import { icebergTable, systemOfConnector } from "./outer-systems.ts";
+import { faultOf, matching, type OuterSystem, type Told, type User, unique, userOf } from "./user.ts";
 
 type Config = Readonly<Record<string, string>>;
 
@@ -88,8 +88,15 @@ export function connectorUser(
     writes,
     deadLetters: writes[0] ?? null,
     groups: [groupOf(name, config)],
-    sinks: system === null ? [] : [system],
+    sinks: icebergTablesOf(common.id, config) ?? (system === null ? [] : [system]),
   });
+}
+
+/** Null for other connectors than the Iceberg sink. */
+function icebergTablesOf(id: string, config: Config): OuterSystem[] | null {
+  if (!config["connector.class"]?.includes("IcebergSink")) return null;
+  const named = unique(listIn(config["iceberg.tables"])).map((table) => icebergTable(id, table));
+  return named.length > 0 ? named : [{ ...icebergTable(id, "named by the records"), isPlaceholder: true }];
 }
 
 /** Transforms may route records to any topic, so the settings count only if the worker has seen none, or without transforms. */

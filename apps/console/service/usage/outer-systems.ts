@@ -40,8 +40,17 @@ export function systemOfConnector(config: Readonly<Record<string, string>>): Out
   return { ...product, id: `system ${product.role} ${host} ${place ?? ""}`, name };
 }
 
+/** `place`: tells tables of the same name apart. */
+export const icebergTable = (place: string, name: string): OuterSystem => ({
+  id: `iceberg ${place} ${name}`,
+  kind: "table",
+  role: "Iceberg table",
+  name,
+});
+
 /** `job`: tables of the same name in two jobs may lead to different places. */
 export function systemOfTable(job: string, connector: string, name: string): OuterSystem {
+  if (connector === "iceberg") return icebergTable(job, name);
   const product = productOf(connector) ?? { kind: "system", role: `${connector} table` };
   return { ...product, id: `table ${job} ${name}`, name };
 }

@@ -2,6 +2,7 @@
 // topics are left out, and so are the topics that the user may not see.
 import type { Fault, Pipeline, PipelineEdge, PipelineNode, TopicRow } from "../../contract/index.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
+import { isTable, sinksOf, tablesOf } from "../tables/table-pages.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { addTo } from "./group-users.ts";
 import { usageOf } from "./usage.ts";
@@ -19,6 +20,9 @@ export async function pipelinePage(view: ClusterView, neighbours: Neighbours): P
   const hasRates = view.sampleCount > 1;
   if (!hasRates) void view.sample();
   const model = await usageOf(view, neighbours).read(waitMs, true);
+  const { catalog } = neighbours.targets;
+  const hasTables = catalog !== null && model.users.some(({ sinks }) => sinks.some(isTable));
+  const lake = hasTables ? await tablesOf(view, catalog, waitMs) : null;
   const table = view.topics.described.value?.topics;
   const names = (table?.names ?? []).filter((name, row) => !table!.isInternal(row) && !model.ownerOf(name));
   const isShown = new Set(names);
@@ -43,11 +47,11 @@ export async function pipelinePage(view: ClusterView, neighbours: Neighbours): P
     if (kind === "connector" || kind === "job" || kind === "query") nodes.set(id, node);
     for (const system of user.sources) link(systemNode(system, "from", user), node);
     for (const read of user.reads) if (isShown.has(read)) link(topic(read), node);
-    for (const system of user.sinks) link(node, systemNode(system, "into", user));
+    for (const system of sinksOf(user, lake?.value?.tables ?? [])) link(node, systemNode(system, "into", user));
     for (const written of user.writes)
       if (isShown.has(written)) link(node, topic(written), written === user.deadLetters);
   }
-  const gaps = [view.topics.described.error ?? [], model.gaps].flat();
+  const gaps = [view.topics.described.error ?? [], model.gaps, lake?.error ?? []].flat();
   return {
     nodes: [...nodes.values()],
     edges: [...edges.values()],
@@ -62,12 +66,14 @@ const countText = (count: number, noun: string): string =>
 
 const plain = { idle: null, rate: null, lag: null, fault: null } as const;
 
-/** A system that is both read and written stands at both ends. It has no page, so it leads to its user's. */
+/** A system that is both read and written stands at both ends. If it has no page, it leads to its user's. */
 const systemNode = (system: OuterSystem, end: "from" | "into", { about }: User): PipelineNode => ({
   ...plain,
-  ...system,
   id: `${end} ${system.id}`,
-  about,
+  kind: system.kind,
+  role: system.role,
+  name: system.name,
+  about: system.about ?? about,
 });
 
 function topicNode(row: TopicRow, isForLetters: boolean): PipelineNode {

@@ -1,6 +1,6 @@
 // A user of topics, in the form that all sources of the model share: groups, producers, Connect, the SQL gateway and ksqlDB.
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
-import type { Fault, Lag, SystemKind, UserKind, UserName } from "../../contract/index.ts";
+import type { Fault, Lag, SystemKind, TableSubject, UserKind, UserName } from "../../contract/index.ts";
 
 export interface User extends UserName {
   readonly id: string;
@@ -29,6 +29,10 @@ export interface OuterSystem {
   readonly kind: SystemKind;
   readonly role: string;
   readonly name: string;
+  /** Its own page, if it has one. */
+  readonly about?: TableSubject;
+  /** It stands for the tables that the records name. */
+  readonly isPlaceholder?: boolean;
 }
 
 /** What a service has told. `isWhole`: false if it has users whose topics it does not name. */

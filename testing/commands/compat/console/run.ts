@@ -20,6 +20,7 @@ const longFiles = [
   "commands",
   "services",
   "pipeline",
+  "tables",
   "events",
   "connector-form",
   "sql",

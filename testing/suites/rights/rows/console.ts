@@ -1,7 +1,7 @@
 // Who may do what in the console. What it passes on to other services is tried with the rows of those.
 import { Producer } from "@blumfeld/client";
 import type { Change, ChangeKind, Plan } from "@blumfeld/console/contract";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { type Actor, who } from "../actors.ts";
 import { each, type Operation, type Table } from "../table.ts";
 import type { Response, World } from "../world.ts";
@@ -156,6 +156,11 @@ export async function consoleTable(world: World): Promise<Table> {
   const started = await change("administrator", { kind: "ksql.run", statements });
   const queryId = /CSAS_CONSOLE_COPY_\d+/.exec(started.text)?.[0];
   if (queryId === undefined) throw new Error(`ksqlDB has started no query: ${started.text}`);
+  await world.must("administrator", "catalog", "POST /v1/namespaces", { namespace: ["payroll-lake"] });
+  await world.must("administrator", "catalog", "POST /v1/namespaces/payroll-lake/tables", {
+    name: "pay",
+    schema: { type: "struct", fields: [{ id: 1, name: "the_marked_field", type: "int", required: false }] },
+  });
   const get = (...names: readonly string[]) => names.map((name) => `GET /api/${name}`);
   return {
     values: { file: "none.js", "*": "metrics" },
@@ -214,6 +219,12 @@ export async function consoleTable(world: World): Promise<Table> {
       "GET /api/connector": { may: who.operators, query: `name=${connectorName}` },
       "POST /api/connector-form": { may: owners, body: draft },
       "POST /api/connector-try": { may: owners, body: draft },
+      "GET /api/tables": async (actor) => {
+        const read = async () => (await world.send(actor, "console", { method: "GET", path: "/api/tables" })).text;
+        await expect.poll(read, { timeout: 60_000 }).not.toContain("READING");
+        const isMember = (who.members as readonly Actor[]).includes(actor);
+        return { may: who.users, shows: isMember ? "payroll-lake.pay" : '"value":[]' };
+      },
       "GET /api/job": { may: who.operators, query: `id=${job}` },
       "GET /api/sql-names": { may: who.users, query: "dialect=ksql" },
       "GET /api/ksql-query": { may: who.members, no: 404, query: `id=${queryId}` },

@@ -117,7 +117,11 @@ function Shown({ hasOnlyFaults, pipeline, text }: { pipeline: Pipeline; text: st
 function Faults({ nodes }: Pick<Pipeline, "nodes">) {
   const lines = (["problem", "warning"] as const).flatMap((level) =>
     nodes.flatMap(({ about, fault, id, role }) =>
-      fault?.level === level ? <FindingLine key={id} finding={{ ...fault, check: role, nextStep: null, about }} /> : [],
+      fault?.level === level && about?.kind !== "table" ? (
+        <FindingLine key={id} finding={{ ...fault, check: role, nextStep: null, about }} />
+      ) : (
+        []
+      ),
     ),
   );
   if (lines.length === 0) return null;
