@@ -8,5 +8,5 @@ export function whyLeftOut(name: string): string | null {
       ? "Oracle"
       : null;
   if (database === null) return null;
-  return `the connectors for ${database} are left out, because no server is available to test them against; run this one in Apache Kafka's Connect worker, which works with Blumfeld's brokers`;
+  return `the connectors for ${database} are omitted, because no server is available to test them against; run this one in Apache Kafka's Connect worker, which works with Blumfeld's brokers`;
 }

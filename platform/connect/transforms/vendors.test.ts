@@ -65,6 +65,6 @@ test("TimezoneConverter follows summer time and keeps microseconds", () => {
   ).toEqual({ a: "2024-07-01T12:00:00.000001+02:00", b: 3_600_000_001n, c: 1n });
 });
 
-test.each(["sqlserver.SqlServerConnector", "oracle.OracleConnector"])("%s is left out, with the reason", (name) => {
-  expect(() => table.get("connector", `io.debezium.connector.${name}`)).toThrow("left out, because");
+test.each(["sqlserver.SqlServerConnector", "oracle.OracleConnector"])("%s is omitted, with the reason", (name) => {
+  expect(() => table.get("connector", `io.debezium.connector.${name}`)).toThrow("omitted, because");
 });

@@ -38,7 +38,7 @@ export const folderSettings = {
     refused: {
       "input.path.walk.recursively": ["create a connector for each folder", "false"],
       "files.sort.attributes": ["name the files in the order in which they are to be read", "NameAsc"],
-      "parser.timestamp.timezone": ["write the offset in the files, and XXX in the pattern", "UTC"],
+      "parser.timestamp.timezone": ["write the offset in the files, and X in the pattern", "UTC"],
     },
     withoutEffect: {
       "processing.file.extension": "offsets say how far a file is read, so no marker is written",

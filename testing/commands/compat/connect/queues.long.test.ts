@@ -18,6 +18,8 @@ test("Redis gets every row, whatever is killed", { timeout: 600_000 }, async ({ 
   await admin.createTopics(["rows", "back"].map((name) => ({ name, partitions: 1 })));
   await using worker = await startKilledWorker(broker.bootstrap, folder, {
     "blumfeld.task.restart.delay.max.ms": 1000,
+    // At this pace, the default number of restarts can be used up before RabbitMQ is back.
+    "blumfeld.task.restarts.max": 600,
   });
   const amqp = { "rabbitmq.host": "127.0.0.1", "rabbitmq.port": rabbit.port, "value.converter": "ByteArrayConverter" };
   const cache = { "connector.class": "RedisSink", "redis.hosts": `127.0.0.1:${redis.port}` };
