@@ -16,7 +16,7 @@ import {
   requireWritable,
   Sent,
 } from "../requests/router.ts";
-import { tablesPage } from "../tables/table-pages.ts";
+import { tablesPage } from "../usage/table-writers.ts";
 import { usageOf } from "../usage/usage.ts";
 import { passOn } from "./passed-on.ts";
 

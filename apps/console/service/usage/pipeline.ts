@@ -2,9 +2,9 @@
 // topics are left out, and so are the topics that the user may not see.
 import type { Fault, Pipeline, PipelineEdge, PipelineNode, TopicRow } from "../../contract/index.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
-import { isTable, sinksOf, tablesOf } from "../tables/table-pages.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { addTo } from "./group-users.ts";
+import { isTable, sinksOf, tablesOf } from "./table-writers.ts";
 import { usageOf } from "./usage.ts";
 import type { UsageModel } from "./usage-model.ts";
 import { type OuterSystem, type User, userOf } from "./user.ts";

@@ -3,11 +3,11 @@ import type { Part, TablesPage } from "../../contract/index.ts";
 import { Cached } from "../base/cached.ts";
 import { isRefusal, refusedBy } from "../base/console-error.ts";
 import type { Target } from "../requests/neighbours.ts";
-import { icebergTable } from "../usage/outer-systems.ts";
-import type { UsageModel } from "../usage/usage-model.ts";
-import type { OuterSystem, User } from "../usage/user.ts";
+import type { KnownTable, KnownTables } from "../tables/catalog-tables.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
-import type { KnownTable, KnownTables } from "./catalog-tables.ts";
+import { icebergTable } from "./outer-systems.ts";
+import type { UsageModel } from "./usage-model.ts";
+import type { OuterSystem, User } from "./user.ts";
 
 const ageMsMax = 4_000;
 /** A view belongs to one user, so nobody gets tables that were read with another's rights. */
@@ -15,7 +15,8 @@ const known = new WeakMap<ClusterView, Cached<KnownTables>>();
 
 export function tablesOf(view: ClusterView, catalog: Target, waitMs?: number): Promise<Part<KnownTables>> {
   const cached =
-    known.get(view) ?? new Cached(view.parts, async () => (await import("./catalog-tables.ts")).readTables(catalog));
+    known.get(view) ??
+    new Cached(view.parts, async () => (await import("../tables/catalog-tables.ts")).readTables(catalog));
   known.set(view, cached);
   return cached.part(ageMsMax, waitMs);
 }
