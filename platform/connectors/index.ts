@@ -10,6 +10,7 @@ import { httpSink, httpSource } from "./http/index.ts";
 import { icebergSink } from "./iceberg/index.ts";
 import { debeziumJdbcSink, jdbcSink, jdbcSource } from "./jdbc/index.ts";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "./mirror/index.ts";
+import { mongodbCdc, mongoSink, mongoSource } from "./mongodb/index.ts";
 import { mariadbCdc, mysqlCdc } from "./mysql-cdc/connectors.ts";
 import { postgresCdc } from "./postgres-cdc/connector.ts";
 import { rabbitmqSink } from "./rabbitmq/sink.ts";
@@ -41,6 +42,9 @@ export const connectors: readonly (SourceConnector | SinkConnector)[] = [
   mirrorSource,
   mirrorCheckpoint,
   mirrorHeartbeat,
+  mongodbCdc,
+  mongoSink,
+  mongoSource,
   mysqlCdc,
   mariadbCdc,
 ];
@@ -57,6 +61,9 @@ export {
   mirrorCheckpoint,
   mirrorHeartbeat,
   mirrorSource,
+  mongodbCdc,
+  mongoSink,
+  mongoSource,
   mysqlCdc,
   openSearchSink,
   postgresCdc,

@@ -60,7 +60,11 @@ export const commonJsOptions = {
 };
 
 /** Large libraries that few runs of the broker or of `blum sql` need: the names of their bundles, and their packages. They would be a third of each bundle. */
-export const libraryEntries = { "library-mysql": "mysql2", "library-s3": "@aws-sdk/client-s3" };
+export const libraryEntries = {
+  "library-mongodb": "mongodb",
+  "library-mysql": "mysql2",
+  "library-s3": "@aws-sdk/client-s3",
+};
 
 /** @type {import("esbuild").Plugin} */
 const librariesApart = {

@@ -23,7 +23,7 @@ export const usage = `npm run bench -- [MEASURE…] [options]
                     connect: a Connect worker that copies files through a topic; its mirror; its sinks for Elasticsearch and S3
                     beside bare scripts; its memory and start with ten connectors,
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
-                    one of them: cdc-postgresql, cdc-mariadb, cdc-mysql,
+                    one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb,
                     lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,

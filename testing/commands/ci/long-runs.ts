@@ -266,6 +266,7 @@ export const longRuns: readonly LongRun[] = [
     slice: check("types --seed 1 --share 0.02"),
     seconds: 180,
   },
+  { name: "connect-mongodb", folders: connectors("mongodb"), full: compat("connect-mongodb"), seconds: 120 },
   { name: "connect-search", folders: connectors("elasticsearch"), full: compat("connect-search"), seconds: 120 },
   { name: "connect-mirror", folders: connectors("mirror"), full: compat("connect-mirror"), seconds: 120 },
   {

@@ -53,11 +53,21 @@ const settings = definePluginSettings({
   ),
 });
 
+export { settings as stateSettings };
+
+type DeleteSettings = Pick<
+  typeof settings,
+  "delete.tombstone.handling.mode" | "delete.handling.mode" | "drop.tombstones"
+>;
+
 const deletedName = "__deleted";
 const deletedSchema = schemaOf("string", { isOptional: true });
 
 /** What becomes of a delete, and whether the tombstone after it is kept. */
-function deletesOf(given: SettingsOf<typeof settings>): { readonly mode: string; readonly hasTombstones: boolean } {
+export function deletesOf(given: Pick<SettingsOf<DeleteSettings>, "get" | "givenTexts">): {
+  readonly mode: string;
+  readonly hasTombstones: boolean;
+} {
   const names = new Set([...given.givenTexts()].map(([name]) => name));
   if (
     names.has("delete.tombstone.handling.mode") ||

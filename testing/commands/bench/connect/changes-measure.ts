@@ -56,13 +56,13 @@ class ChangesMeasure implements ConnectMeasure {
       await database.fill(name, 1, this.#rowCount);
       await worker.ask("PUT", `/connectors/${name}/config`, database.config(name, bootstrap));
       const topic = database.topicOf(name);
-      const snapshot = await this.#rate(worker, topic, 0);
+      const snapshot = await recordRate(worker, bootstrap, topic, [0, this.#rowCount]);
       // Pause the connector while the rows are inserted, so that all of these changes wait in the database's log.
       await worker.ask("PUT", `/connectors/${name}/pause`);
       await delay(2000);
       await database.fill(name, 1 + this.#rowCount, this.#rowCount);
       await worker.ask("PUT", `/connectors/${name}/resume`);
-      const log = await this.#rate(worker, topic, this.#rowCount);
+      const log = await recordRate(worker, bootstrap, topic, [this.#rowCount, this.#rowCount]);
       const delayMs = await this.#delay(database, name, topic);
       const memory = peakResidentMegabytes(worker.pid);
       await worker.ask("DELETE", `/connectors/${name}`);
@@ -71,30 +71,6 @@ class ChangesMeasure implements ConnectMeasure {
       await worker[Symbol.asyncDispose]();
       await database.query(`DROP TABLE ${name}`);
     }
-  }
-
-  /**
-   * Waits until the topic has records for all rows, the first of them at the offset `from`. Returns how many of these records were written per second,
-   * according to their timestamps.
-   */
-  async #rate(worker: ConnectWorker, topic: string, from: number): Promise<number> {
-    await using admin = new Admin({ bootstrapServers: this.#options.bootstrap });
-    const end = from + this.#rowCount;
-    for (const untilMs = performance.now() + waitMsMax; ; await delay(200)) {
-      const offset = await endOffset(admin, topic);
-      if (offset >= end) break;
-      const problem = await failureIn(worker);
-      if (problem !== null || performance.now() > untilMs)
-        throw new Error(`${topic} has ${offset} of ${end} records. ${problem ?? "The connector is too slow."}`);
-    }
-    const timeOf = async (offset: number): Promise<number> => {
-      await using consumer = new Consumer({ bootstrapServers: this.#options.bootstrap });
-      await consumer.assign([{ topic, partition: 0, startAt: offset }]);
-      for await (const message of consumer.messages()) return message.timestamp;
-      throw new Error("no record");
-    };
-    const seconds = ((await timeOf(end - 1)) - (await timeOf(from))) / 1000;
-    return this.#rowCount / Math.max(seconds, 0.001);
   }
 
   /** Inserts rows at a steady pace. Measures for each row the time from just before the COMMIT until a consumer has its record. Returns the 99th percentile. */
@@ -167,4 +143,33 @@ async function endOffset(admin: Admin, topic: string): Promise<number> {
   if (!names.includes(topic)) return 0;
   const [found] = await admin.listOffsets([{ topic, partition: 0, spec: "latest" }]);
   return Number(found?.offset ?? 0);
+}
+
+/**
+ * Waits until the topic has records for all rows, the first of them at the offset `from`. Returns how many of these records were written per second,
+ * according to their timestamps.
+ */
+export async function recordRate(
+  worker: ConnectWorker,
+  bootstrap: string,
+  topic: string,
+  [from, count]: readonly [number, number],
+): Promise<number> {
+  await using admin = new Admin({ bootstrapServers: bootstrap });
+  const end = from + count;
+  for (const untilMs = performance.now() + waitMsMax; ; await delay(200)) {
+    const offset = await endOffset(admin, topic);
+    if (offset >= end) break;
+    const problem = await failureIn(worker);
+    if (problem !== null || performance.now() > untilMs)
+      throw new Error(`${topic} has ${offset} of ${end} records. ${problem ?? "The connector is too slow."}`);
+  }
+  const timeOf = async (offset: number): Promise<number> => {
+    await using consumer = new Consumer({ bootstrapServers: bootstrap });
+    await consumer.assign([{ topic, partition: 0, startAt: offset }]);
+    for await (const message of consumer.messages()) return message.timestamp;
+    throw new Error("no record");
+  };
+  const seconds = ((await timeOf(end - 1)) - (await timeOf(from))) / 1000;
+  return count / Math.max(seconds, 0.001);
 }

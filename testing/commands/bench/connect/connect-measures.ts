@@ -10,6 +10,7 @@ import { MariadbChanges, MysqlChanges, PostgresChanges } from "./changes-measure
 import { FileCopyMeasure } from "./file-copy-measure.ts";
 import { LakeSinkMeasure } from "./lake-sink-measure.ts";
 import { MirrorMeasure } from "./mirror-measure.ts";
+import { MongodbChanges } from "./mongodb-measure.ts";
 import { SearchSinkMeasure } from "./search-sink-measure.ts";
 import { TenConnectorsMeasure } from "./ten-connectors-measure.ts";
 
@@ -40,6 +41,7 @@ const measures = {
   "cdc-postgresql": [PostgresChanges],
   "cdc-mariadb": [MariadbChanges],
   "cdc-mysql": [MysqlChanges],
+  "cdc-mongodb": [MongodbChanges],
 } satisfies Record<string, Measures>;
 export const connectMeasureNames = Object.keys(measures) as readonly (keyof typeof measures)[];
 

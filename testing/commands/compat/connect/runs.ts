@@ -9,6 +9,7 @@ import { runTests } from "../runner/vitest.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "./databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "./lake.ts";
 import { fetchMirrorMaker } from "./mirror-makers.ts";
+import { fetchMongodb, fetchMongoPlugins } from "./mongodb.ts";
 import { fetchRabbitmq, fetchRedis } from "./queue-servers.ts";
 import { fetchElasticsearch, fetchOpenSearch } from "./search.ts";
 import { fetchJavaWorker } from "./workers.ts";
@@ -29,6 +30,7 @@ const runs: readonly ConnectRun[] = [
     file: "debezium-sink.long",
     needs: [requirePostgresql, requireMariadb, fetchJavaWorker, () => fetchDebezium("jdbc")],
   },
+  { name: "connect-mongodb", file: "mongodb.long", needs: [fetchMongodb, fetchJavaWorker, fetchMongoPlugins] },
   { name: "connect-search", file: "search.long", needs: [fetchElasticsearch, fetchOpenSearch] },
   { name: "connect-lake", file: "lake.system", needs: [fetchSeaweed, fetchLakeReaders] },
   { name: "connect-queues", file: "queues.long", needs: [fetchRedis, fetchRabbitmq] },

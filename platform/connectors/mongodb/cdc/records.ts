@@ -1,0 +1,164 @@
+// Debezium's records and offsets for MongoDB's documents and change events.
+import {
+  arrayOf,
+  type Header,
+  type Position,
+  type Schema,
+  type SourceRecord,
+  type SourceTaskContext,
+  schemaOf,
+  struct,
+} from "@blumfeld/connect";
+import { BSON } from "mongodb";
+import { contextHeaders } from "../../cdc/records/context-headers.ts";
+import { adjustedName, type NameAdjustment, TopicNames } from "../../cdc/records/names.ts";
+import { type SnapshotMark, SourceBlock } from "../../cdc/records/source-block.ts";
+import type { Namespace } from "../base/follow.ts";
+import { type JsonStyle, type Raw, relaxed } from "../base/raw-document.ts";
+import type { cdcSettings } from "./settings.ts";
+
+const compact: JsonStyle = { mode: "strict", comma: "," };
+const formatsMax = 10_000;
+const optional = { isOptional: true };
+const [text, long] = [schemaOf("string"), schemaOf("int64")];
+const maybeLong = schemaOf("int64", optional);
+const json = schemaOf("string", { ...optional, name: "io.debezium.data.Json", version: 1 });
+const named = (name: string) => ({ name: `io.debezium.connector.mongodb.changestream.${name}`, version: 1 });
+const updateDescription = struct(
+  {
+    removedFields: arrayOf(text, optional),
+    updatedFields: json,
+    truncatedArrays: arrayOf(struct({ field: text, size: schemaOf("int32") }, named("truncatedarray")), optional),
+  },
+  { ...optional, ...named("updatedescription") },
+);
+const transaction = struct(
+  { id: text, total_order: long, data_collection_order: long },
+  { ...optional, name: "event.block", version: 1 },
+);
+
+/** A token begins with a type byte and the cluster time. */
+export function offsetOf(token: string): Position {
+  const resume_token = (BSON.serialize({ _data: token }) as Buffer).toString("base64");
+  return { sec: Number.parseInt(token.slice(2, 10), 16), ord: Number.parseInt(token.slice(10, 18), 16), resume_token };
+}
+
+export function tokenOf(offset: Position | null): string | null {
+  const stored = offset?.resume_token;
+  if (offset === null || (stored === undefined && offset.initsync)) return null;
+  if (typeof stored !== "string")
+    throw new TypeError("the offset has no resume_token; add one, or reset the connector's offsets");
+  return /^[\dA-F]+$/.test(stored) ? stored : BSON.deserialize(Buffer.from(stored, "base64"))._data;
+}
+
+function described(update: Raw) {
+  const some = <T>(items: T[] | undefined) => (items?.length ? items : null);
+  return {
+    removedFields: some(update.get("removedFields")?.map((name) => name.text)),
+    updatedFields: update.get("updatedFields")?.json(relaxed) ?? null,
+    truncatedArrays: some(
+      update
+        .get("truncatedArrays")
+        ?.map((each) => ({ field: each.get("field")!.text, size: each.get("newSize")!.int32 })),
+    ),
+  };
+}
+
+export class DocumentRecords {
+  readonly names: TopicNames;
+  readonly partition: Position;
+  readonly #source: SourceBlock;
+  readonly #headers: readonly Header[];
+  readonly #adjustment: NameAdjustment;
+  readonly #formats = new Map<string, { topic: string; keySchema: Schema; valueSchema: Schema }>();
+
+  constructor({ config, settings, task }: SourceTaskContext<typeof cdcSettings>) {
+    this.names = new TopicNames(config, "mongodb");
+    const { prefix } = this.names;
+    this.partition = { server_id: prefix };
+    const fields = {
+      collection: text,
+      ord: schemaOf("int32"),
+      lsid: schemaOf("string", optional),
+      txnNumber: maybeLong,
+      wallTime: maybeLong,
+    };
+    this.#source = new SourceBlock({ connector: "mongodb", prefix, fields });
+    this.#headers = contextHeaders(config, "mongodb", task, Date.now());
+    this.#adjustment = settings.get("schema.name.adjustment.mode").toLowerCase() as NameAdjustment;
+  }
+
+  /** `raw` is a document if `op` is `r`, and otherwise a change event. */
+  record(
+    op: string,
+    raw: Raw,
+    namespace: Namespace,
+    sourceOffset: Position,
+    snapshot: SnapshotMark = "false",
+  ): SourceRecord {
+    const event = op === "r" ? undefined : raw;
+    const { i, t } = event?.get("clusterTime")?.timestamp ?? { t: 0, i: -1 };
+    const own = {
+      collection: namespace.coll,
+      ord: i,
+      lsid: event?.get("lsid")?.json(relaxed) ?? null,
+      txnNumber: event?.get("txnNumber")?.int64 ?? null,
+      wallTime: event?.get("wallTime")?.int64 ?? null,
+    };
+    const update = event?.get("updateDescription");
+    const nowMs = BigInt(Date.now());
+    const value = {
+      before: event?.get("fullDocumentBeforeChange")?.json(compact) ?? null,
+      after: (event ? event.get("fullDocument") : raw)?.json(compact) ?? null,
+      updateDescription: update ? described(update) : null,
+      source: this.#source.fill(own, {
+        db: namespace.db,
+        sequence: null,
+        snapshot,
+        timeUs: (own.wallTime ?? (event ? BigInt(t) * 1000n : nowMs)) * 1000n,
+      }),
+      op,
+      ts_ms: nowMs,
+      transaction: null,
+    };
+    const key = { id: (event ? event.get("documentKey")! : raw).get("_id")?.json(compact) ?? "null" };
+    const { keySchema, topic, valueSchema } = this.#format(namespace);
+    return {
+      topic,
+      partition: null,
+      timestamp: null,
+      keySchema,
+      key,
+      valueSchema,
+      value,
+      headers: this.#headers,
+      sourcePartition: this.partition,
+      sourceOffset,
+    };
+  }
+
+  #format({ coll, db }: Namespace) {
+    const known = this.#formats.get(`${db}.${coll}`);
+    if (known !== undefined) return known;
+    const topic = this.names.ofTable({ namespace: db, name: coll });
+    const name = (end: string) => ({ name: adjustedName(`${topic}.${end}`, this.#adjustment) });
+    const source = { ...this.#source.schema, name: "io.debezium.connector.mongo.Source" };
+    const fields = {
+      before: json,
+      after: json,
+      updateDescription,
+      source,
+      op: schemaOf("string", optional),
+      ts_ms: maybeLong,
+      transaction,
+    };
+    const format = {
+      topic,
+      keySchema: struct({ id: text }, name("Key")),
+      valueSchema: struct(fields, name("Envelope")),
+    };
+    if (this.#formats.size >= formatsMax) this.#formats.clear();
+    this.#formats.set(`${db}.${coll}`, format);
+    return format;
+  }
+}

@@ -1,0 +1,30 @@
+// What can be tested without a server. `npm run compat -- connect-mongodb` has the rest.
+import { BSON } from "mongodb";
+import { expect, test } from "vitest";
+import { fromJson } from "./base/documents.ts";
+import { Raw } from "./base/raw-document.ts";
+import { mongodbCdc, mongoSink, mongoSource } from "./index.ts";
+
+test.each(["strict", "extended"] as const)("each type keeps the driver's bytes through %s JSON", (mode) => {
+  const values = [
+    ...[1, -(2n ** 63n), new BSON.Double(3), Number.NaN, -Infinity, 1e-300, "'é': \"NaN\"\0", true, null, [[], {}]],
+    ...[new Date(-1), new BSON.ObjectId(), new BSON.UUID(), new BSON.Decimal128("1.50"), new BSON.MinKey()],
+    ...[new BSON.MaxKey(), new BSON.BSONRegExp("a", "i"), new BSON.Code("f", { a: 1 }), new BSON.BSONSymbol("s")],
+    new BSON.Timestamp({ t: 2 ** 31, i: 1 }),
+  ];
+  const bytes = Buffer.from(BSON.serialize(new Map(values.map((value, index) => [String(99 - index), value]))));
+  expect(BSON.serialize(fromJson(new Raw(bytes).json({ mode, comma: "," })) as BSON.Document)).toEqual(bytes);
+});
+
+test.each([
+  [
+    "mongodb://u:p@a:1,[::1]/db?tlsCAFile=ca.pem",
+    [{ host: "a", port: 1 }, { host: "::1", port: 27017 }, { path: "ca.pem" }],
+  ],
+  ["mongodb://%2Frun%2Fdb.sock", [{ kind: "worker" }]],
+  ["mongodb+srv://a", [{ host: "a" }, { kind: "worker" }]],
+  ["mongodb://a/?authMechanism=MONGODB-AWS", [{ host: "a" }, { kind: "worker" }]],
+])("an owner needs rights for all that %s leads to", (uri, places) => {
+  for (const connector of [mongodbCdc, mongoSource, mongoSink])
+    expect(connector.places!({ "connection.uri": uri, "mongodb.connection.string": uri })).toMatchObject(places);
+});

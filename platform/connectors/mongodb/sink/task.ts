@@ -1,0 +1,108 @@
+// The task of the sink. When `put` returns, MongoDB has acknowledged every write.
+import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import { BSON, MongoClient, MongoServerError } from "mongodb";
+import { defaultUri } from "../base/settings.ts";
+import { isTransient } from "../base/transient.ts";
+import { settingsOfTopic, type sinkSettings } from "./settings.ts";
+import { type Write, writesOf } from "./writes.ts";
+
+const commandBytesMax = 16 * 1024 * 1024;
+const statementsMax = 1000;
+const listNames = { insert: "documents", update: "updates", delete: "deletes" };
+
+interface Batch {
+  readonly topic: string;
+  readonly settings: ReturnType<typeof settingsOfTopic>;
+  readonly command: Write["command"];
+  readonly items: { record: SinkRecord; statement: Write["statement"] }[];
+  bytes: number;
+}
+
+export class MongoSinkTask implements SinkTask {
+  readonly #context: SinkTaskContext<typeof sinkSettings>;
+  readonly #client: MongoClient;
+  /** What is left of a `put` that will be repeated. Generated ids then stay the same. */
+  readonly #unwritten = new WeakMap<readonly SinkRecord[], Batch[]>();
+
+  constructor(context: SinkTaskContext<typeof sinkSettings>) {
+    this.#context = context;
+    this.#client = new MongoClient((context.config["connection.uri"] ?? defaultUri).trim());
+  }
+
+  async put(records: readonly SinkRecord[]): Promise<void> {
+    const batches = this.#unwritten.get(records) ?? (await this.#batchesOf(records));
+    this.#unwritten.set(records, batches);
+    try {
+      for (const batch of batches) await this.#write(batch);
+    } catch (cause) {
+      throw isTransient(cause) ? new RetriableError(`MongoDB is unavailable: ${cause.message}`, { cause }) : cause;
+    }
+    this.#unwritten.delete(records);
+  }
+
+  stop(): Promise<void> {
+    return this.#client.close();
+  }
+
+  async #batchesOf(records: readonly SinkRecord[]): Promise<Batch[]> {
+    const batches: Batch[] = [];
+    for (const record of records) {
+      const { topic } = record;
+      let last = batches.at(-1);
+      const settings = last?.topic === topic ? last.settings : settingsOfTopic(this.#context.config, topic);
+      const itemsMax = Math.min(settings.get("max.batch.size") || statementsMax, statementsMax);
+      try {
+        for (const { command, statement } of writesOf(record, settings)) {
+          const bytes = BSON.serialize(statement).length;
+          if (bytes > commandBytesMax)
+            throw new RangeError(`the document has ${bytes} bytes and may have ${commandBytesMax}; remove fields`);
+          if (
+            last?.topic !== topic ||
+            last.command !== command ||
+            last.items.length >= itemsMax ||
+            last.bytes + bytes > commandBytesMax
+          ) {
+            last = { topic, settings, command, items: [], bytes: 0 };
+            batches.push(last);
+          }
+          last.items.push({ record, statement });
+          last.bytes += bytes;
+        }
+      } catch (error) {
+        await this.#refuse(record, error as Error);
+      }
+    }
+    return batches;
+  }
+
+  async #write({ command, items, settings, topic }: Batch): Promise<void> {
+    const { journal: j, w = "majority", wtimeoutMS: wtimeout } = this.#client.writeConcern ?? {};
+    while (items.length > 0) {
+      const request = {
+        [command]: settings.get("collection") || topic,
+        [listNames[command]]: items.map(({ statement }) => statement),
+        writeConcern: { w, j, wtimeout },
+      };
+      const reply = await this.#client
+        .db(settings.get("database"))
+        .command(request, { ignoreUndefined: true, readPreference: "primary" });
+      if (reply.writeConcernError) throw new MongoServerError(reply.writeConcernError);
+      const [failure] = reply.writeErrors ?? [];
+      if (failure !== undefined) {
+        const error = new MongoServerError(failure);
+        if (isTransient(error)) throw error;
+        await this.#refuse(items[failure.index]!.record, error);
+      }
+      items.splice(0, failure === undefined ? items.length : failure.index + 1);
+    }
+  }
+
+  async #refuse(record: SinkRecord, cause: Error): Promise<void> {
+    const { config, logger, report } = this.#context;
+    if (report !== null) return report(record, cause);
+    const { offset, partition, topic } = record.original;
+    const message = `the record at offset ${offset} of ${topic}-${partition} cannot be written: ${cause.message}`;
+    if (config["errors.tolerance"] !== "all") throw new RecordFailure(message, { cause });
+    logger.warn({}, message);
+  }
+}
