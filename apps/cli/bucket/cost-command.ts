@@ -9,8 +9,8 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
 import type { Command } from "commander";
-import { readMetadata } from "../commands/tier.ts";
 import { withSample } from "../diagnosis/sample-output.ts";
+import { readMetadata } from "./remote-segments.ts";
 
 interface CostFlags extends ConnectionFlags {
   readonly sample: string;

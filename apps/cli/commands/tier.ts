@@ -1,17 +1,11 @@
 // `blum tier`: shows what is in remote storage (KIP-405), according to the metadata topic in which brokers record it. Works with Apache Kafka's brokers too.
 // Does not access the remote storage itself.
-import { Consumer } from "@blumfeld/client";
-import { decodeRemoteLogRecord } from "@blumfeld/core/protocol";
-import { RemoteLogStore, type RemoteSegment, remoteKey, remoteLogMetadataTopic } from "@blumfeld/core/tiering";
-import {
-  type ConnectionFlags,
-  clientOptionsOf,
-  withAdmin,
-  withConnection,
-} from "@blumfeld/terminal/connection/connection";
+import { type RemoteSegment, remoteKey } from "@blumfeld/core/tiering";
+import { type ConnectionFlags, withConnection } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { readMetadata } from "../bucket/remote-segments.ts";
 
 interface TierFlags extends ConnectionFlags {
   readonly segments?: boolean;
@@ -65,31 +59,6 @@ async function tier(io: CliIo, topics: readonly string[], flags: TierFlags): Pro
     if (partitions.length === 0) return "nothing is in remote storage\n";
     return flags.segments === true ? segmentTable(partitions) : partitionTable(partitions);
   });
-}
-
-/**
- * Reads the topic in which brokers record what is in remote storage, from start to end. The result is empty if the topic does not exist, because then nothing
- * was ever copied.
- */
-export async function readMetadata(io: CliIo, flags: TierFlags): Promise<RemoteLogStore> {
-  const store = new RemoteLogStore();
-  const isThere = await withAdmin(io, flags, async (admin) => {
-    const topics = await admin.listTopics();
-    return topics.some(({ name }) => name === remoteLogMetadataTopic);
-  });
-  if (!isThere) return store;
-  const consumer = new Consumer({ ...(await clientOptionsOf(io, flags)), autoOffsetReset: "earliest" });
-  try {
-    const partitions = await consumer.partitionsFor(remoteLogMetadataTopic);
-    consumer.assign(
-      partitions.map(({ partition }) => ({ topic: remoteLogMetadataTopic, partition, startAt: "beginning" })),
-    );
-    for await (const batch of consumer.batches({ until: "end" }))
-      for (const { value } of batch) if (value !== null) store.replay(decodeRemoteLogRecord(value));
-    return store;
-  } finally {
-    await consumer.close();
-  }
 }
 
 function shown(segment: RemoteSegment): TieredSegment {

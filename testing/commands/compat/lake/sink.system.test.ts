@@ -49,7 +49,7 @@ test("a field names the table, and a record that does not fit is refused with it
   );
   expect([await rowsIn("b.x"), await rowsIn("b.y")]).toEqual([1, 1]);
   expect(reported.map(({ error }) => String(error))).toEqual([
-    expect.stringMatching(/b\.x.*amount(?=.*long)(?=.*string)/),
+    expect.stringMatching(/b\.x.*amount(?=.*double)(?=.*string)/),
     expect.stringContaining("any table"),
   ]);
 });
