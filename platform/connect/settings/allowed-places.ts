@@ -72,9 +72,25 @@ export function declaredPlaces(settings: PluginSettings, config: Config, operati
       if (leadsTo === "module") return [{ setting, kind: "function", name: value }];
       const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];
       if (database !== undefined) return filePlaces(setting, percentDecoded(database), operation);
-      return hostsIn(value).map((host) => ({ setting, kind: "host", ...host }));
+      // In this setting, the name of a replica set may stand before the hosts.
+      const address = setting === "mongodb.hosts" ? value.replace(/^[^/]*\//, "") : value;
+      return [...hostPlaces(setting, address), ...mongodbParameterPlaces(setting, value)];
     });
   });
+}
+
+const hostPlaces = (setting: string, address: string): Place[] =>
+  hostsIn(address).map((host) => ({ setting, kind: "host", ...host }));
+
+/** The proxy and the files that a connection string of MongoDB names. */
+function mongodbParameterPlaces(setting: string, uri: string): Place[] {
+  const pairs = [...new URLSearchParams(/^mongodb[^?]*\?([^#]*)/.exec(uri)?.[1])];
+  const valuesOf = (pattern: RegExp) => pairs.filter(([name]) => pattern.test(name)).map(([, value]) => value);
+  const [port = 1080] = valuesOf(/^proxyPort$/i);
+  return [
+    ...valuesOf(/^proxyHost$/i).map((host): Place => ({ setting, kind: "host", host, port: Number(port) })),
+    ...valuesOf(/^tls\w*File$/i).flatMap((path) => filePlaces(setting, path, "read")),
+  ];
 }
 
 const filePlaces = (setting: string, path: string, operation: "read" | "write"): Place[] =>

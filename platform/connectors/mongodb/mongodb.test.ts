@@ -1,4 +1,5 @@
 // What can be tested without a server. `npm run compat -- connect-mongodb` has the rest.
+import { AllowedPlaces } from "@blumfeld/connect/settings/allowed-places.ts";
 import { BSON } from "mongodb";
 import { expect, test } from "vitest";
 import { fromJson } from "./base/documents.ts";
@@ -27,4 +28,16 @@ test.each([
 ])("an owner needs rights for all that %s leads to", (uri, places) => {
   for (const connector of [mongodbCdc, mongoSource, mongoSink])
     expect(connector.places!({ "connection.uri": uri, "mongodb.connection.string": uri })).toMatchObject(places);
+});
+
+test.each([
+  ["mongodb.connection.string", "mongodb://127.0.0.1/", 0],
+  ["mongodb.connection.string", "mongodb://127.0.0.1/?proxyHost=127.0.0.2&tlsCAFile=/other/ca.pem", 2],
+  ["mongodb.hosts", "127.0.0.1/127.0.0.2:27017", 1],
+])("the worker's lists apply to all of %s=%s", async (name, value, count) => {
+  const places = new AllowedPlaces({
+    "blumfeld.connector.hosts": "127.0.0.1",
+    "blumfeld.connector.folders": "/allowed",
+  });
+  expect(await places.problems(mongodbCdc.settings, { [name]: value }, { asksNames: false })).toHaveLength(count);
 });
