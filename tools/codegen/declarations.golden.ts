@@ -121,7 +121,8 @@ function describeFact(fact: Fact, trees: readonly FactTree[], version: number, i
 function describeOurs(message: Message, struct: Struct, version: number, indent = ""): string[] {
   const lines: string[] = [];
   for (const field of struct.fields) {
-    if (!inVersions(field.versions, version)) continue;
+    // Tags above 10,000 are Blumfeld's own, which Kafka skips.
+    if (!inVersions(field.versions, version) || (field.tag ?? 0) > 10_000) continue;
     lines.push(indent + describeOurField(message, field, version));
     if (typeof field.base !== "string") lines.push(...describeOurs(message, field.base, version, `${indent}  `));
   }

@@ -15,12 +15,12 @@ export interface ImageRole {
 /** The prefix of each service's variables and its usual port, which are known here without loading its module. */
 export const imageServices: Readonly<Record<string, { readonly prefix: string; readonly port: number }>> = {
   registry: { prefix: "SCHEMA_REGISTRY_", port: 8081 },
+  catalog: { prefix: "CATALOG_", port: 8181 },
   connect: { prefix: "CONNECT_", port: 8083 },
   rest: { prefix: "KAFKA_REST_", port: 8082 },
   mqtt: { prefix: "MQTT_", port: 1883 },
   sql: { prefix: "SQL_GATEWAY_", port: 8084 },
   ksql: { prefix: "KSQL_", port: 8088 },
-  catalog: { prefix: "CATALOG_", port: 8181 },
   balancer: { prefix: "BALANCER_", port: 8089 },
   console: { prefix: "CONSOLE_", port: 8080 },
 };

@@ -143,6 +143,12 @@ export const limits: readonly Limit[] = [
   refused("Elasticsearch: `NaN` and `Infinity`", sink(/Elasticsearch/), column(/^(real|double|numeric).*not finite/)),
   refused("Parquet: more than 38 digits; Avro files: more than 64", sink(/Parquet|Avro/), manyDigits),
   refused("Parquet and Avro files: the time 24:00", sink(/Parquet|Avro/), column(/end of day/)),
+  refused(
+    "Iceberg: more than 38 digits, a time outside of one day",
+    sink(/Iceberg/),
+    either(manyDigits, column(/end of day|outside one day/)),
+  ),
+  changed("Iceberg: an infinite date or timestamp", sink(/Iceberg/), notFiniteTimes),
   changed("JSON files: a decimal", sink(/S3 Json/), jdbc, column(/^numeric(, many digits)?$/)),
   refused(
     "SQL table of changes: microseconds of a time of day, more than 38 digits, infinity, years outside 0 to 9999",

@@ -122,7 +122,7 @@ test("blum start --with all", { timeout: 300_000 }, async () => {
 
   // The broker has another port after this restart.
   const killed = new Set(first.processes().values());
-  expect(killed.size).toBe(8);
+  expect(killed.size).toBe(9);
   await first.end("SIGKILL");
   const second = await start();
   expect([...killed].filter(isAlive)).toEqual([]);

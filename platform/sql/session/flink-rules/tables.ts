@@ -14,6 +14,7 @@ const onlyHere: ReadonlyMap<string, string> = new Map([
 /** The options that exist only here, by connector or format. tools/surface/sql-options.test.ts holds them against the code. */
 export const ownOptions: Readonly<Record<string, readonly string[]>> = {
   filesystem: ["csv.header", "csv.ignore-first-line", "sink.compression"],
+  iceberg: ["maintenance-enabled"],
   kafka: ["scan.hide-metadata-columns"],
   "upsert-kafka": ["scan.hide-metadata-columns"],
   protobuf: ["message-name", "schema"],
