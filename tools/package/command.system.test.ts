@@ -31,7 +31,7 @@ test.each([
   expect(await consolePageFiles(urls.console)).toEqual(["text/html", "text/css", "text/javascript"]);
   expect(await json(`${urls.registry}/subjects`)).toEqual([]);
   expect((await fetch(`${urls.mqtt.replace("mqtt:", "http:")}/health`)).status).toBe(200);
-  expect(await json<unknown[]>(`${urls.connect}/connector-plugins`)).toHaveLength(16);
+  expect(await json<unknown[]>(`${urls.connect}/connector-plugins`)).toHaveLength(27);
 
   // REST proxy → topic → SQL job with two subtasks → topic → connector → file.
   await blum("topic", "create", "orders", "--partitions", "2");

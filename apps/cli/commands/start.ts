@@ -51,7 +51,7 @@ Examples:
   blum start --secure                          encrypted, with logins: certificates and users are made here
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
   blum start -c server.properties --cores all  a broker for each core of this machine
-  blum start --with all                        with Schema Registry, Connect, REST proxy, MQTT, SQL, ksqlDB and console
+  blum start --with all                        with every service but the balancer
   blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
 

@@ -1,4 +1,5 @@
 // npm run bench -- bucket: three brokers in three racks, and a store that takes 100 ms for a PUT and 50 ms for a GET.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin } from "@blumfeld/client";
 import { latencyMs, startSlowBucket } from "../../compat/bucket/slow-bucket.ts";
@@ -9,6 +10,7 @@ import { readyBatch } from "../load/frames.ts";
 import { ProduceRequests } from "../load/produce-requests.ts";
 import type { Figure } from "../measure.ts";
 import type { Options } from "../options.ts";
+import { settlePageCache } from "../page-cache.ts";
 import { cpuSeconds } from "../process-figures.ts";
 import { ownRows } from "../rounds.ts";
 import { blum } from "../service-process.ts";
@@ -77,6 +79,8 @@ async function steady({ admin, bucket, cluster, create }: Stage, scale: number):
     const counters = async () => [await bytesBetween(cluster), sum(cluster.pids.map(cpuSeconds)), bucket.counts.PUT];
     const together = () => Promise.all([beside.pace(100, seconds / 2), load.pace(perSecond, seconds / 2)]);
     await together();
+    // Three replicas and the store write each byte.
+    await settlePageCache(4 * nodeIds.length * requestBytes * perSecond * 1.5 * seconds);
     const [before, tookMs, after] = [await counters(), await load.pace(perSecond, seconds), await counters()];
     const [bytes = 0, cpu = 0, puts = 0] = after.map((value, at) => value - before[at]!);
     const [besideMs] = await together();
