@@ -149,6 +149,14 @@ export const limits: readonly Limit[] = [
     either(manyDigits, column(/end of day|outside one day/)),
   ),
   changed("Iceberg: an infinite date or timestamp", sink(/Iceberg/), notFiniteTimes),
+  refused("JDBC source to Iceberg: `numeric` without a scale", jdbc, sink(/Iceberg/), column(/^numeric$/)),
+  changed(
+    "JDBC source to a SQL table: `numeric` without a scale",
+    jdbc,
+    sqlOfRows,
+    column(/^numeric$/),
+    (way) => way.converter === "AvroConverter",
+  ),
   changed("JSON files: a decimal", sink(/S3 Json/), jdbc, column(/^numeric(, many digits)?$/)),
   refused(
     "SQL table of changes: microseconds of a time of day, more than 38 digits, infinity, years outside 0 to 9999",
