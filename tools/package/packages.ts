@@ -57,7 +57,7 @@ export interface PublishedPackage {
  */
 export const bundledLibraries: readonly string[] = [
   ...["fastify", "ws", "re2js", "preact"],
-  ...["pg", "mysql2", "@aws-sdk/client-s3", "hyparquet", "hyparquet-writer"],
+  ...["pg", "mysql2", "@aws-sdk/client-s3", "@smithy/core", "@smithy/signature-v4", "hyparquet", "hyparquet-writer"],
 ];
 
 /** The version of all published packages. They depend on each other in exactly this version. */
