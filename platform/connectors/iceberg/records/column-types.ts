@@ -55,6 +55,7 @@ export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type 
   // Format version 2 has no nanoseconds.
   if (meaning !== null && meaning.unitNanos !== 1n && meaning.kind in databaseTypes)
     return databaseTypes[meaning.kind]!;
+  if (schema.parameters?.["connect.decimal.precision"] === "0") return databaseTypes.variableDecimal!;
   if (isLogical(schema)) return plainTypes[schema.name!] ?? decimalType(Number(schema.parameters?.scale ?? 0));
   const child = (name: string, inner: Schema) =>
     fieldsOf(name, typeOfSchema(inner, rules, depth + 1), !inner.isOptional && !rules.isAllOptional);

@@ -1,4 +1,5 @@
 // The format `avro-confluent`: each record begins with the id of the schema that it was written with, which is in a Schema Registry.
+
 import { registeredData } from "@blumfeld/connect/registered-data";
 import { type RecordRules, RegistryClient, rulesFor } from "@blumfeld/registry/client";
 import { payloadPrefix, prefixBytes } from "@blumfeld/registry/framing";
@@ -11,7 +12,11 @@ import { countedIn, MessageReader } from "../debezium/debezium-confluent.ts";
 import type { Format, FormatTable, RowReader } from "../format.ts";
 import { contextOf, noHeaders, registryOptions, type SessionRegistry } from "../registry/registry-options.ts";
 import { tableSchema } from "./schema-of.ts";
+import { unitConverter } from "./units.ts";
 import { rowFromStored, rowToStored } from "./values.ts";
+
+/** What Avro's rules do not know: Debezium's units of time, and decimals whose scale changes from record to record. */
+const unitsOfConnect = /"io\.debezium\.time\.|"connect\.decimal\.precision":"0"/;
 
 /** `name`: what the table's option `format` says. It differs for `debezium-avro-confluent`, which builds on this format. */
 export const avroConfluent = (session: SessionRegistry, name = "avro-confluent"): Format => ({
@@ -24,10 +29,11 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
   reader(table, wanted) {
     const { connection, schema, subject } = registryOptions(name, table, session);
     const columns = wanted.map((place) => table.columns[place]!);
-    const { text } = schemaOf(name, schema, columns);
+    const own = schemaOf(name, schema, columns);
+    const inUnits = unitConverter(columns, own, "read");
     const serde = avro<unknown>({
       registry: connection,
-      schema: text,
+      schema: own.text,
       logicalTypes: false,
       subject: () => subject,
       isInService: true,
@@ -45,11 +51,10 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
         } catch (error) {
           throw new SqlError("run", `a record cannot be read as ${name}: ${(error as Error).message}`);
         }
-        take(rowKinds.insert, toRow(record));
+        take(rowKinds.insert, toRow(inUnits(record)));
       },
     };
-    if (!columns.some(({ type }) => hasTime(type))) return reader;
-    // Avro's rules take a number for the unit of the column, but Debezium names its own units in the schema.
+    if (!columns.some(({ type }) => hasUnit(type))) return reader;
     return new MessageReader(table, wanted, {
       format: name,
       connection,
@@ -57,7 +62,7 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
       schemaId: null,
       declared: schema === null ? null : () => registeredData("AVRO", schema, []).schemaOf(null),
       isUnwrapped: true,
-      other: { takes: (written) => !written.includes('"io.debezium.time.'), reader },
+      other: { takes: (written) => !unitsOfConnect.test(written), reader },
     });
   },
   writer(table: FormatTable) {
@@ -65,6 +70,7 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
     const own = schemaOf(name, schema, table.columns);
     const codec = own.codec({ logicalTypes: false });
     const toRecord = rowToStored(table.columns);
+    const inUnits = unitConverter(table.columns, own, "write");
     let prefix: Buffer | null = null;
     let rules: RecordRules | null = null;
     return {
@@ -79,17 +85,17 @@ export const avroConfluent = (session: SessionRegistry, name = "avro-confluent")
         prefix = payloadPrefix(registered.id, Buffer.alloc(0));
       },
       write(_kind, row) {
-        const bytes = Buffer.concat([prefix!, codec.encode(toRecord(row))]);
+        const bytes = Buffer.concat([prefix!, codec.encode(inUnits(toRecord(row)))]);
         return rules === null ? bytes : rules.apply(bytes, prefixBytes);
       },
     };
   },
 });
 
-function hasTime(type: SqlType): boolean {
-  if (type.kind === "ARRAY") return hasTime(type.element);
-  if ("fields" in type) return type.fields.some((field) => hasTime(field.type));
-  return type.kind === "DATE" || type.kind.startsWith("TIME");
+function hasUnit(type: SqlType): boolean {
+  if (type.kind === "ARRAY") return hasUnit(type.element);
+  if ("fields" in type) return type.fields.some((field) => hasUnit(field.type));
+  return type.kind === "DECIMAL" || type.kind === "DATE" || type.kind.startsWith("TIME");
 }
 
 /** The schema that the option `schema` gives, or else the one that follows from the columns. */

@@ -1,4 +1,5 @@
 // Finds the columns of a table for records with a given Avro schema. Each Avro type becomes the same SQL type as in Flink.
+
 import type { AvroSchema } from "@blumfeld/schemas";
 import {
   arrayType,
@@ -6,7 +7,6 @@ import {
   booleanType,
   bytesType,
   dateType,
-  decimalType,
   doubleType,
   type Field,
   floatType,
@@ -18,15 +18,14 @@ import {
   timestampType,
   timeType,
 } from "../../types/index.ts";
+import { decimalColumnType } from "../base/decimal-columns.ts";
 import { NestedFields } from "../base/nested-fields.ts";
+import { decimalOf } from "./units.ts";
 
 type AvroType = AvroSchema["root"];
 /** An Avro type that is no union. The branches of a union are always such types. */
 type SingleType = Exclude<AvroType, { kind: "union" }>;
 type RecordType = Extract<AvroType, { kind: "record" }>;
-
-/** The most digits that a DECIMAL can have. */
-const digitsMax = 38;
 
 /** The columns for records with this schema. Null: the schema is not that of a record, but of a single value. */
 export function columnsOfAvro({ root }: AvroSchema): readonly Field[] | null {
@@ -48,7 +47,9 @@ function typeOf(type: AvroType, nested: Nested): SqlType {
 }
 
 function plainType(type: SingleType, nested: Nested): SqlType {
-  const logical = logicalType(type.logical);
+  const decimal = decimalOf(type);
+  if (decimal !== null) return decimalColumnType(decimal.precision, decimal.scale);
+  const logical = logicalType(type);
   if (logical !== null) return logical;
   switch (type.kind) {
     case "boolean":
@@ -76,10 +77,8 @@ function plainType(type: SingleType, nested: Nested): SqlType {
 }
 
 /** The SQL type for a logical type of Avro. Null: SQL has no type for what the logical type says, so the column has the type of the stored value. */
-function logicalType(logical: SingleType["logical"]): SqlType | null {
+function logicalType({ logical }: SingleType): SqlType | null {
   switch (logical?.name) {
-    case "decimal":
-      return logical.precision <= digitsMax ? decimalType(logical.precision, logical.scale) : null;
     case "date":
       return dateType;
     case "time-millis":

@@ -1,4 +1,5 @@
 // What the values of a field in Debezium's records mean, as the name of its schema says, and the SQL type for them.
+
 import { Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { dayOf } from "@blumfeld/core/java";
 import {
@@ -7,7 +8,7 @@ import {
   booleanType,
   bytesType,
   dateType,
-  decimalType,
+  decimalDigitsMax,
   doubleType,
   floatType,
   intType,
@@ -21,6 +22,7 @@ import {
   timeType,
   tinyintType,
 } from "../../types/index.ts";
+import { decimalColumnType, variableDecimalType } from "../base/decimal-columns.ts";
 
 /** A date, a time of day, or both. */
 export interface TimeMeaning {
@@ -87,17 +89,9 @@ export function decimalReaderOf(schema: Schema): ((value: unknown) => Decimal) |
   };
 }
 
-const digitsMax = 38;
-/** The scale for a column whose values each have their own, such as PostgreSQL's `numeric` without a precision. */
-const variableScale = 18;
-
 function decimalTypeOf({ parameters = {} }: Schema): SqlType {
-  const scale = Number(parameters.scale ?? 0);
-  const precision = Number(parameters["connect.decimal.precision"] ?? digitsMax);
-  // PostgreSQL allows a negative scale, and a scale above the precision.
-  const digits = Math.max(precision - Math.min(scale, 0), scale);
-  if (digits <= digitsMax) return decimalType(digits, Math.max(scale, 0));
-  return decimalType(digitsMax, Math.min(Math.max(scale, 0), Math.max(variableScale, digitsMax - (precision - scale))));
+  const precision = Number(parameters["connect.decimal.precision"] ?? decimalDigitsMax);
+  return decimalColumnType(precision, Number(parameters.scale ?? 0));
 }
 
 const plainTypes = {
@@ -116,7 +110,7 @@ const plainTypes = {
 export function sqlTypeOf(schema: Schema): SqlType {
   const time = timeMeaningOf(schema);
   if (time !== undefined) return time.type;
-  if (hasVariableScale(schema)) return decimalType(digitsMax, variableScale);
+  if (hasVariableScale(schema)) return variableDecimalType;
   if (schema.name === logicalNames.decimal) return decimalTypeOf(schema);
   switch (schema.type) {
     case "array":

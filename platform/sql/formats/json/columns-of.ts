@@ -1,10 +1,10 @@
 // Finds the columns of a table for records with a given JSON Schema.
+
 import { logicalNames } from "@blumfeld/connect";
 import {
   arrayType,
   bigintType,
   booleanType,
-  decimalType,
   doubleType,
   type Field,
   mapType,
@@ -12,6 +12,7 @@ import {
   type SqlType,
   stringType,
 } from "../../types/index.ts";
+import { decimalColumnType } from "../base/decimal-columns.ts";
 import { NestedFields } from "../base/nested-fields.ts";
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -65,8 +66,7 @@ function typeOf(part: unknown, place: Place): SqlType {
   const schema = withoutNull(resolved(part, place.root), place.root);
   if (schema === null || place.depth > depthMax) return stringType;
   const decimal = decimalOf(schema);
-  if (decimal !== null && decimal.scale >= 0 && decimal.scale <= decimal.precision && decimal.precision <= 38)
-    return decimalType(decimal.precision, decimal.scale);
+  if (decimal !== null) return decimalColumnType(decimal.precision, decimal.scale);
   const inner = { ...place, depth: place.depth + 1 };
   switch (kindOf(schema)) {
     case "boolean":

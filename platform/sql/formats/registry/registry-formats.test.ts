@@ -213,3 +213,31 @@ test("json-confluent reads Connect's decimals from Base64, each by the scale of 
   }
   expect(rows).toEqual([[-150], [-1500]]);
 });
+
+test("avro-confluent converts between the units of its columns and those of the option `schema`", async () => {
+  const schema = JSON.stringify({
+    type: "record",
+    name: "Sale",
+    fields: [
+      { name: "price", type: ["null", { type: "bytes", logicalType: "decimal", precision: 9, scale: 2 }] },
+      { name: "at", type: { type: "array", items: { type: "long", logicalType: "timestamp-micros" } } },
+    ],
+  });
+  const fields = [
+    { name: "price", type: decimalType(10, 3) },
+    { name: "at", type: arrayType(timestampType(3)) },
+  ];
+  const format = formatFinder()("avro-confluent");
+  const options = new Map(Object.entries({ url, schema }));
+  const table = { columns: fields, options, topic: "units", isKey: false, timeZone: "UTC", dropped: () => {} };
+  const [writer, reader] = [format.writer!(table), format.reader(table, [0, 1])];
+  await writer.prepare!();
+  const bytes = Buffer.from(writer.write(0, [1250, [1]])!);
+  // 125 hundredths, and a list with 1,000 microseconds.
+  expect([...bytes.subarray(5)]).toEqual([2, 2, 125, 2, 0xd0, 0x0f, 0]);
+  await reader.prepare!(bytes);
+  const rows: Row[] = [];
+  reader.read(bytes, (_kind, each) => rows.push(each));
+  expect(rows).toEqual([[1250, [1]]]);
+  expect(() => writer.write(0, [1251, []])).toThrow("the column price has the value 1.251");
+});
