@@ -106,6 +106,8 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
           "omit --env, and use --set",
           exitCode.usage,
         );
+      if (flags.balancer === false && flags.brokers === undefined)
+        throw new CliFailure("--no-balancer has no effect without --brokers", "omit it", exitCode.usage);
       if (flags.env !== true && Object.keys(io.environment).some((name) => name.startsWith("KAFKA_")))
         (await import("../cluster/image-variables.ts")).warnOfVariables(io);
       const forConsole = isConsoleWanted(flags) ? flags.set.filter((text) => text.startsWith(consolePrefix)) : [];

@@ -227,7 +227,7 @@ function reassign(
     return refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The partition ${name}-${index} does not exist.`);
   }
   if (target === null) return cancelReassignment(rules, topic, index, partition);
-  const problem = assignmentProblem(context.image.cluster, target, null);
+  const problem = assignmentProblem(context.image.cluster, target, null, partition.replicas);
   if (problem !== null) return problem;
   // The partition's replicas as they were before the reassignment that is now running: without those that it is adding, but with those that it is removing.
   const own = partition.replicas.filter((replica) => !partition.addingReplicas.includes(replica));

@@ -149,12 +149,13 @@ function placeOne(
 
 /**
  * Why `replicas` is not a valid assignment for one partition; null if it is valid. `expectedCount`: the number of replicas that the partition must have; null
- * if any number is allowed.
+ * if any number is allowed. `present`: the replicas that the partition has already, which may stay on a cordoned broker.
  */
 export function assignmentProblem(
   cluster: ClusterImage,
   replicas: readonly number[],
   expectedCount: number | null,
+  present: readonly number[] = [],
 ): Refusal | null {
   const wrong = (message: string): Refusal => refusal(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
   if (replicas.length === 0) return wrong("The manual partition assignment has an empty replica list.");
@@ -163,6 +164,10 @@ export function assignmentProblem(
     if (!cluster.brokers.has(broker)) {
       return wrong(`The manual partition assignment includes broker ${broker}, but no such broker is registered.`);
     }
+    if (!present.includes(broker) && !hasUsableDirectory(cluster.brokers.get(broker)!))
+      return wrong(
+        `The manual partition assignment includes broker ${broker}, whose log directories are all cordoned.`,
+      );
     if (seen.has(broker)) return wrong(`The manual partition assignment includes broker ${broker} more than once.`);
     seen.add(broker);
   }
