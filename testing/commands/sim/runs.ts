@@ -67,7 +67,7 @@ async function runPlanted({ first, from, planted, seeds, step, suite }: Share, p
   const wanted = (bugs as readonly ClusterBug[]).filter(({ name }) => planted === "all" || name === planted);
   for (let index = first; index < wanted.length; index += step) {
     const { history, name, plant } = wanted[index]!;
-    const runHistory = (seed: number) => runClusterSeed(seed, false, history);
+    const runHistory = (seed: number) => runClusterSeed(seed, false, history, suite === "bucket");
     // `history` is a simulated run that must fail once the bug is planted. Run it first without the bug: it must pass. Otherwise, a later failure would not
     // prove that the bug was found.
     const problem = history === undefined ? null : (await runHistory(1)).failure;

@@ -16,7 +16,7 @@ export const bucketSettings = {
 const delayMsMax = 5000;
 
 export class SimBucket {
-  hasFaults = true;
+  hasFaults: boolean;
   readCount = 0;
   private readonly world: SimWorld;
   private readonly objects = new Map<string, { readonly bytes: Buffer; readonly modifiedMs: number }>();
@@ -24,7 +24,8 @@ export class SimBucket {
   /** For the node with this name, or for all. */
   private outage = { node: null as string | null, untilMs: 0 };
 
-  constructor(world: SimWorld) {
+  constructor(world: SimWorld, hasFaults: boolean) {
+    this.hasFaults = hasFaults;
     this.world = world;
   }
 

@@ -117,7 +117,10 @@ class ClusterSim {
     this.world = world;
     this.scenario = scenario;
     this.links = new SimLinks(world);
-    const plan = scenario ?? { ...drawPlan(world, isBalanced), ...(hasBucket && { bucket: new SimBucket(world) }) };
+    const plan = {
+      ...(scenario ?? drawPlan(world, isBalanced)),
+      ...(hasBucket && { bucket: new SimBucket(world, scenario === null) }),
+    };
     const { nodeCount } = plan;
     this.plan = plan;
     const ids = Array.from(

@@ -1,14 +1,53 @@
 // Bugs of replication through a bucket that the simulation has to find.
+
 import { PointerReads } from "@blumfeld/broker/bucket/pointer-reads.ts";
 import { Shipper } from "@blumfeld/broker/bucket/shipper.ts";
 import { Uploads } from "@blumfeld/broker/bucket/uploads.ts";
 import type { Partition } from "@blumfeld/broker/partition/partition.ts";
 import type { FetchEntry } from "@blumfeld/broker/replication/fetch-entry.ts";
 import { ReplicaFetcher } from "@blumfeld/broker/replication/replica-fetcher.ts";
+import { Admin, Producer } from "@blumfeld/client";
 import type { Pointer } from "@blumfeld/core/replication";
-import { type PlantedBug, replaceMethod } from "./plant.ts";
+import type { ClusterScenario } from "../cluster/cluster-sim.ts";
+import { InvariantBroken } from "../world.ts";
+import type { ClusterBug } from "./cluster-bugs.ts";
+import { replaceMethod } from "./plant.ts";
 
-export const bucketBugs: readonly PlantedBug[] = [
+/**
+ * A leader uploads a record that no follower hears of, loses it to the next leader, and later writes another one at its
+ * offset. A follower that reads the old one is made to truncate it, again and again, so the new one is not replicated.
+ */
+const leaderReturns: ClusterScenario = {
+  nodeCount: 3,
+  isDynamic: false,
+  lengthMs: 25_000,
+  loads: () => [],
+  plan: ({ clients, links, nodes, world }) =>
+    clients.run("writer", async (options, process) => {
+      const [topic, [first, ...others]] = ["quiet", nodes];
+      const state = () => others[0]!.process!.metadata!.image.topics.partition(topic, 0)!;
+      await using admin = new Admin(options);
+      await using producer = new Producer(options);
+      await using hasty = new Producer({ ...options, acks: 1 });
+      await admin.createTopic({ name: topic, assignments: [[1, 2, 3]] });
+      for (const one of [hasty, producer]) await one.send({ topic, value: "kept" });
+      await hasty.send({ topic, value: "lost" });
+      for (const { name } of others) links.cutLink(first!.name, name);
+      while (state().leader === 1) await clients.sleep(process, 500);
+      links.heal();
+      while (state().isr.length < 3) await clients.sleep(process, 100);
+      await admin.electLeaders("preferred", [{ topic, partition: 0 }]);
+      await clients.sleep(process, 1000);
+      let isAcknowledged = false;
+      world.at(2000, null, () => {
+        if (!isAcknowledged) throw new InvariantBroken("a healthy cluster has not replicated a record in 2 s");
+      });
+      await producer.send({ topic, value: "new" });
+      isAcknowledged = true;
+    }),
+};
+
+export const bucketBugs: readonly ClusterBug[] = [
   {
     name: "pointer-before-put",
     what: "followers are pointed to an object while it is uploaded",
@@ -26,6 +65,7 @@ export const bucketBugs: readonly PlantedBug[] = [
   {
     name: "pointers-over-epoch",
     what: "a leader offers the pointers of an earlier epoch as its own",
+    history: leaderReturns,
     plant() {
       const kept = new Map<string, readonly Pointer[]>();
       return replaceMethod(
