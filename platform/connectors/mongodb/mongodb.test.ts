@@ -41,3 +41,13 @@ test.each([
   });
   expect(await places.problems(mongodbCdc.settings, { [name]: value }, { asksNames: false })).toHaveLength(count);
 });
+
+test.each([
+  ['{"$numberInt": "3000000000"}', "not an integer of 32 bits"],
+  ['{"$numberLong": "9223372036854775808"}', "not an integer of 64 bits"],
+  ['{"$numberDouble": "1,5"}', "not a number"],
+  ['{"$date": 1e18}', "$date is invalid"],
+  ['{"$date": 1, "zone": "CET"}', "has the member zone"],
+])("%s is refused, and not stored as another value", (text, complaint) => {
+  expect(() => fromJson(text)).toThrow(complaint);
+});

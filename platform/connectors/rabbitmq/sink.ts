@@ -1,10 +1,25 @@
 // The RabbitMQ sink. A batch counts as written when RabbitMQ has confirmed it and has found a queue for it.
+import { isUtf8 } from "node:buffer";
 import { defineSink, type SinkRecord } from "@blumfeld/connect";
+import { groupBy } from "@blumfeld/core/base";
 import { otherOptions } from "@blumfeld/core/settings";
-import { bytesOf } from "../base/records.ts";
+import { bytesOf, refuse } from "../base/records.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { choice, count, flag, needed } from "../base/short-settings.ts";
 import { connect, connectionSettings, places } from "./connection.ts";
+
+const idBytesMax = 255;
+
+/** A table of AMQP has each name once, so the values of a repeated header become a list. */
+function tableOf(headers: SinkRecord["headers"]): Record<string, unknown> {
+  const entries = [...groupBy(headers, ({ name }) => name)].map(([name, some]) => {
+    const values = some.map(({ schema, value }) =>
+      value === null || Buffer.isBuffer(value) ? value : `${bytesOf(value, schema)}`,
+    );
+    return [name, values.length === 1 ? values[0] : values];
+  });
+  return Object.fromEntries(entries);
+}
 
 export const rabbitmqSink = defineSink({
   kind: "sink",
@@ -32,7 +47,8 @@ export const rabbitmqSink = defineSink({
   },
   places,
   start: () => sameTasks,
-  async startTask({ config, settings }) {
+  async startTask(context) {
+    const { config, settings } = context;
     const [exchange, route] = [settings.get("rabbitmq.exchange"), settings.get("rabbitmq.routing.key")];
     const link = await connect(settings, config, async (channel) => exchange === "" || channel.checkExchange(exchange));
     let isReturned = false;
@@ -40,23 +56,23 @@ export const rabbitmqSink = defineSink({
       isReturned = true;
     });
     const persistent = settings.get("rabbitmq.delivery.mode").toUpperCase() === "PERSISTENT";
-    const publish = (record: SinkRecord): void => {
-      const own = settings.get("rabbitmq.forward.kafka.headers") ? record.headers : [];
-      const headers = Object.fromEntries(
-        own.map(({ name, schema, value }) => [
-          name,
-          value === null || Buffer.isBuffer(value) ? value : `${bytesOf(value, schema)}`,
-        ]),
-      );
+    const publish = async (record: SinkRecord): Promise<void> => {
+      const headers = tableOf(settings.get("rabbitmq.forward.kafka.headers") ? record.headers : []);
       if (settings.get("rabbitmq.forward.kafka.metadata"))
         Object.assign(headers, {
           KAFKA_TOPIC: record.topic,
           KAFKA_PARTITION: record.partition,
           KAFKA_OFFSET: record.offset,
         });
-      const options = { persistent, mandatory: true, headers };
-      if (settings.get("rabbitmq.forward.kafka.key") && record.key !== null)
-        Object.assign(options, { correlationId: `${bytesOf(record.key, record.keySchema)}` });
+      const hasKey = settings.get("rabbitmq.forward.kafka.key") && record.key !== null;
+      const key = hasKey ? bytesOf(record.key, record.keySchema) : null;
+      if (key !== null && (key.length > idBytesMax || !isUtf8(key)))
+        return refuse(
+          context,
+          record,
+          `a correlation id is UTF-8 of at most ${idBytesMax} bytes, and the key is not; set rabbitmq.forward.kafka.key=false`,
+        );
+      const options = { persistent, mandatory: true, headers, ...(key && { correlationId: key.toString() }) };
       link.channel.publish(exchange, route, bytesOf(record.value ?? "", record.valueSchema), options);
     };
     const size = settings.get("rabbitmq.publish.max.batch.size");
@@ -64,7 +80,7 @@ export const rabbitmqSink = defineSink({
       async put(records) {
         for (let at = 0; at < records.length; at += size) {
           link.check();
-          records.slice(at, at + size).forEach(publish);
+          await Promise.all(records.slice(at, at + size).map(publish));
           await link.channel.waitForConfirms().finally(link.check);
           if (isReturned)
             throw new Error(`the exchange "${exchange}" has no queue for the routing key "${route}"; bind one`);

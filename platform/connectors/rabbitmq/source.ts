@@ -21,6 +21,10 @@ export const rabbitmqSource = defineSource({
     "rabbitmq.queue": pluginSetting(list(required, high), "The queues to read."),
     "rabbitmq.prefetch.count": count(0, 0, `The most unacknowledged messages of a queue. 0 means ${prefetchDefault}.`),
     "rabbitmq.prefetch.global": flag(false, "Whether that bound is for all queues together."),
+    "rabbitmq.rounded.headers.allowed": flag(
+      false,
+      "Whether a number beyond 2^53 in a header may lose its last digits.",
+    ),
     "batch.size": count(1024, 1, "The most records of one poll."),
     "backoff.time.ms": count(100, 1, "The wait when there is no message."),
     ...connectionSettings,
@@ -30,7 +34,8 @@ export const rabbitmqSource = defineSource({
   start: () => sameTasks,
   async startTask({ config, isDryRun, settings, signal }) {
     const waiting: SourceRecord[] = [];
-    let cancelled: string | null = null;
+    let failure: string | null = null;
+    const mayRound = settings.get("rabbitmq.rounded.headers.allowed");
     const link = await connect(settings, config, async (channel) => {
       await channel.prefetch(
         settings.get("rabbitmq.prefetch.count") || prefetchDefault,
@@ -38,15 +43,17 @@ export const rabbitmqSource = defineSource({
       );
       for (const queue of settings.get("rabbitmq.queue"))
         await channel.consume(queue, (message) => {
-          if (message === null) cancelled = queue;
-          else waiting.push(recordOf(settings.get("kafka.topic"), queue, message));
+          if (message === null)
+            failure = `RabbitMQ has cancelled the consumer of ${queue}; check that the queue exists`;
+          else if (!mayRound && isRounded(message.properties.headers))
+            failure = `a message of ${queue} has a header with a number beyond 2^53, which the driver rounds; send it as a string, or set rabbitmq.rounded.headers.allowed=true`;
+          else if (failure === null) waiting.push(recordOf(settings.get("kafka.topic"), queue, message));
         });
     });
     return {
       async poll() {
         link.check();
-        if (cancelled !== null)
-          throw new Error(`RabbitMQ has cancelled the consumer of ${cancelled}; check that the queue exists`);
+        if (failure !== null && waiting.length === 0) throw new Error(failure);
         if (waiting.length === 0) await sleep(systemTimers, Math.min(1000, settings.get("backoff.time.ms")), signal);
         return waiting.splice(0, settings.get("batch.size"));
       },
@@ -57,6 +64,11 @@ export const rabbitmqSource = defineSource({
     };
   },
 });
+
+function isRounded(value: unknown): boolean {
+  if (typeof value === "number") return Math.abs(value) >= 2 ** 53 && Math.abs(value) <= 2 ** 63;
+  return typeof value === "object" && value !== null && !Buffer.isBuffer(value) && Object.values(value).some(isRounded);
+}
 
 function recordOf(topic: string, queue: string, { content, fields, properties }: Message): SourceRecord {
   const { headers: own = {}, ...rest } = properties;

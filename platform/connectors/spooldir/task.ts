@@ -24,6 +24,8 @@ const statOf = (path: string) => lstatSync(path, { throwIfNoEntry: false });
 /** Tells a file from an earlier one of the same name. */
 const versionOf = (stats: Stats | undefined): string => `${stats?.size}@${stats?.mtimeMs}`;
 
+export const namePattern = (source: string): RegExp => javaRegExp(source, { isWhole: true });
+
 export class FolderTask implements SourceTask {
   readonly #context: Context;
   readonly #rowsOf: Reader;
@@ -51,7 +53,7 @@ export class FolderTask implements SourceTask {
 
   async *#watch(): Batches {
     const { settings, signal } = this.#context;
-    const pattern = javaRegExp(settings.get("input.file.pattern"), { isWhole: true });
+    const pattern = namePattern(settings.get("input.file.pattern"));
     let done = new Map<string, string>();
     for (;;) {
       const present = new Map<string, string>();

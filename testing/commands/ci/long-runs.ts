@@ -255,7 +255,7 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "connect",
     folders: ["platform/connect", ...connectors("base", "jdbc", "s3")],
-    full: compat("connect-worker connect-kills connect-queues connect-debezium-sink"),
+    full: compat("connect-worker connect-kills connect-queues connect-logins connect-generated connect-debezium-sink"),
     slice: compat("connect-worker"),
     seconds: 120,
   },

@@ -16,6 +16,7 @@ import { openMariadb, openPostgresql } from "./databases.ts";
 import { startFileReader, UnreadableError } from "./file-reader.ts";
 import { differences } from "./judge.ts";
 import type { Convention, FoundFields } from "./meaning.ts";
+import { startMongodbSink, startRabbitmqSink, startRedisSink } from "./server-sinks.ts";
 import { type Delivery, databaseSink, type Form, fileSink, lakeSink, type Sink, searchSink } from "./sinks.ts";
 import { capture, type Source, sources } from "./sources.ts";
 import { sqlSink } from "./sql-sink.ts";
@@ -55,6 +56,9 @@ export async function checkTypes(options: CheckOptions): Promise<{ results: Resu
   await using files = await startFileReader();
   await using bucket = await BucketDouble.start();
   await using search = takesSink("Elasticsearch") ? await startOpenSearch() : null;
+  await using mongodb = takesSink("MongoDB") ? await startMongodbSink() : null;
+  await using redis = takesSink("Redis") ? await startRedisSink(files) : null;
+  await using rabbitmq = takesSink("RabbitMQ") ? await startRabbitmqSink(files) : null;
   await using sql = sqlSink(broker.bootstrap, registry.url);
   await using catalog = await startCatalog({
     bootstrapServers: broker.bootstrap,
@@ -70,6 +74,7 @@ export async function checkTypes(options: CheckOptions): Promise<{ results: Resu
     ...(search === null ? [] : [searchSink(search.url, files)]),
     sql,
     lakeSink(catalog.url, files),
+    ...[mongodb, redis, rabbitmq].filter((sink) => sink !== null),
   ].filter(({ name }) => takesSink(name));
 
   const random = seededRandom(seed);

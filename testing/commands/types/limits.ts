@@ -70,7 +70,7 @@ export const limits: readonly Limit[] = [
     cdc,
     postgresql,
     column(/, long$/),
-    sink(/S3|Elasticsearch|SQL table/),
+    sink(/S3|Elasticsearch|SQL table|Redis|RabbitMQ/),
   ),
   refused("the same, if the update changes the row's key", cdc, postgresql, column(/, long$/)),
   changed("`bit varying` that begins with zeros", cdc, column(/leading zeros/)),
@@ -85,7 +85,11 @@ export const limits: readonly Limit[] = [
     mode("interval.handling.mode", /default/),
     column(/million years/),
   ),
-  changed("`infinity` as a date or timestamp", notFiniteTimes, sink(/S3|Elasticsearch|SQL table/)),
+  changed(
+    "`infinity` as a date or timestamp",
+    notFiniteTimes,
+    sink(/S3|Elasticsearch|SQL table|MongoDB|Redis|RabbitMQ/),
+  ),
   changed("`bigint unsigned` from 2^63 on", mode("bigint.unsigned.handling.mode", /default/), column(/from 2\^63/)),
   changed("a zero date of MariaDB or MySQL", column(/, zero$/)),
   refused(
@@ -141,6 +145,7 @@ export const limits: readonly Limit[] = [
     column(/not finite|outside 1 to|many digits|million years/),
   ),
   refused("Elasticsearch: `NaN` and `Infinity`", sink(/Elasticsearch/), column(/^(real|double|numeric).*not finite/)),
+  refused("MongoDB: more than 34 digits", sink(/MongoDB/), either(manyDigits, column(/^decimal\(38/))),
   refused("Parquet: more than 38 digits; Avro files: more than 64", sink(/Parquet|Avro/), manyDigits),
   refused("Parquet and Avro files: the time 24:00", sink(/Parquet|Avro/), column(/end of day/)),
   refused(
@@ -149,14 +154,6 @@ export const limits: readonly Limit[] = [
     either(manyDigits, column(/end of day|outside one day/)),
   ),
   changed("Iceberg: an infinite date or timestamp", sink(/Iceberg/), notFiniteTimes),
-  refused("JDBC source to Iceberg: `numeric` without a scale", jdbc, sink(/Iceberg/), column(/^numeric$/)),
-  changed(
-    "JDBC source to a SQL table: `numeric` without a scale",
-    jdbc,
-    sqlOfRows,
-    column(/^numeric$/),
-    (way) => way.converter === "AvroConverter",
-  ),
   changed("JSON files: a decimal", sink(/S3 Json/), jdbc, column(/^numeric(, many digits)?$/)),
   refused(
     "SQL table of changes: microseconds of a time of day, more than 38 digits, infinity, years outside 0 to 9999",
@@ -167,12 +164,6 @@ export const limits: readonly Limit[] = [
     "SQL table of plain rows: more than 38 digits, `money`, years outside 0 to 9999, the time 24:00",
     sqlOfRows,
     either(manyDigits, unusualTimes, column(/^money/)),
-  ),
-  changed(
-    "SQL table of plain rows: a decimal in JSON Schema",
-    sqlOfRows,
-    (way) => way.converter === "JsonSchemaConverter",
-    column(/^(decimal|numeric|money|positive|bigint unsigned)/),
   ),
 ];
 

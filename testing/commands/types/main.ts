@@ -8,7 +8,7 @@ const usage = `npm run check -- types [OPTIONS]
   --share X       tries this share of all combinations, from 0 to 1 (default 1)
   --column REGEX  only these column types, such as 'PostgreSQL time'
   --sink REGEX    only these sinks, such as 'Parquet|SQL table'
-Needs PostgreSQL, MariaDB, Python, and Java for OpenSearch.
+Needs PostgreSQL, MariaDB, Python, Java for OpenSearch, and micromamba for the other servers.
 `;
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, { options: { seed: text, share: text, column: text, sink: text } });

@@ -37,7 +37,7 @@ export interface Sink {
 
 const debeziumClass = "io.debezium.connector.jdbc.JdbcSinkConnector";
 
-async function write(connector: SinkConnector, config: Config, records: readonly SinkRecord[]): Promise<void> {
+export async function write(connector: SinkConnector, config: Config, records: readonly SinkRecord[]): Promise<void> {
   await using sink = await startSink(connector, config);
   await sink.put(records);
 }

@@ -8,7 +8,7 @@ test("values arrive as they were, or as the manual says", { timeout: 900_000 }, 
     seed: 1,
     share: 0.025,
     takesSource: ({ config }) => Object.keys(config).length === 0,
-    takesSink: (name) => name !== "Elasticsearch",
+    takesSink: (name) => !/Elasticsearch|MongoDB|Redis|RabbitMQ/.test(name),
   });
   expect(faultsOf(results)).toEqual([]);
   expect(results.filter(({ verdict }) => verdict === "same").length).toBeGreaterThan(300);

@@ -189,6 +189,32 @@ describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
     });
   });
 
+  const [closed, others] = ["127.0.0.1:2", join(folder, "vera")];
+  const amqp = { "rabbitmq.host": "127.0.0.1", "rabbitmq.port": "2" };
+  test.for<[string, Config, string]>([
+    ["MongodbCdc", { "mongodb.connection.string": `mongodb://u:p@${closed}` }, closed],
+    ["MongodbCdc", { "mongodb.hosts": `rs0/${closed}` }, closed],
+    ["MongoSource", { "connection.uri": `mongodb://127.0.0.1:1,${closed}` }, closed],
+    ["MongoSink", { "connection.uri": `mongodb://127.0.0.1:1/?tlsCAFile=${others}/ca` }, "no read permission"],
+    ["MongoSink", { "connection.uri": "mongodb://127.0.0.1:1/?proxyHost=127.0.0.1" }, "names a proxy"],
+    ["RedisSink", { "redis.hosts": closed }, closed],
+    ["RedisSink", { "redis.hosts": "127.0.0.1:1", "redis.ssl.keystore.path": `${others}/key` }, "no read permission"],
+    ["RabbitMQSource", amqp, closed],
+    ["RabbitMQSink", amqp, closed],
+    ["HttpSource", { url: `http://${closed}` }, closed],
+    ["HttpSource", { url: "http://127.0.0.1:1", "oauth2.token.url": `http://${closed}` }, closed],
+    ["Datagen", { "schema.filename": `${others}/schema` }, "no read permission"],
+    ["Datagen", { "kafka.topic": "payroll" }, "write permission on topic payroll"],
+    ["SpoolDirCsvSource", { "input.path": others }, "no read permission"],
+    ["SpoolDirJsonSource", { "error.path": others }, "no write permission"],
+    ["IcebergSink", { "iceberg.catalog.uri": `http://${closed}` }, closed],
+    ["IcebergSink", { "iceberg.tables.index-dir": others }, "no write permission"],
+  ])("%s needs its owner's rights (%#)", async ([name, config, complaint], { expect }) => {
+    await cluster.add("allow olga read host:127.0.0.1:1");
+    const response = await ask("olga", "PUT /connectors/olga-other/config", { "connector.class": name, ...config });
+    expect(response).toEqual({ status: 403, text: expect.stringContaining(complaint) });
+  });
+
   test("routes need a right on the connector, and secrets stay with the owner", async ({ expect }) => {
     const secrets = { "connection.password": "first-password", "jdbc.url": "jdbc:x://u:second-password@127.0.0.1/d" };
     const config = { ...source("olga", "owned"), ...secrets, "blumfeld.owner": "admin" };

@@ -14,6 +14,8 @@ import { KeyChoice } from "@blumfeld/connectors/cdc/choice/key-choice.ts";
 import { NamePatterns } from "@blumfeld/connectors/cdc/choice/patterns.ts";
 import { TableChoice } from "@blumfeld/connectors/cdc/choice/table-choice.ts";
 import { editFor, httpSettings } from "@blumfeld/connectors/http/settings.ts";
+import { router } from "@blumfeld/connectors/iceberg/routes.ts";
+import { sinkSettings as icebergSettings } from "@blumfeld/connectors/iceberg/settings.ts";
 import { cloudEventsPattern, debeziumSettings, fieldFilter } from "@blumfeld/connectors/jdbc/debezium/settings.ts";
 import { connectionSettings } from "@blumfeld/connectors/jdbc/settings.ts";
 import {
@@ -24,8 +26,10 @@ import {
 import { choiceFrom } from "@blumfeld/connectors/mirror/choice.ts";
 import { nameFilter } from "@blumfeld/connectors/mirror/name-filter.ts";
 import { checkpointSettings, sourceSettings } from "@blumfeld/connectors/mirror/settings.ts";
+import { chooser as mongodbChooser } from "@blumfeld/connectors/mongodb/cdc/task.ts";
 import { GtidSources } from "@blumfeld/connectors/mysql-cdc/position/gtid-sources.ts";
 import { topicAndKeys } from "@blumfeld/connectors/s3/source/source.ts";
+import { namePattern } from "@blumfeld/connectors/spooldir/task.ts";
 import { checkClientMetricsSettings } from "@blumfeld/core/controller";
 import { parseKerberosNaming, parsePrincipalMapping } from "@blumfeld/core/security";
 import { resolvePlaceholders } from "@blumfeld/host/security";
@@ -328,6 +332,17 @@ const connectors: PatternSetting[] = [
   matching("JDBC cloud.events.schema.name.pattern", (pattern) =>
     tester(cloudEventsPattern(debezium({ "cloud.events.schema.name.pattern": pattern }))),
   ),
+  matching("spooldir input.file.pattern", (pattern) => tester(namePattern(pattern))),
+  caseless("lists of MongoDB's databases and collections", (pattern) => mongodbChooser(pattern)),
+  matching("Iceberg route-regex", (pattern) => {
+    const config = {
+      "iceberg.tables": "a.b",
+      "iceberg.tables.route-field": "name",
+      "iceberg.table.a.b.route-regex": pattern,
+    };
+    const route = router({ config, settings: readPluginSettings(icebergSettings, config) } as never);
+    return (name) => route(recordOf("t", { value: { name } })).length === 1;
+  }),
   matching("S3 topic.regex.list", (pattern) => tester(topicAndKeys(`topic:${pattern}`)[1])),
   {
     name: "HTTP regex.patterns",

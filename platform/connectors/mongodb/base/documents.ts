@@ -8,6 +8,8 @@ export type Doc = Map<string, unknown>;
 
 const typeTag =
   /^\$(oid|date|number(Int|Long|Double|Decimal)|binary|uuid|regularExpression|timestamp|m(in|ax)Key|code|symbol|undefined)$/;
+const secondMembers: Readonly<Record<string, string>> = { $binary: "$type", $code: "$scope", $regex: "$options" };
+const integerBits: Readonly<Record<string, number>> = { $numberInt: 32, $numberLong: 64 };
 
 function plain(json: Json): unknown {
   if (json instanceof JsonNumber) return Number(json.text);
@@ -27,13 +29,32 @@ function fromTree(json: Json): unknown {
   }
   if (isJsonArray(json)) return json.map(fromTree);
   if (!isJsonObject(json)) return json;
-  const [tag, first] = json.entries().next().value ?? ["", null];
-  if (tag === "$date" && first instanceof JsonNumber) return new Date(Number(first.text));
+  const [tag = ""] = json.keys();
+  if (typeTag.test(tag) || (tag === "$regex" && json.has("$options"))) return fromTagged(tag, json);
+  return new Map([...json].map(([name, value]) => [name, fromTree(value)]));
+}
+
+/** The driver would drop other members, wrap an integer around, and take what it cannot read for 0 or NaN. */
+function fromTagged(tag: string, json: ReadonlyMap<string, Json>): unknown {
+  const first = json.get(tag);
+  const extra = [...json.keys()].find((name) => name !== tag && name !== secondMembers[tag]);
+  if (extra !== undefined) throw new DataError(`a ${tag} has the member ${extra}; put it outside`);
   if (tag === "$binary" && typeof first === "string")
     return Binary.createFromBase64(first, Number.parseInt(String(json.get("$type") ?? 0), 16));
-  if (!typeTag.test(tag) && !(tag === "$regex" && json.has("$options")))
-    return new Map([...json].map(([name, value]) => [name, fromTree(value)]));
-  const value = BSON.EJSON.deserialize(plain(json) as BSON.Document, { relaxed: false });
+  const text = first instanceof JsonNumber ? first.text : String(first);
+  const bits = integerBits[tag];
+  if (bits !== undefined && !(/^-?\d{1,19}$/.test(text) && BigInt.asIntN(bits, BigInt(text)) === BigInt(text)))
+    throw new DataError(
+      `the ${tag} ${text.slice(0, 40)} is not an integer of ${bits} bits; write it as $numberDecimal`,
+    );
+  if (tag === "$numberDouble" && text !== "NaN" && Number(text) !== Number.parseFloat(text))
+    throw new DataError(`the ${tag} ${text.slice(0, 40)} is not a number; write it as in 1.5`);
+  const value =
+    tag === "$date" && first instanceof JsonNumber
+      ? new Date(Number(text))
+      : BSON.EJSON.deserialize(tag.startsWith("$number") ? { [tag]: text } : (plain(json) as BSON.Document), {
+          relaxed: false,
+        });
   if (value instanceof Date && Number.isNaN(value.getTime()))
     throw new DataError("a $date is invalid; write it as in 2024-01-31T12:00:00Z");
   return value;
@@ -65,11 +86,22 @@ export function pipelineOf(setting: string, text: string): unknown[] {
   }
 }
 
+function decimalOf(text: string): Decimal128 {
+  try {
+    return Decimal128.fromString(text);
+  } catch (cause) {
+    throw new DataError(
+      `MongoDB's decimals have 34 digits, and ${text.slice(0, 80)} does not fit; cast the field to a string`,
+      { cause },
+    );
+  }
+}
+
 export function fromData(value: unknown, schema: Schema | null | undefined): unknown {
   if (typeof value === "number") return schema?.type.startsWith("int") ? value : new Double(value);
   if (typeof value !== "object" || value === null || value instanceof Date || value instanceof Uint8Array)
     return value ?? null;
-  if (value instanceof Decimal) return Decimal128.fromString(value.toString());
+  if (value instanceof Decimal) return decimalOf(value.toString());
   if (Array.isArray(value)) return value.map((item) => fromData(item, schema?.valueSchema));
   if (schema?.fields)
     return new Map(
@@ -79,6 +111,8 @@ export function fromData(value: unknown, schema: Schema | null | undefined): unk
       ]),
     );
   const entries = value instanceof Map ? [...value] : Object.entries(value);
+  if (entries.some(([name]) => typeof name === "object"))
+    throw new DataError("a map has keys that cannot be the names of fields; use strings or numbers");
   return new Map(entries.map(([name, item]) => [String(name), fromData(item, schema?.valueSchema)]));
 }
 

@@ -32,7 +32,7 @@ function clientOf({ config, settings }: Context): MongoClient {
   return new MongoClient(uri, settings.get("mongodb.ssl.enabled") ? { ...options, tls: true } : options);
 }
 
-function chooser(include: string, exclude = ""): (name: string) => boolean {
+export function chooser(include: string, exclude = ""): (name: string) => boolean {
   const [included, excluded] = [NamePatterns.of(include), NamePatterns.of(exclude)];
   return (name) => (included.isEmpty || included.matches(name)) && !excluded.matches(name);
 }

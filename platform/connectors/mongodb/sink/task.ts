@@ -1,6 +1,8 @@
 // The task of the sink. When `put` returns, MongoDB has acknowledged every write.
-import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+
+import { RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
 import { BSON, MongoClient, MongoServerError } from "mongodb";
+import { refuse } from "../../base/records.ts";
 import { defaultUri } from "../base/settings.ts";
 import { isTransient } from "../base/transient.ts";
 import { settingsOfTopic, type sinkSettings } from "./settings.ts";
@@ -69,7 +71,7 @@ export class MongoSinkTask implements SinkTask {
           last.bytes += bytes;
         }
       } catch (error) {
-        await this.#refuse(record, error as Error);
+        await refuse(this.#context, record, (error as Error).message);
       }
     }
     return batches;
@@ -91,18 +93,9 @@ export class MongoSinkTask implements SinkTask {
       if (failure !== undefined) {
         const error = new MongoServerError(failure);
         if (isTransient(error)) throw error;
-        await this.#refuse(items[failure.index]!.record, error);
+        await refuse(this.#context, items[failure.index]!.record, failure.errmsg);
       }
       items.splice(0, failure === undefined ? items.length : failure.index + 1);
     }
-  }
-
-  async #refuse(record: SinkRecord, cause: Error): Promise<void> {
-    const { config, logger, report } = this.#context;
-    if (report !== null) return report(record, cause);
-    const { offset, partition, topic } = record.original;
-    const message = `the record at offset ${offset} of ${topic}-${partition} cannot be written: ${cause.message}`;
-    if (config["errors.tolerance"] !== "all") throw new RecordFailure(message, { cause });
-    logger.warn({}, message);
   }
 }

@@ -1,8 +1,10 @@
 // Decides what a record does to a collection.
+
 import { randomUUID } from "node:crypto";
 import type { SettingsOf, SinkRecord } from "@blumfeld/connect";
-import { DataError } from "@blumfeld/connect/data";
+import { DataError, isFields } from "@blumfeld/connect/data";
 import { type Document, ObjectId } from "mongodb";
+import { placeholderTest } from "../../cdc/types/placeholder.ts";
 import { type Doc, documentOf, fromData, fromJson } from "../base/documents.ts";
 import type { sinkSettings } from "./settings.ts";
 
@@ -29,10 +31,20 @@ const remove = (id: unknown): Write => ({ command: "delete", statement: { q: mat
 const keyOf = (record: SinkRecord) => documentOf(fromData(record.key, record.keySchema), "the key");
 const part = (event: Doc, name: string) => documentOf(event.get(name), `the field ${name}`);
 
-function replace(key: Doc, document: Doc): Write {
+const isPlaceholder = placeholderTest("__debezium_unavailable_value");
+
+/** `row`: the document as the record has it. Where it has the placeholder for an unchanged value, the stored value stays. */
+function replace(key: Doc, document: Doc, row: unknown): Write {
   for (const name of document.keys())
     if (name.startsWith("$")) throw new DataError(`the field ${name} begins with $; rename it`);
-  return update(key, document);
+  const given = isFields(row) ? Object.entries(row) : [...document];
+  const unchanged = given.filter(([, value]) => isPlaceholder(value)).map(([name]) => name);
+  if (unchanged.length === 0) return update(key, document);
+  // A key without a document gets the placeholder, which shows what is missing.
+  const kept = new Map(
+    unchanged.map((name) => [name, { $ifNull: [{ $getField: { $literal: name } }, { $literal: document.get(name) }] }]),
+  );
+  return update(key, [{ $replaceWith: { $mergeObjects: [{ _id: "$_id" }, { $literal: document }, kept] } }]);
 }
 
 function providedId(document: Doc | null, what: string): unknown {
@@ -75,7 +87,7 @@ function changeWrites(handler: string, record: SinkRecord, event: Doc): Write[] 
   if (!event.get(name)) return patches(byId(id), part(event, "updateDescription"));
   const document = part(event, name);
   if (/rdbms/i.test(handler)) for (const column of (id as Doc).keys()) document.delete(column);
-  return [replace(byId(id), document)];
+  return [replace(byId(id), document, isFields(record.value) && record.value[name])];
 }
 
 export function writesOf(record: SinkRecord, settings: SettingsOf<typeof sinkSettings>): Write[] {
@@ -95,7 +107,7 @@ export function writesOf(record: SinkRecord, settings: SettingsOf<typeof sinkSet
   if (key.size === 0)
     throw new DataError("the business key is empty and would match any document; give the record a key");
   value.delete("_id");
-  if (!/UpdateOne/i.test(model)) return [replace(key, value)];
+  if (!/UpdateOne/i.test(model)) return [replace(key, value, record.value)];
   const now = new Date();
   return [
     update(

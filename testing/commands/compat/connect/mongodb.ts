@@ -30,7 +30,7 @@ export async function fetchMongoPlugins(): Promise<string> {
   return `${await fetchDebezium("mongodb")},${join(plugins, "plugins")}`;
 }
 
-export async function startReplicaSet(size: number) {
+export async function startReplicaSet(size: number, flags: readonly string[] = []) {
   const program = join(await fetchMongodb(), "mongod");
   const folder = mkdtempSync(join(tmpdir(), "mongodb-"));
   const servers = new Map<string, ReturnType<typeof startService>>();
@@ -45,6 +45,7 @@ export async function startReplicaSet(size: number) {
       "--nounixsocket",
       `--dbpath=${cwd}`,
       "--wiredTigerCacheSizeGB=0.25",
+      ...flags,
     ];
     servers.set(`127.0.0.1:${port}`, startService(program, args, { cwd, logFile: `${cwd}.log` }));
   }

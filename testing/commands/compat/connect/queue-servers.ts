@@ -1,9 +1,11 @@
 // Redis and RabbitMQ from conda-forge, on loopback, for tests that kill them.
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { fetchFromConda } from "../runner/conda.ts";
 import { freePort, mustRun, type Service, startService } from "../runner/process.ts";
+import { propertiesText } from "./workers.ts";
 
 export const fetchRedis = () => fetchFromConda("redis", "redis-server=8");
 export const fetchRabbitmq = () => fetchFromConda("rabbitmq", "rabbitmq-server=4");
@@ -22,34 +24,34 @@ async function startServer(ready: string, ...[command, args, options]: Parameter
   return { start, kill: () => service.kill(), [Symbol.asyncDispose]: () => service.kill() };
 }
 
-export async function startRedis(folder: string) {
-  const [bin, port] = [await fetchRedis(), `${await freePort()}`];
-  const args = [
-    "--bind",
-    "127.0.0.1",
-    "--port",
-    port,
-    "--dir",
-    folder,
-    "--appendonly",
-    "yes",
-    "--appendfsync",
-    "always",
-  ];
+/** The files of `certificateFiles`. With them, a server also has `tlsPort`, where it demands a client's certificate. */
+type Certificates = (name: string) => string;
+
+export async function startRedis(folder: string, file?: Certificates) {
+  const [bin, port, tlsPort] = [await fetchRedis(), `${await freePort()}`, `${await freePort()}`];
+  const tls = file && {
+    "tls-port": tlsPort,
+    "tls-cert-file": file("server.crt"),
+    "tls-key-file": file("server.key"),
+    "tls-ca-cert-file": file("root.crt"),
+  };
+  const settings = { bind: "127.0.0.1", port, dir: folder, appendonly: "yes", appendfsync: "always", ...tls };
+  const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, value]);
   const server = await startServer("Ready to accept", join(bin, "redis-server"), args, {
     logFile: join(folder, "redis.log"),
   });
   return {
     ...server,
     port,
+    tlsPort,
     ask: async (...words: string[]) =>
       (await mustRun(join(bin, "redis-cli"), ["-p", port, "-n", "1", ...words])).trim(),
   };
 }
 
 /** The server has the durable queue `rows`. */
-export async function startRabbitmq(folder: string) {
-  const [bin, port] = [await fetchRabbitmq(), `${await freePort()}`];
+export async function startRabbitmq(folder: string, file?: Certificates) {
+  const [bin, port, tlsPort] = [await fetchRabbitmq(), `${await freePort()}`, `${await freePort()}`];
   const [definitions, config] = [join(folder, "definitions.json"), join(folder, "rabbitmq.conf")];
   writeFileSync(
     definitions,
@@ -60,7 +62,18 @@ export async function startRabbitmq(folder: string) {
       queues: [{ name: "rows", vhost: "/", durable: true, auto_delete: false, arguments: {} }],
     }),
   );
-  writeFileSync(config, `listeners.tcp.1 = 127.0.0.1:${port}\nload_definitions = ${definitions}\n`);
+  const tls = file && {
+    "listeners.ssl.1": `127.0.0.1:${tlsPort}`,
+    "ssl_options.cacertfile": file("root.crt"),
+    "ssl_options.certfile": file("server.crt"),
+    "ssl_options.keyfile": file("server.key"),
+    "ssl_options.verify": "verify_peer",
+    "ssl_options.fail_if_no_peer_cert": "true",
+  };
+  writeFileSync(
+    config,
+    propertiesText({ "listeners.tcp.1": `127.0.0.1:${port}`, load_definitions: definitions, ...tls }),
+  );
   const env = {
     PATH: `${bin}:${process.env.PATH}`,
     HOME: folder,
@@ -82,5 +95,5 @@ export async function startRabbitmq(folder: string) {
     cwd: folder,
     logFile: join(folder, "rabbitmq.log"),
   });
-  return { ...server, port, [Symbol.asyncDispose]: () => server.kill().then(() => mapper.kill()) };
+  return { ...server, port, tlsPort, [Symbol.asyncDispose]: () => server.kill().then(() => mapper.kill()) };
 }

@@ -34,6 +34,8 @@ const runs: readonly ConnectRun[] = [
   { name: "connect-search", file: "search.long", needs: [fetchElasticsearch, fetchOpenSearch] },
   { name: "connect-lake", file: "lake.system", needs: [fetchSeaweed, fetchLakeReaders] },
   { name: "connect-queues", file: "queues.long", needs: [fetchRedis, fetchRabbitmq] },
+  { name: "connect-logins", file: "logins.long", needs: [fetchMongodb, fetchRedis, fetchRabbitmq] },
+  { name: "connect-generated", file: "generated.long", needs: [] },
   { name: "connect-mirror", file: "mirror.long", needs: [fetchMirrorMaker, fetchKafkaJars] },
   { name: "connect-kills", file: "kills.long", needs: [requirePostgresql, fetchSeaweed] },
 ];
