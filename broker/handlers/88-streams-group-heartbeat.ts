@@ -59,6 +59,7 @@ export function createStreamsGroupHeartbeatHandler(parts: Parts): Handler<typeof
 
 /** A member of version 0 fails on a status that it does not know. One of version 1 needs Kafka's defaults for task offsets. */
 function inVersion(response: StreamsGroupHeartbeatResponseInit, version: number): StreamsGroupHeartbeatResponseInit {
+  if (version > 0 && (response.memberEpoch ?? 0) < 0) return response;
   if (version > 0) return { ...response, taskOffsetIntervalMs, acceptableRecoveryLagLong: acceptableRecoveryLag };
   const status = response.status?.filter(({ statusCode }) => statusCode !== streamsStatuses.missingClientTags) ?? null;
   return { ...response, status, topologyDescriptionRequired: false };

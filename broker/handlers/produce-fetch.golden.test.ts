@@ -1,7 +1,5 @@
-// Sends this broker the requests from recorded traffic of Apache Kafka 4.3 (errors-produce-fetch.jsonl). The answers must have the same bytes as Kafka's,
+// Sends this broker the requests from recorded traffic of Apache Kafka (errors-produce-fetch.jsonl). The answers must have the same bytes as Kafka's,
 // except for the random fetch session id.
-import type { Uuid } from "@blumfeld/core/base";
-import { uuidFromBytes } from "@blumfeld/core/base";
 import { ApiKey, decodeResponseFrame } from "@blumfeld/core/protocol";
 import { goldenObjects, missingGolden } from "@blumfeld/testing/golden";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -21,8 +19,11 @@ interface Line {
 
 const lines: Line[] = goldenObjects(recording);
 
-const topicId = uuidFromBytes(Buffer.from("4a434318c5664dfb8b7fff0b4d4a1d00", "hex"));
-const compactedId = uuidFromBytes(Buffer.from("a724869c2e2a44868cea46b07e6612df", "hex")) as Uuid;
+function topicIdIn(client: string) {
+  const { response } = exchanges().find(({ request }) => request.client === client && request.version === 13)!;
+  return decodeResponseFrame(ApiKey.Produce, 13, Buffer.from(response!.hex!, "hex").subarray(4)).responses[0]!.topicId;
+}
+
 const played = new Set(["Produce", "Fetch", "ListOffsets", "OffsetForLeaderEpoch"]);
 
 /** Apache Kafka had a null pointer error here and closed the connection. This broker answers with an error for the partition, so the two cannot be compared. */
@@ -53,8 +54,12 @@ describe.skipIf(missingGolden(recording))("Kafka's answers to produce, fetch, li
   beforeAll(async () => {
     fixture = await BrokerFixture.start({
       topics: [
-        { name: "err", id: topicId, config: { messageBytesMax: 1024 } },
-        { name: "err-c", id: compactedId, config: { cleanupPolicy: { delete: false, compact: true } } },
+        { name: "err", id: topicIdIn("raw: good produce"), config: { messageBytesMax: 1024 } },
+        {
+          name: "err-c",
+          id: topicIdIn("raw: no key for compaction"),
+          config: { cleanupPolicy: { delete: false, compact: true } },
+        },
       ],
     });
     client = await fixture.client();

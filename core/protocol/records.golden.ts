@@ -45,6 +45,9 @@ function recordsOf(path: string): Map<string, LogRecord> {
   return records;
 }
 
+/** From 4.4 on, the tool prints these in place of their numbers. */
+const transactionStates = ["Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort"];
+
 /** Checks that every field that `kafka-dump-log` printed has the same value. This tool prints int64 as a number, rounded above 2^53. */
 function expectPrinted(decoded: unknown, printed: unknown): void {
   if (typeof decoded === "bigint") expect(Number(decoded)).toBe(Number(printed));
@@ -54,7 +57,10 @@ function expectPrinted(decoded: unknown, printed: unknown): void {
     for (const [index, one] of printed.entries()) expectPrinted((decoded as unknown[])[index], one);
   } else if (typeof printed === "object" && printed !== null) {
     for (const [name, value] of Object.entries(printed))
-      expectPrinted((decoded as Record<string, unknown>)[name], value);
+      expectPrinted(
+        (decoded as Record<string, unknown>)[name],
+        name === "transactionStatus" && typeof value === "string" ? transactionStates.indexOf(value) : value,
+      );
   } else expect(decoded).toEqual(printed);
 }
 

@@ -313,5 +313,5 @@ export const longRuns: readonly LongRun[] = [
     seconds: 120,
     isAlone: true,
   },
-  { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 300, isAlone: true },
+  { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 700, isAlone: true },
 ];

@@ -10,9 +10,9 @@ export interface KnownDifference {
 
 export const knownDifferences: readonly KnownDifference[] = [
   {
-    flow: "group-range",
-    where: /Fetch .*(logStartOffset|responses\[\]): /,
-    why: "The recorded broker took the topic's records of 2023 away in the middle of the flow, by retention.ms.",
+    flow: "admin-groups",
+    where: /DeleteGroups v3 .*errorMessage: null became /,
+    why: "This broker also says in words why a group was not deleted.",
   },
   {
     flow: "transactions",
