@@ -20,6 +20,7 @@ export class Observer {
   readonly #traffic: Traffic;
   #fencedSinceMs = new Map<number, number>();
   #pictureCount = 0;
+  #brokerIds: ReadonlySet<number> = new Set();
 
   constructor(admin: Admin, clock: Clock) {
     this.#admin = admin;
@@ -30,6 +31,12 @@ export class Observer {
   /** Rates need two pictures. */
   get hasRates(): boolean {
     return this.#pictureCount > 1;
+  }
+
+  /** Whether the brokers of the last picture are all active, and there is no other. This takes one small request. */
+  async hasSameBrokers(): Promise<boolean> {
+    const { nodes } = await this.#admin.describeCluster();
+    return nodes.length === this.#brokerIds.size && nodes.every(({ nodeId }) => this.#brokerIds.has(nodeId));
   }
 
   async picture(tuning: Tuning, drains: ReadonlyMap<string, Drain>): Promise<ClusterPicture> {
@@ -53,6 +60,7 @@ export class Observer {
     await this.#traffic.measure(partitions, nowMs, tuning.loadWindowMs);
     this.#pictureCount++;
     const all = withUnlisted(nodes, partitions);
+    this.#brokerIds = new Set(all.map(({ nodeId }) => nodeId));
     const fenced = all.filter(({ isFenced }) => isFenced === true);
     this.#fencedSinceMs = new Map(fenced.map(({ nodeId }) => [nodeId, this.#fencedSinceMs.get(nodeId) ?? nowMs]));
     const busy = await this.#controllersAmongCores(nodes);

@@ -26,6 +26,9 @@ const pollMsMin = 200;
 const pollMsMax = 1_000;
 const listedMax = 100;
 const probeCount = 5;
+/** A cluster with nothing to do gets one more interval between its pictures for each so many partitions. */
+const partitionsPerInterval = 2_500;
+const skipsMax = 5;
 
 export class Term {
   readonly #parts: TermParts;
@@ -40,6 +43,7 @@ export class Term {
   #settled: Standing | null = null;
   #wishCount = -1;
   #planAtMs = 0;
+  #skipsLeft = 0;
   #pollMs = pollMsMin;
 
   constructor(parts: TermParts) {
@@ -55,7 +59,8 @@ export class Term {
     const { wishCount } = state;
     const isDue = clock.monotonicMs() >= this.#planAtMs || wishCount !== this.#wishCount;
     if (isDue) {
-      await this.#plan(tuning);
+      const maySkip = this.#skipsLeft-- > 0 && wishCount === this.#wishCount;
+      if (!maySkip || !(await this.#observer.hasSameBrokers())) await this.#plan(tuning);
       this.#wishCount = wishCount;
       this.#planAtMs = clock.monotonicMs() + tuning.intervalMs;
     }
@@ -74,6 +79,7 @@ export class Term {
   async #plan(tuning: Tuning): Promise<void> {
     const { state } = this.#parts;
     const { wishCount } = state;
+    this.#skipsLeft = 0;
     const restraints = (): number => state.rest.size + this.#mover.recent.size;
     const restraintCount = restraints();
     const picture = await this.#rests.mark(await this.#observer.picture(tuning, state.drain), tuning.restMs);
@@ -87,6 +93,9 @@ export class Term {
     this.#premises = premises;
     this.#obstacles = [];
     if (tuning.mode !== "off") this.#choose(picture, tuning);
+    const isCalm =
+      this.#observer.hasRates && this.#waiting.length + state.move.size === 0 && unrestIn(picture) === null;
+    this.#skipsLeft = isCalm ? Math.min(skipsMax, Math.floor(picture.partitions.length / partitionsPerInterval)) : 0;
   }
 
   /**

@@ -41,7 +41,7 @@ async function measureIdle(command: string | undefined, partitionCount: number, 
     await using admin = new Admin({ bootstrapServers });
     for (let at = 0; at < partitionCount / 100; at++) await admin.createTopic({ name: `idle-${at}`, partitions: 100 });
     await using balancer = await startServiceProcess("balancer", bootstrapServers, ["--log-level", "warn"]);
-    await sleep(1000 * seconds);
+    await sleep(1000 * Math.min(seconds, 41));
     const before = cpuSeconds(balancer.pid);
     await sleep(1000 * seconds);
     return [(100 * (cpuSeconds(balancer.pid) - before)) / seconds, residentMegabytes(balancer.pid)];
@@ -53,7 +53,7 @@ async function measureIdle(command: string | undefined, partitionCount: number, 
 export function balanceSuite({ against, command, isQuick, rounds }: Options): Suite {
   const names = ["balance-join", "balance-plan", "balance-idle"];
   const subjects: SubjectName[] = against === undefined ? ["blumfeld"] : ["blumfeld", "kafka"];
-  const [steadySeconds, partitionCount, idleSeconds] = isQuick ? [20, 1_000, 10] : [600, 10_000, 41];
+  const [steadySeconds, partitionCount, idleSeconds] = isQuick ? [20, 1_000, 10] : [600, 10_000, 101];
   const join = { name: "balance-join", figures: joinFigures(steadySeconds) };
   return {
     names,
