@@ -131,7 +131,11 @@ export class LogFetcher {
 
   /** How long the leader may wait for new records before it answers. The answer must arrive before this node's fetch timeout. */
   private get waitMsMax(): number {
-    return Math.min(fetchWaitMsMax, Math.floor(this.core.settings.fetchTimeoutMs / 2));
+    const { options, settings } = this.core;
+    // No election depends on the fetches of a node that is only a broker, and a cluster may have many of them.
+    const wantedMs =
+      options.isController === false ? Math.max(fetchWaitMsMax, settings.requestTimeoutMs / 2) : fetchWaitMsMax;
+    return Math.floor(Math.min(wantedMs, settings.fetchTimeoutMs / 2));
   }
 
   private requestAt({ endOffset, epoch }: LogEnd, maxBytes: number): FetchRequestInit {

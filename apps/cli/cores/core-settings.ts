@@ -23,6 +23,7 @@ const shared = {
   "replica.alter.log.dirs.io.max.bytes.per.second": 1,
 } as const;
 
+const idleInterval = "metadata.max.idle.interval.ms";
 const portMax = 65_535;
 
 export function planCores(settings: BrokerSettings, count: number): Core[] {
@@ -38,6 +39,8 @@ export function planCores(settings: BrokerSettings, count: number): Core[] {
     if (whole > floor && whole < Number.MAX_SAFE_INTEGER)
       limits[name] = String(Math.max(floor, Math.floor(whole / count)));
   }
+  // Each record that an idle controller writes wakes every broker twice.
+  if (count > 1 && !settings.given.isGiven(idleInterval)) limits[idleInterval] = "5000";
   return Array.from({ length: count }, (_, core) => {
     const id = nodeId + core * settings.get("blumfeld.cores.id.step");
     if (core > 0 && settings.shape.quorumVoters.some((voter) => voter.nodeId === id))

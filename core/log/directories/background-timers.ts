@@ -4,6 +4,8 @@ import type { TimerHandle, Timers } from "../../base/index.ts";
 export class BackgroundTimers {
   private readonly timers: Timers;
   private readonly handles = new Set<TimerHandle>();
+  /** Work with the same interval shares a timer, so that an idle process is woken less often. */
+  private readonly repeated = new Map<number, (() => void)[]>();
   private isClosed = false;
 
   constructor(timers: Timers) {
@@ -21,8 +23,11 @@ export class BackgroundTimers {
 
   /** Calls `work` again and again, with `intervalMs` between the end of one call and the beginning of the next. */
   every(intervalMs: number, work: () => void): void {
+    const works = this.repeated.get(intervalMs) ?? [];
+    this.repeated.set(intervalMs, works);
+    if (works.push(work) > 1) return;
     const run = (): void => {
-      work();
+      for (const each of works) each();
       if (!this.isClosed) this.after(intervalMs, run);
     };
     this.after(intervalMs, run);
