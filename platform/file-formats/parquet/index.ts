@@ -24,6 +24,8 @@ export class ParquetFile {
   readonly #bytes: ByteWriter;
   readonly #file: ParquetWriter;
   readonly #columns: { readonly name: string; data: unknown[] }[];
+  /** The top-level columns of strings. */
+  readonly #strings: ReadonlySet<string>;
   #rows = 0;
   #characters = 0;
 
@@ -43,6 +45,12 @@ export class ParquetFile {
       createdBy: "blumfeld",
     });
     this.#columns = names.map((name) => ({ name, data: [] }));
+    const others = new Set(
+      schema
+        .filter((one) => one.converted_type !== "UTF8" || one.repetition_type === "REPEATED")
+        .map(({ name }) => name),
+    );
+    this.#strings = new Set(names.filter((name) => !others.has(name)));
   }
 
   get isFull(): boolean {
@@ -51,17 +59,20 @@ export class ParquetFile {
 
   /** Adds a value for each column, in the form that the Parquet library takes. */
   add(row: readonly unknown[]): void {
-    for (const [index, column] of this.#columns.entries()) column.data.push(row[index]);
+    for (let at = 0; at < this.#columns.length; at++) {
+      this.#columns[at]!.data.push(row[at]);
+      this.#characters += parquetSizeOf(row[at]);
+    }
     this.#rows++;
-    for (const each of row) this.#characters += parquetSizeOf(each);
   }
 
   encode(): readonly Uint8Array[] {
     if (this.#rows > 0) {
-      // The library's dictionaries do not tell 0 from -0.
-      const columnData = this.#columns.map(({ data, name }) =>
-        hasNegativeZero(data) ? { name, data, encoding: "PLAIN" as const } : { name, data },
-      );
+      const columnData = this.#columns.map(({ data, name }) => {
+        if (this.#strings.has(name)) return { name, data: encodedStrings(data) };
+        // The library's dictionaries do not tell 0 from -0.
+        return hasNegativeZero(data) ? { name, data, encoding: "PLAIN" as const } : { name, data };
+      });
       // The Parquet library returns a promise only if it writes to a file. Here it writes to memory, so there is nothing to wait for.
       void this.#file.write({ columnData, rowGroupSize: this.#rows });
       for (const column of this.#columns) column.data = [];
@@ -98,4 +109,21 @@ export function parquetSizeOf(value: unknown): number {
 function hasNegativeZero(value: unknown): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return Object.is(value, -0);
   return (Array.isArray(value) ? value : Object.values(value)).some(hasNegativeZero);
+}
+
+/**
+ * The library allocates memory for each string outside of a dictionary, which is slow (decision 0059). So a column with
+ * many different strings gets them as parts of larger buffers.
+ */
+function encodedStrings(values: unknown[]): unknown[] {
+  if (new Set(values.slice(0, 100)).size < 50) return values;
+  const all = values.filter((value) => typeof value === "string").join("");
+  const { buffer, byteOffset, length } = Buffer.from(all);
+  const isAscii = length === all.length;
+  let end = byteOffset;
+  return values.map((value) => {
+    if (typeof value !== "string") return value;
+    end += value.length;
+    return isAscii ? new Uint8Array(buffer, end - value.length, value.length) : Buffer.from(value);
+  });
 }

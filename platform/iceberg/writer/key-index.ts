@@ -45,14 +45,10 @@ export function keyReader(schema: StructType, keyIds: readonly number[]): (row: 
 }
 
 /** Calls `visit` for each key, and lets other work run in between. */
-export async function forEachKey<Value>(
-  view: TableView,
-  keys: ReadonlyMap<string, Value>,
-  visit: (key: string, value: Value) => void,
-): Promise<void> {
+export async function forEachKey<Key>(view: TableView, keys: Iterable<Key>, visit: (key: Key) => void): Promise<void> {
   let count = 0;
-  for (const [key, value] of keys) {
-    visit(key, value);
+  for (const key of keys) {
+    visit(key);
     if (++count % keysInTurn === 0) await new Promise<void>((resolve) => view.ports.timers.nextTurn(resolve));
   }
 }
@@ -130,7 +126,9 @@ export class KeyIndex {
     await this.#change(indexed, String(snapshot["snapshot-id"]), () => {
       const first = placeOf(indexed.nextNumber, 0);
       for (const file of files) this.#paths.set(indexed.nextNumber++, file.file_path);
-      return forEachKey(view, keys, (key, place) => this.#set(Buffer.from(key), place === null ? [] : [first + place]));
+      return forEachKey(view, keys, ([key, place]) =>
+        this.#set(Buffer.from(key), place === null ? [] : [first + place]),
+      );
     });
   }
 

@@ -124,7 +124,8 @@ export async function deletesFor(view: TableView, index: KeyIndex, files: readon
   for (const place of changes.replaced) add(files[fileAt(place)]!, positionAt(place));
   if (!changes.isTruncation) {
     await index.catchUp(view);
-    await forEachKey(view, changes.keys, (key) => {
+    // In this order, each block of the index is read once.
+    await forEachKey(view, [...changes.keys.keys()].sort(), (key) => {
       for (const { path, position } of index.find(key)) add(live.data.get(path)!, position);
     });
   }

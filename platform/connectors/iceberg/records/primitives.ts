@@ -78,7 +78,7 @@ function stringConverter(schema: Schema | null): Convert {
   const json = schema === null ? plainToJson : jsonWriter(schema, { decimalFormat: "NUMERIC", isNullReplaced: false });
   return (value) => {
     // UTF-8 has no half of a surrogate pair.
-    if (typeof value === "string") return /\p{Cs}/u.test(value) ? undefined : value;
+    if (typeof value === "string") return /[\ud800-\udfff]/.test(value) && /\p{Cs}/u.test(value) ? undefined : value;
     if (typeof value === "number" && schema === null) return javaDoubleText(value);
     if (value instanceof Decimal) return String(value);
     return value instanceof Uint8Array || value instanceof Date ? undefined : json(value);
