@@ -36,8 +36,10 @@ function make({ class: name, config, header, key }: Line): RunningConverter {
 const bytesOf = (golden: GoldenBytes): Buffer | null =>
   golden === null ? null : typeof golden === "string" ? Buffer.from(golden) : Buffer.from(golden.hex, "hex");
 
-function expectData(converter: RunningConverter, bytes: Buffer | null, expected: GoldenData | null): void {
-  const data = converter.toData(bytes, context);
+function expectData(line: Line, bytes: Buffer | null, expected: GoldenData | null): void {
+// Where the default refuses a value that Java changes, the option must give Java's result.
+const config = refusesChange(make(line), bytes) ? { ...line.config, "coercion.enabled": "true" } : line.config;
+const data = make({ ...line, config }).toData(bytes, context);
   // For a header with the text `null`, Kafka Connect's Java converter returns no object at all. This project's converter returns an object whose value is null.
   if (expected === null) expect(data.value).toBeNull();
   else {
@@ -57,6 +59,30 @@ function withNonFinite(java: unknown, ours: unknown, json: string): unknown {
   return Array.isArray(java) ? inner.map(([, each]) => each) : Object.fromEntries(inner);
 }
 
+function refusesChange(converter: RunningConverter, bytes: Buffer | null): boolean {
+  try {
+    converter.toData(bytes, context);
+    return false;
+  } catch (error) {
+    if (/needs a value of the type|more than 64 bits/.test(String(error))) return true;
+    throw error;
+  }
+}
+
+test.each([
+  ["int8", "300"],
+  ["int32", '"5"'],
+  ["int32", "1.5"],
+  ["int64", "18446744073709551615"],
+  ["double", '"1.5"'],
+  ["boolean", "1"],
+  ["string", "5"],
+  [null, "18446744073709551615"],
+])("JsonConverter refuses as %s the value %s, which Java changes", (type, payload) => {
+  const bytes = Buffer.from(`{"schema":${JSON.stringify(type && { type, optional: true })},"payload":${payload}}`);
+  expect(refusesChange(make({ class: "JsonConverter", config: {} }), bytes)).toBe(true);
+});
+
 describe.each(recordings)("Java's converters: %s", (recording) => {
   test.skipIf(missingGolden(recording))("the recording has lines", () => {
     expect(goldenObjects<Line>(recording)).not.toHaveLength(0);
@@ -74,7 +100,7 @@ describe.each(recordings)("Java's converters: %s", (recording) => {
       }
       const converter = make(line);
       if (line.data === undefined) {
-        expectData(converter, bytesOf(line.bytes!), line.output as GoldenData | null);
+expectData(line, bytesOf(line.bytes!), line.output as GoldenData | null);
         return;
       }
       const written = converter.fromData(fromGolden(line.data), context);
@@ -83,7 +109,7 @@ describe.each(recordings)("Java's converters: %s", (recording) => {
       if (typeof expected === "string" && expected.includes("[B@")) return;
       expect(written === null ? null : Buffer.from(written as string)).toEqual(bytesOf(expected));
       if (line.backError !== undefined) expect(() => converter.toData(bytesOf(expected), context)).toThrow();
-      else expectData(converter, bytesOf(expected), line.back!);
+      else expectData(line, bytesOf(expected), line.back!);
     },
   );
 });

@@ -51,6 +51,11 @@ const settings = definePluginSettings({
     "Whether a null is replaced by the default of its schema.",
     { group: "Serialization", width: "MEDIUM", displayName: "Replace null with default" },
   ),
+  "coercion.enabled": pluginSetting(
+    bool(false, low),
+    "Whether a value that does not fit its type is changed as in Kafka, such as 300 to 44 as an int8. Otherwise it is refused.",
+    { group: "Serialization", width: "MEDIUM", displayName: "Coerce values" },
+  ),
 });
 
 export const jsonConverter = defineConverter({
@@ -63,6 +68,7 @@ export const jsonConverter = defineConverter({
     const options: JsonOptions = {
       decimalFormat: given.get("decimal.format").toUpperCase() === "NUMERIC" ? "NUMERIC" : "BASE64",
       isNullReplaced: given.get("replace.null.with.default"),
+      isStrict: !given.get("coercion.enabled"),
       keepsCapturedNulls: !given.isGiven("replace.null.with.default"),
     };
     if (!given.get("schemas.enable")) return withoutSchemas(options);
@@ -103,7 +109,7 @@ function withoutSchemas(options: JsonOptions): RunningConverter {
     },
     toData(bytes) {
       const text = bytes === null ? "" : decodeUtf8(bytes);
-      return { schema: null, value: text.trim() === "" ? null : plainFromJson(text) };
+      return { schema: null, value: text.trim() === "" ? null : plainFromJson(text, options.isStrict) };
     },
     toUnparsedJson(bytes) {
       const length = normalJson.lengthOf(bytes);

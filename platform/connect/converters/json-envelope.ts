@@ -106,7 +106,7 @@ export class EnvelopeReader {
         'the JSON has to be an object with exactly the fields "schema" and "payload"; for JSON without schemas set schemas.enable=false',
       );
     if (envelope.schema === null) {
-      const { payload } = plainFromJson(text) as { readonly payload: unknown };
+      const { payload } = plainFromJson(text, this.#options.isStrict) as { readonly payload: unknown };
       return { schema: null, value: payload };
     }
     const known = isLoose ? this.#schemaOf(envelope.schema!, text) : this.#prepare(envelope.schema!);

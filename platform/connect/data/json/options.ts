@@ -18,6 +18,8 @@ export interface JsonOptions {
    * only for a field that is missing, unless `isNullReplaced` is set.
    */
   readonly isExact?: boolean;
+  /** For readers: whether such a value is refused, while defaults work as without `isExact`. */
+  readonly isStrict?: boolean;
   /** For writers: whether a field with this schema is left out if it is null. */
   readonly omitsNull?: (schema: Schema) => boolean;
 }

@@ -2,7 +2,7 @@
 import { Decimal, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { jsonDepthMax, utf8JsonString } from "@blumfeld/core/json";
 import { DataError, typeOfValue } from "../data-error.ts";
-import { type Fields, isFields, setField } from "../fields.ts";
+import { type Fields, isFields } from "../fields.ts";
 import { type Json, parseJson } from "./parse-json.ts";
 
 /** A number as Java's JSON library writes it: `1.0`, or `"NaN"` in quotes. */
@@ -47,12 +47,14 @@ function mapToJson(map: ReadonlyMap<unknown, unknown>, depth: number): string {
   return `[${entries.map((pair) => plainToJson(pair, depth + 1)).join(",")}]`;
 }
 
-/** Converts parsed JSON to data without a schema. Integers become bigints, which wrap at 64 bits as in Java; all other numbers stay numbers. */
-export function jsonToPlain(json: Json | undefined, depth = 0): unknown {
+/** Converts parsed JSON to data without a schema. Integers become bigints; all other numbers stay numbers. */
+function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unknown {
   switch (typeof json) {
     case "number":
       return Number.isInteger(json) ? BigInt(json) : json;
     case "bigint":
+      if (isStrict && BigInt.asIntN(64, json) !== json)
+        throw new DataError(`the integer ${String(json).slice(0, 60)} has more than 64 bits; write it as a string`);
       return BigInt.asIntN(64, json);
     case "object":
       break;
@@ -62,13 +64,16 @@ export function jsonToPlain(json: Json | undefined, depth = 0): unknown {
   if (json === null) return null;
   if (json instanceof Decimal) return json.toNumber();
   if (depth > jsonDepthMax) throw new DataError(`the JSON is nested in more than ${jsonDepthMax} levels`);
-  if (Array.isArray(json)) return json.map((each) => jsonToPlain(each, depth + 1));
-  const fields: Fields = {};
-  for (const [name, value] of Object.entries(json)) setField(fields, name, jsonToPlain(value, depth + 1));
+  if (Array.isArray(json)) return json.map((each) => jsonToPlain(each, isStrict, depth + 1));
+  const fields: Fields = { ...json };
+  for (const name in fields) {
+    const value = fields[name] as Json;
+    if (typeof value !== "string") fields[name] = jsonToPlain(value, isStrict, depth + 1);
+  }
   return fields;
 }
 
-/** Reads JSON as data without a schema. Throws a DataError if the text is not JSON. */
-export function plainFromJson(text: string): unknown {
-  return jsonToPlain(parseJson(text));
+/** Reads JSON as data without a schema. Throws a DataError if the text is not JSON. Without `isStrict`, integers wrap at 64 bits as in Java. */
+export function plainFromJson(text: string, isStrict = true): unknown {
+  return jsonToPlain(parseJson(text), isStrict);
 }

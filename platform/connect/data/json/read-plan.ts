@@ -1,5 +1,5 @@
-// Reads JSON as data with a schema. As in Java's converter, a number that is too large for its type, or a text in place of a number, is no error: 300 becomes
-// 44 as an int8, and "5" becomes 0.
+// Reads JSON as data with a schema. Without the option `isStrict` or `isExact`, values are coerced as by Java's converter:
+// 300 becomes 44 as an int8, and "5" becomes 0.
 
 import { Decimal, dayMs } from "@blumfeld/core/java";
 import { keepingCapturedNulls } from "../changed-schema.ts";
@@ -28,7 +28,9 @@ export function jsonReader(schema: Schema, options: JsonOptions): JsonReader {
 function nullable(schema: Schema, options: JsonOptions, depth: number): JsonReader {
   if (depth > schemaDepthMax) throw new DataError(`the schema is nested in more than ${schemaDepthMax} levels`);
   const read =
-    options.isExact === true ? exactReader(schema, readerOf(schema, options, depth)) : readerOf(schema, options, depth);
+    options.isExact || options.isStrict
+      ? exactReader(schema, readerOf(schema, options, depth))
+      : readerOf(schema, options, depth);
   const { defaultValue, isOptional } = schema;
   if (defaultValue !== undefined && options.isExact === true && !options.isNullReplaced)
     return (json) =>
@@ -43,7 +45,7 @@ function nullable(schema: Schema, options: JsonOptions, depth: number): JsonRead
   };
 }
 
-/** Refuses what `read` would change. The JSON must have been parsed exactly. */
+/** Refuses what `read` would change. */
 function exactReader(schema: Schema, read: JsonReader): JsonReader {
   const { type } = schema;
   const checked =
@@ -57,10 +59,13 @@ function exactReader(schema: Schema, read: JsonReader): JsonReader {
   const isNumber = (json: unknown): boolean =>
     typeof json === "number" || typeof json === "bigint" || json instanceof Decimal;
   if (type.startsWith("float")) return checked((json) => isNumber(json) || nonFinite.has(json));
-  return checked((json) => {
+  return (json) => {
     const whole = read(json) as number | bigint;
-    return typeof json === "bigint" ? BigInt(whole) === json : isNumber(json) && float64Of(json) === Number(whole);
-  });
+    if (whole === json) return whole;
+    const fits =
+      typeof json === "bigint" ? BigInt(whole) === json : isNumber(json) && float64Of(json) === Number(whole);
+    return fits ? whole : misfit(`a value of the type ${type}`, json);
+  };
 }
 
 function readerOf(schema: Schema, options: JsonOptions, depth: number): JsonReader {
@@ -204,7 +209,12 @@ function structReader(schema: Schema, options: JsonOptions, depth: number): Json
     if (!isObject(json)) return misfit("an object, because the schema is a struct", json);
     const struct: Fields = {};
     for (const { find, isRequired, name, read, type } of fields) {
-      const value = read(find(json));
+      let value: unknown;
+      try {
+        value = read(find(json));
+      } catch (error) {
+        throw error instanceof DataError ? new DataError(`${error.message}, in the field ${name}`) : error;
+      }
       if (value === null && isRequired)
         throw new DataError(`the field ${name} is not of type ${type}, and is not optional`);
       if (name === "__proto__") setField(struct, name, value);
