@@ -40,12 +40,15 @@ const quiet = { debug() {}, info() {}, warn() {}, error() {} };
 export class S3Connection {
   readonly place: string;
   private readonly at: S3Place;
+  private readonly isLean: boolean;
   private opened: Promise<{ readonly library: S3Library; readonly client: S3Client }> | null = null;
   /** The abort controllers of the running operations, one for each. */
   private readonly underWay = new Set<AbortController>();
   private isClosed = false;
 
-  constructor(at: S3Place) {
+  /** `isLean`: whether to use `leanAgents`. Then pass each chunk of a body to `freeChunk`. */
+  constructor(at: S3Place, isLean = false) {
+    this.isLean = isLean;
     this.at = at;
     this.place = `s3://${at.bucket}/${at.prefix}`;
   }
@@ -58,7 +61,8 @@ export class S3Connection {
     // Without this variable the S3 library would tell the operator to upgrade Node.js for the library's next versions. The installed version is pinned, and
     // works.
     process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED ??= "true";
-    this.opened ??= import("@aws-sdk/client-s3").then((loaded) => {
+    this.opened ??= import("@aws-sdk/client-s3").then(async (loaded) => {
+      const agents = this.isLean && (await import("./lean-reads.ts")).leanAgents();
       // If this code is part of a bundle, the import may have only a default export, which contains the S3 library.
       const library = "S3Client" in loaded ? loaded : (loaded as { readonly default: S3Library }).default;
       const { credentials, endpoint, isPathStyle, region } = this.at;
@@ -75,7 +79,7 @@ export class S3Connection {
         // Do not add checksums: records have their own, and older servers refuse requests with the checksums of the S3 library.
         requestChecksumCalculation: "WHEN_REQUIRED",
         responseChecksumValidation: "WHEN_REQUIRED",
-        requestHandler: { connectionTimeout: connectMsMax, socketTimeout: silentMsMax },
+        requestHandler: { connectionTimeout: connectMsMax, socketTimeout: silentMsMax, ...agents },
       });
       return { library, client };
     });

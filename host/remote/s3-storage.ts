@@ -17,7 +17,7 @@ export class S3Storage implements RemoteStorage {
   private readonly connection: S3Connection;
 
   constructor(at: S3Place) {
-    this.connection = new S3Connection(at);
+    this.connection = new S3Connection(at, true);
     this.place = this.connection.place;
   }
 
@@ -86,6 +86,7 @@ export class S3Storage implements RemoteStorage {
 
   read(key: string, target: Buffer, position: number, signal?: AbortSignal): Promise<number> {
     return this.connection.run("read", key, async ({ client, library, stop }) => {
+      const { freeChunk } = await import("./lean-reads.ts");
       signal?.throwIfAborted();
       const forget = signal && onAbort(signal, () => stop.abort(signal.reason));
       const Range = `bytes=${position}-${position + target.length - 1}`;
@@ -100,6 +101,7 @@ export class S3Storage implements RemoteStorage {
             `${this.place}${key}: the storage returned more than the ${target.length} bytes that were requested`,
           );
         at += (chunk as Buffer).copy(target, at);
+        freeChunk(chunk);
       }
       forget?.();
       return at;
@@ -108,6 +110,7 @@ export class S3Storage implements RemoteStorage {
 
   readWhole(key: string, bytesMax: number): Promise<Buffer> {
     return this.connection.run("read", key, async ({ client, library, stop }) => {
+      const { freeChunk } = await import("./lean-reads.ts");
       const { Body } = await client.send(new library.GetObjectCommand(this.connection.named(key)), {
         abortSignal: stop.signal,
       });
@@ -116,7 +119,8 @@ export class S3Storage implements RemoteStorage {
       for await (const chunk of Body as Readable) {
         bytes += (chunk as Buffer).length;
         if (bytes > bytesMax) throw new RemoteStorageError(`${this.place}${key} is larger than ${bytesMax} bytes`);
-        chunks.push(chunk as Buffer);
+        chunks.push(Buffer.from(chunk));
+        freeChunk(chunk);
       }
       return Buffer.concat(chunks);
     });

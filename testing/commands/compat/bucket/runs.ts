@@ -2,7 +2,7 @@
 import { fetchSeaweed } from "../connect/lake.ts";
 import type { ConnectRun } from "../connect/runs.ts";
 
-export const bucketRuns: readonly ConnectRun[] = ["kafka", "franz-go"].map((name) => ({
+export const bucketRuns: readonly ConnectRun[] = ["kafka", "kafka-tools", "franz-go"].map((name) => ({
   name: `bucket-${name}`,
   file: `../bucket/${name}.long`,
   needs: [fetchSeaweed],

@@ -1,8 +1,11 @@
 // SeaweedFS behind a proxy that makes it as slow as a cloud's store, counts requests, and can freeze.
+
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { Readable, Writable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
+import { freeChunk, leanAgents } from "@blumfeld/host/lean-reads";
 import { startLake } from "../connect/lake.ts";
 
 /** The least time until the response to such a request begins. */
@@ -14,23 +17,32 @@ export const bucketByDefault = {
   "blumfeld.replication.bucket.bytes.per.second.min": 0,
 };
 
+/** With `pipe`, collecting the garbage would take half a core from the brokers. */
+function pass(from: Readable, to: Writable): void {
+  from.on("data", (chunk: Buffer) => to.write(chunk, (error) => error ?? freeChunk(chunk))).on("end", () => to.end());
+}
+
 export async function startSlowBucket() {
   const lake = await startLake();
   const { settings } = lake;
   // The first write waits until the server has made its volumes.
   await lake.objects.put("first", Buffer.alloc(1024 * 1024));
+  const agent = leanAgents().httpAgent;
   const proxy = createServer((incoming, outgoing) => {
     const { headers, method, url } = incoming;
     if (bucket.isFrozen) return;
     const isCounted = method === "PUT" || method === "GET";
     if (isCounted && url!.includes("/transit/")) bucket.counts[method]++;
     const due = delay(isCounted ? latencyMs[method] : 0);
-    const passed = request(settings["store.url"]! + url, { method, headers }, (response) => {
+    const passed = request(settings["store.url"]! + url, { agent, method, headers }, (response) => {
       response.on("error", () => outgoing.destroy());
-      void due.then(() => response.pipe(outgoing.writeHead(response.statusCode!, response.headers)));
+      void due.then(() => pass(response, outgoing.writeHead(response.statusCode!, response.headers)));
     });
     outgoing.on("close", () => outgoing.writableFinished || passed.destroy());
-    incoming.pipe(passed.on("error", () => outgoing.destroy()));
+    pass(
+      incoming,
+      passed.on("error", () => outgoing.destroy()),
+    );
   }).listen(0, "127.0.0.1");
   await once(proxy, "listening");
   const bucket = {
@@ -48,6 +60,7 @@ export async function startSlowBucket() {
     },
     async [Symbol.asyncDispose](): Promise<void> {
       proxy.close().closeAllConnections();
+      agent.destroy();
       await lake[Symbol.asyncDispose]();
     },
   };
