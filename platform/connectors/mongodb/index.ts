@@ -3,7 +3,7 @@ import { type Config, defineSink, defineSource } from "@blumfeld/connect";
 import { sameTasks } from "../base/same-tasks.ts";
 import { defaultUri, uriPlaces, uriProblems } from "./base/settings.ts";
 import { cdcSettings, cdcUri } from "./cdc/settings.ts";
-import { sinkSettings } from "./sink/settings.ts";
+import { chainProblems, sinkSettings } from "./sink/settings.ts";
 import { sourceSettings } from "./source/settings.ts";
 
 const uriOf = (config: Config) => ["connection.uri", config["connection.uri"] ?? defaultUri] as const;
@@ -28,6 +28,16 @@ export const mongodbCdc = defineSource({
       problems.push({
         name: "skipped.operations",
         message: "skipped.operations is invalid; write none, or a list of c, u, d and t",
+      });
+    if (
+      settings
+        .get("field.exclude.list")
+        .split(",")
+        .some((entry) => entry.trim() !== "" && entry.split(".").length < 3)
+    )
+      problems.push({
+        name: "field.exclude.list",
+        message: "each entry of field.exclude.list must be database.collection.field",
       });
     return problems;
   },
@@ -59,7 +69,7 @@ export const mongoSink = defineSink({
   otherNames: ["com.mongodb.kafka.connect.MongoSinkConnector", "MongoSinkConnector"],
   version: "1.0.0",
   settings: sinkSettings,
-  validate: (_, config) => uriProblems(...uriOf(config)),
+  validate: (settings, config) => [...uriProblems(...uriOf(config)), ...chainProblems(settings)],
   places: (config) => uriPlaces(...uriOf(config)),
   start: () => sameTasks,
   startTask: async (context) => new (await import("./sink/task.ts")).MongoSinkTask(context),

@@ -181,3 +181,11 @@ export class Raw {
 function tagged(tag: string, text: string, { mode }: JsonStyle): string {
   return mode === "simplified" ? quoted(text) : `{"${tag}": ${quoted(text)}}`;
 }
+
+/** Makes a document of fields, or with the type 4 an array. */
+export function rawOf(fields: readonly (readonly [string, Raw])[], type = 3): Raw {
+  const parts = fields.flatMap(([name, value]) => [Buffer.of(value.type), Buffer.from(`${name}\0`), value.bytes]);
+  const bytes = Buffer.concat([Buffer.alloc(4), ...parts, Buffer.of(0)]);
+  bytes.writeInt32LE(bytes.length);
+  return new Raw(bytes, 0, type);
+}

@@ -1,4 +1,5 @@
 // Debezium's records and offsets for MongoDB's documents and change events.
+
 import {
   arrayOf,
   type Header,
@@ -15,6 +16,7 @@ import { adjustedName, type NameAdjustment, TopicNames } from "../../cdc/records
 import { type SnapshotMark, SourceBlock } from "../../cdc/records/source-block.ts";
 import type { Namespace } from "../base/follow.ts";
 import { type JsonStyle, type Raw, relaxed } from "../base/raw-document.ts";
+import { excludedPaths, inEvent, without } from "./excluded-fields.ts";
 import type { cdcSettings } from "./settings.ts";
 
 const compact: JsonStyle = { mode: "strict", comma: "," };
@@ -70,10 +72,15 @@ export class DocumentRecords {
   readonly #source: SourceBlock;
   readonly #headers: readonly Header[];
   readonly #adjustment: NameAdjustment;
-  readonly #formats = new Map<string, { topic: string; keySchema: Schema; valueSchema: Schema }>();
+  readonly #formats = new Map<
+    string,
+    { topic: string; keySchema: Schema; valueSchema: Schema; excluded: (readonly string[])[] }
+  >();
+  readonly #excludeList: string;
 
   constructor({ config, settings, task }: SourceTaskContext<typeof cdcSettings>) {
     this.names = new TopicNames(config, "mongodb");
+    this.#excludeList = settings.get("field.exclude.list");
     const { prefix } = this.names;
     this.partition = { server_id: prefix };
     const fields = {
@@ -96,7 +103,8 @@ export class DocumentRecords {
     sourceOffset: Position,
     snapshot: SnapshotMark = "false",
   ): SourceRecord {
-    const event = op === "r" ? undefined : raw;
+    const { excluded, keySchema, topic, valueSchema } = this.#format(namespace);
+    const event = op === "r" ? undefined : without(raw, excluded.flatMap(inEvent));
     const { i, t } = event?.get("clusterTime")?.timestamp ?? { t: 0, i: -1 };
     const own = {
       collection: namespace.coll,
@@ -109,7 +117,7 @@ export class DocumentRecords {
     const nowMs = BigInt(Date.now());
     const value = {
       before: event?.get("fullDocumentBeforeChange")?.json(compact) ?? null,
-      after: (event ? event.get("fullDocument") : raw)?.json(compact) ?? null,
+      after: (event ? event.get("fullDocument") : without(raw, excluded))?.json(compact) ?? null,
       updateDescription: update ? described(update) : null,
       source: this.#source.fill(own, {
         db: namespace.db,
@@ -122,7 +130,6 @@ export class DocumentRecords {
       transaction: null,
     };
     const key = { id: (event ? event.get("documentKey")! : raw).get("_id")?.json(compact) ?? "null" };
-    const { keySchema, topic, valueSchema } = this.#format(namespace);
     return {
       topic,
       partition: null,
@@ -154,6 +161,7 @@ export class DocumentRecords {
     };
     const format = {
       topic,
+      excluded: excludedPaths(this.#excludeList, { coll, db }),
       keySchema: struct({ id: text }, name("Key")),
       valueSchema: struct(fields, name("Envelope")),
     };

@@ -60,6 +60,7 @@ export const cdcSettings = definePluginSettings({
   "topic.delimiter": text(".", "What stands between the parts of a topic's name."),
   "schema.name.adjustment.mode": choice(["none", "avro", "avro_unicode"], "How schema names are made valid for Avro."),
   "extended.headers.enabled": flag(true, "Whether headers name the connector."),
+  "field.exclude.list": text("", "Fields that no record has, as database.collection.field."),
   ...otherOptions({
     renamed: {
       "mongodb.name": "topic.prefix",
@@ -67,13 +68,15 @@ export const cdcSettings = definePluginSettings({
       "database.whitelist": "database.include.list",
       "database.blacklist": "database.exclude.list",
       "collection.whitelist": "collection.include.list",
+      "field.blacklist": "field.exclude.list",
       "collection.blacklist": "collection.exclude.list",
     },
     refused: {
       "mongodb.ssl.*": [pemFiles, "PKCS12"],
       "mongodb.authentication.class": [noJava, "DefaultMongoDbAuthProvider"],
       "mongodb.members.auto.discover": ["write directConnection=true in the connection string", "true"],
-      "field.*": ["use the transforms ExtractNewDocumentState and ReplaceField", "none"],
+      "field.renames": ["use the transforms ExtractNewDocumentState and ReplaceField"],
+      "field.name.adjustment.mode": ["use the transform ReplaceField", "none"],
       "filters.match.mode": ["write regular expressions", "regex"],
       "capture.start.op.time": ["set the connector's offsets", "-1"],
       "cursor.pipeline.order": ["remove it; your stages come last", "internal_first"],

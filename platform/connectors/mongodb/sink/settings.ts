@@ -1,11 +1,19 @@
 // The settings of MongoDB's own sink connector.
-import { type Config, definePluginSettings, pluginSetting } from "@blumfeld/connect";
+import {
+  type Config,
+  type ConfigProblem,
+  definePluginSettings,
+  pluginSetting,
+  type SettingsOf,
+} from "@blumfeld/connect";
 import { high, otherOptions, parseSettings, required, string } from "@blumfeld/core/settings";
 import { choice, count, flag, refusedByBoth, text, uriSetting } from "../base/settings.ts";
 
 const classes = (folder: string, names: string) =>
   names.split(" ").map((name) => `com.mongodb.kafka.connect.sink.${folder}.${name}`);
-const replaceField = "use the transform ReplaceField";
+const projections = ["none", "AllowList", "BlockList", "WhiteList", "BlackList"];
+const processor =
+  /\.(DocumentIdAdder|KafkaMetaAdder|RenameBy(Mapping|RegExp)|(Allow|Block)List(Key|Value)Projector|(White|Black)list(Key|Value)Projector)$/;
 
 export const sinkSettings = definePluginSettings({
   "connection.uri": uriSetting,
@@ -14,7 +22,7 @@ export const sinkSettings = definePluginSettings({
   "document.id.strategy": choice(
     classes(
       "processor.id.strategy",
-      "BsonOidStrategy FullKeyStrategy KafkaMetaDataStrategy ProvidedInKeyStrategy ProvidedInValueStrategy UuidStrategy",
+      "BsonOidStrategy FullKeyStrategy KafkaMetaDataStrategy PartialKeyStrategy PartialValueStrategy ProvidedInKeyStrategy ProvidedInValueStrategy UuidStrategy",
     ),
     "Where a document's _id comes from.",
   ),
@@ -22,7 +30,7 @@ export const sinkSettings = definePluginSettings({
   "writemodel.strategy": choice(
     classes(
       "writemodel.strategy",
-      "DefaultWriteModelStrategy ReplaceOneDefaultStrategy InsertOneDefaultStrategy UpdateOneDefaultStrategy UpdateOneTimestampsStrategy ReplaceOneBusinessKeyStrategy",
+      "DefaultWriteModelStrategy ReplaceOneDefaultStrategy InsertOneDefaultStrategy UpdateOneDefaultStrategy UpdateOneTimestampsStrategy ReplaceOneBusinessKeyStrategy UpdateOneBusinessKeyTimestampStrategy",
     ),
     "How a document is written.",
   ),
@@ -37,17 +45,31 @@ export const sinkSettings = definePluginSettings({
     ],
     "The kind of change events that the records are.",
   ),
+  "delete.writemodel.strategy": choice(
+    classes("writemodel.strategy", "DeleteOneDefaultStrategy DeleteOneBusinessKeyStrategy"),
+    "How a tombstone finds its document.",
+  ),
+  "post.processor.chain": text("", "The classes that change each document, in their order."),
+  "key.projection.type": choice(projections, "Whether key.projection.list names the fields that stay, or that go."),
+  "key.projection.list": text("", "Paths of the key's fields."),
+  "value.projection.type": choice(projections, "Whether value.projection.list names the fields that stay, or that go."),
+  "value.projection.list": text("", "Paths of the value's fields."),
+  "document.id.strategy.partial.key.projection.type": choice(["", ...projections], "The same for PartialKeyStrategy."),
+  "document.id.strategy.partial.key.projection.list": text("", "Paths for PartialKeyStrategy."),
+  "document.id.strategy.partial.value.projection.type": choice(
+    ["", ...projections],
+    "The same for PartialValueStrategy.",
+  ),
+  "document.id.strategy.partial.value.projection.list": text("", "Paths for PartialValueStrategy."),
+  "field.renamer.mapping": text("[]", "For RenameByMapping: a JSON array of objects with oldName and newName."),
+  "field.renamer.regexp": text("[]", "For RenameByRegExp: a JSON array of objects with regexp, pattern and replace."),
   "max.batch.size": count(0, "How many writes are sent at a time; 0 for all of a poll."),
   ...otherOptions({
     readElsewhere: { "topic.override.*": "settingsOfTopic", "topics*": "the worker", "errors.*": "the worker" },
     refused: {
       ...refusedByBoth,
       "topic.override.*.connection.uri": ["create a connector for each deployment"],
-      "post.processor.chain": [replaceField, (value) => /^[\w.]*DocumentIdAdder$/.test(value)],
-      "*.projection.*": ["use the transforms ReplaceField and ValueToKey", "none"],
-      "field.renamer.*": [replaceField, "[]"],
       "document.id.strategy.uuid.format": ["remove it; UUIDs are strings", "string"],
-      "delete.writemodel.strategy": ["delete by _id", "DeleteOneDefaultStrategy"],
       "namespace.mapper*": [
         "choose the collection with a transform that sets the topic",
         "DefaultNamespaceMapper",
@@ -65,6 +87,39 @@ export const sinkSettings = definePluginSettings({
   }),
 });
 
+export const chainOf = (text: string): string[] =>
+  text
+    .split(",")
+    .map((name) => name.trim())
+    .filter(Boolean);
+
+/** The original ignores a projection or a renamer whose class is not in the chain, and writes all fields. */
+export function chainProblems(settings: SettingsOf<typeof sinkSettings>): ConfigProblem[] {
+  const name = "post.processor.chain";
+  const [chain, strategy] = [settings.get(name), settings.get("document.id.strategy").toLowerCase()];
+  const complaints = chainOf(chain)
+    .filter((one) => !processor.test(one))
+    .map((one) => `has the unknown class ${one}`);
+  if (settings.get("change.data.capture.handler") && /Projector|Rename|Meta/.test(chain))
+    complaints.push("does not work on change events; remove it or change.data.capture.handler");
+  for (const part of ["key", "value"] as const) {
+    const type = settings.get(`${part}.projection.type`).toLowerCase();
+    const isPartial = strategy.includes(`partial${part}`);
+    const has = (kind: string): boolean => chain.toLowerCase().includes(`${kind}${part}projector`);
+    if (has("") ? !has(type) : type !== "none" && !isPartial)
+      complaints.push(`needs the projector that ${part}.projection.type=${type} names`);
+    if (isPartial && /none/i.test(settings.get(`document.id.strategy.partial.${part}.projection.type`) || type))
+      complaints.push(`makes ids of a projection; set document.id.strategy.partial.${part}.projection.type`);
+  }
+  for (const [kind, renamer] of [
+    ["mapping", "RenameByMapping"],
+    ["regexp", "RenameByRegExp"],
+  ] as const)
+    if (settings.get(`field.renamer.${kind}`).includes("{") && !chain.includes(renamer))
+      complaints.push(`needs the class ${renamer} for field.renamer.${kind}`);
+  return complaints.map((complaint) => ({ name, message: `${name} ${complaint}` }));
+}
+
 /** The settings with those of `topic.override.TOPIC.`. */
 export function settingsOfTopic(config: Config, topic: string) {
   const prefix = `topic.override.${topic}.`;
@@ -72,8 +127,9 @@ export function settingsOfTopic(config: Config, topic: string) {
     .filter(([name]) => name.startsWith(prefix))
     .map(([name, value]) => [name.slice(prefix.length), value]);
   const outcome = parseSettings(sinkSettings, { ...config, ...Object.fromEntries(own) });
-  if (!outcome.ok)
-    throw new Error(`for the topic ${topic}: ${outcome.problems.map(({ message }) => message).join("; ")}`);
+  const problems = outcome.ok ? chainProblems(outcome.settings) : outcome.problems;
+  if (!outcome.ok || problems.length > 0)
+    throw new Error(`for the topic ${topic}: ${problems.map(({ message }) => message).join("; ")}`);
   const { settings } = outcome;
   if (settings.get("delete.on.null.values") && !/KeyStrategy$/i.test(settings.get("document.id.strategy")))
     throw new Error(

@@ -1,16 +1,22 @@
 // The task of the sink. When `put` returns, MongoDB has acknowledged every write.
 
 import { RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import { RecentMap } from "@blumfeld/core/base";
 import { BSON, MongoClient, MongoServerError } from "mongodb";
 import { refuse } from "../../base/records.ts";
 import { defaultUri } from "../base/settings.ts";
 import { isTransient } from "../base/transient.ts";
 import { settingsOfTopic, type sinkSettings } from "./settings.ts";
-import { type Write, writesOf } from "./writes.ts";
+import { type Write, writePlanner } from "./writes.ts";
 
 const commandBytesMax = 16 * 1024 * 1024;
 const statementsMax = 1000;
 const listNames = { insert: "documents", update: "updates", delete: "deletes" };
+
+interface Plan {
+  readonly settings: Batch["settings"];
+  readonly writesOf: (record: SinkRecord) => Write[];
+}
 
 interface Batch {
   readonly topic: string;
@@ -25,6 +31,7 @@ export class MongoSinkTask implements SinkTask {
   readonly #client: MongoClient;
   /** What is left of a `put` that will be repeated. Generated ids then stay the same. */
   readonly #unwritten = new WeakMap<readonly SinkRecord[], Batch[]>();
+  readonly #plans = new RecentMap<string, Plan>(1000);
 
   constructor(context: SinkTaskContext<typeof sinkSettings>) {
     this.#context = context;
@@ -46,15 +53,24 @@ export class MongoSinkTask implements SinkTask {
     return this.#client.close();
   }
 
+  #planOf(topic: string): Plan {
+    const known = this.#plans.get(topic);
+    if (known !== undefined) return known;
+    const settings = settingsOfTopic(this.#context.config, topic);
+    const plan = { settings, writesOf: writePlanner(settings) };
+    this.#plans.set(topic, plan);
+    return plan;
+  }
+
   async #batchesOf(records: readonly SinkRecord[]): Promise<Batch[]> {
     const batches: Batch[] = [];
     for (const record of records) {
       const { topic } = record;
       let last = batches.at(-1);
-      const settings = last?.topic === topic ? last.settings : settingsOfTopic(this.#context.config, topic);
+      const { settings, writesOf } = this.#planOf(topic);
       const itemsMax = Math.min(settings.get("max.batch.size") || statementsMax, statementsMax);
       try {
-        for (const { command, statement } of writesOf(record, settings)) {
+        for (const { command, statement } of writesOf(record)) {
           const bytes = BSON.serialize(statement).length;
           if (bytes > commandBytesMax)
             throw new RangeError(`the document has ${bytes} bytes and may have ${commandBytesMax}; remove fields`);

@@ -13,8 +13,12 @@ export const sourceSettings = definePluginSettings({
   "topic.prefix": text("", "What stands before database.collection in a topic's name."),
   "topic.suffix": text("", "What stands after it."),
   "topic.separator": text(".", "What stands between the parts of a topic's name."),
-  "output.format.key": choice(["json", "bson"], "The format of keys."),
-  "output.format.value": choice(["json", "bson"], "The format of values."),
+  "output.format.key": choice(["json", "bson", "schema"], "The format of keys."),
+  "output.format.value": choice(["json", "bson", "schema"], "The format of values."),
+  "output.schema.key": text("", "For the format schema: the Avro schema of keys. Empty: the event's _id."),
+  "output.schema.value": text("", "The Avro schema of values. Empty: an event, with its documents as JSON."),
+  "output.schema.infer.value": flag(false, "Whether each value gets the schema that fits it instead."),
+  "topic.namespace.map": text("", "A JSON object with the topic for database.collection, for a database, or for *."),
   "output.json.formatter": choice(
     ["Default", "Extended", "Simplified"].map((name) => `com.mongodb.kafka.connect.source.json.formatter.${name}Json`),
     "How JSON shows the types of BSON.",
@@ -47,9 +51,7 @@ export const sourceSettings = definePluginSettings({
     },
     refused: {
       ...refusedByBoth,
-      "output.schema.*": ["for structs, use MongoDbConnector with the transform ExtractNewDocumentState", "false"],
       "topic.mapper": ["use the transform RegexRouter", "DefaultTopicMapper"],
-      "topic.namespace.map": ["use the transform RegexRouter"],
       collation: ["match with $regex in pipeline"],
       "startup.mode.timestamp.*": ["set the connector's offsets"],
       "*copy.existing.allow.disk.use": ["set allowDiskUseByDefault on the server", "true"],
@@ -57,7 +59,7 @@ export const sourceSettings = definePluginSettings({
     readElsewhere: { "errors.tolerance": "the worker", "errors.log.enable": "the worker" },
     withoutEffect: {
       provider: "it only labels connections",
-      "errors.deadletterqueue.topic.name": "every event can be written as JSON or BSON",
+      "errors.deadletterqueue.topic.name": "an event that does not fit its schema fails the task",
       "batch.size": "poll.max.batch.size sets the size of batches",
       "*copy.existing.max.threads": "collections are copied one after the other",
       "*copy.existing.queue.size": "the task reads one batch ahead",

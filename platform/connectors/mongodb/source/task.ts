@@ -1,37 +1,65 @@
 // The task of MongoDB's own source connector, whose records are change events as the server sends them.
+import { isDeepStrictEqual } from "node:util";
 import {
   javaRegExp,
   type Position,
+  type SchemaAndValue,
   type SourceRecord,
   type SourceTask,
   type SourceTaskContext,
   schemaOf,
 } from "@blumfeld/connect";
+import { registeredData } from "@blumfeld/connect/registered-data";
 import { MongoClient } from "mongodb";
-import { pipelineOf } from "../base/documents.ts";
+import { documentOf, pipelineOf } from "../base/documents.ts";
 import { Follower, type FollowPlan } from "../base/follow.ts";
-import { type JsonStyle, Raw } from "../base/raw-document.ts";
+import { type JsonStyle, type Raw, rawOf } from "../base/raw-document.ts";
 import { defaultUri, uriParts } from "../base/settings.ts";
 import { images, type sourceSettings } from "./settings.ts";
+import { dataOf, defaultSchemas, inferred } from "./structs.ts";
 
 type Context = SourceTaskContext<typeof sourceSettings>;
 const [text, bytes] = [schemaOf("string"), schemaOf("bytes")];
 const offsetOf = (token: string) => ({ _id: `{"_data": "${token}"}` });
 
-/** Returns the document `{_id: id}`. */
-function withId(id: Raw): Raw {
-  const document = Buffer.concat([Buffer.of(0, 0, 0, 0, id.type), Buffer.from("_id\0"), id.bytes, Buffer.of(0)]);
-  document.writeInt32LE(document.length);
-  return new Raw(document);
+function formatOf({ settings }: Context, part: "key" | "value", style: JsonStyle): (document: Raw) => SchemaAndValue {
+  const [format, avro] = [settings.get(`output.format.${part}`).toLowerCase(), settings.get(`output.schema.${part}`)];
+  const infers = part === "value" && settings.get("output.schema.infer.value");
+  if (format !== "schema" && (avro || infers)) throw new Error(`an output schema needs output.format.${part}=schema`);
+  if (format === "bson") return (document) => ({ schema: bytes, value: document.bytes });
+  if (format === "json") return (document) => ({ schema: text, value: document.json(style) });
+  if (part === "value" && !avro && !infers && settings.get("publish.full.document.only"))
+    throw new Error("documents do not have the schema of events; set output.schema.value or output.schema.infer.value");
+  let schema = avro ? registeredData("AVRO", avro, []).schemaOf(null)! : defaultSchemas[part];
+  return (document) => {
+    // Converters remember schemas by their identity.
+    const own = infers ? inferred([document]) : schema;
+    if (!isDeepStrictEqual(own, schema)) schema = own;
+    return { schema, value: dataOf(document, schema, style) };
+  };
 }
 
-function recordMaker({ settings }: Context, sourcePartition: Position) {
+/** Returns the function that gives the parts of a topic's name between its prefix and its suffix. */
+function namespaceMapper(json: string): (db?: string, coll?: string) => unknown[] {
+  const map = documentOf(json || "{}", "topic.namespace.map");
+  if ([...map].some(([name, topic]) => name.startsWith("/") || typeof topic !== "string"))
+    throw new Error("topic.namespace.map takes only names and strings; for a pattern, use the transform RegexRouter");
+  return (db = "", coll = "") => {
+    if (map.has(`${db}.${coll}`)) return [map.get(`${db}.${coll}`)];
+    return map.has("*") && !map.has(db) ? [map.get("*")] : [map.get(db) ?? db, coll];
+  };
+}
+
+function recordMaker(context: Context, sourcePartition: Position) {
+  const { settings } = context;
   const formatter = /(extended|simplified)json$/.exec(settings.get("output.json.formatter").toLowerCase());
   const style = { mode: formatter?.[1] ?? "strict", comma: ", " } as JsonStyle;
-  const keySchema = /bson/i.test(settings.get("output.format.key")) ? bytes : text;
-  const valueSchema = /bson/i.test(settings.get("output.format.value")) ? bytes : text;
+  const [asKey, asValue] = [formatOf(context, "key", style), formatOf(context, "value", style)];
+  const mapped = namespaceMapper(settings.get("topic.namespace.map"));
   const isDocumentOnly = settings.get("publish.full.document.only");
   const hasTombstones = isDocumentOnly && settings.get("publish.full.document.only.tombstone.on.delete");
+  // The schema of a key selects fields of the whole event.
+  const isKeyOfEvent = /schema/i.test(settings.get("output.format.key"));
   const hasDocumentKey = settings.get("change.stream.document.key.as.key");
   return (event: Raw, sourceOffset: Position): SourceRecord[] => {
     const [ns, value] = [event.get("ns"), isDocumentOnly ? event.get("fullDocument") : event];
@@ -39,20 +67,22 @@ function recordMaker({ settings }: Context, sourcePartition: Position) {
     if (ns === undefined) throw new Error("an event has no field ns, which names its topic; keep ns in pipeline");
     const parts = [
       settings.get("topic.prefix"),
-      ns.get("db")?.text,
-      ns.get("coll")?.text,
+      ...mapped(ns.get("db")?.text, ns.get("coll")?.text),
       settings.get("topic.suffix"),
     ];
-    const key = (hasDocumentKey && event.get("documentKey")) || withId(event.get("_id")!);
+    const key = asKey(
+      isKeyOfEvent ? event : (hasDocumentKey && event.get("documentKey")) || rawOf([["_id", event.get("_id")!]]),
+    );
+    const data = value && asValue(value);
     return [
       {
         topic: parts.filter(Boolean).join(settings.get("topic.separator")),
         partition: null,
         timestamp: null,
-        keySchema,
-        key: keySchema === text ? key.json(style) : key.bytes,
-        valueSchema: value ? valueSchema : null,
-        value: (valueSchema === text ? value?.json(style) : value?.bytes) ?? null,
+        keySchema: key.schema,
+        key: key.value,
+        valueSchema: data?.schema ?? null,
+        value: data?.value ?? null,
         headers: [],
         sourcePartition,
         sourceOffset,

@@ -128,6 +128,15 @@ test("records and written documents equal those of the Java connectors", async (
       "transforms.t.delete.tombstone.handling.mode": "rewrite",
     },
     events: source("shop"),
+    excluded: { ...debezium("shop"), "field.exclude.list": "shop.items.at,*.it*.rows.a,shop.items.nested.a.b" },
+    structs: { ...source("shop"), "output.format.key": "schema", "output.format.value": "schema" },
+    inferred: {
+      ...source("shop"),
+      "output.format.value": "schema",
+      "output.schema.infer.value": "true",
+      "publish.full.document.only": "true",
+    },
+    mapped: { ...source("shop"), "topic.prefix": "", "topic.namespace.map": '{"shop": "mapped.shop", "*": "other"}' },
     extended: formatted("Extended"),
     simple: {
       ...formatted("Simplified"),
@@ -135,8 +144,41 @@ test("records and written documents equal those of the Java connectors", async (
       "publish.full.document.only.tombstone.on.delete": "true",
     },
   };
+  const chain = (names: string) =>
+    names
+      .split(" ")
+      .map((name) => `${own}.sink.processor.${name}`)
+      .join();
+  const processed = {
+    allowed: {
+      "post.processor.chain": chain("AllowListValueProjector"),
+      "value.projection.type": "AllowList",
+      "value.projection.list": "_id,text,rows.a,nested.*",
+    },
+    renamed: {
+      "post.processor.chain": chain(
+        "BlockListValueProjector field.renaming.RenameByMapping field.renaming.RenameByRegExp",
+      ),
+      "value.projection.type": "BlockList",
+      "value.projection.list": "text,rows.a",
+      "field.renamer.mapping": '[{"oldName": "value.nested.a", "newName": "z"}]',
+      "field.renamer.regexp": '[{"regexp": "value.m.*", "pattern": "(o)", "replace": "$1$1"}]',
+    },
+    partial: {
+      "document.id.strategy": chain("id.strategy.PartialValueStrategy"),
+      "document.id.strategy.overwrite.existing": "true",
+      "document.id.strategy.partial.value.projection.type": "AllowList",
+      "document.id.strategy.partial.value.projection.list": "_id,yes",
+    },
+  };
   const all = (db: string) => ({
     ...sources,
+    ...Object.fromEntries(
+      Object.entries(processed).map(([name, config]) => [
+        name,
+        { ...sink(db, "inferred.shop.items"), collection: name, ...config },
+      ]),
+    ),
     a: sink(db, "events.shop.items", "mongodb"),
     // The original fails at a tombstone unless it deletes or tolerates it. Ours skips it.
     b: { ...sink(db, "flat.shop.items"), "errors.tolerance": "all" },
@@ -162,10 +204,13 @@ test("records and written documents equal those of the Java connectors", async (
   await arrived("finished");
   for (const topic of topics)
     expect.soft(await recordsOf(ours.bootstrap, topic), topic).toEqual(await recordsOf(theirs.bootstrap, topic));
-  for (const name of ["events.shop.items", "flat.shop.items"]) {
+  for (const name of ["events.shop.items", "flat.shop.items", ...Object.keys(processed)]) {
     for (const db of ["ours", "theirs"])
       await expect
-        .poll(() => collection(db, name).countDocuments({ _id: 5 }), { ...patience, message: `${db}.${name}` })
+        .poll(() => collection(db, name).countDocuments({ $or: [{ _id: 5 }, { finished: true }] }), {
+          ...patience,
+          message: `${db}.${name}`,
+        })
         .toBe(1);
     expect.soft(await contents("ours", name), name).toEqual(await contents("theirs", name));
   }
