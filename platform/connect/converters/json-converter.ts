@@ -13,7 +13,7 @@ import { DataError } from "../data/data-error.ts";
 import { NormalJson } from "../data/json/normal-json.ts";
 import type { JsonOptions } from "../data/json/options.ts";
 import { parseExactly, parseLoosely } from "../data/json/parse-json.ts";
-import { plainFromJson, plainToJson } from "../data/json/plain-json.ts";
+import { plainToJson, readPlain } from "../data/json/plain-json.ts";
 import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-plan.ts";
 import { schemaFromText, schemaToJson } from "../data/json/schema-json.ts";
 import { UnparsedJson } from "../data/json/unparsed-json.ts";
@@ -109,7 +109,7 @@ function withoutSchemas(options: JsonOptions): RunningConverter {
     },
     toData(bytes) {
       const text = bytes === null ? "" : decodeUtf8(bytes);
-      return { schema: null, value: text.trim() === "" ? null : plainFromJson(text, options.isStrict) };
+      return { schema: null, value: text.trim() === "" ? null : readPlain(text, options.isStrict) };
     },
     toUnparsedJson(bytes) {
       const length = normalJson.lengthOf(bytes);

@@ -4,7 +4,7 @@ import type { SchemaAndValue } from "../api/conversion.ts";
 import { DataError } from "../data/data-error.ts";
 import type { JsonOptions } from "../data/json/options.ts";
 import { endOfJson, type Json, parseExactly, parseLoosely } from "../data/json/parse-json.ts";
-import { plainFromJson } from "../data/json/plain-json.ts";
+import { readPlain } from "../data/json/plain-json.ts";
 import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-plan.ts";
 import { schemaFromJson } from "../data/json/schema-json.ts";
 import type { Schema } from "../data/schema.ts";
@@ -106,7 +106,7 @@ export class EnvelopeReader {
         'the JSON has to be an object with exactly the fields "schema" and "payload"; for JSON without schemas set schemas.enable=false',
       );
     if (envelope.schema === null) {
-      const { payload } = plainFromJson(text, this.#options.isStrict) as { readonly payload: unknown };
+      const { payload } = readPlain(text, this.#options.isStrict) as { readonly payload: unknown };
       return { schema: null, value: payload };
     }
     const known = isLoose ? this.#schemaOf(envelope.schema!, text) : this.#prepare(envelope.schema!);

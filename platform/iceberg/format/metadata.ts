@@ -102,6 +102,10 @@ export function readMetadata(json: unknown): TableMetadata {
     throw new TableProblem("this is not the metadata of an Iceberg table: it lacks format-version or location");
   const metadata: TableMetadata = { ...blankMetadata, ...given };
   const current = metadata["current-snapshot-id"]!;
+  if (typeof current === "number" && !Number.isSafeInteger(current))
+    throw new TableProblem(
+      `the snapshot id ${current} is not written as an integer; use the file as its writer left it`,
+    );
   if (current === -1 || refOf(metadata, "main") !== undefined) return metadata;
   return { ...metadata, refs: { ...metadata.refs, main: { "snapshot-id": current, type: "branch" } } };
 }

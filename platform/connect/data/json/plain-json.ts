@@ -73,7 +73,8 @@ function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unkn
   return fields;
 }
 
-/** Reads JSON as data without a schema. Throws a DataError if the text is not JSON. Without `isStrict`, integers wrap at 64 bits as in Java. */
-export function plainFromJson(text: string, isStrict = true): unknown {
-  return jsonToPlain(parseJson(text), isStrict);
-}
+/** Reads JSON as data without a schema. Throws a DataError if the text is not JSON, or an integer exceeds 64 bits. */
+export const plainFromJson = (text: string): unknown => readPlain(text, true);
+
+/** Without `isStrict`, such an integer wraps as in Java. */
+export const readPlain = (text: string, isStrict = false): unknown => jsonToPlain(parseJson(text), isStrict);

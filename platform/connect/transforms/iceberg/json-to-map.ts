@@ -25,17 +25,22 @@ interface Typed {
 const optional = { isOptional: true };
 const optionalText = schemaOf("string", optional);
 const asText = (json: Json): string | null => (json === null || typeof json === "string" ? json : writeJson(json));
-const asMap = (json: JsonObject): Typed => ({
-  schema: mapOf(schemaOf("string"), schemaOf("string", { isOptional: [...json.values()].includes(null) }), optional),
+/** As in the original, the values of a map in a list are always optional. */
+const asMap = (json: JsonObject, isInList = false): Typed => ({
+  schema: mapOf(
+    schemaOf("string"),
+    schemaOf("string", { isOptional: isInList || [...json.values()].includes(null) }),
+    optional,
+  ),
   value: new Map([...json].map(([name, member]) => [name, asText(member)])),
 });
 
 /** Null for what shows no type. */
-function typed(json: Json): Typed | null {
+function typed(json: Json, isInList = false): Typed | null {
   if (json === null) return null;
-  if (isJsonObject(json)) return json.size === 0 ? null : asMap(json);
+  if (isJsonObject(json)) return json.size === 0 ? null : asMap(json, isInList);
   if (isJsonArray(json)) {
-    const items = json.map(typed);
+    const items = json.map((item) => typed(item, true));
     if (items.length === 0) return null;
     const isMixed = items.includes(null) || new Set(items.map((item) => JSON.stringify(item!.schema))).size > 1;
     return {
