@@ -1,5 +1,6 @@
 // npm run bench -- bucket: three brokers in three racks, and a store that takes 100 ms for a PUT and 50 ms for a GET.
 
+import { existsSync, statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Admin } from "@blumfeld/client";
 import { latencyMs, startSlowBucket } from "../../compat/bucket/slow-bucket.ts";
@@ -28,8 +29,14 @@ const wayMs = 250 + latencyMs.PUT + latencyMs.GET;
 /** With this many requests for each broker, the cluster gets 30 MB a second. */
 const [requestBytes, perSecond] = [250_000, 40];
 
+/** A real store does not wait for the brokers' disk. So this one keeps its files in memory, if there is room. */
+function storeFolder(memory = "/dev/shm"): string | undefined {
+  const room = existsSync(memory) ? statfsSync(memory) : { bavail: 0, bsize: 0 };
+  return room.bavail * room.bsize > 8e9 ? memory : undefined;
+}
+
 async function startStage(command: string | undefined) {
-  const bucket = await startSlowBucket();
+  const bucket = await startSlowBucket(storeFolder());
   const properties = { ...bucket.properties, "remote.log.manager.task.interval.ms": 1000 };
   const cluster = await BenchCluster.start("blumfeld", command, { hasRacks: true, properties });
   const admin = new Admin({ bootstrapServers: cluster.bootstrapServers });

@@ -8,9 +8,11 @@ import { bucketByDefault, startSlowBucket } from "./slow-bucket.ts";
 
 test("franz-go's own suite passes", { timeout: 1_700_000 }, async () => {
   await using bucket = await startSlowBucket();
+  // The suite's producers have as little as 5 KB in flight, so with a cloud's latency it would take hours.
+  bucket.latencyMs = { PUT: 10, GET: 5 };
   const cluster = await BenchCluster.start("blumfeld", undefined, {
     hasRacks: true,
-    properties: { ...bucket.properties, ...bucketByDefault },
+    properties: { ...bucket.properties, ...bucketByDefault, "blumfeld.replication.bucket.window.ms": 5 },
   });
   onTestFinished(() => cluster.stop());
   const env = {
@@ -19,13 +21,14 @@ test("franz-go's own suite passes", { timeout: 1_700_000 }, async () => {
     GOFLAGS: "-modcacherw",
     KGO_SEEDS: cluster.bootstrapServers,
     KGO_TEST_RF: "3",
+    KGO_TEST_RECORDS: "50000",
   };
   const args = [
     "test",
     "-v",
     "-vet=off",
     "-count=1",
-    "-parallel=16",
+    "-parallel=6",
     "-timeout=25m",
     "github.com/twmb/franz-go/pkg/kgo",
   ];
@@ -33,12 +36,8 @@ test("franz-go's own suite passes", { timeout: 1_700_000 }, async () => {
   process.stdout.write(
     `${output.match(/--- PASS/g)?.length} tests passed, with ${bucket.counts.GET} reads of the bucket\n`,
   );
-  expect(
-    code,
-    output
-      .match(/^.*(FAIL|_test\.go|panic).*$/gm)
-      ?.slice(-80)
-      .join("\n"),
-  ).toBe(0);
+  const failed = output.match(/(?<=--- FAIL: )\S+/g) ?? [];
+  const theirs = output.split(/^=== \w+ +/m).filter((part) => failed.some((name) => part.startsWith(`${name}\n`)));
+  expect(code, `${failed.join(", ")}\n${(theirs.join("") || output).slice(-8000)}`).toBe(0);
   expect(bucket.counts.GET).toBeGreaterThan(100);
 });

@@ -22,8 +22,9 @@ function pass(from: Readable, to: Writable): void {
   from.on("data", (chunk: Buffer) => to.write(chunk, (error) => error ?? freeChunk(chunk))).on("end", () => to.end());
 }
 
-export async function startSlowBucket() {
-  const lake = await startLake();
+/** `parent`: where the store has its files. */
+export async function startSlowBucket(parent?: string) {
+  const lake = await startLake(parent);
   const { settings } = lake;
   // The first write waits until the server has made its volumes.
   await lake.objects.put("first", Buffer.alloc(1024 * 1024));
@@ -33,7 +34,7 @@ export async function startSlowBucket() {
     if (bucket.isFrozen) return;
     const isCounted = method === "PUT" || method === "GET";
     if (isCounted && url!.includes("/transit/")) bucket.counts[method]++;
-    const due = delay(isCounted ? latencyMs[method] : 0);
+    const due = delay(isCounted ? bucket.latencyMs[method] : 0);
     const passed = request(settings["store.url"]! + url, { agent, method, headers }, (response) => {
       response.on("error", () => outgoing.destroy());
       void due.then(() => pass(response, outgoing.writeHead(response.statusCode!, response.headers)));
@@ -47,6 +48,7 @@ export async function startSlowBucket() {
   await once(proxy, "listening");
   const bucket = {
     isFrozen: false,
+    latencyMs,
     /** Of the objects for replication. */
     counts: { PUT: 0, GET: 0 },
     properties: {

@@ -35,9 +35,9 @@ export async function fetchLakeReaders(): Promise<string> {
   return join(folder, "venv", "bin", "python");
 }
 
-export async function startLake(): Promise<LakeServer> {
+export async function startLake(parent = tmpdir()): Promise<LakeServer> {
   const weed = await fetchSeaweed();
-  const folder = mkdtempSync(join(tmpdir(), "blumfeld-lake-"));
+  const folder = mkdtempSync(join(parent, "blumfeld-lake-"));
   const identity = { name: "test", credentials: [{ accessKey: keys.accessKeyId, secretKey: keys.secretAccessKey }] };
   const login = join(folder, "s3.json");
   writeFileSync(login, JSON.stringify({ identities: [{ ...identity, actions: ["Admin", "Read", "Write", "List"] }] }));
