@@ -1,14 +1,16 @@
 // npm run package [-- DIRECTORY]: builds the npm packages, each as a folder and a tarball, in DIRECTORY. Default dist/packages.
+
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { parseArgs } from "node:util";
 import { assemble } from "./assemble.ts";
 import { emitDeclarations } from "./declarations.ts";
 import { publishedEntries, publishedPackages } from "./packages.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
-const target = resolve(process.argv[2] ?? join(root, "dist", "packages"));
+const target = resolve(parseArgs({ allowPositionals: true }).positionals[0] ?? join(root, "dist", "packages"));
 mkdirSync(target, { recursive: true });
 const emission = emitDeclarations(root, publishedEntries());
 // The folders are relative to `target`, so that the shell that runs npm.cmd on Windows needs no quotes.

@@ -172,8 +172,9 @@ describe("nothing stays in memory of keys whose state has expired", () => {
     };
     addKeys(0);
     const before = usedBytes();
-    for (let round = 1; round <= 4; round++) addKeys(round * keyCount);
-    expect((usedBytes() - before) / (4 * keyCount)).toBeLessThan(20);
+    // Compiled code is on the heap too, and can grow by half a megabyte whatever the number of keys.
+    for (let round = 1; round <= 12; round++) addKeys(round * keyCount);
+    expect((usedBytes() - before) / (12 * keyCount)).toBeLessThan(20);
     expect(operator.tables.length).toBeGreaterThan(1);
   });
 });
