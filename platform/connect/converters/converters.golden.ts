@@ -37,9 +37,11 @@ const bytesOf = (golden: GoldenBytes): Buffer | null =>
   golden === null ? null : typeof golden === "string" ? Buffer.from(golden) : Buffer.from(golden.hex, "hex");
 
 function expectData(line: Line, bytes: Buffer | null, expected: GoldenData | null): void {
-// Where the default refuses a value that Java changes, the option must give Java's result.
-const config = refusesChange(make(line), bytes) ? { ...line.config, "coercion.enabled": "true" } : line.config;
-const data = make({ ...line, config }).toData(bytes, context);
+  // Where the default refuses a value that Java changes, the option must give Java's result.
+  const config = refusesChange(make(line), bytes)
+    ? { ...line.config, "blumfeld.coercion.enabled": "true" }
+    : line.config;
+  const data = make({ ...line, config }).toData(bytes, context);
   // For a header with the text `null`, Kafka Connect's Java converter returns no object at all. This project's converter returns an object whose value is null.
   if (expected === null) expect(data.value).toBeNull();
   else {
@@ -100,7 +102,7 @@ describe.each(recordings)("Java's converters: %s", (recording) => {
       }
       const converter = make(line);
       if (line.data === undefined) {
-expectData(line, bytesOf(line.bytes!), line.output as GoldenData | null);
+        expectData(line, bytesOf(line.bytes!), line.output as GoldenData | null);
         return;
       }
       const written = converter.fromData(fromGolden(line.data), context);

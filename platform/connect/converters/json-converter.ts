@@ -51,7 +51,7 @@ const settings = definePluginSettings({
     "Whether a null is replaced by the default of its schema.",
     { group: "Serialization", width: "MEDIUM", displayName: "Replace null with default" },
   ),
-  "coercion.enabled": pluginSetting(
+  "blumfeld.coercion.enabled": pluginSetting(
     bool(false, low),
     "Whether a value that does not fit its type is changed as in Kafka, such as 300 to 44 as an int8. Otherwise it is refused.",
     { group: "Serialization", width: "MEDIUM", displayName: "Coerce values" },
@@ -68,7 +68,7 @@ export const jsonConverter = defineConverter({
     const options: JsonOptions = {
       decimalFormat: given.get("decimal.format").toUpperCase() === "NUMERIC" ? "NUMERIC" : "BASE64",
       isNullReplaced: given.get("replace.null.with.default"),
-      isStrict: !given.get("coercion.enabled"),
+      isStrict: !given.get("blumfeld.coercion.enabled"),
       keepsCapturedNulls: !given.isGiven("replace.null.with.default"),
     };
     if (!given.get("schemas.enable")) return withoutSchemas(options);
