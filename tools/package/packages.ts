@@ -130,6 +130,7 @@ export const publishedPackages: readonly PublishedPackage[] = [
     isClient: true,
     internalEntries: {
       "./avro": "platform/connect/registry/avro.ts",
+      "./registered-data": "platform/connect/registry/registered-data.ts",
     },
     needsRequire: true,
     isComplete: true,
