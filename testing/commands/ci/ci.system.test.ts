@@ -78,7 +78,9 @@ test("the files that start first exist", () => {
 });
 
 test("every run of compat belongs to a long run", () => {
-  const words = longRuns.flatMap(({ full }) => (full.includes(" compat ") ? full.split(" ") : []));
+  const words = longRuns
+    .flatMap(({ full, slice = "" }) => [full, slice])
+    .flatMap((command) => (command.includes(" compat ") ? command.split(" ") : []));
   const reached = new Set([...defaultNames, ...words.flatMap((word) => sets[word] ?? [word])]);
   const systemTests = ["connect-jdbc", "connect-lake", "console-pages"];
   const needAdapter = ["kafka-tests", "kafka-requests"];

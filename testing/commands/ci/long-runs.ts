@@ -313,5 +313,12 @@ export const longRuns: readonly LongRun[] = [
     seconds: 120,
     isAlone: true,
   },
-  { name: "console", folders: ["apps/console"], full: compat("console"), seconds: 700, isAlone: true },
+  {
+    name: "console",
+    folders: ["apps/console"],
+    full: compat("console"),
+    slice: compat("console-records"),
+    seconds: 200,
+    isAlone: true,
+  },
 ];

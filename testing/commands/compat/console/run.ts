@@ -9,14 +9,14 @@ import { runTests } from "../runner/vitest.ts";
 export const consoleRun = "console";
 /** The part of the run that is a system test too: each page at both widths, with its screenshot and axe-core. */
 export const consolePagesRun = "console-pages";
+/** The part of the run that is short enough for a slice of CI: reading and searching records, and making changes. */
+export const consoleRecordsRun = "console-records";
+const recordFiles = ["records", "searching", "values", "changing"];
 const longFiles = [
   "starting",
-  "records",
-  "searching",
-  "values",
+  ...recordFiles,
   "groups",
   "operating",
-  "changing",
   "commands",
   "services",
   "pipeline",
@@ -38,9 +38,14 @@ export async function runConsole(
 ): Promise<ClientReport> {
   const startedMs = performance.now();
   await requireBrowser();
-  const isWhole = names.has(consoleRun);
   const pictures = process.env.BLUMFELD_PICTURES === "1" ? ["pictures"] : [];
-  const files = ["pages.system", ...(isWhole ? [...longFiles, ...pictures] : []).map((file) => `${file}.long`)];
+  const filesByRun = {
+    [consoleRun]: ["pages.system", ...[...longFiles, ...pictures].map((file) => `${file}.long`)],
+    [consolePagesRun]: ["pages.system"],
+    [consoleRecordsRun]: recordFiles.map((file) => `${file}.long`),
+  };
+  const chosen = Object.entries(filesByRun).filter(([name]) => names.has(name));
+  const files = [...new Set(chosen.flatMap(([, ofRun]) => ofRun))];
   const checks = await runTests({
     files: files.map((file) => `testing/commands/compat/console/${file}.test.ts`),
     deadlineMs,
@@ -48,7 +53,7 @@ export async function runConsole(
   });
   for (const check of checks) if (!check.ok) say(`FAIL ${check.name}: ${check.why}`);
   return {
-    client: isWhole ? consoleRun : consolePagesRun,
+    client: chosen[0]![0],
     outcomes: judge(checks, []),
     seconds: (performance.now() - startedMs) / 1000,
   };
