@@ -1,5 +1,5 @@
 // StreamsGroupHeartbeat v0–1 (KIP-1071): a member of a streams group joins, shows that it is alive, or leaves. Creates missing internal topics of the topology
-// once the heartbeat is committed, if the principal has the right to. There are no static members and no regular expressions for source topics.
+// once the heartbeat is committed, if the principal has the right to. There are no regular expressions for source topics.
 // Task offsets, which members of version 1 report, are not used, because the assignor gives out no warm-up tasks.
 import {
   refusedStreamsHeartbeat,
@@ -87,7 +87,6 @@ function refusalOf(request: StreamsGroupHeartbeatRequest, version: number): Stre
 }
 
 function unsupportedIn(request: StreamsGroupHeartbeatRequest, version: number): string | null {
-  if (request.instanceId !== null) return "Static membership is not yet supported.";
   if (version === 0 && request.taskOffsets !== null) return "TaskOffsets are not supported yet.";
   if (version === 0 && request.taskEndOffsets !== null) return "TaskEndOffsets are not supported yet.";
   if (version === 0 && (request.warmupTasks?.length ?? 0) > 0) return "WarmupTasks are not supported yet.";
@@ -100,6 +99,7 @@ function problemOf(request: StreamsGroupHeartbeatRequest): string | null {
   const { memberEpoch, activeTasks, standbyTasks, warmupTasks } = request;
   if (request.memberId.trim() === "") return "MemberId can't be empty.";
   if (request.groupId.trim() === "") return "GroupId can't be empty.";
+  if (request.instanceId?.trim() === "") return "InstanceId can't be empty.";
   if (request.rackId?.trim() === "") return "RackId can't be empty.";
   if (memberEpoch === 0) {
     if (request.rebalanceTimeoutMs === -1) return "RebalanceTimeoutMs must be provided in first request.";
@@ -108,7 +108,7 @@ function problemOf(request: StreamsGroupHeartbeatRequest): string | null {
     if (warmupTasks === null || warmupTasks.length > 0) return "WarmupTasks must be empty when (re-)joining.";
     return request.topology === null ? "Topology must be non-null when (re-)joining." : null;
   }
-  if (memberEpoch === -2) return "InstanceId can't be null.";
+  if (memberEpoch === -2 && request.instanceId === null) return "InstanceId can't be null.";
   if (memberEpoch < -2) return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`;
   const given = [activeTasks, standbyTasks, warmupTasks].filter((tasks) => tasks !== null);
   if (given.length !== 0 && given.length !== 3) return "If one task-type is non-null, all must be non-null.";

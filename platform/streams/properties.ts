@@ -99,7 +99,7 @@ function isOverridden(name: string, texts: ReadonlyMap<string, string>): boolean
   const has = (other: string, value: string) => texts.get(other)?.trim().toLowerCase() === value;
   const bare = name.replace(/^(\w+\.)?consumer\./, "");
   if (bare === "isolation.level" && has("processing.guarantee", "exactly_once_v2")) return true;
-  // Brokers have no static members in streams groups. That changes only how soon tasks move.
+  // This library has no static members in streams groups. That changes only how soon tasks move.
   if (bare === "group.instance.id" && has("group.protocol", "streams")) return true;
   const stronger = mainPrefixes.slice(mainPrefixes.indexOf(name.slice(0, -bare.length)) + 1);
   const others = bare in ofMainConsumer ? stronger.map((prefix) => `${prefix}${bare}`) : replacedBy[name];

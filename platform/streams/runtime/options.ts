@@ -227,7 +227,7 @@ function checkMembership(options: KafkaStreamsOptions): void {
     );
   if (options.groupProtocol === "streams")
     throw new TypeError(
-      'groupInstanceId is set, but the group protocol "streams" has no static members: omit groupProtocol, or set it to "classic"',
+      'groupInstanceId is set, but with the group protocol "streams" this library has no static members: omit groupProtocol, or set it to "classic"',
     );
 }
 

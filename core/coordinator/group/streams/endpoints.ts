@@ -12,15 +12,16 @@ type Endpoint = NonNullable<StreamsMember["userEndpoint"]>;
 
 /**
  * Returns the partitions of the tasks at each user endpoint. A user endpoint is the address at which a Kafka Streams process answers queries
- * (`application.server`). `updated` is a member as it is after its current heartbeat; it replaces the stored member with the same id.
+ * (`application.server`). `updated` is a member as it is after its current heartbeat; it replaces the stored member `formerId`.
  */
 export function endpointsOf(
   group: StreamsGroup,
   updated: StreamsMember,
+  formerId: string | null,
   configured: ConfiguredTopology,
   topics: GroupTopics,
 ): Endpoints {
-  const members = [...group.members.values()].filter(({ memberId }) => memberId !== updated.memberId);
+  const members = [...group.members.values()].filter(({ memberId }) => memberId !== formerId);
   // The threads of one process share an endpoint, and clients keep only one entry for each endpoint. The partitions of these threads are therefore merged.
   const byEndpoint = new Map<string, { userEndpoint: Endpoint; active: TopicPartitions; standby: TopicPartitions }>();
   for (const { userEndpoint, assigned } of [...members, updated]) {

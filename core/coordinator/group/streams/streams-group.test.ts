@@ -309,7 +309,8 @@ describe("one application", () => {
 
 /** A simulated member with what it knows about itself: its epoch and its tasks, as in the last response that it got. It runs its active tasks. */
 interface Believer {
-  readonly id: string;
+  id: string;
+  readonly instanceId: string | null;
   epoch: number;
   owned: { active: TaskIds[]; standby: TaskIds[] };
 }
@@ -347,9 +348,20 @@ function run(seed: number): void {
   for (let step = 0; step < steps; step++) {
     const action = pick(10);
     if (members.length === 0 || (action === 0 && members.length < 6)) {
-      members.push({ id: `m${step}`, epoch: 0, owned: { active: [], standby: [] } });
+      const instanceId = pick(2) === 0 ? `i${step}` : null;
+      members.push({ id: `m${step}`, instanceId, epoch: 0, owned: { active: [], standby: [] } });
+    } else if (action === 5) {
+      // A static member restarts.
+      const member = members[pick(members.length)]!;
+      if (member.instanceId !== null && member.epoch > 0) {
+        expect(beat(test, member.id, -2, { instanceId: member.instanceId }).errorCode).toBe(ErrorCode.NONE);
+        Object.assign(member, { id: `m${step}`, epoch: 0, owned: { active: [], standby: [] } });
+        if (pick(2) === 0) obey(test, member);
+      }
     } else if (action === 1 && members.length > 1) {
       const [left] = members.splice(pick(members.length), 1);
+      // One that has restarted takes its place back first, because nobody else can give it up.
+      if (left!.instanceId !== null && left!.epoch === 0) obey(test, left!);
       if (left!.epoch > 0) beat(test, left!.id, -1);
     } else if (action === 2) {
       const live = test;
@@ -381,7 +393,7 @@ function run(seed: number): void {
 function obey(test: TestShard, member: Believer): void {
   const { active, standby } = member.owned;
   const owned = member.epoch === 0 ? {} : { activeTasks: active, standbyTasks: standby, warmupTasks: [] };
-  const answer = beat(test, member.id, member.epoch, owned);
+  const answer = beat(test, member.id, member.epoch, { ...owned, instanceId: member.instanceId });
   if (answer.errorCode !== ErrorCode.NONE) {
     // The member was fenced or forgotten: it stops all tasks and joins again.
     member.epoch = 0;

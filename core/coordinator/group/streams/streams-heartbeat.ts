@@ -15,12 +15,13 @@ import { metadataHashOf } from "../consumer/metadata-hash.ts";
 import { Refused, refused } from "../consumer/refused.ts";
 import { endpointsOf } from "./endpoints.ts";
 import { type Configuration, StreamsGroup } from "./streams-group.ts";
+import { type Identity, identify, memberOf } from "./streams-identity.ts";
 import {
+  inEpoch,
   isReconciledTo,
   joinEpoch,
   type KeyValue,
   leaveEpoch,
-  newStreamsMember,
   type StreamsMember,
   sameAssignment,
   sameForAssignment,
@@ -38,7 +39,7 @@ import {
   streamsTopologyRecord,
 } from "./streams-records.ts";
 import { makeStreamsTarget } from "./streams-target.ts";
-import { noTaskTarget, type OwnedTasks, ownedTasks, ownsOnly, sameTasks, type TaskTarget, taskIdsOf } from "./tasks.ts";
+import { noTasks, noTaskTarget, type OwnedTasks, ownedTasks, sameTasks, type TaskTarget, taskIdsOf } from "./tasks.ts";
 import { sameTopology, type Topology, topicsRequired } from "./topology.ts";
 import { configureTopology, type InternalTopic, type StreamsStatus, streamsStatuses } from "./topology-configure.ts";
 import { descriptionOf } from "./topology-description.ts";
@@ -116,11 +117,15 @@ export class StreamsHeartbeat {
     const { groupId, memberId, memberEpoch, shutdownApplication } = request;
     const group = this.existing(groupId);
     if (group instanceof Refused) return group;
-    const member = memberOf(group, memberId);
+    const member = memberOf(group, request);
     if (member instanceof Refused) return member;
     if (shutdownApplication) group.shutdownRequestedBy ??= memberId;
     const response = { ...refusedStreamsHeartbeat(ErrorCode.NONE, null), memberId, memberEpoch };
-    return { ...this.fence(group, member), answer: { response, topicsToCreate: [] } };
+    const answer = { response, topicsToCreate: [] };
+    if (memberEpoch === leaveEpoch) return { ...this.fence(group, member), answer };
+    // A static member will return, so its tasks are kept until its session ends. It has stopped those that it had to revoke.
+    const away = { ...inEpoch(member, memberEpoch), state: streamsMemberStates.stable, pendingRevocation: noTasks };
+    return { records: [streamsCurrentAssignmentRecord(groupId, away)], answer };
   }
 
   /** Removes a member from the group: writes its tombstones and a new group epoch, so that others get its tasks. */
@@ -189,17 +194,17 @@ export class StreamsHeartbeat {
     const isNewGroup = !(this.context.groups.get(groupId) instanceof StreamsGroup);
     const group = this.groupFor(groupId, isJoining, records);
     if (group instanceof Refused) return group;
+    const owned = ownedTasks(request.activeTasks, request.standbyTasks, request.warmupTasks);
+    const identity = identify(group, request, owned, records);
+    if (identity instanceof Refused) return identity;
+    const { formerId, member } = identity;
+    const isNew = formerId === null;
     const { memberCountMax } = this.context.config.streams;
-    if (isJoining && !group.members.has(memberId) && group.members.size >= memberCountMax) {
+    if (isNew && group.members.size >= memberCountMax) {
       const text = `The streams group has reached its maximum capacity of ${memberCountMax} members.`;
       return refused(ErrorCode.GROUP_MAX_SIZE_REACHED, text);
     }
-    const owned = ownedTasks(request.activeTasks, request.standbyTasks, request.warmupTasks);
-    const known = group.members.get(memberId);
-    const member = isJoining ? (known ?? newStreamsMember(memberId)) : checked(group, memberId, memberEpoch, owned);
-    if (member instanceof Refused) return member;
     const updated = updatedMember(member, request, client);
-    const isNew = known === undefined;
     if (isNew || !sameMetadata(member, updated)) records.push(streamsMemberRecord(groupId, updated));
     const topology = this.topologyFor(group, request, records);
     if (topology instanceof Refused) return topology;
@@ -209,12 +214,27 @@ export class StreamsHeartbeat {
     if (isJoining && group.isEmpty) this.beginInitialDelay(groupId);
     const isBumped = isNew || !sameForAssignment(member, updated);
     const groupEpoch = this.advanceEpoch(group, topology, configuration, isBumped, records);
-    const targeted = this.advanceTarget(group, updated, configuration, groupEpoch, nowMs, records);
+    const targeted = this.advanceTarget(
+      group,
+      { member: updated, formerId },
+      configuration,
+      groupEpoch,
+      nowMs,
+      records,
+    );
     const after = this.reconcile(group, updated, targeted, owned, records);
     if (after instanceof Refused) return after;
     this.timeSession(groupId, memberId);
     if (request.shutdownApplication) group.shutdownRequestedBy ??= memberId;
-    const answered = { isNewGroup, before: member, after, delayed: targeted.delayed, topology, configuration };
+    const answered = {
+      isNewGroup,
+      formerId,
+      before: member,
+      after,
+      delayed: targeted.delayed,
+      topology,
+      configuration,
+    };
     return { records, answer: this.answerOf(group, request, answered) };
   }
 
@@ -287,14 +307,15 @@ export class StreamsHeartbeat {
 
   private advanceTarget(
     group: StreamsGroup,
-    updated: StreamsMember,
+    { formerId, member: updated }: Identity,
     { configured }: Configuration,
     groupEpoch: number,
     nowMs: number,
     records: GroupRecord[],
   ): { readonly target: TaskTarget; readonly targetEpoch: number; readonly delayed: string | null } {
     const { groupId, assignmentEpoch } = group;
-    const current = { target: group.targetOf(updated.memberId), targetEpoch: assignmentEpoch };
+    const targetOf = (id: string): TaskTarget => group.targetOf(id === updated.memberId ? (formerId ?? id) : id);
+    const current = { target: targetOf(updated.memberId), targetEpoch: assignmentEpoch };
     if (groupEpoch <= assignmentEpoch) return { ...current, delayed: null };
     if (this.context.timers.has(timerKeys.streamsInitialRebalance(groupId))) {
       const delayed = "Assignment delayed due to the configured initial rebalance delay.";
@@ -303,7 +324,8 @@ export class StreamsHeartbeat {
     const config = this.context.config.streams.group(groupId);
     if (group.isGathering(config.assignmentIntervalMs, nowMs))
       return { ...current, delayed: "Assignment delayed due to the configured assignment interval." };
-    const made = makeStreamsTarget(group, group.membersWith(updated), configured, config, groupEpoch, nowMs);
+    const members = group.membersWith(updated, formerId === updated.memberId ? null : formerId);
+    const made = makeStreamsTarget(group, members, configured, config, groupEpoch, nowMs, targetOf);
     records.push(...made.records);
     return { target: made.targets.get(updated.memberId)!, targetEpoch: groupEpoch, delayed: null };
   }
@@ -339,6 +361,7 @@ export class StreamsHeartbeat {
     request: Request,
     step: {
       readonly isNewGroup: boolean;
+      readonly formerId: string | null;
       readonly before: StreamsMember;
       readonly after: StreamsMember;
       readonly delayed: string | null;
@@ -350,7 +373,8 @@ export class StreamsHeartbeat {
     // The response contains the tasks if the member is joining or its tasks have changed. If this response is lost, the member must join again, as with Kafka's
     // coordinator.
     const isAssignmentSent = request.memberEpoch === joinEpoch || !sameTasks(before.assigned, after.assigned, false);
-    if (isAssignmentSent && after.userEndpoint !== null && !step.isNewGroup) group.endpointEpoch++;
+    if (isAssignmentSent && (after.userEndpoint ?? before.userEndpoint) !== null && !step.isNewGroup)
+      group.endpointEpoch++;
     const hasOtherEndpoints =
       group.endpointEpoch !== request.endpointInformationEpoch || (step.isNewGroup && after.userEndpoint !== null);
     const status: StreamsStatus[] = [];
@@ -388,7 +412,7 @@ export class StreamsHeartbeat {
       warmupTasks: isAssignmentSent ? taskIdsOf(assigned.warmup) : null,
       endpointInformationEpoch: group.endpointEpoch,
       partitionsByUserEndpoint: hasOtherEndpoints
-        ? endpointsOf(group, after, configuration.configured, this.context.topics)
+        ? endpointsOf(group, after, step.formerId, configuration.configured, this.context.topics)
         : null,
     };
     return { response, topicsToCreate: configuration.configured.missing };
@@ -420,43 +444,16 @@ export class StreamsHeartbeat {
   }
 }
 
-function memberOf(group: StreamsGroup, memberId: string): StreamsMember | Refused {
-  const member = group.members.get(memberId);
-  if (member !== undefined) return member;
-  return refused(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not a member of group ${group.groupId}.`);
-}
-
-/**
- * Returns the member if the epoch in its heartbeat is valid: its current epoch, or the previous one if the last response was lost. Otherwise returns a refusal.
- */
-function checked(
-  group: StreamsGroup,
-  memberId: string,
-  memberEpoch: number,
-  owned: OwnedTasks | null,
-): StreamsMember | Refused {
-  const member = memberOf(group, memberId);
-  if (member instanceof Refused || memberEpoch === member.memberEpoch) return member;
-  const isLostAnswer =
-    memberEpoch < member.memberEpoch &&
-    memberEpoch === member.previousMemberEpoch &&
-    owned !== null &&
-    ownsOnly(owned, member.assigned);
-  if (isLostAnswer) return member;
-  const size = memberEpoch > member.memberEpoch ? "greater" : "smaller";
-  const text = `The streams group member has a ${size} member epoch (${memberEpoch}) than the one known by the group coordinator (${member.memberEpoch}). The member must abandon all its partitions and rejoin.`;
-  return refused(ErrorCode.FENCED_MEMBER_EPOCH, text);
-}
-
 /** The member as it is after this heartbeat. Fields that the heartbeat leaves out stay unchanged. */
 function updatedMember(member: StreamsMember, request: Request, client: GroupClient): StreamsMember {
   return {
     ...member,
+    instanceId: request.instanceId ?? member.instanceId,
     rackId: request.rackId ?? member.rackId,
     rebalanceTimeoutMs: request.rebalanceTimeoutMs === -1 ? member.rebalanceTimeoutMs : request.rebalanceTimeoutMs,
     topologyEpoch: request.topology?.epoch ?? member.topologyEpoch,
     processId: request.processId ?? member.processId,
-    userEndpoint: request.userEndpoint ?? member.userEndpoint,
+    userEndpoint: request.userEndpoint ?? (request.memberEpoch === joinEpoch ? null : member.userEndpoint),
     clientTags: request.clientTags ?? member.clientTags,
     clientId: client.clientId,
     clientHost: client.clientHost,

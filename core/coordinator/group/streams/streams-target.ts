@@ -16,6 +16,7 @@ export function makeStreamsTarget(
   { rackTags, standbyReplicaCount }: StreamsGroupConfig,
   assignmentEpoch: number,
   nowMs: number,
+  targetOf = (memberId: string): TaskTarget => group.targetOf(memberId),
 ): { readonly targets: ReadonlyMap<string, TaskTarget>; readonly records: GroupRecord[] } {
   const { groupId } = group;
   const isReady = configured.status === null && configured.subtopologies !== null;
@@ -25,7 +26,7 @@ export function makeStreamsTarget(
           memberId,
           processId,
           places: rackTags.map((tag) => clientTags.find(({ key }) => key === tag)?.value),
-          target: group.targetOf(memberId),
+          target: targetOf(memberId),
         })),
         [...configured.subtopologies].map(([id, { taskCount, isStateful }]) => ({ id, taskCount, isStateful })),
         standbyReplicaCount,

@@ -85,7 +85,7 @@ export async function configureGroup(
 }
 
 /**
- * Brokers can neither assign topics by a pattern nor keep static members in a streams group, so such an application
+ * A streams group has no topics by pattern, and static members only from Kafka 4.4 on, so an application with either
  * uses the classic protocol. Throws a TopologyError if it has asked for the protocol `streams`.
  */
 function groupProtocolOf(streams: KafkaStreamsOptions, topology: TopologyDefinition): "streams" | "classic" {
