@@ -286,15 +286,14 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     await Promise.all(partitions.map((where) => this.position(where, options)));
   }
 
-  /** The offset of the next message. Waits if the position still has to be looked up. */
+  /** The offset of the next message. Waits if it still has to be looked up, and rejects if the partition is revoked meanwhile. */
   async position(where: TopicPartitionInput, options: { readonly signal?: AbortSignal } = {}): Promise<number> {
-    const assigned = this.#set.get(where);
-    while (assigned.position < 0) {
+    while (this.#set.get(where).position < 0) {
       this.#set.throwError();
       this.#checkOpen();
       await this.#set.woken(options.signal);
     }
-    return assigned.position;
+    return this.#set.get(where).position;
   }
 
   /** Stops fetching these partitions and handing out their messages until `resume`. Fetched records are kept. */
@@ -551,7 +550,9 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   async #ends(until: "end" | readonly PartitionOffset[]): Promise<Map<AssignedPartition, number>> {
     const partitions = this.#set.all;
     const ends = until === "end" ? await this.#set.offsets(partitions, offsetSpecs.latest) : until;
-    await Promise.all(partitions.map((partition) => this.position(partition)));
+    const unlessRevoked = (partition: AssignedPartition, error: unknown) =>
+      partition.isRevoked || Promise.reject(error);
+    await Promise.all(partitions.map((one) => this.position(one).catch((error) => unlessRevoked(one, error))));
     const byKey = new Map(ends.map((end) => [topicPartitionKey(end.topic, end.partition), end.offset]));
     return new Map(partitions.map((partition) => [partition, byKey.get(partition.key) ?? Number.MAX_SAFE_INTEGER]));
   }

@@ -96,7 +96,9 @@ export class PartitionSet {
     this.fetcher.partitions.delete(partition.key);
     this.#ready.delete(partition);
     partition.isRevoked = true;
-    this.fetcher.freed(partition.seek(0));
+    // Whoever still holds the object, such as a commit that waits for its turn, must find no offset in it.
+    this.fetcher.freed(partition.seek(-1));
+    this.wake();
   }
 
   close(): Promise<void> {

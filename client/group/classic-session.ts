@@ -106,6 +106,7 @@ export class ClassicSession {
    */
   #formerId = "";
   #reason = "joined the group";
+  #isExchanging = false;
   #isClosed = false;
   #fatal: KafkaError | null = null;
 
@@ -123,6 +124,14 @@ export class ClassicSession {
   /** Whether another member may already have this member's work. */
   get isLost(): boolean {
     return this.#isLost;
+  }
+
+  /**
+   * Whether this member is between its JoinGroup request and its SyncGroup response. The coordinator may then be in a
+   * generation that the member does not know yet, and holds back a response on the member's connection.
+   */
+  get isExchanging(): boolean {
+    return this.#isExchanging;
   }
 
   /** The member and generation that offsets are committed with. */
@@ -214,10 +223,7 @@ export class ClassicSession {
   }
 
   async #joinOnce(): Promise<void> {
-    const joined = await this.#sendJoin(await this.#readyToJoin());
-    this.memberId = joined.memberId;
-    this.generation = joined.generationId;
-    const assignment = await this.#sync(joined);
+    const { assignment, joined } = await this.#exchange(await this.#readyToJoin());
     if (this.#isLost || this.#isClosed) return;
     // Set this before `take` gives the member its new work. The group may rebalance again while `take` is running, and the member reacts to that only if
     // `#isStable` is true.
@@ -225,6 +231,18 @@ export class ClassicSession {
     const reason = this.#reason;
     this.#reason = rebalanceReason;
     await this.#role.take(joined, assignment, reason);
+  }
+
+  async #exchange(protocols: readonly GroupProtocol[]): Promise<{ joined: JoinAnswer; assignment: Buffer }> {
+    this.#isExchanging = true;
+    try {
+      const joined = await this.#sendJoin(protocols);
+      this.memberId = joined.memberId;
+      this.generation = joined.generationId;
+      return { joined, assignment: await this.#sync(joined) };
+    } finally {
+      this.#isExchanging = false;
+    }
   }
 
   async #readyToJoin(): Promise<readonly GroupProtocol[]> {
@@ -380,7 +398,8 @@ export class ClassicSession {
     this.#reason = `the member left the group: ${reason}`;
     this.#isLost = true;
     this.#isStable = false;
-    this.memberId = "";
+    // The coordinator still knows a member whose generation is old. Under a new id, the group would wait for the old one.
+    if (reason !== "ILLEGAL_GENERATION") this.memberId = "";
     this.generation = -1;
     this.#role.lost(reason);
   }

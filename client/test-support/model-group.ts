@@ -41,6 +41,7 @@ export class ModelGroup {
   readonly unstable = new Set<string>();
   readonly #time: VirtualTime;
   readonly #members = new Map<string, Member>();
+  readonly #left = new Set<string>();
   #leader = "";
   #assignments = new Map<string, Buffer>();
   #rebalanceTimer: TimerHandle | null = null;
@@ -70,7 +71,10 @@ export class ModelGroup {
         return { answer: { errorCode: this.#heartbeat(body as HeartbeatRequest) } };
       case ApiKey.LeaveGroup: {
         const { members } = body as LeaveGroupRequest;
-        for (const { memberId } of members) this.#remove(memberId);
+        for (const { memberId } of members) {
+          this.#left.add(memberId);
+          this.#remove(memberId);
+        }
         return { answer: { errorCode: 0, members: members.map((member) => ({ ...member, errorCode: 0 })) } };
       }
       case ApiKey.OffsetCommit:
@@ -88,7 +92,7 @@ export class ModelGroup {
       answer: { errorCode, memberId: id, leader: "", protocolName: "", members: [] },
     });
     if (memberId === "") return refuse(ErrorCode.MEMBER_ID_REQUIRED, `member-${++this.#memberCount}`);
-    if (!this.#members.has(memberId) && this.expired.includes(memberId))
+    if (!this.#members.has(memberId) && (this.expired.includes(memberId) || this.#left.has(memberId)))
       return refuse(ErrorCode.UNKNOWN_MEMBER_ID, memberId);
     const before = this.#members.get(memberId);
     before?.session?.cancel();

@@ -57,6 +57,10 @@ export class ClassicMembership implements GroupMembership, GroupRole {
     return this.#session.needsWork;
   }
 
+  get isExchanging(): boolean {
+    return this.#session.isExchanging;
+  }
+
   get committer(): GroupMetadata {
     return this.#session.metadata;
   }

@@ -32,10 +32,10 @@ export async function commitOffsets(
   cluster: ClusterClient,
   committer: GroupMetadata,
   offsets: readonly CommittedOffset[],
-  options: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
+  options: { readonly signal?: AbortSignal; readonly timeoutMs?: number; readonly lane?: "main" } = {},
 ): Promise<void> {
   if (offsets.length === 0) return;
-  const { signal, timeoutMs } = options;
+  const { lane, signal, timeoutMs } = options;
   const { groupId, generation, memberId, groupInstanceId } = committer;
   const topics = [...groupByTopic(offsets)].map(([name, list]) => ({
     name,
@@ -51,6 +51,7 @@ export async function commitOffsets(
     async (_, signal) => {
       const answer = await cluster.requestCoordinator("group", groupId, ApiKey.OffsetCommit, body, {
         signal,
+        lane: lane ?? "coordinator",
         versionMax: versionMaxWithNames,
       });
       for (const topic of answer.topics) {

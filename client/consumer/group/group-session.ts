@@ -51,6 +51,7 @@ export interface GroupSessionContext {
 }
 
 const commitMsMax = 5000;
+const rebalanceCodes: ReadonlySet<string> = new Set(["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"]);
 
 interface CommitOptions {
   readonly signal?: AbortSignal | undefined;
@@ -258,23 +259,29 @@ export class GroupSession {
   ): Promise<void> {
     for (let retry = 0; ; retry++) {
       this.#refuseLostCommit(offsets, held);
-      const committer = this.#membership.committer;
+      const { committer, isExchanging } = this.#membership;
       try {
-        await commitOffsets(this.#cluster, committer, offsets, options);
+        // Behind a JoinGroup that the coordinator holds back, the commit would arrive only in the next generation.
+        await commitOffsets(this.#cluster, committer, offsets, isExchanging ? { ...options, lane: "main" } : options);
         this.#publishCommit(offsets, null);
         break;
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
         this.#publishCommit(offsets, error);
-        // The coordinator refused the commit because of an outdated member epoch: a heartbeat's answer has given this member a new epoch since the commit was
-        // sent, or is about to. The member still owns the partitions, so the commit can be sent again with the new epoch.
-        const isStale = error.code === "STALE_MEMBER_EPOCH" && retry < staleRetriesMax;
-        if (!isStale) {
-          this.#membership.onRefusedCommit(error);
+        // The member has got a new epoch or generation since the commit was sent, or is about to. If it still owns the
+        // partitions, as a cooperative member does, the commit can be sent again with the new one.
+        const now = this.#membership;
+        const isOvertaken =
+          rebalanceCodes.has(error.code) &&
+          (isExchanging || now.isExchanging || now.committer.generation !== committer.generation);
+        const isStale = error.code === "STALE_MEMBER_EPOCH" || (isOvertaken && held.length === offsets.length);
+        if (!isStale || retry >= staleRetriesMax) {
+          // A refusal for an earlier generation says nothing about the present one.
+          if (!isOvertaken) this.#membership.onRefusedCommit(error);
           throw error;
         }
         const { deadlines, options: settings } = this.#cluster.context;
-        if (this.#membership.committer.generation === committer.generation)
+        if (now.committer.generation === committer.generation)
           await deadlines.sleep(settings.retryBackoffMs, options.signal);
       }
     }

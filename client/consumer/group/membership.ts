@@ -65,6 +65,8 @@ export interface GroupMembership {
   rejoin(reason: string): void;
   /** Joins the group if needed, and resolves when this member has its partitions. Rejects with errors that joining again cannot fix. */
   ensureStable(): Promise<void>;
+  /** Whether the member has asked to join a classic group again, and has no assignment of the new generation yet. */
+  readonly isExchanging?: boolean;
   /** Call this when the coordinator has refused a commit. If this member is no longer in the group, it then reacts now instead of at the next heartbeat. */
   onRefusedCommit(error: KafkaError): void;
   /** Leaves the group. */

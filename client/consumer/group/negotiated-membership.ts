@@ -44,6 +44,10 @@ export class NegotiatedMembership implements GroupMembership {
     return this.#membership?.needsWork ?? true;
   }
 
+  get isExchanging(): boolean {
+    return this.#membership?.isExchanging === true;
+  }
+
   get committer(): GroupMetadata {
     const { groupId, groupInstanceId } = this.#options;
     return this.#membership?.committer ?? { groupId, generation: -1, memberId: "", groupInstanceId };

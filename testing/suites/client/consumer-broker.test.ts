@@ -10,7 +10,7 @@ import {
 } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { startBroker } from "blumfeld";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 let broker: Subject;
@@ -236,6 +236,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
     const random = seededRandom(11);
     const start = () => {
       const consumer = consumerOf({ groupProtocol, groupId: topic, autoCommitIntervalMs: 50 });
+      onTestFinished(() => consumer.close());
       consumer.subscribe([topic]);
       const run = consumer.run({
         concurrency: 3,
