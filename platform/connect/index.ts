@@ -4,5 +4,6 @@
 //   worker.url                                                  // http://127.0.0.1:8083
 export * from "./plug-in.ts";
 export { connectServiceOf } from "./service/index.ts";
+export { createWorkerTopics } from "./service/worker-topics.ts";
 export { sourceConnectorSettings } from "./settings/connector-settings.ts";
 export { connectorPlaces } from "./validation/places-of.ts";

@@ -45,7 +45,8 @@ export {
   setting,
 } from "./settings/definition.ts";
 export { httpSettings } from "./settings/http-settings.ts";
+export { readSettings, type SettingsSources } from "./settings/read-settings.ts";
 export { type RunningService, type ServiceOptions, startService } from "./start-service.ts";
-export type { CompactedTopic } from "./topic-table/compacted-topic.ts";
+export { type CompactedTopic, ensureCompactedTopic } from "./topic-table/compacted-topic.ts";
 export type { DamagedRecord } from "./topic-table/topic-reader.ts";
 export { type TableRecord, TopicTable, type TopicTableOptions } from "./topic-table/topic-table.ts";

@@ -27,6 +27,11 @@ export const kafkaToolTable: readonly CommandRow[] = [
     load: async (io) => (await import("./connect-workers.ts")).createConnectStandaloneCommand(io),
   },
   {
+    name: "connect-internal-topics",
+    summary: "create the topics of Connect workers that may not create them",
+    load: async (io) => (await import("./connect-internal-topics.ts")).createConnectInternalTopicsCommand(io),
+  },
+  {
     name: "connect-mirror-maker",
     summary: "mirror topics between several clusters, with an mm2.properties",
     load: async (io) => (await import("./connect-mirror-maker.ts")).createConnectMirrorMakerCommand(io),

@@ -56,7 +56,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
     file === ""
       ? await OffsetStore.open({
           client: cluster,
-          ...offsetTopic(topic, settings),
+          ...offsetTopic(topic, { settings, worker }),
           onError: (error) => logger.error({ topic, err: error }, "the offsets topic is no longer read"),
         })
       : OffsetStore.in((onRecord) => openOffsetFile(new FileDisk(), file, onRecord));

@@ -1,6 +1,5 @@
 // Kafka Connect's worker as a service: its settings and REST API on any Kafka cluster. Several workers share the connectors, also with workers written in Java.
 
-import type { ClientOptions } from "@blumfeld/client";
 import { defineService, type Service, type ServiceContext, type StartedService } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import {
@@ -13,6 +12,7 @@ import {
   workerLoggers,
 } from "../rest/index.ts";
 import { ConnectorRights } from "../rights/connector-rights.ts";
+import { storageKinds } from "../settings/storage-topics.ts";
 import { type ConfigLog, ConfigMemory, openConfigTopic } from "./config-log.ts";
 import { createConnectors } from "./connector-files.ts";
 import type { CreateRuntime, DryRun, PluginLibrary } from "./parts.ts";
@@ -20,6 +20,7 @@ import { type ConnectSettings, connectSettings } from "./settings.ts";
 import { openStatusTopic, type StatusLog, statusMemory } from "./status-log.ts";
 import { Worker } from "./worker.ts";
 import { LonelyGroup, protocolsFor, WorkerGroup, type WorkersGroup } from "./worker-group.ts";
+import { textsOf, workerTopic } from "./worker-topics.ts";
 
 /** The version of Kafka Connect that the REST API reports. This service has the REST API and the internal topics of that version. */
 const apiVersion = "4.3.1";
@@ -65,7 +66,7 @@ export function connectServiceWith(
 async function start(context: Context, parts: ConnectServiceParts): Promise<StartedService> {
   const { clock, random, settings, timers } = context;
   const url = addressOf(context);
-  const workerConfig = textsOf(context);
+  const workerConfig = textsOf(settings);
   const plugins = parts.plugins(workerConfig);
   const { admin, audit, cluster, owners, rights } = context;
   const connectorRights = new ConnectorRights({ admin, cluster, owners, rights, plugins, worker: workerConfig });
@@ -138,9 +139,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       logs,
       forwarding: isAlone ? null : forwarding,
       clusterId: clusterId ?? "",
-      storageTopics: isAlone
-        ? []
-        : (["config", "offset", "status"] as const).map((kind) => settings.get(`${kind}.storage.topic`) ?? ""),
+      storageTopics: isAlone ? [] : storageKinds.map((kind) => settings.get(`${kind}.storage.topic`) ?? ""),
       version: apiVersion,
       signatureAlgorithms: settings.get("inter.worker.verification.algorithms"),
       topicTracking: {
@@ -195,26 +194,11 @@ function addressOf({ remoteUrls, settings }: Context): string {
   return url.href;
 }
 
-/**
- * A setting that the worker does not know itself, such as `config.storage.min.insync.replicas`, is meant for the topic that the worker creates. The topic gets
- * it without the prefix.
- */
-function topicOptions({ cluster, settings }: Context, kind: "config" | "status") {
-  const prefix = `${kind}.storage.`;
-  const configs = [...settings.unknown].filter(([name]) => name.startsWith(prefix));
-  return {
-    client: cluster as ClientOptions,
-    topic: settings.get(`${kind}.storage.topic`) ?? "",
-    replicationFactor: settings.get(`${kind}.storage.replication.factor`),
-    replicationFactorMin: 1,
-    configs: Object.fromEntries(configs.map(([name, value]) => [name.slice(prefix.length), value])),
-  };
-}
-
 function openConfigs(context: Context, worker: Worker): Promise<ConfigLog> {
-  const { fail, logger, settings } = context;
+  const { cluster, fail, logger, settings } = context;
   return openConfigTopic({
-    ...topicOptions(context, "config"),
+    ...workerTopic("config", settings),
+    client: cluster,
     logger,
     transactionalId: isExactlyOnce(settings) ? `connect-cluster-${settings.get("group.id")}` : null,
     onRecord: (record) => worker.onRecord(record),
@@ -222,10 +206,8 @@ function openConfigs(context: Context, worker: Worker): Promise<ConfigLog> {
   });
 }
 
-function openStatuses(context: Context): Promise<StatusLog> {
-  const { fail, logger, settings } = context;
-  const partitions = settings.get("status.storage.partitions");
-  return openStatusTopic({ ...topicOptions(context, "status"), partitions, logger, onError: fail });
+function openStatuses({ cluster, fail, logger, settings }: Context): Promise<StatusLog> {
+  return openStatusTopic({ ...workerTopic("status", settings), client: cluster, logger, onError: fail });
 }
 
 function groupOf(context: Context, worker: Worker, url: string, loggers: LoggerLevels): WorkerGroup {
@@ -245,15 +227,4 @@ function groupOf(context: Context, worker: Worker, url: string, loggers: LoggerL
     worker,
     onError: fail,
   });
-}
-
-/** All of the worker's settings as texts, for those of its parts that parse their own settings. */
-function textsOf({ settings }: Context): Config {
-  const config: Record<string, string> = Object.create(null);
-  for (const name of Object.keys(connectSettings) as (keyof ConnectSettings)[]) {
-    const text = settings.formatValue(name);
-    if (text !== null) config[name] = text;
-  }
-  for (const [name, value] of settings.unknown) config[name] = value;
-  return config;
 }

@@ -22,6 +22,10 @@ export const runtimeSettings = defineServiceSettings({
     "Used when this topic is created. -1: the brokers' default.",
   ),
   "offset.storage.partitions": setting(int(25, low), "Used when this topic is created. -1: the brokers' default."),
+  "internal.topics.automatic.creation.enable": setting(
+    bool(true, low),
+    "Whether the worker creates its own topics, and connectors' topics for offsets. Otherwise run `blum connect-internal-topics create`.",
+  ),
   "offset.flush.interval.ms": setting(long(60_000, low, atLeast(1)), "The time between commits of offsets."),
   "offset.flush.timeout.ms": setting(
     long(5000, low, atLeast(1)),

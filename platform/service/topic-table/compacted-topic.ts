@@ -8,7 +8,7 @@ export interface CompactedTopic {
   readonly topic: string;
   /**
    * The number of partitions. Default 1, which keeps the order of all records: an existing topic with more partitions is refused. With another value, an
-   * existing topic may have any number of partitions.
+   * existing topic may have any number of partitions. -1: the brokers' default.
    */
   readonly partitions?: number;
   /** The number of replicas that the topic gets if it is created. Default 3. */
@@ -62,7 +62,7 @@ async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | und
   const [created] = await admin.createTopics([
     { name: topic, partitions, replicationFactor: replicas, configs: { ...configs, "cleanup.policy": "compact" } },
   ]);
-  if (created!.error === null) return partitions;
+  if (created!.error === null) return partitions < 0 ? created!.partitions : partitions;
   // Another instance of the service has created the topic at the same time.
   if (created!.error.code === "TOPIC_ALREADY_EXISTS") return (await existingPartitions(admin, topic)) ?? partitions;
   throw created!.error;

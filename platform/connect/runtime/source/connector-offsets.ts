@@ -26,7 +26,7 @@ export async function openConnectorOffsets(
       clientId,
       extras: clientExtras(parts, logger),
     }),
-    ...offsetTopic(topic, parts.settings),
+    ...offsetTopic(topic, parts),
     onError: (error) => logger.error({ connector, topic, err: error }, "the offsets topic is no longer read"),
   });
   return new ConnectorOffsets(connector, parts.offsets, own, logger);

@@ -2,9 +2,10 @@
 import type { ClientOptions, Message, ProducerRecord } from "@blumfeld/client";
 import type { Settings } from "@blumfeld/core/settings";
 import { type CompactedTopic, TopicTable } from "@blumfeld/service";
-import type { SourceOffset } from "../../api/connector.ts";
+import type { Config, SourceOffset } from "../../api/connector.ts";
 import type { Position } from "../../api/record.ts";
 import type { RuntimeSettings } from "../../settings/runtime-settings.ts";
+import { creationOf } from "../../settings/storage-topics.ts";
 import {
   dividedOffset,
   offsetRecordKey,
@@ -32,21 +33,17 @@ export interface OffsetStoreOptions extends CompactedTopic {
 }
 
 /** Returns the definition with which a missing offsets topic is created. */
-export function offsetTopic(topic: string, settings: Settings<RuntimeSettings>): CompactedTopic {
-  const [partitions, replicationFactor] = [
-    settings.get("offset.storage.partitions"),
-    settings.get("offset.storage.replication.factor"),
-  ];
+export function offsetTopic(
+  topic: string,
+  { settings, worker }: { readonly settings: Pick<Settings<RuntimeSettings>, "get">; readonly worker: Config },
+): CompactedTopic {
   return {
+    ...creationOf("offset", worker),
     topic,
-    partitions: partitions < 0 ? defaultPartitions : partitions,
-    replicationFactor: replicationFactor < 0 ? defaultReplicas : replicationFactor,
-    replicationFactorMin: 1,
+    partitions: settings.get("offset.storage.partitions"),
+    replicationFactor: settings.get("offset.storage.replication.factor"),
   };
 }
-
-const defaultPartitions = 25;
-const defaultReplicas = 3;
 
 /** Where the offsets are stored: in a topic, or in a file if the worker runs in standalone mode. */
 export type OffsetTable = Pick<TopicTable, "write" | "readToEnd" | "close">;
