@@ -13,9 +13,9 @@ export function compareValues(one: unknown, other: unknown): number {
 }
 
 function compareCodePoints(one: string, other: string): number {
-  if (one === other) return 0;
+  const end = Math.min(one.length, other.length);
   let at = 0;
-  while (at < one.length && at < other.length && one.charCodeAt(at) === other.charCodeAt(at)) at++;
+  while (at < end && one.charCodeAt(at) === other.charCodeAt(at)) at++;
   return (one.codePointAt(at) ?? -1) - (other.codePointAt(at) ?? -1);
 }
 

@@ -51,7 +51,7 @@ export function endOfJson(text: string, start: number): number {
 }
 
 /** Matches a number that JSON.parse does not read exactly, or that it reads as an integer although it is written with a fraction or an exponent. */
-const inexact = /[:,[\s]-?(?:\d{16}|\d+(?:[eE]|\.(?:\d{15}|\d*0(?!\d)|\d+[eE])))/;
+const inexact = /[:,[]\s*-?(?:\d{16}|\d+(?:[eE]|\.(?:\d{15}|\d*0(?!\d)|\d+[eE])))/;
 
 /**
  * Parses JSON text. Safe integers and short fractions become values of type number. For all others the result of `parseExactly` is used, which keeps every

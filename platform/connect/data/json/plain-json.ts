@@ -47,7 +47,7 @@ function mapToJson(map: ReadonlyMap<unknown, unknown>, depth: number): string {
   return `[${entries.map((pair) => plainToJson(pair, depth + 1)).join(",")}]`;
 }
 
-/** Converts parsed JSON to data without a schema. Integers become bigints; all other numbers stay numbers. */
+/** Converts parsed JSON to data without a schema, and reuses its objects. Integers become bigints; all other numbers stay numbers. */
 function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unknown {
   switch (typeof json) {
     case "number":
@@ -65,7 +65,7 @@ function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unkn
   if (json instanceof Decimal) return json.toNumber();
   if (depth > jsonDepthMax) throw new DataError(`the JSON is nested in more than ${jsonDepthMax} levels`);
   if (Array.isArray(json)) return json.map((each) => jsonToPlain(each, isStrict, depth + 1));
-  const fields: Fields = { ...json };
+  const fields = json as Fields;
   for (const name in fields) {
     const value = fields[name] as Json;
     if (typeof value !== "string") fields[name] = jsonToPlain(value, isStrict, depth + 1);
