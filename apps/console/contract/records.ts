@@ -26,6 +26,8 @@ export interface RecordsRequest {
   /** Where to begin. Default: `newest` with `back`, otherwise `oldest`. Ignored if there is a `position`. */
   readonly from?: From;
   readonly position?: Position;
+  /** An earlier position. The plan then has `offsetsSince`. */
+  readonly since?: Position;
   /** True: read towards older records, the newest first. */
   readonly back?: boolean;
   /**
@@ -91,6 +93,8 @@ export interface PlanLine {
   readonly topics: readonly PlannedTopic[];
   /** The position where this answer begins. Reading from it in the other direction gives the records that come before. */
   readonly start: Position;
+  /** How many offsets lie between the request's `since` and `start`. */
+  readonly offsetsSince?: number;
   /** True if the search is slow because every record has to be decoded, as when a number is looked for in Avro or Protobuf. */
   readonly isSlow: boolean;
 }

@@ -1,11 +1,11 @@
 // Follows the records that are written to a topic. When the page has drawn the records that it got, it asks for the next ones. Following pauses while the user
 // has pressed "Pause" or the tab is hidden, and then goes on where it was. If records arrive faster than they can be
 // drawn, some are left out, and the page says how many.
-import type { EndLine, Failure, Position, Unsearched } from "../../contract/index.ts";
+import type { EndLine, Failure, PlanLine, Position, Unsearched } from "../../contract/index.ts";
 import { failureOf, isAborted, lines, serviceNow } from "../lib/api.ts";
 import { createStore, type Store } from "../lib/store.ts";
 import { type Query, withUnsearched } from "./reader.ts";
-import { PassedOffsets, type Row, rowsOfLines } from "./rows.ts";
+import { type Row, rowsOfLines } from "./rows.ts";
 
 export interface FollowState {
   /** The rows of the list, the newest first. */
@@ -26,11 +26,12 @@ const pauseMs = 100;
 /** The longest pause between two requests while partitions cannot be read. The pause doubles with each answer that has no record. */
 const pauseMsMax = 5000;
 
+const recordCount = (rows: readonly Row[]): number => rows.filter((row) => row.kind === "record").length;
+
 export class RecordFollower {
   readonly state: Store<FollowState>;
   readonly #query: Query;
   readonly #ended = new AbortController();
-  readonly #passed = new PassedOffsets();
   #position: Position | undefined;
   #wake: (() => void) | null = null;
   /** How many answers in a row had no record because a partition could not be read. */
@@ -48,7 +49,6 @@ export class RecordFollower {
       unsearched: [],
       failure: null,
     });
-    this.#passed.take([...rows].reverse());
     document.addEventListener("visibilitychange", () => this.#wake?.(), { signal: this.#ended.signal });
     void this.#run();
   }
@@ -91,7 +91,7 @@ export class RecordFollower {
     // The user has pressed "Pause" while this request was in flight. So the list stays as it is, and the same records are asked for again later.
     if (end === null || this.state.get().isHeld) return;
     this.#position = end.position;
-    this.#add(rows, 0);
+    this.#add(rows);
     if (failure !== null || end.unsearched !== undefined)
       this.#set({ failure, unsearched: withUnsearched(this.state.get().unsearched, end) });
     // With a filter, the offsets that are still to be read say nothing about how many rows they make.
@@ -101,28 +101,28 @@ export class RecordFollower {
   /** Jumps to the newest records. The records before them are skipped and counted. */
   async #jump(): Promise<void> {
     const rows: Row[] = [];
-    const request = { ...this.#query, back: true, from: "newest" as const, limit: 200 };
+    const request = { ...this.#query, back: true, from: "newest" as const, limit: 200, since: this.#position };
+    let plan: PlanLine | undefined;
     for await (const batch of lines("api/records", request, this.#ended.signal)) {
-      for (const line of batch) if (line.kind === "plan") this.#position = line.start;
+      plan ??= batch.find((line) => line.kind === "plan");
       rows.push(...rowsOfLines(batch));
     }
-    this.#passed.jump();
-    this.#add(rows.reverse(), serviceNow());
+    this.#position = plan?.start ?? this.#position;
+    this.#add(rows.reverse(), Math.max(0, (plan?.offsetsSince ?? 0) - recordCount(rows)));
   }
 
-  #add(rows: readonly Row[], jumpedAt: number): void {
-    if (rows.length === 0) {
+  #add(rows: readonly Row[], passed = 0): void {
+    if (rows.length + passed === 0) {
       if (this.state.get().failure !== null) this.#set({ failure: null });
       return;
     }
     const old = this.state.get();
-    const passed = this.#passed.take(rows);
-    const lastMs = old.rows.find((row) => row.kind === "record")?.record.timeMs ?? jumpedAt;
+    const lastMs = old.rows.find((row) => row.kind === "record")?.record.timeMs ?? serviceNow();
     const remark: Row[] =
       passed > 0 ? [{ kind: "passed", id: `passed ${old.passed} ${old.shown}`, offsets: passed, fromMs: lastMs }] : [];
     this.#set({
       rows: [...[...rows].reverse(), ...remark, ...old.rows].slice(0, keptMax),
-      shown: old.shown + rows.filter((row) => row.kind === "record").length,
+      shown: old.shown + recordCount(rows),
       passed: old.passed + passed,
       failure: null,
     });

@@ -34,37 +34,3 @@ export function inOrderOfTime(rows: readonly Row[], back: boolean): Row[] {
     .filter((row) => row.kind === "record")
     .sort((a, b) => sign * (a.record.timeMs - b.record.timeMs || a.record.offset - b.record.offset));
 }
-
-/**
- * Counts the offsets that the page skips while it follows a topic. A jump to the newest records leaves a hole in each partition. The size of the hole is known
- * when the next record of that partition arrives.
- */
-export class PassedOffsets {
-  /** For each partition, the offset after the last record that the page has shown. */
-  readonly #next = new Map<number, number>();
-  /**
-   * The partitions in which the page has skipped records to show the newest ones, and from which no record has arrived since. How many offsets it has skipped
-   * there is not known yet.
-   */
-  readonly #open = new Set<number>();
-
-  jump(): void {
-    for (const partition of this.#next.keys()) this.#open.add(partition);
-  }
-
-  /**
-   * Notes that the page shows these new rows, the oldest first. If the page has jumped to the newest records, returns how many offsets it has skipped before
-   * these rows; otherwise 0.
-   */
-  take(rows: readonly Row[]): number {
-    let passed = 0;
-    for (const row of rows) {
-      if (row.kind !== "record") continue;
-      const { partition, offset } = row.record;
-      const next = this.#next.get(partition);
-      if (this.#open.delete(partition) && next !== undefined) passed += Math.max(0, offset - next);
-      this.#next.set(partition, offset + 1);
-    }
-    return passed;
-  }
-}

@@ -51,3 +51,12 @@ export function parsePosition(text: string): TopicPosition[] {
   }
   return topics;
 }
+
+/** How many offsets lie between two positions, in the partitions that both know. */
+export function offsetsBetween(earlier: string, later: string): number {
+  const before = new Map(parsePosition(earlier).map(({ id, offsets }) => [id, offsets]));
+  const gaps = parsePosition(later).flatMap(({ id, offsets }) =>
+    offsets.map((offset, partition) => (offset ?? 0) - (before.get(id)?.[partition] ?? offset ?? 0)),
+  );
+  return gaps.reduce((sum, gap) => sum + Math.max(0, gap), 0);
+}

@@ -5,6 +5,7 @@ import type { Choices, Decoder } from "../decoding/decoder.ts";
 import { RecordFilter } from "../filters/record-filter.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { type Browsed, browse } from "./browse.ts";
+import { offsetsBetween } from "./position.ts";
 import { type Scope, type ScopedPartition, scopeOf } from "./scope.ts";
 import { type Reached, search } from "./search.ts";
 
@@ -36,6 +37,8 @@ export function checkedRequest(body: unknown): RecordsRequest {
     throw badRequest(`waitMs is ${waitMs}; it may be from 0 to ${waitMsMax}`);
   if (partitions !== undefined && !(Array.isArray(partitions) && partitions.every(Number.isInteger)))
     throw badRequest("the partitions have to be numbers");
+  if (![request.position, request.since].every((one) => one === undefined || typeof one === "string"))
+    throw badRequest("a position has to be a string");
   const place = typeof from === "object" && from !== null ? Object.values(from)[0] : undefined;
   if (
     from !== undefined &&
@@ -54,7 +57,8 @@ export async function* recordLines(reading: Reading, request: RecordsRequest): A
   const filter = new RecordFilter(request.filter ?? {}, decoder);
   const scope = await scopeOf(view, request);
   const start = scope.position();
-  yield { kind: "plan", topics: plannedTopics(scope, request.back === true), start, isSlow: filter.isSlow };
+  const since = request.since === undefined ? {} : { offsetsSince: offsetsBetween(request.since, start) };
+  yield { kind: "plan", topics: plannedTopics(scope, request.back === true), start, ...since, isSlow: filter.isSlow };
   for (const { error, partition, topic } of scope.failures) yield { kind: "failure", topic, partition, error };
   const unsearched = new Map<string, Unsearched>();
   function* tell(deleted: Scope["deleted"]): Generator<RecordsLine> {
