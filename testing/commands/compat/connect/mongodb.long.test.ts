@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Admin, Consumer } from "@blumfeld/client";
 import { startBroker } from "blumfeld";
 import { Binary, BSON, BSONRegExp, Decimal128, Double, ObjectId, Timestamp } from "mongodb";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import { fetchMongoPlugins, startReplicaSet } from "./mongodb.ts";
 import { propertiesText, startWorker, type WorkerKind } from "./workers.ts";
 
@@ -228,11 +228,13 @@ test("collections rebuilt from the topics equal the database after kills and an 
   };
   let step = 0;
   const change = async () => {
-    for (const end = step + 15; step < end; step++) {
-      await items.insertOne({ _id: 10_000 + step });
+    const once = async () => {
+      await items.replaceOne({ _id: 10_000 + step }, {}, { upsert: true });
       await items.updateOne({ _id: step }, { $set: { step } });
       await items.deleteOne({ _id: 500 + step });
-    }
+    };
+    // The driver retries a write only once, which may not outlast an election.
+    for (const end = step + 15; step < end; step++) await vi.waitFor(once, patience);
   };
   const rebuilt = async () => {
     for (const name of ["cdc.busy.items", "events.busy.items"])
