@@ -57,13 +57,15 @@ export function useHeldOrder<Row>(rows: readonly Row[], order: Order<Row>, optio
     const key = `${by} ${turn}`;
     const { atMs, key: before, places } = held.current;
     const fresh = sorted(rows, order);
-    if (isLive && before === key && places.size > 0 && Date.now() - atMs > settlingMs) {
+    const isSeen = isLive && before === key && places.size > 0;
+    if (isSeen && Date.now() - atMs > settlingMs) {
       const kept = sorted(rows, order, places);
       const isRight = kept.every((row, index) => row === fresh[index]);
       return { rows: kept, oldSinceMs: isRight ? null : atMs };
     }
     const now = isFilling ? new Map<string, number>() : new Map(fresh.map((row, index) => [order.nameOf(row), index]));
-    held.current = { key, places: now, atMs: Date.now() };
+    // Sorting again does not prolong the settling, or frequent updates would move the rows for ever.
+    held.current = { key, places: now, atMs: isSeen ? atMs : Date.now() };
     return { rows: fresh, oldSinceMs: null };
   }, [rows, by, isFilling, turn]);
   return { rows: shown, oldSinceMs, sortAgain: () => setTurn((old) => old + 1) };

@@ -91,6 +91,8 @@ describe("the page of a living cluster", { timeout: testMsMax }, () => {
         const { x, y, width, height } = one.getBoundingClientRect();
         return [one.matches(".opener") ? one.textContent : one.tagName, x, y, width, height].join(" ");
       })`);
+    // A list may still be sorted again in its first three seconds.
+    await page.waitForTimeout(3500);
     const before = await places();
     // Each topic in turn gets more records than all before it, so that each would come first in a list that sorts itself.
     for (let second = 0; second < 60; second++) {
