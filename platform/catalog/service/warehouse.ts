@@ -1,11 +1,12 @@
 // The metadata files of the tables, and the places of new tables.
 import { resolve, sep } from "node:path";
-import { gunzipSync } from "node:zlib";
-import { mebibyte, type Random, RecentMap } from "@blumfeld/core/base";
-import { parseExact, writeExact } from "@blumfeld/core/json";
+import { type Random, RecentMap } from "@blumfeld/core/base";
+import { writeExact } from "@blumfeld/core/json";
 import {
+  metadataBytesMax,
   numberProperty,
   type Properties,
+  parseMetadataFile,
   readMetadata,
   type Store,
   type TableMetadata,
@@ -21,8 +22,6 @@ export interface MetadataFile {
   /** The metadata as JSON. */
   readonly text: string;
 }
-
-const metadataBytesMax = 128 * mebibyte;
 
 export class Warehouse {
   readonly root: string;
@@ -64,15 +63,7 @@ export class Warehouse {
   async read(location: string): Promise<MetadataFile> {
     const known = this.#recent.get(location);
     if (known !== undefined) return known;
-    const bytes = await this.#store.read(location);
-    let json: unknown;
-    try {
-      json = parseExact(
-        (bytes[0] === 0x1f ? gunzipSync(bytes, { maxOutputLength: metadataBytesMax }) : bytes).toString(),
-      );
-    } catch (cause) {
-      throw new TableProblem(`${location} is not valid JSON; name a table's metadata file`, { cause });
-    }
+    const json = parseMetadataFile(location, await this.#store.read(location));
     const file = { location, metadata: readMetadata(json), text: writeExact(json) };
     this.#recent.set(location, file);
     return file;

@@ -1,6 +1,6 @@
 // One table of a task, with its offsets: which records it has, and what its next commit covers.
 import { dayMs, hourMs } from "@blumfeld/core/java";
-import { type Batch, type Offsets, progressOf } from "@blumfeld/iceberg";
+import type { Batch, Offsets } from "@blumfeld/iceberg";
 import type { TableSink } from "./table-sink.ts";
 
 /** A partition that the task reads. */
@@ -96,7 +96,6 @@ export class Target {
   }
 
   #progress() {
-    const { metadata, use } = this.sink.writer!.table.view;
-    return progressOf(metadata, use.branch, use.writer);
+    return this.sink.writer!.table.view.progress;
   }
 }

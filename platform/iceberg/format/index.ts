@@ -1,6 +1,7 @@
 // The metadata of tables, and the ports. Catalogs and their clients need only this part, which loads no file format.
 export * from "./evolution.ts";
 export * from "./metadata.ts";
+export * from "./metadata-file.ts";
 export * from "./new-table.ts";
 export * from "./partitions.ts";
 export * from "./ports.ts";

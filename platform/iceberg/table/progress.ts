@@ -3,6 +3,7 @@ import {
   historyOf,
   offsetsPrefix,
   type Properties,
+  type Snapshot,
   sequenceOf,
   type TableMetadata,
   TableProblem,
@@ -40,16 +41,31 @@ function propertyNames(branch: string, writer: string) {
   return { offsets: offsetsPrefix + name, starts: `blumfeld.starts.${name}`, commits: `blumfeld.commits.${name}` };
 }
 
-export function progressOf(metadata: TableMetadata, branch: string, writer: string): Progress {
+/** The sequence numbers of the writer's first and last commit. Null if it has made none. */
+function commitsOf({ properties }: TableMetadata, branch: string, writer: string): readonly number[] | null {
+  return properties[propertyNames(branch, writer).commits]?.split("-").map(Number) ?? null;
+}
+
+/** Whether the history before this snapshot says nothing more about the writer's offsets. */
+export function decidesProgress(snapshot: Snapshot, metadata: TableMetadata, branch: string, writer: string): boolean {
+  return (
+    snapshot.summary?.[offsetsPrefix + writer] !== undefined ||
+    (snapshot["parent-snapshot-id"] ?? null) === null ||
+    sequenceOf(snapshot) <= (commitsOf(metadata, branch, writer)?.[0] ?? Number.POSITIVE_INFINITY)
+  );
+}
+
+/** `expired`: an ancestor that the metadata no longer has, from `expiredAncestor`. */
+export function progressOf(metadata: TableMetadata, branch: string, writer: string, expired?: Snapshot): Progress {
   const { properties } = metadata;
   const names = propertyNames(branch, writer);
-  const history = historyOf(metadata, branch);
+  const history = [...historyOf(metadata, branch), ...(expired ? [expired] : [])];
   let text = history.find(({ summary }) => summary?.[offsetsPrefix + writer] !== undefined)?.summary?.[
     offsetsPrefix + writer
   ];
   if (text === undefined) {
     // The sequence numbers of the writer's first and last commit tell an expiry from a rollback.
-    const [first = 0, last = 0] = properties[names.commits]?.split("-").map(Number) ?? [];
+    const [first = 0, last = 0] = commitsOf(metadata, branch, writer) ?? [];
     const oldest = history.at(-1);
     const isWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
     if (sequenceOf(oldest) >= last) text = properties[names.offsets];

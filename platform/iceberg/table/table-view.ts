@@ -27,6 +27,7 @@ import {
   type TableMetadata,
 } from "../format/index.ts";
 import { type LiveFile, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
+import { type Progress, progressOf } from "./progress.ts";
 
 export interface TablePorts {
   readonly catalog: Catalog;
@@ -48,6 +49,11 @@ export interface TableUse {
 /** The files of the manifests that were read last. Manifests never change, so the views of a table share this. */
 export type ManifestCache = Map<string, readonly LiveFile[]>;
 
+export interface TracedTable extends LoadedTable {
+  /** If no snapshot of the branch has the writer's offsets: what was found of the expired ones. */
+  readonly expired?: Snapshot | undefined;
+}
+
 export const manifestEntriesMax = 2000;
 
 export class TableView implements LoadedTable {
@@ -61,10 +67,12 @@ export class TableView implements LoadedTable {
   /** What the names of this writer's files begin with. The time of their making follows. */
   readonly filePrefix: string;
   readonly #cache: ManifestCache;
+  readonly #expired: Snapshot | undefined;
   #manifests: readonly Manifest[] | null = null;
   #files: LiveFiles | null = null;
 
-  constructor({ metadata, store }: LoadedTable, use: TableUse, ports: TablePorts, cache: ManifestCache) {
+  constructor({ expired, metadata, store }: TracedTable, use: TableUse, ports: TablePorts, cache: ManifestCache) {
+    this.#expired = expired;
     this.metadata = metadata;
     this.store = store;
     this.use = use;
@@ -77,6 +85,11 @@ export class TableView implements LoadedTable {
       .update(metadata["table-uuid"] + use.writer)
       .digest("hex")
       .slice(0, 12)}-`;
+  }
+
+  /** The writer's offsets. */
+  get progress(): Progress {
+    return progressOf(this.metadata, this.use.branch, this.use.writer, this.#expired);
   }
 
   get targetFileBytes(): number {

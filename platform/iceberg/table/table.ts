@@ -4,18 +4,22 @@ import {
   allFields,
   type Commit,
   CommitConflict,
+  historyOf,
   LakeUnavailable,
   type LoadedTable,
   refOf,
   type Schema,
+  type Snapshot,
   type SnapshotId,
   snapshotOf,
   type TableMetadata,
   TableProblem,
   unchangedRefs,
 } from "../format/index.ts";
+import { expiredAncestor } from "./expired-history.ts";
+import { decidesProgress } from "./progress.ts";
 import { type Change, nextSnapshot } from "./snapshot.ts";
-import { type ManifestCache, type TablePorts, type TableUse, TableView } from "./table-view.ts";
+import { type ManifestCache, type TablePorts, type TableUse, TableView, type TracedTable } from "./table-view.ts";
 
 export type { TablePorts };
 
@@ -36,6 +40,8 @@ export class Table {
   readonly #cache: ManifestCache = new Map();
   /** Rows and maintenance take turns, so that frequent commits cannot starve a merge. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** The last search for an expired ancestor. The ancestors of a snapshot never change. */
+  #traced: { readonly from: SnapshotId; readonly expired: Snapshot } | null = null;
 
   private constructor(loaded: LoadedTable, use: TableUse, ports: TablePorts) {
     this.#use = use;
@@ -46,7 +52,10 @@ export class Table {
   /** Null if the table does not exist. */
   static async open(use: TableUse, ports: TablePorts): Promise<Table | null> {
     const loaded = await ports.catalog.load(use.name);
-    return loaded && new Table(loaded, use, ports);
+    if (loaded === null) return null;
+    const table = new Table(loaded, use, ports);
+    await table.#take(loaded);
+    return table;
   }
 
   async load(): Promise<TableView> {
@@ -55,8 +64,7 @@ export class Table {
       throw new TableProblem(
         `the table ${this.#use.name} was dropped or renamed while ${this.#use.writer} wrote it; restore it, or fill a new table from the beginning`,
       );
-    this.view = this.#viewOf(loaded);
-    return this.view;
+    return this.#take(loaded);
   }
 
   newIntent(): Intent {
@@ -132,11 +140,21 @@ export class Table {
   }
 
   async #send({ store }: TableView, commit: Commit): Promise<TableView> {
-    this.view = this.#viewOf({ store, metadata: await this.#ports.catalog.commit(this.#use.name, commit) });
+    return this.#take({ store, metadata: await this.#ports.catalog.commit(this.#use.name, commit) });
+  }
+
+  async #take(loaded: LoadedTable): Promise<TableView> {
+    const { branch, writer } = this.#use;
+    const decides = (snapshot: Snapshot): boolean => decidesProgress(snapshot, loaded.metadata, branch, writer);
+    const history = historyOf(loaded.metadata, branch);
+    const oldest = history.some(decides) ? undefined : history.at(-1);
+    if (oldest !== undefined && this.#traced?.from !== oldest["snapshot-id"])
+      this.#traced = { from: oldest["snapshot-id"], expired: await expiredAncestor(loaded, oldest, decides) };
+    this.view = this.#viewOf({ ...loaded, expired: oldest && this.#traced!.expired });
     return this.view;
   }
 
-  #viewOf(loaded: LoadedTable): TableView {
+  #viewOf(loaded: TracedTable): TableView {
     const { branch, name } = this.#use;
     const { "format-version": version, properties } = loaded.metadata;
     const refuse = (why: string) => new TableProblem(`the table ${name} ${why}`);

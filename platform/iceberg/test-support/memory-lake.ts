@@ -1,6 +1,7 @@
 // A catalog and a store in memory, and a slow reader that applies the specification's rules without any index.
 import type { Clock } from "@blumfeld/core/base";
 import { hyphenated } from "@blumfeld/core/base";
+import { writeExact } from "@blumfeld/core/json";
 import { readRows } from "../files/file-reader.ts";
 import { type ContentFile, readManifest } from "../files/manifest.ts";
 import { readManifestList } from "../files/manifest-list.ts";
@@ -52,8 +53,10 @@ export function memoryStore(files: Map<string, Buffer>, way = direct): Store {
 export class MemoryLake {
   readonly files = new Map<string, Buffer>();
   readonly tables = new Map<string, TableMetadata>();
+  keepsMetadataFiles = true;
   onCommit: (name: string) => void = () => {};
   readonly #clock: Clock;
+  readonly #metadataFiles = new Map<string, TableMetadata>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -63,9 +66,7 @@ export class MemoryLake {
     const { tables } = this;
     return {
       load: (name) =>
-        way("load", () =>
-          tables.has(name) ? { metadata: tables.get(name)!, store: memoryStore(this.files, way) } : null,
-        ),
+        way("load", () => (tables.has(name) ? { metadata: tables.get(name)!, store: this.#store(way) } : null)),
       create: (name, table) =>
         way("create", () => {
           const uuid = hyphenated(String(tables.size).padStart(32, "0"));
@@ -73,11 +74,32 @@ export class MemoryLake {
         }),
       commit: (name, { requirements, updates }) =>
         way("commit", () => {
-          checkRequirements(tables.get(name)!, requirements);
-          tables.set(name, applyUpdates(tables.get(name)!, updates, this.#clock.wallMs()));
+          const former = tables.get(name)!;
+          checkRequirements(former, requirements);
+          const next = applyUpdates(former, updates, this.#clock.wallMs());
+          const location = `${former.location}/metadata/${this.#metadataFiles.size}.metadata.json`;
+          if (this.keepsMetadataFiles) this.#metadataFiles.set(location, former);
+          const logged = { "timestamp-ms": former["last-updated-ms"], "metadata-file": location };
+          tables.set(name, { ...next, "metadata-log": [...former["metadata-log"], logged].slice(-100) });
           this.onCommit(name);
           return tables.get(name)!;
         }),
+    };
+  }
+
+  /** A metadata file is written out only if somebody reads it. */
+  #store(way: Way): Store {
+    const store = memoryStore(this.files, way);
+    const known = this.#metadataFiles;
+    const textOf = (location: string) => Buffer.from(writeExact(known.get(location)));
+    return {
+      ...store,
+      read: (location, range) =>
+        known.has(location) ? way("read", () => textOf(location)) : store.read(location, range),
+      async *list(folder, prefix) {
+        if (known.has(`${folder}/${prefix}`)) yield `${folder}/${prefix}`;
+        yield* store.list(folder, prefix);
+      },
     };
   }
 

@@ -9,7 +9,7 @@ import {
   snapshotOf,
   type TableMetadata,
 } from "../format/index.ts";
-import { progressEntries, progressOf } from "../table/progress.ts";
+import { progressEntries } from "../table/progress.ts";
 import type { Intent, Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { type KeyIndex, keyReader } from "./key-index.ts";
@@ -150,7 +150,7 @@ export class TableWriter {
     const { changes, files, manifests, stretches } = batch;
     const committed = await this.table.commit(batch, async (view) => {
       const { metadata, use } = view;
-      const { offsets, starts } = progressOf(metadata, use.branch, use.writer);
+      const { offsets, starts } = view.progress;
       if (!this.continues(offsets, stretches)) return null;
       const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
         starts: new Map([...stretches.map(({ input, start }) => [input, start] as const), ...starts]),

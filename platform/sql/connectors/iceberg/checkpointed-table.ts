@@ -10,7 +10,6 @@ import {
   LakeUnavailable,
   Maintenance,
   partitionSpec,
-  progressOf,
   selected,
   Table,
   TableProblem,
@@ -72,7 +71,7 @@ export class CheckpointedTable {
       this.#index = lake.openIndex(filePrefix);
       this.#writer.useKeys(new KeyIndex(this.#index.store, this.#keyIds));
     }
-    const stored = progressOf(metadata, branch, use.writer).offsets.get(input) ?? 0;
+    const stored = table.view.progress.offsets.get(input) ?? 0;
     const isOtherTable = prepared !== null && prepared.tableUuid !== metadata["table-uuid"];
     if (isOtherTable)
       logger.warn({ table: name }, "the checkpoint is of another table; this one gets only the later rows");
@@ -109,10 +108,11 @@ export class CheckpointedTable {
   }
 
   async prepare(): Promise<Uint8Array> {
-    const { metadata, use } = this.#writer!.table.view;
+    const { view } = this.#writer!.table;
+    const { metadata, use } = view;
     if (this.#writer!.hasChanges) {
       const start = this.#count++;
-      const expected = start === 0 && !progressOf(metadata, use.branch, use.writer).offsets.has(input) ? null : start;
+      const expected = start === 0 && !view.progress.offsets.has(input) ? null : start;
       this.#batches.push(await this.#writer!.seal([{ input, expected, start, end: start + 1 }], this.#host.now()));
     }
     return serialize({

@@ -37,7 +37,8 @@ async function actAsOtherEngine(world: LakeWorld, name: string): Promise<void> {
   const { below } = world.random;
   const table = await openAs(world, name, "other", below(2) * dayMs);
   if (table === null) return;
-  if (below(4) > 0) return new Maintenance(table).run();
+  // Without the earlier metadata files, nothing shows a rollback whose snapshots have expired.
+  if (below(4) > 0 || !world.lake.keepsMetadataFiles) return new Maintenance(table).run();
   await table.update(({ metadata }) => {
     const target = historyOf(metadata, "main").filter(({ summary }) => offsetsPrefix + connector in summary!)[
       1 + below(5)

@@ -29,6 +29,7 @@ export class LakeWorld {
     this.random = seededRandom(seed);
     this.isKeyed = seed % 2 === 0;
     this.topic = new SimulatedTopic(this.random, this.isKeyed);
+    this.lake.keepsMetadataFiles = seed % 5 > 0;
     this.lake.onCommit = (name) => this.check(name);
   }
 

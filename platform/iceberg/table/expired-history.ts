@@ -1,0 +1,41 @@
+// Follows a branch's history beyond its expired snapshots, in the table's earlier metadata files. Without that, a
+// rollback whose snapshots another engine has expired would look as if the table still had the writer's last commit.
+import {
+  type LoadedTable,
+  parseMetadataFile,
+  readMetadata,
+  type Snapshot,
+  type Store,
+  snapshotOf,
+  type TableMetadata,
+} from "../format/index.ts";
+
+/** Returns the newest ancestor that `isWanted`, or else the oldest that the files still have. */
+export async function expiredAncestor(
+  { metadata, store }: LoadedTable,
+  snapshot: Snapshot,
+  isWanted: (ancestor: Snapshot) => boolean,
+): Promise<Snapshot> {
+  let oldest = snapshot;
+  for (const { "metadata-file": location } of metadata["metadata-log"].toReversed()) {
+    const earlier = await metadataAt(store, location);
+    for (let steps = earlier?.snapshots.length ?? 0; steps > 0 && !isWanted(oldest); steps--) {
+      const parent = snapshotOf(earlier!, oldest["parent-snapshot-id"] ?? undefined);
+      if (parent === undefined) break;
+      oldest = parent;
+    }
+    if (isWanted(oldest)) break;
+  }
+  return oldest;
+}
+
+/** Null if the file was removed. Rejects if it exists and cannot be read. */
+async function metadataAt(store: Store, location: string): Promise<TableMetadata | null> {
+  try {
+    return readMetadata(parseMetadataFile(location, await store.read(location)));
+  } catch (error) {
+    const cut = location.lastIndexOf("/");
+    for await (const _ of store.list(location.slice(0, cut), location.slice(cut + 1))) throw error;
+    return null;
+  }
+}
