@@ -28,6 +28,8 @@ export class SimWorld {
   readonly trace: Trace;
   nowMs = 0;
   eventCount = 0;
+  /** How far the wall clocks of processes have been off. */
+  readonly wallSkewsMs = [0];
   /** Called after every event. Gets the process to which the event belonged, or null if it belonged to no process. */
   afterEvent: (owner: SimProcess | null) => void = () => {};
   private readonly queue = new EventQueue<SimProcess>();

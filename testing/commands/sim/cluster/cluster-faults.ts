@@ -132,6 +132,7 @@ export class ClusterFaults {
       case "clock":
         if (process === null) break;
         process.wallSkewMs += world.between(-60_000, 60_000);
+        world.wallSkewsMs.push(process.wallSkewMs);
         world.trace.add(`${name}: its clock is off by ${process.wallSkewMs} ms`);
         break;
       case "stop":

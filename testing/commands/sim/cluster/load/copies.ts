@@ -164,8 +164,11 @@ export class Copies implements Load {
    * client that copies the records. SimClients starts that client again.
    */
   private onFatal(error: TransactionError, number: number, beganMs: number): never {
-    const lastedMs = this.clients.world.nowMs - beganMs;
-    if (fencedCodes.has(error.code) && lastedMs < transactionTimeoutMs)
+    const { nowMs, wallSkewsMs } = this.clients.world;
+    const lastedMs = nowMs - beganMs;
+    // As in Kafka, a coordinator compares its own clock with the start time, which another coordinator may have stored.
+    const spreadMs = Math.max(...wallSkewsMs) - Math.min(...wallSkewsMs);
+    if (fencedCodes.has(error.code) && lastedMs + spreadMs < transactionTimeoutMs)
       this.fencedAlone.push(
         `transaction ${number}: ${error.code} after ${lastedMs} ms, and nobody replaced its copier`,
       );
