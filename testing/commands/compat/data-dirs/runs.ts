@@ -90,8 +90,11 @@ export async function runDataDirs(options: Options): Promise<ClientReport> {
         await turnedAway(start, make, join(directory, `held-by-${make}`)),
       );
     await passOn(start, join(directory, "data"), list, say);
-    for (const name of dataDirs)
-      for (const make of ["ours", "kafka"] as const) await openKafkas(start, make, name, list);
+    for (const name of dataDirs) {
+      await openKafkas(start, "ours", name, list);
+      // An earlier release of Kafka cannot open what 4.4 has formatted.
+      if (version === kafkaVersion || !name.endsWith("-4-4")) await openKafkas(start, "kafka", name, list);
+    }
   } catch (error) {
     list.note("run", (error instanceof Error ? error.message : String(error)).replaceAll("\n", " ").slice(0, 1000));
   } finally {
