@@ -1,6 +1,10 @@
 // Converts a topic's resolved settings to the configuration of its logs, and the broker's settings to the configuration of compaction.
+import { mebibyte } from "@blumfeld/core/base";
 import { type CleanerSettings, type LogConfig, type PartValidation, unlimited } from "@blumfeld/core/log";
 import type { BrokerSettings, TopicSettings } from "@blumfeld/core/model/settings";
+
+/** Even writes keep the disk from stalling uploads and reads of the bucket (decision 0061). */
+const bucketFlushBytes = 2 * mebibyte;
 
 /**
  * Converts a limit in Kafka's settings, where Long.MAX_VALUE means no limit. JavaScript cannot hold this number exactly, so every value from the largest exact
@@ -41,6 +45,7 @@ export function logConfigFrom(topic: TopicSettings, isTieringOn: boolean): LogCo
     messageTimestampAfterMsMax: bound(topic.get("message.timestamp.after.max.ms")),
     flushMessages: bound(topic.get("flush.messages")),
     flushMs: bound(topic.get("flush.ms")),
+    flushBytes: topic.get("blumfeld.replication.via") === "bucket" ? bucketFlushBytes : unlimited,
     fileDeleteDelayMs: topic.get("file.delete.delay.ms"),
     preallocate: topic.get("preallocate"),
     deleteRetentionMs: bound(topic.get("delete.retention.ms")),

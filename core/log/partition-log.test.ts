@@ -542,6 +542,12 @@ describe("flushing", () => {
     append(world, log, plainBatch(1));
     expect(log.isFlushDue(world.nowMs + 999)).toBe(false);
     expect(log.isFlushDue(world.nowMs + 1000)).toBe(true);
+    await log.flushLater();
+    log.updateConfig({ ...log.config, flushBytes: 2 * plainBatch(1).length });
+    append(world, log, plainBatch(1));
+    expect(log.isFlushDue(world.nowMs)).toBe(false);
+    append(world, log, plainBatch(1));
+    expect(log.isFlushDue(world.nowMs)).toBe(true);
   });
 
   test("what is below the recovery point survives a loss of power, whatever the rest does", () => {

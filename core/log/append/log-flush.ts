@@ -7,16 +7,21 @@ import type { LogState } from "../log-state.ts";
 export class LogFlush {
   private readonly state: LogState;
   private lastMs: number;
+  /** The active segment and its size when the last background flush began. */
+  private begun = { baseOffset: -1, sizeBytes: 0 };
 
   constructor(state: LogState) {
     this.state = state;
     this.lastMs = state.environment.clock.wallMs();
   }
 
-  /** Whether a flush is due: flush.ms has passed since the last one, and there are records that are not on the device. */
+  /** Whether a flush is due: flush.ms has passed since the last one or `flushBytes` were written, and there are records that are not on the device. */
   isDue(nowMs: number): boolean {
     const { writtenEndOffset, recoveryPoint, config } = this.state;
-    return writtenEndOffset > recoveryPoint && nowMs - this.lastMs >= config.flushMs;
+    if (writtenEndOffset <= recoveryPoint) return false;
+    const { baseOffset, sizeBytes } = this.state.active;
+    const grownBytes = sizeBytes - (baseOffset === this.begun.baseOffset ? this.begun.sizeBytes : 0);
+    return nowMs - this.lastMs >= config.flushMs || grownBytes >= config.flushBytes;
   }
 
   /** Flushes the log. When this returns, all written records below `upTo` are on the device. Throws DiskError if the disk fails. */
@@ -46,6 +51,8 @@ export class LogFlush {
     const target = Math.min(upTo, state.writtenEndOffset) as Offset;
     if (target <= state.recoveryPoint && state.truncateSegment === null) return;
     const { reshapeCount, truncateCount } = state;
+    if (target === state.writtenEndOffset)
+      this.begun = { baseOffset: state.active.baseOffset, sizeBytes: state.active.sizeBytes };
     try {
       for (const segment of state.unflushedSegments(target)) {
         // While files are synced, the segment may be truncated, deleted or compacted. Its offsets may then belong to other records, so the flush begins again.

@@ -34,6 +34,8 @@ export interface LogConfig {
   readonly messageTimestampAfterMsMax: number;
   readonly flushMessages: number;
   readonly flushMs: number;
+  /** A background flush is due when the active segment has grown by this much since the last one began. */
+  readonly flushBytes: number;
   readonly fileDeleteDelayMs: number;
   /** Whether the active segment's file is allocated at full length from the start. */
   readonly preallocate: boolean;
@@ -108,6 +110,7 @@ export const logConfigDefaults: LogConfig = {
   messageTimestampAfterMsMax: 60 * 60 * 1000,
   flushMessages: unlimited,
   flushMs: unlimited,
+  flushBytes: unlimited,
   fileDeleteDelayMs: 60_000,
   preallocate: false,
   deleteRetentionMs: dayMs,
