@@ -10,6 +10,7 @@ const commands: Readonly<Record<string, string>> = {
   examples: "the programs of examples/",
   flood: "thousands of hostile connections",
   fuzz: "invalid frames and damaged log files",
+  mutants: "small changes to a folder that no test notices",
   packages: "the packed packages work with Jest, webpack and vite, and from a git URL",
   released: "the current build opens what the releases stored",
   schedules: "random schedules of groups, share groups and transactions",

@@ -1,0 +1,36 @@
+// Finds the sources and the tests of a mutation run, and the mutants that are known not to alter behaviour.
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+
+const testSuffix = /\.(test|golden|sim)\.ts$/;
+const slowTest = /\.(system|long)\.test\.ts$/;
+const notShipped = /\/(test-support|testdata|generated)\/|\.d\.ts$/;
+
+function filesAt(path: string): string[] {
+  if (!existsSync(path)) throw new Error(`${path} does not exist. Name a file or a folder from the project's root.`);
+  if (!statSync(path).isDirectory()) return [path];
+  const names = readdirSync(path).filter((name) => name !== "node_modules");
+  return names.sort().flatMap((name) => filesAt(join(path, name)));
+}
+
+export function sourceFiles(paths: readonly string[]): string[] {
+  const isSource = (file: string) => file.endsWith(".ts") && !testSuffix.test(file) && !notShipped.test(file);
+  return [...new Set(paths.flatMap(filesAt))].filter(isSource);
+}
+
+/** The quick tests in these folders, and the test files that are named themselves, whatever their tier. */
+export function testFiles(paths: readonly string[]): string[] {
+  const isWanted = (file: string) => testSuffix.test(file) && (!slowTest.test(file) || paths.includes(file));
+  return [...new Set(paths.flatMap(filesAt))].filter(isWanted);
+}
+
+export function folderOf(path: string): string {
+  return statSync(path).isDirectory() ? path : dirname(path);
+}
+
+/** The keys in the lists of `equivalent/`. The comment above a key says why that mutant cannot alter behaviour. */
+export function equivalentKeys(): Set<string> {
+  const lists = filesAt(join(import.meta.dirname, "equivalent")).filter((file) => file.endsWith(".txt"));
+  const lines = lists.flatMap((file) => readFileSync(file, "utf8").split(/\r?\n/));
+  return new Set(lines.filter((line) => line !== "" && !line.startsWith("#")));
+}

@@ -1,0 +1,116 @@
+// Starts Vitest's workers on the instrumented sources, and sends them requests. Vite's server stays in this process, so
+// a worker that replaces a crashed one gets the modules without compiling them again.
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { createVitest, type Vitest } from "vitest/node";
+import { plainExports } from "../../support/plain-exports.ts";
+import { portVariable, type RunRequest, type RunResponse } from "./messages.ts";
+
+const heapMegabytesMax = 1500;
+const hookTimeoutMs = 15_000;
+
+export class TestProcess {
+  readonly #pid: number;
+  readonly #lines: AsyncIterator<string>;
+  readonly #socket: Socket;
+  #isAlive = true;
+
+  constructor(pid: number, socket: Socket, lines: AsyncIterator<string>) {
+    this.#pid = pid;
+    this.#socket = socket;
+    this.#lines = lines;
+    socket.on("close", () => {
+      this.#isAlive = false;
+    });
+  }
+
+  get isAlive(): boolean {
+    return this.#isAlive;
+  }
+
+  /** A process that ends or does not respond in time has failed its tests, and is not alive afterwards. */
+  async run(request: RunRequest, deadlineMs: number): Promise<RunResponse> {
+    const timer = setTimeout(() => this.end(), deadlineMs);
+    this.#socket.write(`${JSON.stringify(request)}\n`);
+    const line = await this.#lines.next().catch(() => null);
+    clearTimeout(timer);
+    if (line !== null && line.done !== true) return JSON.parse(line.value) as RunResponse;
+    this.#isAlive = false;
+    return { failure: { testId: null, message: "the process ended or hung" }, tests: [], reachedByLoading: [] };
+  }
+
+  end(): void {
+    if (!this.#isAlive) return;
+    this.#isAlive = false;
+    try {
+      process.kill(this.#pid, "SIGKILL");
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+    }
+  }
+}
+
+/** Has at most one test process at a time, and starts a new one when the last has ended. */
+export class TestProcesses {
+  readonly #vitest: Vitest;
+  readonly #server: Server;
+  readonly #anyTestFile: string;
+  #current: TestProcess | null = null;
+  #run: Promise<unknown> = Promise.resolve();
+
+  private constructor(vitest: Vitest, server: Server, anyTestFile: string) {
+    this.#vitest = vitest;
+    this.#server = server;
+    this.#anyTestFile = anyTestFile;
+  }
+
+  /** `instrumented` has the text of each mutated file, by its absolute path. */
+  static async open(root: string, instrumented: ReadonlyMap<string, string>, anyTestFile: string) {
+    const server = createServer({ noDelay: true }).listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const options = {
+      root,
+      config: false as const,
+      watch: false,
+      pool: "forks",
+      reporters: [{}],
+      runner: join(import.meta.dirname, "runner.config.ts"),
+      env: { [portVariable]: String((server.address() as AddressInfo).port) },
+      execArgv: [`--max-old-space-size=${heapMegabytesMax}`],
+      // The runner finds tests that hang by itself.
+      testTimeout: 0,
+      hookTimeout: hookTimeoutMs,
+      expect: { poll: { timeout: 20_000 } },
+      onConsoleLog: () => false,
+    };
+    const mutantsPlugin = { name: "blumfeld:mutants", load: (id: string) => instrumented.get(id) ?? null };
+    const vitest = await createVitest("test", options, { plugins: [mutantsPlugin, plainExports] });
+    await vitest.standalone();
+    return new TestProcesses(vitest, server, anyTestFile);
+  }
+
+  async current(): Promise<TestProcess> {
+    if (this.#current?.isAlive === true) return this.#current;
+    await this.#run;
+    const connected = once(this.#server, "connection") as Promise<[Socket]>;
+    const specification = this.#vitest.getRootProject().createSpecification(this.#anyTestFile);
+    this.#run = this.#vitest.runTestSpecifications([specification]);
+    const started = await Promise.race([connected, this.#run.then(() => null)]);
+    if (started === null) throw new Error(`The test process did not start: ${this.#vitest.state.getUnhandledErrors()}`);
+    const [socket] = started;
+    // A killed process may reset its connection. `run` then reports that it has ended.
+    socket.on("error", () => socket.destroy());
+    const lines = createInterface({ input: socket })[Symbol.asyncIterator]();
+    this.#current = new TestProcess(Number((await lines.next()).value), socket, lines);
+    return this.#current;
+  }
+
+  async close(): Promise<void> {
+    this.#current?.end();
+    await this.#run;
+    this.#server.close();
+    await this.#vitest.close();
+  }
+}
