@@ -77,7 +77,9 @@ export function querySteps(
       aggregate: { step, having: condition, grouping },
     };
   }
-  if (partitionBy !== null && !isKey(partitionBy, key))
+  // An outer join sends a row without a key if one of several compared columns is null. PARTITION BY keeps the rest.
+  const mayLackKey = key.length > 1 && joins.some(({ kind }) => kind !== "INNER");
+  if (partitionBy !== null && (mayLackKey || !isKey(partitionBy, key)))
     relation = repartitioned(relation as StreamRelation, partitionBy, key, environment);
   const explosion = explosionOf(expressions, relation.slots, relation.type === "TABLE", environment);
   if (explosion === null) return { relation, results: expressions, aggregate: null };
