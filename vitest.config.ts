@@ -1,4 +1,5 @@
-// The tiers of tests: "quick" is `npm test`, "system" is `npm run test:system`, and "long" is started by `npm run compat`.
+// The tiers of tests: "quick" is `npm test`, "system" is `npm run test:system`, and "long" is started by `npm run check -- compat`.
+
 import { rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,13 +7,14 @@ import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { briefRunFlags, optimizerFlags } from "./testing/support/brief-runs.ts";
 import { plainExports } from "./testing/support/plain-exports.ts";
+import { rotated } from "./testing/support/rotation.ts";
 import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
 
 const suffixes = "**/*.{test,golden,sim}.ts";
 const excluded = ["**/node_modules/**", "**/dist/**", "**/.work/**"];
 const long = ["**/*.long.test.ts"];
-const system = ["**/*.system.test.ts", `testing/suites/!(whole)/${suffixes}`];
+const system = ["**/*.system.test.ts"];
 const quick = [`{core,host,broker,client,platform,apps,testing,tools}/${suffixes}`];
 const notQuick = [...excluded, ...long, ...system];
 
@@ -42,10 +44,25 @@ const apart = [
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
   "host/security/identity-provider.system.test.ts",
-  "testing/suites/client/missing-codecs.test.ts",
-  `testing/suites/{data-dirs,hostile}/${suffixes}`,
+  "testing/suites/client/missing-codecs.system.test.ts",
+  "testing/suites/{data-dirs,hostile}/**/*.system.test.ts",
   "tools/package/command.system.test.ts",
 ];
+
+/** In CI these take turns, unless the tools or a manifest have changed. */
+const packaging = [
+  "tools/package/package.system.test.ts",
+  "tools/package/plug-in.system.test.ts",
+  "tools/package/demo.system.test.ts",
+  "tools/executable/executable.system.test.ts",
+];
+const packagingToRun = rotated("the tests of packaging", packaging, {
+  turns: packaging.length,
+  nameOf: String,
+  isNeeded: (_, changedFiles) =>
+    changedFiles.some((file) => /^tools\/(build|package|executable)\/|package\.json$/.test(file)),
+});
+const packagingLeftOut = packaging.filter((file) => !packagingToRun.includes(file));
 
 /** Many tests wait for timers and sockets, so there are more workers than cores. With still more, some time out. */
 const maxWorkers = Math.min(availableParallelism() + 2, 12);
@@ -75,7 +92,7 @@ const projects = [
   {
     name: "system-together",
     include: system,
-    exclude: [...excluded, ...systemApart],
+    exclude: [...excluded, ...systemApart, ...packagingLeftOut],
     isolate: false,
     execArgv,
     ...systemTier,
@@ -91,6 +108,7 @@ export default defineConfig({
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
     pool: "forks",
+    setupFiles: ["testing/support/test-setup.ts"],
     reporters: [new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
     outputFile: resultsFile,
     sequence: { sequencer: LongestFirst },

@@ -14,11 +14,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [test, promises, source, system, long]
+        stage: [source, test, seeded, kills, released, system, long]
     uses: ./.github/workflows/run.yml
     with:
       arguments: ${{ matrix.stage }}
-      minutes: 30
+      minutes: 40
   other-systems:
     strategy:
       fail-fast: false

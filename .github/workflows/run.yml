@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # `npm run released` builds the released commits.
+          # `npm run check -- released` builds the released commits.
           fetch-depth: 0
       - run: |
           git config --global --add safe.directory '*'

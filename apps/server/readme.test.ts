@@ -1,5 +1,5 @@
 // Runs the README's commands as they are written and compares their output with what the README shows. Ports and times differ between machines and
-// are masked. Its programs run in testing/commands/examples/manual.system.test.ts.
+// are masked. Its programs run in testing/suites/examples/manual.system.test.ts.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // Makes a test fail, and compares its message with the one in docs/testkit.md. The tests that the page shows run in
-// testing/commands/examples/manual.system.test.ts.
+// testing/suites/examples/manual.system.test.ts.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -2,6 +2,7 @@
 // partition, with all kinds of producers that repeat unanswered batches, lagging replicas, and leaders that fail in the middle of a write. In some tests, old
 // records are deleted by retention and by DeleteRecords. In the others, the log is compacted. Of all records with the same key, compaction must then keep the
 // one that consumers saw last.
+
 import { seededRandom } from "@blumfeld/core/base";
 import type { PartitionImage } from "@blumfeld/core/controller";
 import { deliveryRecordAt } from "@blumfeld/core/delivery";
@@ -19,6 +20,7 @@ import {
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { CommittedReader, LatestOfKeys, type SeenRecord } from "@blumfeld/testing/support/log/committed-reader.ts";
 import { type LogWorld, logWorld, manualTimers, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
+import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { expect, test } from "vitest";
 import { Partition, type PartitionContext } from "../partition/partition.ts";
 import { noReplication } from "../partition/partition-replication.ts";
@@ -377,7 +379,7 @@ class Life {
   }
 }
 
-const seeds = process.env.BLUMFELD_SEEDS?.split(",").map(Number) ?? Array.from({ length: 25 }, (_, index) => index + 1);
+const seeds = testSeeds(25);
 
 test("each acknowledged record is seen once, and none before its time", async () => {
   let delayedCount = 0;
@@ -402,5 +404,5 @@ test("each acknowledged record is seen once, and none before its time", async ()
       throw new Error(`seed ${seed}: ${(error as Error).message}`, { cause: error });
     }
   }
-  if (process.env.BLUMFELD_SEEDS === undefined) expect(delayedCount).toBeGreaterThan(300);
+  expect(delayedCount).toBeGreaterThan(300);
 }, 60_000);

@@ -1,6 +1,6 @@
 // One partition that this broker follows: its fetch position, and how the leader's answers change its log. The requests to the leader are sent by
 // `replica-fetcher.ts`.
-import { backoffMs, DiskError, type Logger } from "@blumfeld/core/base";
+import { backoffMs, DiskError, type Logger, rareBranch } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { batchBaseOffset, isOldMessage, type Offset, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
@@ -126,6 +126,7 @@ export class FetchEntry {
       case "fence":
         // The leader has a later leader epoch than this broker's metadata. The partition is fetched again when the metadata has that epoch.
         position.state = "fenced";
+        rareBranch("sim-cluster", "a follower learns of a later leader epoch from its leader");
         return 0;
       case "delay":
         this.parts.logger.debug(
@@ -205,6 +206,7 @@ export class FetchEntry {
     else if (offset < logEndOffset)
       logger.info(fields, "the replica's log is truncated at the offset where it differs from the leader's log");
     this.onDisk(() => {
+      rareBranch("sim-cluster", "a replica truncates its log");
       log.truncateTo(offset as Offset);
       afterTruncation(this.position, log);
       if (log.isTruncationUnsynced) this.settleTruncation(log);

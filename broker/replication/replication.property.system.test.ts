@@ -5,11 +5,12 @@ import { seededRandom } from "@blumfeld/core/base";
 import { fenceBroker, unfenceBroker } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { afterEach, expect, it } from "vitest";
 import type { FixtureClient } from "../test-support/broker-fixture.ts";
 import { DataCluster, until } from "../test-support/data-cluster.ts";
 
-const seeds = process.env.BLUMFELD_SEEDS?.split(",").map(Number) ?? [1, 2, 3];
+const seeds = testSeeds(3);
 const steps = 60;
 
 let cluster: DataCluster | null = null;

@@ -197,6 +197,6 @@ test("whichever replicas lead, the program has seen the whole log in the end", a
       await cluster.time.until(consumer.close());
       expect(seen.slice(0, partition.endOffset)).toEqual(cluster.valuesOf("orders", 0));
     }),
-    { seed: 320, numRuns: 60 },
+    { numRuns: 60 },
   );
 });

@@ -96,5 +96,5 @@ test("a list gives the same requests and results as its records one by one", { t
   const property = fc.asyncProperty(fc.integer({ min: 1, max: 1_000_000 }), options, async (seed, chosen) => {
     expect(await observe(asList, seed, chosen)).toEqual(await observe(oneByOne, seed, chosen));
   });
-  await fc.assert(property, { numRuns: 30, seed: 19, endOnFailure: true });
+  await fc.assert(property, { numRuns: 30, endOnFailure: true });
 });

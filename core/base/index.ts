@@ -12,6 +12,7 @@ export * from "./limits.ts";
 export * from "./network.ts";
 export * from "./ports.ts";
 export * from "./prng.ts";
+export * from "./rare-branch.ts";
 export * from "./recent-map.ts";
 export { uuidAt } from "./recent-uuids.ts";
 export * from "./roster.ts";

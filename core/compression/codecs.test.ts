@@ -119,7 +119,7 @@ describe.each(packing)("%s", (_name, codec) => {
           else expect([output.length <= 5000, output.equals(later as Buffer)]).toEqual([true, true]);
         },
       ),
-      { numRuns: 300, seed: 1 },
+      { numRuns: 300 },
     );
   });
 

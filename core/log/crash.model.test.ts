@@ -1,5 +1,5 @@
-// Tests a log with random sequences of operations, such as appends, flushes and compactions, that are interrupted by power failures. `npm run fuzz -- log` runs
-// thousands more.
+// Tests a log with random sequences of operations, such as appends, flushes and compactions, that are interrupted by
+// power failures. `npm run check -- fuzz log` runs thousands more.
 
 import { runCrashHistory } from "@blumfeld/testing/support/log/crash-run.ts";
 import { describe, expect, test } from "vitest";

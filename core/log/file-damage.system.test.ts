@@ -1,4 +1,4 @@
-// Tests logs with damaged files: a sample of the cases that `npm run fuzz -- log` tries at every byte.
+// Tests logs with damaged files: a sample of the cases that `npm run check -- fuzz log` tries at every byte.
 
 import { cutEverywhere, flipBits, makeDamageSubject, staleSectors } from "@blumfeld/testing/support/log/file-damage.ts";
 import { describe, expect, test } from "vitest";

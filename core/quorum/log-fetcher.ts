@@ -1,7 +1,7 @@
 // Replicates the metadata log on followers and observers: fetches from the leader, appends, syncs, and fetches again. Truncates records that the
 // leader does not have, and downloads a snapshot if the leader's log starts after this log's end. A node that knows no leader sends its fetches to
 // other nodes to find it.
-import { backoffMs, DiskError, type TimerHandle, uuidMetadataTopic } from "../base/index.ts";
+import { backoffMs, DiskError, rareBranch, type TimerHandle, uuidMetadataTopic } from "../base/index.ts";
 import { isFull } from "../log/index.ts";
 import {
   batchBaseOffset,
@@ -251,6 +251,7 @@ export class LogFetcher {
       const offset =
         own.epoch === epoch ? Math.min(own.endOffset, endOffset) : Math.min(own.endOffset, core.log.logEndOffset);
       core.options.logger.info({ offset, epoch }, "the metadata log differs from the leader's log and is truncated");
+      rareBranch("sim-quorum", "a follower truncates its metadata log");
       core.truncateTo(offset);
       this.askNext();
     });

@@ -1,6 +1,6 @@
 // Downloads a snapshot from the leader in pieces (KIP-630). The file gets its final name only after it is complete, checked and synced. Then the log starts at
 // the snapshot's end, and the listeners replace their state by that of the snapshot.
-import { DiskError, type DiskFile, MalformedMessage } from "../base/index.ts";
+import { DiskError, type DiskFile, MalformedMessage, rareBranch } from "../base/index.ts";
 import { clusterMetadataTopic, type Offset } from "../model/index.ts";
 import { ApiKey, ErrorCode, type FetchSnapshotResponse } from "../protocol/index.ts";
 import type { SnapshotId } from "./base/metadata-quorum.ts";
@@ -43,6 +43,7 @@ export class SnapshotDownload {
   begin(): void {
     const { disk, logger } = this.core.options;
     logger.info({ snapshot: snapshotFileName(this.id) }, "this node fetches a snapshot of the metadata");
+    rareBranch("sim-quorum", "a follower fetches a snapshot");
     if (disk.status(this.partPath) !== null) disk.removeFile(this.partPath);
     this.file = disk.open(this.partPath, "create");
     this.ask();

@@ -1,5 +1,5 @@
-// Runs the same tests on both kinds of remote storage, a directory and a bucket. `npm run compat -- tier` tests the S3 API with moto; in this file a small HTTP
-// server shows what the S3 library sends.
+// Runs the same tests on both kinds of remote storage, a directory and a bucket. `npm run check -- compat tier` tests
+// the S3 API with moto; in this file a small HTTP server shows what the S3 library sends.
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, createServer as createPlainServer } from "node:net";

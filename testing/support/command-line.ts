@@ -13,7 +13,26 @@ export function readCommandLine<Config extends ParseArgsConfig>(
   try {
     return parseArgs(config);
   } catch (error) {
-    process.stderr.write(`${(error as Error).message}\n\n${usage}`);
-    process.exit(2);
+    refuseCommandLine(usage, (error as Error).message);
   }
+}
+
+export function refuseCommandLine(usage: string, reason: string): never {
+  process.stderr.write(`${reason}\n\n${usage}`);
+  process.exit(2);
+}
+
+/** The value of an option that takes an integer, or undefined if it is not given. Refuses any other text. */
+export function wholeNumberOption(
+  usage: string,
+  name: string,
+  text: string | undefined,
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
+): number | undefined {
+  if (text === undefined) return undefined;
+  const value = Number(text);
+  if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+  const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
+  refuseCommandLine(usage, `--${name} ${text}: give an integer ${range}.`);
 }

@@ -1,5 +1,5 @@
-// The reporter of every Vitest run. It prints failures and the totals, and progress on a terminal. With
-// BLUMFELD_CHECK_SKIPS=1, as in CI, a skipped test that `skips.txt` does not list fails the run.
+// The reporter of every Vitest run. It prints failures with the commands that repeat them, the totals, and progress on
+// a terminal. With BLUMFELD_CHECK_SKIPS=1, as in CI, a skipped test that `skips.txt` does not list fails the run.
 import { readFileSync } from "node:fs";
 import { DefaultReporter, type TestModule } from "vitest/node";
 
@@ -7,6 +7,15 @@ import { DefaultReporter, type TestModule } from "vitest/node";
 export function unlistedSkips(skipped: readonly string[], list: string): string[] {
   const allowed = list.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("#"));
   return skipped.filter((name) => !allowed.some((line) => name === line || name.startsWith(`${line} > `)));
+}
+
+/** The command that runs one file again as this run did. */
+function commandFor({ relativeModuleId }: TestModule): string {
+  const variables = ["BLUMFELD_SEED", "BLUMFELD_SUBJECT", "BLUMFELD_LONG_TESTS"];
+  const given = variables
+    .filter((name) => process.env[name] !== undefined)
+    .map((name) => `${name}=${process.env[name]}`);
+  return [...given, "npx vitest run", relativeModuleId].join(" ");
 }
 
 export class TestReporter extends DefaultReporter {
@@ -24,6 +33,7 @@ export class TestReporter extends DefaultReporter {
 
   override onTestRunEnd(...args: Parameters<DefaultReporter["onTestRunEnd"]>): void {
     super.onTestRunEnd(...args);
+    for (const module of args[0].filter((each) => each.state() === "failed")) this.log(`REPEAT  ${commandFor(module)}`);
     if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return;
     const subject = process.env.BLUMFELD_SUBJECT === undefined ? "" : `${process.env.BLUMFELD_SUBJECT}: `;
     // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.

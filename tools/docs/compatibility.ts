@@ -27,7 +27,7 @@ The codecs of all ${all.length} APIs of Apache Kafka 4.4 are here, at every vers
 what is served and nothing else, so that a client never meets an API that only exists in name. Versions that Kafka 4 removed are not
 served: a client older than Kafka 2.1 (2018) gets the response that Kafka 4 gives.
 
-Real clients are run against the broker by \`npm run compat\`: see \`testing/commands/compat/README.md\`.
+Real clients are run against the broker by \`npm run check -- compat\`: see \`testing/commands/compat/README.md\`.
 
 | key | API | versions | listeners | served |
 | --- | --- | --- | --- | --- |

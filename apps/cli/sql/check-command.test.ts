@@ -1,4 +1,4 @@
-// What `blum sql check` prints. `npm run compat -- sql` holds its verdicts against the real Flink.
+// What `blum sql check` prints. `npm run check -- compat sql` holds its verdicts against the real Flink.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

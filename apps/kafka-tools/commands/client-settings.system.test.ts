@@ -1,5 +1,5 @@
 // Merges a client's settings from a file, from single properties and from options. The expected texts were printed by Apache Kafka 4.3's tools with the same
-// arguments. `npm run compat -- kafka-tool-names` compares both directly.
+// arguments. `npm run check -- compat kafka-tool-names` compares both directly.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // Tests Kafka's formatters, deserializers and other classes that options name, and special values of options. The expected texts were printed by Apache Kafka
-// 4.3's tools and classes. `npm run compat -- kafka-tool-names` compares both directly.
+// 4.3's tools and classes. `npm run check -- compat kafka-tool-names` compares both directly.
 import { Producer } from "@blumfeld/client";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";

@@ -1,6 +1,6 @@
 // Tests to which offsets `kafka-consumer-groups --reset-offsets` resets groups. From a file with the offsets of several groups, each group uses its own lines.
 // An offset outside a partition becomes the partition's start or end offset. The expected texts were printed by Apache Kafka 4.3's tool with the same
-// arguments. `npm run compat -- kafka-tool-names` compares both directly.
+// arguments. `npm run check -- compat kafka-tool-names` compares both directly.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

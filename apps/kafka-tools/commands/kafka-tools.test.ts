@@ -1,5 +1,5 @@
 // Runs this project's versions of Kafka's tools by their names. The expected texts were printed by Apache Kafka 4.3's tools with the same arguments, except for
-// values that the tests create. `npm run compat -- kafka-tool-names` compares both directly with the same broker.
+// values that the tests create. `npm run check -- compat kafka-tool-names` compares both directly with the same broker.
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

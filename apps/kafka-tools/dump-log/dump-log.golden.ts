@@ -1,5 +1,5 @@
 // Runs `blum kafka-dump-log` on data directories of Apache Kafka and compares the output with that of Kafka's own tool. testdata/kafka-dump-log.json has the
-// arguments, the expected number of lines and their hash. `npm run compat -- kafka-tool-names` compares both tools on a new directory.
+// arguments, the expected number of lines and their hash. `npm run check -- compat kafka-tool-names` compares both tools on a new directory.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";

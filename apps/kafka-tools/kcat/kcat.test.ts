@@ -1,4 +1,4 @@
-// Runs `blum kcat`. The expected texts are what Debian's kcat 1.7.1 printed for the same records. `npm run compat -- kcat-forms` compares both commands
+// Runs `blum kcat`. The expected texts are what Debian's kcat 1.7.1 printed for the same records. `npm run check -- compat kcat-forms` compares both commands
 // directly.
 
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";

@@ -28,7 +28,7 @@ test("racks come first and hosts second, whatever other listeners advertise", ()
           expect(new Set(replicas.map((id) => groups[id])).size).toBe(Math.min(count, new Set(groups).size));
       }
     }),
-    { numRuns: 100, seed: 1 },
+    { numRuns: 100 },
   );
 });
 

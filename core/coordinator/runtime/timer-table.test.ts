@@ -46,6 +46,6 @@ test("behaves like a sorted list, whatever is set, prolonged, shortened and canc
         }
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
 });

@@ -12,6 +12,7 @@
 // Ongoing         → Ongoing          InitProducerId that keeps a prepared transaction: the new producer will commit or abort it
 // Prepare*        → Complete*        all markers are written
 // Empty, Complete*→ (none)           the id was not used for transactional.id.expiration.ms
+import { rareBranch } from "../../base/index.ts";
 import { ErrorCode, transactionCoordinatorRecords } from "../../protocol/index.ts";
 import { type Decision, type EncodedRecord, type Shard, UndoMap } from "../runtime/index.ts";
 import { endTransition } from "./end-transition.ts";
@@ -131,6 +132,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     switch (before.state) {
       case "Ongoing":
         if (ask.keepsPrepared) return keptBy(before, ask, nowMs);
+        rareBranch("schedules", "a new producer aborts the open transaction of its predecessor");
         // Aborts the open transaction and raises the epoch to fence the old producer. The new producer does not get this epoch: its client is told to try
         // again, and then gets the next one.
         return this.fencingAbort(before, nowMs, concurrent);
@@ -287,6 +289,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     const transaction = this.byId.get(timer.transactionalId);
     if (transaction === undefined || transaction.state !== "Ongoing") return nothing;
     if (hasTimedOut(transaction, nowMs)) {
+      rareBranch("schedules", "a transaction times out");
       // The transaction has timed out and is aborted. Its timer is set again in case the abort cannot be written.
       this.ports.timers.set(timeoutKey(transaction), abortRetryMs, timer);
       return this.fencingAbort(transaction, nowMs, undefined);

@@ -1,6 +1,6 @@
 // Appends batches to a log: checks them, assigns offsets, queues the bytes, rolls full segments, and updates producers, leader epochs and indexes. Changes
 // memory only: PendingWrites writes the queued bytes.
-import { assert } from "../../base/index.ts";
+import { assert, rareBranch } from "../../base/index.ts";
 import {
   batchBaseOffset,
   batchDamage,
@@ -71,6 +71,7 @@ export class LogAppender {
     const producer = this.checkClient(batch, firstOffset, how);
     if (producer?.kind === "refused") return this.producerRefusal(producer);
     if (producer?.kind === "duplicate") {
+      rareBranch("sim-cluster", "a leader recognizes a repeated batch");
       const { batch: known } = producer;
       return {
         kind: "duplicate",

@@ -1,5 +1,6 @@
 // Asks every voter for its vote and counts the answers. In a pre-vote (KIP-996), asks each voter only whether it would give its vote. A request that gets no
 // answer is repeated for as long as this node keeps its role.
+import { rareBranch } from "../../base/index.ts";
 import { clusterMetadataTopic } from "../../model/index.ts";
 import { ApiKey, ErrorCode, type VoteResponse } from "../../protocol/index.ts";
 import type { Voter } from "../base/metadata-quorum.ts";
@@ -115,6 +116,7 @@ export class Ballot {
       this.options.onWon();
     } else if (this.voters.length - this.rejected.size < needed) {
       this.isDecided = true;
+      rareBranch("sim-quorum", "a candidate loses its election");
       this.options.onLost();
     }
     return this.isDecided;

@@ -4,7 +4,7 @@
 //   append → queue → (end of turn) one batch, one write → local sync, fetches by followers → high watermark → listeners → promises resolve
 //
 // The leader resigns if a majority has not fetched for one and a half fetch timeouts: without a majority it could not commit anything.
-import { assert, type TimerHandle } from "../../base/index.ts";
+import { assert, rareBranch, type TimerHandle } from "../../base/index.ts";
 import { clusterMetadataTopic, RecordBatchBuilder, recordBytesMax } from "../../model/index.ts";
 import { ApiKey, type ControlRecordInit, decodeControlRecord, encodeControlRecord } from "../../protocol/index.ts";
 import {
@@ -304,6 +304,7 @@ export class Leader extends QuorumRole {
         this.checkQuorum();
         return;
       }
+      rareBranch("sim-quorum", "a leader resigns because it has lost its majority");
       core.options.logger.warn(
         { epoch: core.epoch },
         "a majority of the voters does not fetch from this leader: it resigns",

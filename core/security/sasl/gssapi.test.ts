@@ -1,5 +1,5 @@
 // Tests how a broker and a client handle the messages of RFC 4752. A fake security context replaces the Kerberos library. It signs a message by putting a word
-// before it. `npm run compat -- gssapi` tests the real library.
+// before it. `npm run check -- compat gssapi` tests the real library.
 import { describe, expect, test } from "vitest";
 import { GssapiServer, type GssContext, GssFailure, type GssStep, gssapiChoice } from "./gssapi.ts";
 import { parseKerberosNaming } from "./kerberos-names.ts";

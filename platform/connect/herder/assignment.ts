@@ -5,6 +5,7 @@
 // 2. If a worker has too much work, a part of it is revoked in one round. Other workers get that part in the next round, when the first worker has stopped it.
 // 3. The work of a worker that has vanished waits for its return, for `scheduled.rebalance.max.delay.ms`. A worker that joins with nothing takes this work over
 // immediately.
+import { rareBranch } from "@blumfeld/core/base";
 import { isTask, type WorkItem } from "./work.ts";
 
 export interface GroupMember {
@@ -102,10 +103,12 @@ export class Assigner {
       this.#waitingUntilMs = 0;
       return 0;
     }
+    rareBranch("sim-connect", "the work of a vanished worker waits for its return");
     if (this.#waitingUntilMs === 0) this.#waitingUntilMs = nowMs + delayMsMax;
     const isBack = members.some((member) => member.work.size === 0 && !this.#last.has(member.memberId));
     const leftMs = this.#waitingUntilMs - nowMs;
     if (!isBack && leftMs > 0) return leftMs;
+    rareBranch("sim-connect", "the work of a vanished worker is assigned again");
     this.#lost.clear();
     this.#waitingUntilMs = 0;
     return 0;
@@ -180,6 +183,7 @@ function balance(loads: readonly Load[], areTasks: boolean): void {
     while (load.items(areTasks).size > most) {
       const item = load.surplus(areTasks);
       if (item === null) break;
+      rareBranch("sim-connect", "a worker gives up work for an even share");
       load.revoke(item);
     }
   }

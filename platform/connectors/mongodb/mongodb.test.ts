@@ -1,4 +1,4 @@
-// What can be tested without a server. `npm run compat -- connect-mongodb` has the rest.
+// What can be tested without a server. `npm run check -- compat connect-mongodb` has the rest.
 import { AllowedPlaces } from "@blumfeld/connect/settings/allowed-places.ts";
 import { BSON } from "mongodb";
 import { expect, test } from "vitest";

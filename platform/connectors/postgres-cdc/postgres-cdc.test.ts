@@ -1,4 +1,4 @@
-// Tests, without a database, what the PostgreSQL connector decides by itself. `npm run compat -- cdc-postgres` tests the connector with a database.
+// Tests, without a database, what the PostgreSQL connector decides by itself. `npm run check -- compat cdc-postgres` tests the connector with a database.
 import { RetriableError } from "@blumfeld/connect";
 import { expect, test } from "vitest";
 import { unusedSettings } from "../cdc/index.ts";

@@ -57,5 +57,5 @@ test("rows come back from a data file as they were written", async () => {
     for await (const { rows } of readRows(store, await writer.finish(), schema)) read.push(...rows);
     expect(read).toEqual(written);
   });
-  await fc.assert(property, { seed: 1, numRuns: Number(process.env.FILE_SEEDS ?? 150) });
+  await fc.assert(property, { numRuns: 150 });
 });

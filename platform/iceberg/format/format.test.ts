@@ -37,7 +37,7 @@ test("strings have the order of their UTF-8, and lie between their shortened bou
     Math.sign(compareValues(one, other)) === order(one, other) &&
     order(truncated(one, 2), one) <= 0 &&
     order(roundedUp(one, 2) ?? one, one) >= 0;
-  expect(fc.check(fc.property(text, text, holds), { seed: 1, numRuns: 2000 }).counterexample).toBeNull();
+  expect(fc.check(fc.property(text, text, holds), { numRuns: 2000 }).counterexample).toBeNull();
 });
 
 const field = { id: 1, name: "id", required: true, type: "long" };

@@ -22,7 +22,7 @@ test("finds the subjects with a prefix, whatever was added and deleted", () => {
       const wanted = [...model].filter((subject) => subject.startsWith(prefix));
       expect(index.withPrefix(prefix).sort()).toEqual(wanted.sort());
     }),
-    { seed: 11, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

@@ -349,7 +349,7 @@ test("random values come back, and changed bytes give a value or a ValueError, t
       const isDecoded = typeof outcome(compiled, changed) !== "string" || fault(compiled, changed) === null;
       expect(fault(compiled, changed) === null || /bytes follow/.test(fault(compiled, changed)!)).toBe(isDecoded);
     }),
-    { seed: 20, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 

@@ -51,7 +51,7 @@ describe("comparing schemas", () => {
       fc.property(schema, (any) => {
         expect(schemaOf(any).incompatibilitiesWith(schemaOf(any))).toEqual([]);
       }),
-      { numRuns: 100, seed: 20 },
+      { numRuns: 100 },
     );
   });
 
@@ -72,7 +72,7 @@ describe("comparing schemas", () => {
         for (const each of written)
           expect(takes(after.codec({}), each), JSON.stringify({ old, updated, each })).toBe(true);
       }),
-      { numRuns: 400, seed: 20 },
+      { numRuns: 400 },
     );
   });
 

@@ -44,7 +44,7 @@ describe("patterns", () => {
         for (const each of texts)
           expect(ours.test(each), `${source} on ${JSON.stringify(each)}`).toBe(native.test(each));
       }),
-      { numRuns: 300, seed: 20 },
+      { numRuns: 300 },
     );
   });
 

@@ -112,7 +112,7 @@ test.each([
         fitting++;
         expect(accepts(check, changed)).toBe(true);
       }),
-      { seed: 7, numRuns: 300 },
+      { numRuns: 300 },
     );
     expect(fitting).toBeGreaterThan(20);
   },

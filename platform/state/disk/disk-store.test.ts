@@ -96,7 +96,7 @@ describe("the end of the process", () => {
             } else expect(formatEntries(store)).toBe(model.text());
           }
         }),
-        { numRuns: 30, seed: 7 },
+        { numRuns: 30 },
       );
     },
   );
@@ -130,7 +130,7 @@ test("after a power failure the store has an earlier commit, or says that it is 
         expect(formatEntries(openDiskStore(directory, { disk, isRebuilt: true }))).toBe("");
       }
     }),
-    { numRuns: 40, seed: 7 },
+    { numRuns: 40 },
   );
 });
 

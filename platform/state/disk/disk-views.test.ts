@@ -88,6 +88,6 @@ test("all views are those of a plain map", () => {
       check(store, entries);
       for (const { entries: before, view } of snapshots) check(view, before);
     }),
-    { numRuns: 25, seed: 11 },
+    { numRuns: 25 },
   );
 });

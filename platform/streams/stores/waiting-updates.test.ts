@@ -36,6 +36,6 @@ test("updates wait as in a map that is sorted by the last update of each key", (
       expect(taken).toEqual([...model.values()]);
       expect(waiting.count).toBe(0);
     }),
-    { numRuns: 40, seed: 7 },
+    { numRuns: 40 },
   );
 });

@@ -1,4 +1,4 @@
-// npm run bench [-- MEASURE…] [--against kafka] [--rounds N] [--gigabytes N] [--quick] [--json]
+// npm run check -- bench [-- MEASURE…] [--against kafka] [--rounds N] [--gigabytes N] [--quick] [--json]
 // Measures how fast Blumfeld is and what it costs, and with `--against kafka` the same for Apache Kafka. Tests never
 // assert speed: on shared machines only the ratios within one run mean something.
 import { brokerSuites } from "./broker-suites.ts";

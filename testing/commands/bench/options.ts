@@ -1,7 +1,7 @@
-// The command line of `npm run bench`.
+// The command line of `npm run check -- bench`.
 import { parseArgs } from "node:util";
 
-export const usage = `npm run bench -- [MEASURE…] [options]
+export const usage = `npm run check -- bench [MEASURE…] [options]
   MEASURE           start produce-64k produce-16k produce-single fetch latency catch-up memory partitions (plain: all of these),
                     produce-lz4 produce-snappy produce-zstd produce-gzip produce-idempotent produce-tls fetch-tls
                     produce-tls-small-records (needs kcat) produce-partitions tail-consumers produce-partitions-10k

@@ -10,7 +10,7 @@ import { bucketByDefault, startSlowBucket } from "../compat/bucket/slow-bucket.t
 import { type FaultKind, faultKinds } from "./faults.ts";
 import { type ChaosOutcome, type ChaosProgress, ChaosRun } from "./run.ts";
 
-const usage = `npm run chaos
+const usage = `npm run check -- chaos
   --minutes N        (default 3)
   --faults KIND,…    of ${faultKinds.join(", ")}; default: all
   --directory DIR    the nodes' data and logs stay there

@@ -1,4 +1,4 @@
-// One node of the cluster, in a process that `npm run chaos` kills, pauses and cuts off. Prints "ready" when clients can connect. SIGTERM closes it.
+// One node of the cluster, in a process that `npm run check -- chaos` kills, pauses and cuts off. Prints "ready" when clients can connect. SIGTERM closes it.
 import { createProcessLogger, startBroker } from "blumfeld";
 
 const { propertiesFile } = JSON.parse(process.argv[2]!) as { propertiesFile: string };

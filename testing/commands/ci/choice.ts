@@ -22,9 +22,9 @@ export function chooseLongRuns(runs: readonly LongRun[], commit: string, changed
 }
 
 /**
- * Whether a slice may start in a run that is `elapsedSeconds` old. Slices for changed files fill the run up to 24
- * minutes, and the one of the hash may go on to 29. Either ends before 30 even if it takes half as long again.
+ * Whether a slice may start in a run that is `elapsedSeconds` old. Slices for changed files fill the run up to 32
+ * minutes, and the one of the hash may go on to 38. Either ends before 40 even if it takes half as long again.
  */
 export function hasTimeFor({ seconds }: LongRun, reason: keyof Choice, elapsedSeconds: number): boolean {
-  return reason === "byHash" ? elapsedSeconds + 1.5 * seconds <= 29 * 60 : elapsedSeconds + seconds <= 24 * 60;
+  return reason === "byHash" ? elapsedSeconds + 1.5 * seconds <= 38 * 60 : elapsedSeconds + seconds <= 32 * 60;
 }

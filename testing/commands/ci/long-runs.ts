@@ -1,4 +1,7 @@
 // The long runs. `.ci/run nightly` runs the full form of each, and every CI run takes the short form of some (choice.ts).
+import { balancerFolders, groupFolders, lakeFolders, replicationFolders, seededChecks } from "../seeded/checks.ts";
+import { killTests } from "../seeded/kill-tests.ts";
+import { check, killStep, type Step } from "./steps.ts";
 
 export interface LongRun {
   readonly name: string;
@@ -12,9 +15,9 @@ export interface LongRun {
   readonly seconds: number;
   /** Whether the run keeps all cores busy or has tight timeouts, so that no other may run beside it. */
   readonly isAlone?: boolean;
+  readonly isOnlyNightly?: boolean;
 }
 
-const check = (words: string): string => `npm run --silent check -- ${words}`;
 const compat = (words: string): string => check(`compat ${words}`);
 const onNode = (major: number, filters: string): string =>
   `node --import tsx testing/commands/ci/on-node.ts ${major} ${filters}`;
@@ -23,119 +26,10 @@ const onNode = (major: number, filters: string): string =>
 const ofNode =
   "host/ core/compression core/security broker/session broker/security broker/fetch apps/server testing/suites/whole";
 const overSockets = "client/ testing/suites/security testing/suites/hostile";
-const groups = ["core/coordinator", "broker/coordinators"];
-const replication = [
-  "core/replication",
-  "core/controller",
-  "broker/replication",
-  "broker/partition",
-  "broker/controller",
-];
-const balancer = ["core/balance", "platform/balancer", "apps/cli/balance"];
-const lake = ["platform/iceberg", "platform/connectors/iceberg"];
 const connectors = (...names: string[]): string[] => names.map((name) => `platform/connectors/${name}`);
 
+/** The long runs of which a CI run takes only a few slices. Command lines may use the variable BLUMFELD_SEED. */
 export const longRuns: readonly LongRun[] = [
-  {
-    name: "fuzz-frames",
-    folders: ["core/protocol", "core/model", "broker/handlers", "broker/session", "host/transport"],
-    full: check("fuzz"),
-    seconds: 60,
-  },
-  {
-    name: "fuzz-log",
-    folders: ["core/log", "core/compression"],
-    full: check("fuzz log"),
-    slice: check("fuzz log --histories 300 --flips 2000 --stride 37"),
-    seconds: 60,
-  },
-  { name: "sim-quorum", folders: ["core/quorum"], full: check("sim quorum --seeds 1000"), seconds: 60 },
-  { name: "sim-cluster", folders: [...replication, ...balancer], full: check("sim cluster --seeds 50"), seconds: 60 },
-  {
-    name: "sim-connect",
-    folders: ["platform/connect"],
-    full: check("sim connect --seeds 10000"),
-    slice: check("sim connect --seeds 500"),
-    seconds: 30,
-  },
-  {
-    name: "sim-planted",
-    folders: ["testing/commands/sim", "host/simulated"],
-    full: check("sim planted"),
-    slice: check("sim planted --suite quorum"),
-    seconds: 60,
-  },
-  {
-    name: "schedules",
-    folders: groups,
-    full: check("schedules --count 100000"),
-    slice: check("schedules --seed 2001 --count 2000"),
-    seconds: 60,
-  },
-  {
-    name: "crash",
-    folders: ["core/log", "host/disk", "broker/partition"],
-    full: check("crash --kills 200"),
-    slice: check("crash --kills 20"),
-    seconds: 60,
-  },
-  {
-    name: "exactly-once",
-    folders: [...groups, "client/producer", "client/consumer"],
-    full: check("exactly-once"),
-    slice: check("exactly-once --records 20000 --kills 3 --kill-every 1 --messages 20 --minutes 5"),
-    seconds: 30,
-  },
-  {
-    name: "streams-kills",
-    folders: ["platform/streams", "platform/state"],
-    full: check("streams-kills"),
-    slice: check("streams-kills --orders 12000 --instances 2 --partitions 4 --kills 4 --kill-every 0.3 --minutes 5"),
-    seconds: 60,
-  },
-  {
-    name: "streams-restarts",
-    folders: ["platform/streams", "platform/state"],
-    full: check("streams-restarts"),
-    slice: check("streams-restarts --share 0.3 --memory-disk"),
-    seconds: 30,
-  },
-  {
-    name: "streams-tables",
-    folders: ["platform/streams"],
-    full: check("streams-tables --count 200000"),
-    slice: check("streams-tables --count 4000"),
-    seconds: 30,
-  },
-  {
-    name: "sql-restarts",
-    folders: ["platform/sql/operators", "platform/sql/plan"],
-    full: check("sql-restarts"),
-    slice: check("sql-restarts --queries 500 --items 200 --seed 1"),
-    seconds: 30,
-  },
-  {
-    name: "sql-tables",
-    folders: ["platform/sql/operators", "platform/sql/plan", "platform/sql/functions/aggregates"],
-    full: check("sql-tables"),
-    slice: check("sql-tables --queries 600 --seed 1"),
-    seconds: 30,
-  },
-  {
-    name: "sql-kills",
-    folders: ["platform/sql/jobs", "platform/sql/connectors/kafka"],
-    full: check("sql-kills"),
-    slice: check("sql-kills --faults 4 --minutes 5 --seed 1"),
-    seconds: 60,
-  },
-  {
-    name: "chaos",
-    folders: [...replication, "core/quorum"],
-    full: check("chaos --minutes 20"),
-    slice: check("chaos --minutes 1"),
-    seconds: 90,
-    isAlone: true,
-  },
   {
     name: "flood",
     folders: ["host/transport", "broker/listener", "broker/session"],
@@ -153,10 +47,15 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
     isAlone: true,
   },
-  { name: "packages", folders: ["tools/package", "tools/build"], full: "npm run --silent package:check", seconds: 180 },
+  {
+    name: "packages",
+    folders: ["tools/package", "tools/build"],
+    full: check("packages"),
+    seconds: 180,
+  },
   {
     name: "groups",
-    folders: groups,
+    folders: groupFolders,
     full: compat("groups share transactions transactions-answers"),
     slice: compat("groups-mixed-classic groups-mixed-consumer share-members transactions-copy"),
     seconds: 120,
@@ -164,7 +63,7 @@ export const longRuns: readonly LongRun[] = [
   },
   {
     name: "three-nodes",
-    folders: replication,
+    folders: replicationFolders,
     full: compat("--nodes 3"),
     slice: compat("--nodes 3 java librdkafka"),
     seconds: 120,
@@ -188,7 +87,7 @@ export const longRuns: readonly LongRun[] = [
   },
   {
     name: "mixed",
-    folders: [...replication, "core/quorum"],
+    folders: [...replicationFolders, "core/quorum"],
     full: compat("mixed"),
     slice: compat("mixed-kafka-broker"),
     seconds: 90,
@@ -212,22 +111,7 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
   },
   { name: "rest", folders: ["platform/rest-proxy"], full: compat("rest"), seconds: 60 },
-  { name: "balancer", folders: balancer, full: compat("balancer"), seconds: 300, isAlone: true },
-  {
-    name: "sim-bucket",
-    folders: ["broker/bucket"],
-    full: check("sim bucket --seeds 1000"),
-    slice: check("sim bucket --seeds 30"),
-    seconds: 30,
-  },
-  {
-    name: "chaos-bucket",
-    folders: ["broker/bucket"],
-    full: check("chaos --bucket --minutes 20"),
-    slice: check("chaos --bucket --minutes 1"),
-    seconds: 100,
-    isAlone: true,
-  },
+  { name: "balancer", folders: balancerFolders, full: compat("balancer"), seconds: 300, isAlone: true },
   {
     name: "bucket",
     folders: ["broker/bucket"],
@@ -237,15 +121,8 @@ export const longRuns: readonly LongRun[] = [
     isAlone: true,
   },
   {
-    name: "sim-lake",
-    folders: lake,
-    full: check("sim lake --seeds 2000"),
-    slice: check("sim lake --seeds 50"),
-    seconds: 30,
-  },
-  {
     name: "lake",
-    folders: [...lake, "platform/catalog"],
+    folders: [...lakeFolders, "platform/catalog"],
     full: compat("lake"),
     slice: compat("lake-apache-sink"),
     seconds: 180,
@@ -262,8 +139,8 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "types",
     folders: ["platform/connect/registry", ...connectors("cdc", "jdbc", "s3", "elasticsearch")],
-    full: check("types"),
-    slice: check("types --seed 1 --share 0.02"),
+    full: check("types --seed $BLUMFELD_SEED"),
+    slice: check("types --seed $BLUMFELD_SEED --share 0.02"),
     seconds: 180,
   },
   { name: "connect-mongodb", folders: connectors("mongodb"), full: compat("connect-mongodb"), seconds: 120 },
@@ -293,13 +170,6 @@ export const longRuns: readonly LongRun[] = [
     isAlone: true,
   },
   {
-    name: "sql-files",
-    folders: ["platform/sql/connectors/files", "platform/sql/formats"],
-    full: "FILE_SEEDS=50000 npx vitest run platform/sql/connectors/files/saved-files.test.ts",
-    slice: "FILE_SEEDS=2000 npx vitest run platform/sql/connectors/files/saved-files.test.ts",
-    seconds: 20,
-  },
-  {
     name: "ksql",
     folders: ["platform/ksql"],
     full: `COMPAT_FAULTS=12 ${compat("ksql")}`,
@@ -322,3 +192,33 @@ export const longRuns: readonly LongRun[] = [
     isAlone: true,
   },
 ];
+
+/** These have a stage of their own in every CI run. */
+const runsOfStages: readonly LongRun[] = [
+  ...seededChecks.map(({ ciSeeds, folders, name, words }) => ({
+    name,
+    folders,
+    full: check(`${words} --seed $BLUMFELD_SEED --long`),
+    slice: check(`${words} --seed $BLUMFELD_SEED --seeds ${ciSeeds} --jobs 1`),
+    seconds: 20,
+  })),
+  {
+    name: "sim-planted",
+    folders: ["testing/commands/sim", "host/simulated"],
+    full: check("sim planted"),
+    slice: check("sim planted --suite quorum"),
+    seconds: 60,
+  },
+  ...killTests.map((test) => ({
+    ...test,
+    full: check(`${test.full} --seed $BLUMFELD_SEED`),
+    slice: killStep(test).command,
+  })),
+  { name: "system", folders: [], full: "npm run --silent test:system", seconds: 1500, isOnlyNightly: true },
+];
+
+export const allLongRuns: readonly LongRun[] = [...runsOfStages, ...longRuns];
+
+export function sliceOf({ full, isAlone, name, slice = full }: LongRun, seed: number): Step {
+  return { name: `slice ${name}`, command: `export BLUMFELD_SEED=${seed}; ${slice}`, isAlone };
+}

@@ -1,129 +1,117 @@
-// The program behind .ci/run. It ends with the time of each step and one line `N passed, N failed`.
-import { readCommandLine } from "../../support/command-line.ts";
-import { projectDir } from "../compat/runner/cache.ts";
-import { type Part, runParts } from "../compat/runner/parts.ts";
-import { mustRun, run } from "../compat/runner/process.ts";
+// The program behind .ci/run. It ends with the time of each stage, what it has left out, and `N passed, N failed`.
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
+import { changedFilesName, leftOutName } from "../../support/rotation.ts";
+import { seedOf } from "../seeded/seeds.ts";
+import { runChanged } from "./changed-run.ts";
+import { committedChanges, git, rememberPassed } from "./changes.ts";
 import { type Choice, chooseLongRuns, hasTimeFor } from "./choice.ts";
-import { type LongRun, longRuns } from "./long-runs.ts";
-import { type Outcome, outcomeOf } from "./outcome.ts";
-import { installation, type Step, stages } from "./steps.ts";
+import { always, CiRun, type PlannedStep, say } from "./ci-run.ts";
+import { allLongRuns, type LongRun, longRuns, sliceOf } from "./long-runs.ts";
+import { judges, type RunFacts, stages } from "./steps.ts";
 
 const stageNames = [...Object.keys(stages), "long"];
-const usage = `.ci/run                  all stages, in at most 30 minutes
+const usage = `.ci/run                  all stages, in at most 40 minutes
+.ci/run changed          what your changes can affect, in at most 10 minutes
 .ci/run STAGE…           some of: ${stageNames.join(", ")}
 .ci/run slice [NAME…]    the short form of these long runs, or of all
 .ci/run nightly [NAME…]  the full form of these long runs, or of all, which takes hours
 .ci/run list             the names of the long runs, as JSON
 
-The stage "long" runs the slice that the commit's hash selects, and the slices that cover the files changed since the
-commit CI_BASE. Without that variable, the changes are those of the four hours before the last commit. A slice
-for which no time is left is named at the end.
+Seeds come from the commit's hash, so a commit's verdict can be repeated. The nightly run takes them from the date.
+
+"changed" compares the working tree with the first of these that exists: the commit CI_BASE; the last commit that
+passed in this clone; the upstream branch, if you are ahead of it; the last commit, if there are uncommitted changes;
+the commit before it.
+
+The stage "long" runs the slice that the hash selects, and the slices that cover the files changed since CI_BASE.
+Without that variable, the changes are those of the four hours before the last commit.
 `;
 
-const stepMsMax = 40 * 60_000;
 const nightlyStepMsMax = 5 * 3_600_000;
-const stepsAtOnce = 2;
-
-const results: (Outcome & { readonly name: string; readonly seconds: number })[] = [];
-const leftOut: string[] = [];
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const git = async (...args: string[]): Promise<string> => (await mustRun("git", args, { cwd: projectDir })).trim();
-
-function partOf({ command, isAlone, name }: Step, deadlineMs = stepMsMax): Part {
-  const env = { BLUMFELD_CHECK_SKIPS: "1" };
-  return {
-    name,
-    places: isAlone === true ? stepsAtOnce : 1,
-    async run(print) {
-      print(`\n== ${name} (at ${Math.round(process.uptime())} s)`);
-      const { code, output, seconds, timedOut } = await run("bash", ["-c", command], {
-        cwd: projectDir,
-        env,
-        deadlineMs,
-      });
-      const text = timedOut ? `${output}\nFAIL  no end after ${deadlineMs / 1000} s` : output;
-      print(text.trimEnd().split("\n").slice(-25).join("\n"));
-      results.push({ name, seconds, ...outcomeOf(text, code) });
-      return [];
-    },
-  };
-}
-
-const sliceOf = ({ full, isAlone, name, slice = full }: LongRun): Part =>
-  partOf({ name: `slice ${name}`, command: slice, isAlone });
-
-function sliceIfTimeIsLeft(longRun: LongRun, reason: keyof Choice): Part {
-  const part = sliceOf(longRun);
-  return {
-    ...part,
-    async run(print) {
-      if (hasTimeFor(longRun, reason, process.uptime())) return part.run(print);
-      leftOut.push(longRun.name);
-      return [];
-    },
-  };
-}
-
-async function changedFiles(): Promise<string[]> {
-  const given = process.env.CI_BASE ?? "";
-  const isKnown = given !== "" && (await run("git", ["cat-file", "-e", given], { cwd: projectDir })).code === 0;
-  const since = Number(await git("log", "-1", "--format=%ct")) - 4 * 3600;
-  const commits = isKnown ? `${given}..HEAD` : `--since=@${since}`;
-  return [...new Set((await git("log", "--name-only", "--format=", commits)).split("\n"))];
-}
-
-async function partsOfStage(stage: string, chosen: readonly string[]): Promise<Part[]> {
-  if (stage === "promises" && chosen.includes("system")) {
-    // A part without a place starts together with the part before it.
-    const [first, ...others] = stages.promises!.map((step) => partOf(step));
-    return [first!, { ...partOf(installation), places: 0 }, ...others];
-  }
-  if (stage !== "long") return stages[stage]!.map((step) => partOf(step));
-  const { byChange, byHash } = chooseLongRuns(longRuns, await git("rev-parse", "HEAD"), await changedFiles());
-  return [sliceIfTimeIsLeft(byHash, "byHash"), ...byChange.map((each) => sliceIfTimeIsLeft(each, "byChange"))];
-}
 
 /** Returns the names, or all known names if there are none. Ends the process at an unknown name. */
 function checked(names: readonly string[], known: readonly string[]): readonly string[] {
   const unknown = names.find((name) => !known.includes(name));
-  if (unknown === undefined) return names.length === 0 ? known : names;
-  process.stderr.write(`${unknown} is not one of ${known.join(", ")}\n\n${usage}`);
-  process.exit(2);
+  if (unknown !== undefined) refuseCommandLine(usage, `${unknown} is not one of ${known.join(", ")}`);
+  return names.length === 0 ? known : names;
 }
 
-async function partsOf(words: readonly string[]): Promise<Part[]> {
-  const [form, ...rest] = words;
-  if (form !== "slice" && form !== "nightly") {
-    const named = checked(words, stageNames);
-    return (await Promise.all(named.map((stage) => partsOfStage(stage, named)))).flat();
+async function runStages(run: CiRun, names: readonly string[], facts: RunFacts, commit: string): Promise<void> {
+  const changed = await committedChanges();
+  writeFileSync(join(facts.rotationFolder, changedFilesName), changed.join("\n"));
+  writeFileSync(join(facts.rotationFolder, leftOutName), "");
+  const slicesRun = new Set<LongRun>();
+  const ifTimeIsLeft = (longRun: LongRun, reason: keyof Choice): PlannedStep => ({
+    stage: "long",
+    isAlone: longRun.isAlone,
+    decide() {
+      if (!hasTimeFor(longRun, reason, run.elapsedSeconds)) return null;
+      slicesRun.add(longRun);
+      return sliceOf(longRun, facts.seed);
+    },
+  });
+  const { byChange, byHash } = chooseLongRuns(longRuns, commit, changed);
+  const stepsOf = (name: string): PlannedStep[] => {
+    if (name === "long")
+      return [ifTimeIsLeft(byHash, "byHash"), ...byChange.map((each) => ifTimeIsLeft(each, "byChange"))];
+    const { leftOut = [], steps } = stages[name]!(facts);
+    run.leftOut.push(...leftOut);
+    return steps.map((step) => always(name, step));
+  };
+  await run.runAll(names.flatMap(stepsOf));
+
+  const waitingCases = readFileSync(join(facts.rotationFolder, leftOutName), "utf8").split("\n").slice(0, -1);
+  run.leftOut.push(...new Set(waitingCases.map((line) => `in npm run test:system, ${line}`)));
+  const listSlices = (what: string, some: readonly LongRun[]): void => {
+    const others = some.filter((each) => !slicesRun.has(each)).map(({ name }) => name);
+    if (others.length > 0) run.leftOut.push(`${others.length} slices ${what}: .ci/run slice ${others.join(" ")}`);
+  };
+  if (names.includes("long")) {
+    const wanted = [byHash, ...byChange];
+    listSlices("that cover changed files or had their turn, for lack of time", wanted);
+    listSlices(
+      "that cover no changed file",
+      longRuns.filter((each) => !wanted.includes(each)),
+    );
   }
-  const names = checked(rest, longRunNames);
-  const chosen = longRuns.filter(({ name }) => names.includes(name));
-  if (form === "slice") return chosen.map(sliceOf);
-  return chosen.map(({ full, name }) => partOf({ name, command: full, isAlone: true }, nightlyStepMsMax));
+  const otherStages = stageNames.filter((name) => !names.includes(name));
+  if (otherStages.length > 0) run.leftOut.push(`the other stages: .ci/run ${otherStages.join(" ")}`);
 }
 
-function report(): boolean {
-  for (const { name, reasons } of results)
-    if (reasons.length > 0) say(`\n== What failed in ${name}\n${reasons.join("\n")}`);
-  const row = (name: string, ...cells: readonly (number | string)[]): void =>
-    say(`${name.padEnd(36)}${cells.map((cell) => String(cell).padStart(9)).join("")}`);
-  say("");
-  row("step", "seconds", "passed", "failed");
-  for (const { failed, name, passed, seconds } of results) row(name, Math.round(seconds), passed, failed);
-  row("all, some side by side", Math.round(process.uptime()));
-  if (leftOut.length > 0) say(`\nNo time was left for these slices: .ci/run slice ${leftOut.join(" ")}`);
-  const sum = (key: "passed" | "failed"): number => results.reduce((count, result) => count + result[key], 0);
-  say(`\n${sum("passed")} passed, ${sum("failed")} failed`);
-  return sum("failed") === 0;
+function runLong(run: CiRun, form: "slice" | "nightly", names: readonly string[], seed: number): Promise<void> {
+  const known = allLongRuns.filter(({ isOnlyNightly }) => form === "nightly" || isOnlyNightly !== true);
+  const wanted = checked(
+    names,
+    known.map(({ name }) => name),
+  );
+  const stepOf = (longRun: LongRun): PlannedStep => {
+    if (form === "slice") return always(form, sliceOf(longRun, seed));
+    const command = `export BLUMFELD_SEED=${seed}; ${longRun.full}`;
+    return always(form, { name: longRun.name, command, isAlone: true }, nightlyStepMsMax);
+  };
+  return run.runAll(known.filter(({ name }) => wanted.includes(name)).map(stepOf));
 }
 
-const longRunNames = longRuns.map(({ name }) => name);
+async function main(words: readonly string[]): Promise<boolean> {
+  const [form, ...rest] = words;
+  const run = new CiRun(Number(process.env.BLUMFELD_CI_STARTED ?? Date.now() / 1000) * 1000);
+  const commit = await git("rev-parse", "HEAD");
+  const seedText = form === "nightly" ? new Date().toISOString().slice(0, 10) : commit;
+  const rotationFolder = mkdtempSync(join(tmpdir(), "blumfeld-ci-"));
+  process.once("exit", () => rmSync(rotationFolder, { recursive: true, force: true }));
+  const facts = { seed: seedOf(seedText), hasJudges: existsSync(judges), rotationFolder };
+  say(`The seed of ${seedText} is ${facts.seed}.`);
+  if (form === "slice" || form === "nightly") await runLong(run, form, rest, facts.seed);
+  else if (form === "changed" && rest.length === 0) await runChanged(run, facts);
+  else await runStages(run, checked(words, stageNames), facts, commit);
+  const hasPassed = run.report();
+  if (hasPassed && (form === undefined || form === "changed")) await rememberPassed(commit);
+  return hasPassed;
+}
+
 const { positionals } = readCommandLine(usage, { allowPositionals: true });
-if (positionals[0] === "list") say(JSON.stringify(longRunNames));
-else {
-  const broken = await runParts(await partsOf(positionals), stepsAtOnce, say);
-  for (const { client, outcomes, seconds } of broken)
-    results.push({ name: client, seconds, passed: 0, failed: 1, reasons: outcomes.map(({ why }) => why) });
-  process.exitCode = report() ? 0 : 1;
-}
+if (positionals[0] === "list") say(JSON.stringify(allLongRuns.map(({ name }) => name)));
+else process.exitCode = (await main(positionals)) ? 0 : 1;

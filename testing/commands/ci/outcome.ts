@@ -21,7 +21,7 @@ export function outcomeOf(output: string, exitCode: number): Outcome {
   return { passed, failed, reasons: failed === 0 ? [] : reasonsOf(lines) };
 }
 
-/** Vitest prints `Tests  3 failed | 40 passed (43)`, and `npm run compat` prints `total  OK FAILED KNOWN SECONDS`. */
+/** Vitest prints `Tests  3 failed | 40 passed (43)`, and `npm run check -- compat` prints `total  OK FAILED KNOWN SECONDS`. */
 function totalsOf(line: string): { passed: number; failed: number }[] {
   const compat = /^total +(\d+) +(\d+) +\d+ +[\d.]+$/.exec(line);
   if (compat !== null) return [{ passed: Number(compat[1]), failed: Number(compat[2]) }];
@@ -34,7 +34,11 @@ function reasonsOf(lines: readonly string[]): string[] {
   let left = 0;
   for (const line of lines.filter((each) => each.trim() !== "")) {
     if (/^ FAIL |^⎯+ *Un(caught|handled) (Exception|Rejection)/.test(line)) left = linesOfFailedTest;
-    if (left-- > 0 || line.startsWith("FAIL  ")) reasons.push(line);
+    if (left-- > 0 || /^(FAIL|REPEAT) {2}/.test(line)) reasons.push(line);
   }
-  return (reasons.length > 0 ? reasons.slice(0, reasonLinesMax) : lines.slice(-30)).map((line) => line.slice(0, 1200));
+  return (
+    reasons.length > 0
+      ? reasons.filter((line, at) => at < reasonLinesMax || line.startsWith("REPEAT"))
+      : lines.slice(-30)
+  ).map((line) => line.slice(0, 1200));
 }

@@ -14,7 +14,7 @@ const setLines = Object.entries(sets)
   .filter(([, names]) => names !== defaultNames)
   .map(([name, names]) => `${name} = ${names.join(" ")}`);
 
-const usage = `npm run compat -- [OPTIONS] [NAME ...]
+const usage = `npm run check -- compat [OPTIONS] [NAME ...]
 
 Runs other people's clients against a broker; without names all of: ${defaultNames.join(", ")}.
 A set's name stands for several, default for those above:

@@ -1,4 +1,4 @@
-// All runs of `npm run compat`. To add one, add an entry to `runs`.
+// All runs of `npm run check -- compat`. To add one, add an entry to `runs`.
 
 import { balancerRun, runBalancer } from "./balancer/run.ts";
 import { bucketRuns } from "./bucket/runs.ts";
@@ -53,9 +53,9 @@ export interface RunOptions {
 type Options = RunOptions & { readonly say: Say };
 
 interface Run {
-  /** The names by which `npm run compat` selects these tests. Tests whose names are in the same list share brokers. */
+  /** The names by which `npm run check -- compat` selects these tests. Tests whose names are in the same list share brokers. */
   readonly names: readonly string[];
-  /** Whether `npm run compat` runs these tests only if its command line names them. */
+  /** Whether `npm run check -- compat` runs these tests only if its command line names them. */
   readonly isOnlyByName?: boolean;
   /** How many of the places for simultaneous runs this run takes. `--jobs` says how many places there are. Default: 1. */
   readonly places?: number;
@@ -74,7 +74,7 @@ const onOwnBrokers =
 /** Kafka's own tests belong to the default runs only where their adapter is. */
 const withoutAdapter = process.env.KAFKA_TESTS_ADAPTER === undefined;
 
-/** The runs of `npm run compat`, without those of the clients and of group members, which are in `clients` and `memberRuns`. */
+/** The runs of `npm run check -- compat`, without those of the clients and of group members, which are in `clients` and `memberRuns`. */
 const runs: readonly Run[] = [
   {
     names: [kafkaTests.name],
@@ -142,7 +142,7 @@ const runs: readonly Run[] = [
   ),
 ];
 
-/** The runs that `npm run compat` carries out if the user names none. */
+/** The runs that `npm run check -- compat` carries out if the user names none. */
 export const defaultNames: readonly string[] = [
   ...clients.map(({ name }) => name),
   ...memberRuns.map(({ name }) => name),

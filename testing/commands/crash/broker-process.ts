@@ -1,4 +1,4 @@
-// The broker that `npm run crash` kills: one node with its data on disk. Prints "ready" when clients can connect.
+// The broker that `npm run check -- crash` kills: one node with its data on disk. Prints "ready" when clients can connect.
 import { createProcessLogger, startBroker } from "blumfeld";
 import type { CrashBrokerPlan } from "./kill-loop.ts";
 

@@ -7,7 +7,7 @@ import { readCommandLine } from "../../support/command-line.ts";
 import { type KillLoopProgress, runKillLoop } from "./kill-loop.ts";
 import { runPowerLosses } from "./power-loss.ts";
 
-const usage = `npm run crash
+const usage = `npm run check -- crash
   --kills N         with signal 9, in every flush mode (default 20)
   --losses N        of power, with group commit (default 40)
   --directory DIR   the data stays there

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
 import { ExactlyOnceRun, type Outcome, type Progress } from "./run.ts";
 
-const usage = `npm run exactly-once
+const usage = `npm run check -- exactly-once
   --records N                        to copy (default 1,000,000)
   --kill-every SECONDS --kills N     how often somebody is killed, and how many times at most
   --copiers N --partitions N         (3 and 6)

@@ -1,15 +1,25 @@
 // Processes that a test starts, pauses, kills and restarts. Their programs are bundled once, so that they start fast and do not change while sources are
 // edited.
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { build } from "esbuild";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { build, type Plugin } from "esbuild";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = join(here, "..", "..", "..");
 const linesKept = 200;
 const restartDelayMs = 100;
+
+const moduleUrls: Plugin = {
+  name: "module-urls",
+  setup(bundler) {
+    bundler.onLoad({ filter: /[\\/]testing[\\/].*\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),
+      loader: "ts",
+    }));
+  },
+};
 
 export class Bundles {
   readonly #directory: string;
@@ -20,9 +30,9 @@ export class Bundles {
 
   /**
    * Bundles the programs into a folder below node_modules, where native packages that are not bundled are found. `entries` are paths below testing/ without
-   * `.ts`.
+   * `.ts`. With `keepsModuleUrls`, the modules of testing/ still find the files beside their source, such as golden data.
    */
-  static async create(entries: readonly string[]): Promise<Bundles> {
+  static async create(entries: readonly string[], { keepsModuleUrls = false } = {}): Promise<Bundles> {
     const directory = join(root, "node_modules", ".cache", `processes-${process.pid}`);
     mkdirSync(directory, { recursive: true });
     await build({
@@ -37,7 +47,8 @@ export class Bundles {
       platform: "node",
       target: "node20",
       logLevel: "error",
-      external: ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "snappy", "pino"],
+      external: ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "snappy", "pino", "libsql"],
+      plugins: keepsModuleUrls ? [moduleUrls] : [],
       banner: {
         js: 'import { createRequire as __createRequire } from "node:module"; const require = __createRequire(import.meta.url);',
       },

@@ -1,6 +1,7 @@
-// npm run examples [-- NAME…]: runs the programs of examples/ with a broker of their own and shows their output. The exit code is 1 if a program prints
-// something unexpected. Some examples need other servers, such as PostgreSQL. If these are not installed, the example is left out. But if the command names the
-// example, the servers are downloaded.
+// npm run check -- examples [-- NAME…]: runs the programs of examples/ with a broker of their own and shows their
+// output. The exit code is 1 if a program prints something unexpected. Some examples need other servers, such as
+// PostgreSQL. If these are not installed, the example is left out. But if the command names the example, the servers
+// are downloaded.
 import { startBroker } from "blumfeld";
 import { removeExamplesProject } from "./examples-project.ts";
 import { exampleNames, exampleProperties, runExample } from "./run-example.ts";
@@ -14,7 +15,7 @@ for (const name of wanted.length === 0 ? exampleNames : wanted) {
   const plan = exampleServers[name];
   if (plan !== undefined && wanted.length === 0 && !(await plan.areHere())) {
     process.stdout.write(
-      `\n${name}\n  left out: its servers are not on this machine. npm run examples -- ${name} fetches them\n`,
+      `\n${name}\n  left out: its servers are not on this machine. npm run check -- examples ${name} fetches them\n`,
     );
     continue;
   }

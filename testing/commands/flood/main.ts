@@ -14,7 +14,7 @@ import { residentMegabytes } from "../bench/process-figures.ts";
 import { ourCommand, startByCommand } from "../compat/runner/broker.ts";
 import { freePort } from "../compat/runner/process.ts";
 
-const usage = `npm run flood -- [KIND…]
+const usage = `npm run check -- flood [KIND…]
   --seconds N      of each flood (default 5)
   --same-priority  let the hostile peers compete with the broker and the measuring client for the processors
   --json           rows for a program

@@ -1,4 +1,4 @@
-// A short run of the parser's fuzzer with a fixed seed; `npm run fuzz` does the long one.
+// A short run of the parser's fuzzer with a fixed seed; `npm run check -- fuzz` does the long one.
 import { describe, expect, it } from "vitest";
 import { requestShapes } from "./corpus.ts";
 import { fuzzParser } from "./parser.ts";

@@ -1,7 +1,9 @@
 // Fuzzes the parsers in this process. For any frame, they may throw only MalformedMessage, must be fast, and must not allocate more than the frame holds. Valid
 // frames must be read to their last byte and encoded to the same bytes again.
+
 import { MalformedMessage, seededRandom } from "@blumfeld/core/base";
 import { apis, decodeRequestHead, encodeRequestFrame, UnsupportedVersion } from "@blumfeld/core/protocol";
+import type { SeedOutcome } from "../seeded/checks.ts";
 import { randomRecords, requestShapes } from "./corpus.ts";
 import { mutate } from "./mutate.ts";
 import { FrameMaker, type RandomFrame } from "./random-frame.ts";
@@ -60,11 +62,7 @@ function exact(_: string, value: unknown): unknown {
   return typeof value === "bigint" ? value.toString() : value;
 }
 
-export function fuzzParser(options: {
-  seed: number;
-  frameCount: number;
-  onProgress?: (frames: number) => void;
-}): ParserReport {
+export function fuzzParser(options: { seed: number; frameCount: number }): ParserReport {
   const random = seededRandom(options.seed);
   const maker = new FrameMaker(random, () => randomRecords(random));
   const shapes = requestShapes("any");
@@ -92,7 +90,11 @@ export function fuzzParser(options: {
     const tookMs = performance.now() - startedMs;
     if (tookMs > frameMsMax) findings.push(reported(`took ${tookMs.toFixed(0)} ms`));
     slowestMs = Math.max(slowestMs, tookMs);
-    if (frames % 10_000 === 0) options.onProgress?.(frames);
   }
   return { frames: options.frameCount, accepted, refused, slowestMs, findings };
+}
+
+export function runParserSeed(seed: number): SeedOutcome {
+  const { accepted, findings, refused } = fuzzParser({ seed, frameCount: 10_000 });
+  return { failure: findings.length === 0 ? null : findings.join("\n"), trace: `${accepted} read, ${refused} refused` };
 }

@@ -166,7 +166,6 @@ export async function fuzzSocket(options: {
   port: number;
   pid: number;
   residentMegabytesMax: number;
-  onProgress?: (frames: number) => void;
 }): Promise<SocketReport> {
   const { port } = options;
   const random = seededRandom(options.seed);
@@ -197,7 +196,6 @@ export async function fuzzSocket(options: {
         counts.parked++;
         connection.destroy();
       }
-      if (frames % 2000 === 0) options.onProgress?.(frames);
     }
     connection?.destroy();
   };

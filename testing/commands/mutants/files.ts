@@ -1,16 +1,15 @@
 // Finds the sources and the tests of a mutation run, and the mutants that are known not to alter behaviour.
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { dirname, join } from "node:path";
+
+import { readFileSync, statSync } from "node:fs";
+import { dirname, join, posix } from "node:path";
+import { filesBelow } from "../../support/project-files.ts";
 
 const testSuffix = /\.(test|golden|sim)\.ts$/;
 const slowTest = /\.(system|long)\.test\.ts$/;
 const notShipped = /\/(test-support|testdata|generated)\/|\.d\.ts$/;
 
 function filesAt(path: string): string[] {
-  if (!existsSync(path)) throw new Error(`${path} does not exist. Name a file or a folder from the project's root.`);
-  if (!statSync(path).isDirectory()) return [path];
-  const names = readdirSync(path).filter((name) => name !== "node_modules");
-  return names.sort().flatMap((name) => filesAt(join(path, name)));
+  return statSync(path).isDirectory() ? filesBelow(path) : [posix.normalize(path)];
 }
 
 export function sourceFiles(paths: readonly string[]): string[] {

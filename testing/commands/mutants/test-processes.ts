@@ -76,6 +76,7 @@ export class TestProcesses {
       watch: false,
       pool: "forks",
       reporters: [{}],
+      setupFiles: ["testing/support/test-setup.ts"],
       runner: join(import.meta.dirname, "runner.config.ts"),
       env: { [portVariable]: String((server.address() as AddressInfo).port) },
       execArgv: [`--max-old-space-size=${heapMegabytesMax}`],

@@ -10,7 +10,7 @@ import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platfo
 import { Site } from "./platform/site.ts";
 import { releasedBuild, releasedCommits } from "./release.ts";
 
-const usage = `npm run released            fills directories with each release, opens them with the current build and compares what is read
+const usage = `npm run check -- released            fills directories with each release, opens them with the current build and compares what is read
   --format 1|2                only the broker's files (1), or only what the platform stores (2)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end

@@ -1,4 +1,5 @@
-// Opens a directory that a release wrote: everything in it must read as it did with that release. `npm run released` does the same with the release itself.
+// Opens a directory that a release wrote: everything in it must read as it did with that release. `npm run check --
+// released` does the same with the release itself.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // The table of suites of random schedules (random sequences of steps and faults). They run in one process, and each is determined by its seed.
+import type { SeedOutcome } from "../seeded/checks.ts";
 import { classicSchedule, consumerSchedule, migrationSchedule } from "./groups/schedules.ts";
 import { streamsSchedule } from "./groups/streams.ts";
 import { shareSchedule } from "./share/schedules.ts";
@@ -12,7 +13,7 @@ export type Schedule = (seed: number) => void | Promise<void>;
 export interface Suite {
   readonly name: string;
   readonly what: string;
-  /** The functions that run one random schedule each, by the names that `--only` takes. Each function is called `--count` times, with different seeds. */
+  /** The functions that run one random schedule each, by the name of their kind. */
   readonly schedules: Readonly<Record<string, Schedule>>;
 }
 
@@ -44,23 +45,16 @@ export const suites: readonly Suite[] = [
   },
 ];
 
-/** How many random schedules (sequences of steps and faults) of each kind `npm test` runs. */
-export const testScheduleCount = 2000;
-
-/** Runs a schedule for each of `count` seeds, beginning with `seed`. If one fails, the error names its seed, so that it can be repeated. */
-export async function runSchedules(
-  schedule: Schedule,
-  options: { readonly name: string; readonly count: number; readonly seed: number },
-  onProgress: (done: number) => void = () => {},
-): Promise<void> {
-  for (let index = 0; index < options.count; index++) {
-    const seed = options.seed + index;
-    try {
-      await schedule(seed);
-    } catch (error) {
-      const text = `${options.name} fails with seed ${seed}: ${error instanceof Error ? error.message : String(error)}`;
-      throw new Error(text, { cause: error });
+/** Runs one schedule of every kind. */
+export async function runSchedulesSeed(seed: number): Promise<SeedOutcome> {
+  for (const suite of suites) {
+    for (const [kind, schedule] of Object.entries(suite.schedules)) {
+      try {
+        await schedule(seed);
+      } catch (error) {
+        return { failure: `${suite.name} ${kind}: ${(error as Error).message}`, trace: (error as Error).stack };
+      }
     }
-    onProgress(index + 1);
   }
+  return { failure: null };
 }

@@ -1,14 +1,14 @@
-// A small part of `npm run sim` that runs with all tests: simulated runs pass, the same seed gives the same run, and bugs that were put into the code on
-// purpose are found.
+// A small part of `npm run check -- sim` that runs with all tests: simulated runs pass, the same seed gives the same
+// run, and bugs that were put into the code on purpose are found.
 import { describe, expect, test } from "vitest";
 import { runClusterSeed } from "./cluster/cluster-sim.ts";
 import { runConnectSeed } from "./connect/workers-sim.ts";
 import { quorumBugs } from "./planted/quorum-bugs.ts";
+import { suites } from "./planted/runs.ts";
 import { runQuorumSeed } from "./quorum/quorum-sim.ts";
-import { suites } from "./runs.ts";
 
 test("every planted bug still has its place in the code", () => {
-  for (const { name, plant } of [...quorumBugs, ...suites.cluster.bugs])
+  for (const { name, plant } of Object.values(suites).flatMap(({ bugs }) => [...bugs]))
     expect.soft(() => plant()(), name).not.toThrow();
 });
 

@@ -1,5 +1,6 @@
-// npm run soak [-- --minutes 20 --rate 2000]: runs a client in this process with a low, steady load for a long time, with a broker in another process. The
-// client's heap after garbage collection must stay flat, because a leak would end a service that runs for months.
+// npm run check -- soak [-- --minutes 20 --rate 2000]: runs a client in this process with a low, steady load for a long
+// time, with a broker in another process. The client's heap after garbage collection must stay flat, because a leak
+// would end a service that runs for months.
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
@@ -8,7 +9,7 @@ import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { median } from "../bench/measure.ts";
 import { startSubject } from "../bench/subject.ts";
 
-const usage = `npm run soak -- [options]
+const usage = `npm run check -- soak [options]
   --minutes N   how long (default 1; 0.2 tells whether it runs, not whether the heap is flat; 20 is the measure)
   --rate N      records a second (default 1000)
 `;

@@ -3,7 +3,7 @@
 import { readCommandLine } from "../../support/command-line.ts";
 import { allFaults, runKills } from "./run.ts";
 
-const usage = `npm run streams-kills
+const usage = `npm run check -- streams-kills
   --orders N             to join and count (default 1,000,000)
   --instances N          (3)
   --partitions N         (6)

@@ -1,4 +1,4 @@
-// The tests that the JDBC source and sink must pass with each database. SQLite is tested in every test run, and database servers by `npm run compat --
+// The tests that the JDBC source and sink must pass with each database. SQLite is tested in every test run, and database servers by `npm run check -- compat --
 // connect-jdbc`.
 
 import {

@@ -9,7 +9,7 @@ const file = join(dirname(fileURLToPath(import.meta.url)), "testdata", "transact
 const requestWidth = 34;
 const answerWidth = 29;
 const title =
-  "# What Apache Kafka 4.3 answered, written by `COMPAT_RECORD=1 npm run compat -- transactions-answers --against kafka`.";
+  "# What Apache Kafka 4.3 answered, written by `COMPAT_RECORD=1 npm run check -- compat transactions-answers --against kafka`.";
 
 function line(first: string, cells: readonly string[]): string {
   return `  ${first.padEnd(requestWidth)}${cells.map((cell) => cell.padEnd(answerWidth)).join("")}`.trimEnd();

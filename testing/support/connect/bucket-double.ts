@@ -1,5 +1,5 @@
 // A stand-in for an S3 server in tests of faults: whole objects, uploads in parts, lists, and refusals when a test says so. What a real server answers is
-// tested by `npm run compat -- connect-lake`.
+// tested by `npm run check -- compat connect-lake`.
 import type { IncomingMessage } from "node:http";
 import { startHttpServer, type TestServer } from "../http-server.ts";
 

@@ -1,6 +1,6 @@
 // A stand-in for a search cluster, for tests in which the cluster fails: a test puts into `faults` how the next requests are to fail. Otherwise the stand-in
 // stores documents, and like a real cluster it refuses a document whose version is not higher than the stored one. What a real cluster answers is tested by
-// `npm run compat -- connect-search`.
+// `npm run check -- compat connect-search`.
 import { startHttpServer, type TestServer } from "../http-server.ts";
 
 /** What to do with the next bulk request: refuse it with a status, close the connection, or answer some operations with a status of their own. */

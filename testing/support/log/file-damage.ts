@@ -223,25 +223,25 @@ class Findings {
   }
 }
 
-/** Truncates each file at every `stride`-th byte of its last 64 KiB. Small files get a smaller stride. */
-export async function cutEverywhere(subject: DamageSubject, stride: number): Promise<DamageReport> {
+/** Truncates each file at every `stride`-th byte of its last 64 KiB. Small files get a smaller stride. `shift` moves all places. */
+export async function cutEverywhere(subject: DamageSubject, stride: number, shift = 0): Promise<DamageReport> {
   const found = new Findings();
   for (const [path, bytes] of subject.files) {
     // Truncate only the active segment, because a crash can shorten no other one. If a closed segment were shortened, the next start would drop the rest of the
     // log after it.
     if (path.endsWith(".log") && !path.endsWith(`${subject.activeBase}.log`)) continue;
-    const step = bytes.length < 2000 ? Math.min(stride, 3) : stride;
-    for (let at = Math.max(0, bytes.length - 64 * 1024); at < bytes.length; at += step)
+    const step = bytes.length < 2000 ? Math.min(stride, Math.max(3, Math.floor(stride / 16))) : stride;
+    for (let at = Math.max(0, bytes.length - 64 * 1024) + (shift % step); at < bytes.length; at += step)
       await found.note(`${path} cut at ${at}`, findingOf(subject, path, bytes.subarray(0, at), true, at));
   }
   return found;
 }
 
-/** Damages 512-byte sectors of each file: each reads as zeros, or as the sector that precedes it. */
-export async function staleSectors(subject: DamageSubject, stride: number): Promise<DamageReport> {
+/** Damages every `stride`-th sector of 512 bytes, moved by `shift`: each reads as zeros, or as the sector that precedes it. */
+export async function staleSectors(subject: DamageSubject, stride: number, shift = 0): Promise<DamageReport> {
   const found = new Findings();
   for (const [path, bytes] of subject.files) {
-    for (let at = 0; at < bytes.length; at += 512 * stride) {
+    for (let at = 512 * (shift % stride); at < bytes.length; at += 512 * stride) {
       for (const how of ["zeros", "old"] as const) {
         const damaged = Buffer.from(bytes);
         if (how === "zeros") damaged.fill(0, at, Math.min(at + 512, bytes.length));

@@ -19,7 +19,7 @@ test("names with slashes, dots, spaces and script survive", () => {
       const address = parseAddress(formatAddress(["group", name], { id: value }));
       expect(address).toEqual({ path: ["group", name], query: { id: value } });
     }),
-    { seed: 7, numRuns: 200 },
+    { numRuns: 200 },
   );
 });
 

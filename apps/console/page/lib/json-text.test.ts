@@ -15,7 +15,7 @@ test("layout changes white space and nothing else", () => {
           .join(""),
       ).toBe(text);
     }),
-    { seed: 11, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 

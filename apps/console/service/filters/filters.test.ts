@@ -73,7 +73,7 @@ describe("text", () => {
           expect(search.places(Buffer.from(written)).next().done).toBe(false);
         }
       }),
-      { numRuns: 200, seed: 7 },
+      { numRuns: 200 },
     );
   });
 

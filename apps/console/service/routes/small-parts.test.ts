@@ -50,7 +50,7 @@ test("a page that takes every change has the list", () => {
       const last = versions.at(-1) ?? [];
       expect([...known].sort()).toEqual(last.map(({ name, size }) => [name, size]).sort());
     }),
-    { numRuns: 100, seed: 3 },
+    { numRuns: 100 },
   );
 });
 
@@ -75,7 +75,6 @@ test("a position is read back as it was written", () => {
     fc.property(fc.array(topic, { minLength: 1, maxLength: 3 }), (topics) => {
       expect(parsePosition(positionText(topics))).toEqual(topics);
     }),
-    { seed: 5 },
   );
   for (const text of ["", "1", "2!a!b!1", "1!a!b!zzzzzzzzzzz", "1!a!b!1;2"])
     expect(() => parsePosition(text)).toThrow("cannot be read");

@@ -1,6 +1,6 @@
 // Rebalances a classic group, from the first cause to the new generation, and handles its time-outs. Functions may answer waiting members at once, and return
 // the records to write.
-import type { Logger } from "../../../base/index.ts";
+import { type Logger, rareBranch } from "../../../base/index.ts";
 import { ErrorCode, type JoinGroupResponseInit } from "../../../protocol/index.ts";
 import type { GroupDecision, GroupRecord } from "../base/group.ts";
 import type { GroupContext } from "../base/group-context.ts";
@@ -200,6 +200,7 @@ export class ClassicRebalance {
       isApplied: true,
       settled: (errorCode) => {
         if (errorCode === null) return;
+        rareBranch("schedules", "the record of an empty group cannot be written");
         // The record of the empty group could not be written. In memory the group stays empty. The log still has the previous generation, but the members of
         // that generation will not come back.
         this.logger.warn(

@@ -1,6 +1,6 @@
 // ConsumerGroupHeartbeat: a member joins, stays, changes its subscription, confirms revoked partitions or leaves. A heartbeat updates the member, then the
 // group epoch, then the target assignment, and last the member's own assignment, which moves towards the target.
-import { randomUuid, type Uuid } from "../../../base/index.ts";
+import { randomUuid, rareBranch, type Uuid } from "../../../base/index.ts";
 import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponseInit,
@@ -144,6 +144,7 @@ export class ConsumerHeartbeat {
     const member = group.members.get(memberId);
     if (member === undefined) return nothing;
     this.context.logger.info({ group: groupId, member: memberId }, "the member's session ended");
+    rareBranch("schedules", "the session of a consumer ends");
     return this.fence(group, [member], nowMs);
   }
 
@@ -155,6 +156,7 @@ export class ConsumerHeartbeat {
     // written, the member has nothing to revoke, and the timer has no effect.
     if (member?.state !== memberStates.unrevokedPartitions || member.memberEpoch !== memberEpoch) return nothing;
     this.context.logger.info({ group: groupId, member: memberId }, "the member did not revoke its partitions in time");
+    rareBranch("schedules", "a consumer is fenced because it does not revoke in time");
     return this.fence(group, [member], nowMs);
   }
 

@@ -1,6 +1,7 @@
 // StreamsGroupHeartbeat: a member joins with a topology, stays, confirms revoked tasks or leaves. A heartbeat updates the member, then the group's topology and
 // epoch, then the target assignment, and last the member's own tasks, which move towards the target assignment. The answer also lists the internal topics that
 // must be created.
+import { rareBranch } from "../../../base/index.ts";
 import {
   ErrorCode,
   type StreamsGroupHeartbeatRequest,
@@ -170,6 +171,7 @@ export class StreamsHeartbeat {
     const isRevoking = member?.state === streamsMemberStates.unrevokedTasks && member.memberEpoch === memberEpoch;
     if (group instanceof Refused || !isRevoking) return nothing;
     this.context.logger.info({ group: groupId, member: memberId }, "the member did not revoke its tasks in time");
+    rareBranch("schedules", "a streams member is fenced because it does not revoke in time");
     return this.fence(group, member);
   }
 

@@ -1,5 +1,5 @@
 // Tests the outbox router on rows of the table that Debezium's manual describes. The other transforms of this folder are compared with recordings of Debezium
-// by `npm run compat -- cdc-postgres`.
+// by `npm run check -- compat cdc-postgres`.
 import { expect, test } from "vitest";
 import type { SinkRecord } from "../../api/record.ts";
 import { checkValue } from "../../data/check-value.ts";

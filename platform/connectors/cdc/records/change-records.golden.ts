@@ -1,5 +1,6 @@
 // Compares the records made here with records of Debezium for PostgreSQL and MySQL: recorded rows go in as changes, and Debezium's records have to come out.
-// Log positions and times are not compared, because the recordings do not have them. `npm run compat -- cdc` compares each database's connector as a whole.
+// Log positions and times are not compared, because the recordings do not have them. `npm run check -- compat cdc`
+// compares each database's connector as a whole.
 import { type Schema, type SourceRecord, schemaOf, startConverter } from "@blumfeld/connect";
 import { jsonConverter } from "@blumfeld/connect/converters/json-converter.ts";
 import { plainFromJson, plainToJson } from "@blumfeld/connect/data";

@@ -1,4 +1,4 @@
-// Field encryption through the serdes. `npm run compat -- field-encryption` compares it with Confluent's Python client.
+// Field encryption through the serdes. `npm run check -- compat field-encryption` compares it with Confluent's Python client.
 import type { Serde } from "@blumfeld/client";
 import { parseAvro } from "@blumfeld/schemas";
 import { afterEach, expect, test, vi } from "vitest";

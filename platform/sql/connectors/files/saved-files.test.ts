@@ -1,128 +1,25 @@
 // CSV and JSON Lines files as people save them give the rows of the clean file, or an error that names the cause.
-// The rows and the forms are random. FILE_SEEDS=1000 runs more of them.
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+// The rows and the forms are random. `npm run check -- sql-files` runs more of them.
+
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { seededRandom } from "@blumfeld/core/base";
+import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { afterAll, expect, test } from "vitest";
-import { csvFormat } from "../../formats/csv/csv-format.ts";
-import { jsonFormat } from "../../formats/json/json-format.ts";
-import { intType, stringType } from "../../types/index.ts";
-import type { Row } from "../../values/value.ts";
-import type { CsvHeader } from "./file-table.ts";
-import { lineReading } from "./line-files.ts";
-import { lineFormatOf } from "./line-formats.ts";
-import { splitLines } from "./split-lines.ts";
+import { checkChunkEnds, checkRows, type Reading, readSaved } from "./test-support/saved-files.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "sql-saved-"));
 afterAll(() => rmSync(folder, { recursive: true }));
-const columns = [
-  { name: "id", type: intType },
-  { name: "name", type: stringType },
-  { name: "note", type: stringType },
-];
-const seeds = Array.from({ length: Number(process.env.FILE_SEEDS ?? 60) }, (_, seed) => seed);
-const timeoutMs = 30_000 + 100 * seeds.length;
+const read = (content: Buffer | string, reading?: Reading) => readSaved(folder, content, reading);
 
-interface Reading {
-  readonly json?: boolean;
-  readonly options?: Readonly<Record<string, string>>;
-  readonly header?: CsvHeader;
-  readonly start?: number;
-}
+test("line ends, encodings, compression, quotes, headers and empty lines do not change the rows", async () => {
+  for (const seed of testSeeds(60)) await expect(checkRows(folder, seed), `seed ${seed}`).resolves.toBeUndefined();
+});
 
-async function read(content: Buffer | string, { header = "none", json, options = {}, start = 0 }: Reading = {}) {
-  const file = join(folder, "file");
-  writeFileSync(file, content);
-  const [rows, counted]: [Row[], string[]] = [[], []];
-  const count = (reason: string): void => void counted.push(reason);
-  const table = {
-    columns,
-    options: new Map(Object.entries(options)),
-    topic: null,
-    isKey: false,
-    timeZone: "UTC",
-    dropped: count,
-    changed: count,
-  };
-  for await (const piece of lineReading(lineFormatOf(json ? jsonFormat : csvFormat, table, [0, 1, 2], header))(
-    file,
-    start,
-  ))
-    piece.rows((_kind, row) => void rows.push(row));
-  return { rows, counted };
-}
-
-const pieces = ["a", "27", '"', ",", ";", "§", " ", "é", "𝄞", "#", "\n", "\r\n", "'", "\\", "}"];
-const encodings: readonly ((text: string) => Buffer)[] = [
-  (text) => Buffer.from(text),
-  (text) => Buffer.from(`\ufeff${text}`),
-  (text) => Buffer.from(`\ufeff${text}`, "utf16le"),
-  (text) => Buffer.from(`\ufeff${text}`, "utf16le").swap16(),
-];
-
-function savedFile(seed: number) {
-  const random = seededRandom(seed);
-  const below = (bound: number): number => random.below(bound);
-  const pick = <Each>(all: readonly Each[]): Each => all[below(all.length)]!;
-  const text = (): string => Array.from({ length: below(5) }, () => pick(pieces)).join("");
-  const rows = Array.from({ length: 1 + below(8) }, (_, id) => [id, text(), text()]);
-  const [json, delimiter, lineEnd] = [seed % 3 === 0, pick([",", ";", "\t", "§"]), pick(["\n", "\r\n", "\r"])];
-  const header = json ? "none" : pick(["none", "names", "skipped"] as const);
-  const order =
-    header === "names"
-      ? pick([
-          [0, 1, 2],
-          [2, 0, 1],
-        ])
-      : [0, 1, 2];
-  const quotesAll = below(3) === 0;
-  // As many programs do, a quote inside a field is written as it is.
-  const field = (value: string): string =>
-    quotesAll || /^ *"|[\r\n]/.test(value) || value.includes(delimiter) ? `"${value.replaceAll('"', '""')}"` : value;
-  const lineOf = (row: readonly unknown[]): string =>
-    json
-      ? JSON.stringify({ id: row[0], name: row[1], note: row[2] })
-      : order.map((at) => field(String(row[at]))).join(delimiter);
-  const lines = [...(header === "none" ? [] : [["ID", " Name", "note"]]), ...rows].map(lineOf);
-  const content = lines.map((line) => (below(5) === 0 ? lineEnd : "") + line).join(lineEnd) + lineEnd.repeat(below(3));
-  const encoded = pick(encodings)(content);
-  const reading: Reading = { json, header, options: json ? {} : { "field-delimiter": delimiter } };
-  return { rows, reading, delimiter, content, bytes: below(4) === 0 ? gzipSync(encoded) : encoded };
-}
-
-test(
-  "line ends, encodings, compression, quotes, headers and empty lines do not change the rows",
-  async () => {
-    for (const seed of seeds) {
-      const { bytes, reading, rows } = savedFile(seed);
-      expect(await read(bytes, reading), `seed ${seed}`).toEqual({ rows, counted: [] });
-    }
-  },
-  timeoutMs,
-);
-
-test(
-  "a file has the same records wherever a chunk ends",
-  () => {
-    for (const seed of seeds) {
-      const { content, delimiter, reading } = savedFile(seed);
-      const style = reading.json
-        ? "json"
-        : { delimiter, quote: '"', escape: null, hasComments: false, isTrimmed: false };
-      const bytes = Buffer.from(content);
-      const whole = splitLines(bytes, 0, style, true).map((line) => line.bytes.toString());
-      for (let cut = 0; cut < bytes.length; cut++) {
-        const first = splitLines(bytes.subarray(0, cut), 0, style, false);
-        const lines = [...first, ...splitLines(bytes.subarray(first.at(-1)?.end ?? 0), 0, style, true)];
-        const found = lines.map((line) => line.bytes.toString());
-        if (found.join("\0") !== whole.join("\0")) expect(found, `seed ${seed}, byte ${cut}`).toEqual(whole);
-      }
-    }
-  },
-  timeoutMs,
-);
+test("a file has the same records wherever a chunk ends", () => {
+  for (const seed of testSeeds(60)) expect(() => checkChunkEnds(seed), `seed ${seed}`).not.toThrow();
+});
 
 test.each<[Buffer | string, Reading, string]>([
   [Buffer.from('1,"a\nb",c\n2,caf\xe9,x\n', "latin1"), {}, 'line 3: the byte 0xe9 after "2,caf" is not UTF-8'],

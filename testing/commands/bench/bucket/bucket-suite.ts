@@ -1,4 +1,4 @@
-// npm run bench -- bucket: three brokers in three racks, and a store that takes 100 ms for a PUT and 50 ms for a GET.
+// npm run check -- bench bucket: three brokers in three racks, and a store that takes 100 ms for a PUT and 50 ms for a GET.
 
 import { existsSync, statfsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";

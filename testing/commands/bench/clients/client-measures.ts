@@ -1,5 +1,5 @@
-// npm run bench -- clients: compares this project's client with others, each in a process of its own, on one broker in one run. On a shared machine only the
-// ratios between clients mean something, not the absolute figures.
+// npm run check -- bench clients: compares this project's client with others, each in a process of its own, on one
+// broker in one run. On a shared machine only the ratios between clients mean something, not the absolute figures.
 import { Admin } from "@blumfeld/client";
 import { median } from "../measure.ts";
 import { type SubjectName, startSubject } from "../subject.ts";

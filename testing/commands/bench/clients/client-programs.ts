@@ -1,4 +1,5 @@
-// The clients that `npm run bench -- clients` compares: how each is installed and started. All JavaScript clients run the same benchmarks (programs/work.mjs).
+// The clients that `npm run check -- bench clients` compares: how each is installed and started. All JavaScript clients
+// run the same benchmarks (programs/work.mjs).
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,6 @@
-// npm run bench -- connect: compares this project's Connect worker with Apache Kafka's in Java. Both run the same connectors on the same broker, in turn. Sinks
-// that Apache Kafka does not have are compared with a bare script. To add a measure, write a class that implements `ConnectMeasure` and add it to `measures`.
+// npm run check -- bench connect: compares this project's Connect worker with Apache Kafka's in Java. Both run the same
+// connectors on the same broker, in turn. Sinks that Apache Kafka does not have are compared with a bare script. To add
+// a measure, write a class that implements `ConnectMeasure` and add it to `measures`.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// npm run bench -- console: measures the web console in a browser, for a cluster with many topics and groups. The console is a process of its own, so that its
-// memory can be measured separately. The page itself notes when it has drawn something, because this process, which also runs the broker, may notice it late.
+// npm run check -- bench console: measures the web console in a browser, for a cluster with many topics and groups. The
+// console is a process of its own, so that its memory can be measured separately. The page itself notes when it has
+// drawn something, because this process, which also runs the broker, may notice it late.
 import { setTimeout as delay } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { startBroker } from "blumfeld";

@@ -1,4 +1,4 @@
-// npm run bench -- ksql: the CPU time of three queries beside the same work written with Streams and, with
+// npm run check -- bench ksql: the CPU time of three queries beside the same work written with Streams and, with
 // `--against java`, with Java's Kafka Streams; the latency of pull queries; and what idle queries cost.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-// npm run bench -- lake: the Iceberg sink in a worker with default settings, on an S3 server, beside Apache's sink.
+// npm run check -- bench lake: the Iceberg sink in a worker with default settings, on an S3 server, beside Apache's sink.
 import { setTimeout as delay } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";

@@ -1,4 +1,4 @@
-// npm run bench -- mqtt: compares the MQTT gateway, with a broker behind it, with Mosquitto, which keeps nothing on disk.
+// npm run check -- bench mqtt: compares the MQTT gateway, with a broker behind it, with Mosquitto, which keeps nothing on disk.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// npm run bench -- rest: measures the REST proxy through its HTTP API, on one broker. The records are orders in JSON of
+// npm run check -- bench rest: measures the REST proxy through its HTTP API, on one broker. The records are orders in JSON of
 // 300 to 600 bytes, with keys, and in v3 with a header. The broker, the proxy and the load are processes of their own.
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,4 @@
-// npm run bench -- sql-checkpoint: what a checkpoint of a large state in memory costs the process. Reports the worse of two
+// npm run check -- bench sql-checkpoint: what a checkpoint of a large state in memory costs the process. Reports the worse of two
 // jobs: one with many narrow groups and a folder for its state, and one with wide groups and no folder.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

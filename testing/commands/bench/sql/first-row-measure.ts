@@ -1,4 +1,4 @@
-// npm run bench -- sql-first-row: how long a person waits for the first row of a query on a topic for which nobody has created a table.
+// npm run check -- bench sql-first-row: how long a person waits for the first row of a query on a topic for which nobody has created a table.
 import { setTimeout as delay } from "node:timers/promises";
 import { GatewayClient } from "@blumfeld/sql/client";
 import { startProgram } from "../../compat/runner/process.ts";

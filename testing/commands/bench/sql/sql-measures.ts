@@ -1,5 +1,6 @@
-// npm run bench -- sql: runs the queries of the nexmark benchmark on a Kafka topic, with Blumfeld's SQL gateway and with Apache Flink. Each query gets a new
-// process, which runs it twice. The first run lets the JIT compiler do its work; only the second is timed. The memory is the peak over both runs.
+// npm run check -- bench sql: runs the queries of the nexmark benchmark on a Kafka topic, with Blumfeld's SQL gateway
+// and with Apache Flink. Each query gets a new process, which runs it twice. The first run lets the JIT compiler do its
+// work; only the second is timed. The memory is the peak over both runs.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// npm run bench -- sql-state: a job whose state is much larger than the memory of its process. It counts each of many keys twice, with all keys in between, so
-// the second time every key has to be read from the disk.
+// npm run check -- bench sql-state: a job whose state is much larger than the memory of its process. It counts each of
+// many keys twice, with all keys in between, so the second time every key has to be read from the disk.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

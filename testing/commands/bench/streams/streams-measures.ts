@@ -1,4 +1,4 @@
-// npm run bench -- streams: how many records an application of this project processes in a second of its CPU time, and with `--against java` the same for
+// npm run check -- bench streams: how many records an application of this project processes in a second of its CPU time, and with `--against java` the same for
 // Java's Kafka Streams. Both read the same topics of the same broker, in turn.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

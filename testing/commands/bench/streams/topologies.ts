@@ -1,9 +1,9 @@
-// The applications that `npm run bench -- streams` measures. compat/streams-bench/BenchMain.java has the same ones for Java's Kafka Streams.
+// The applications that `npm run check -- bench streams` measures. compat/streams-bench/BenchMain.java has the same ones for Java's Kafka Streams.
 import { int64Number, json, nullable, string } from "@blumfeld/client";
 import { StreamsBuilder, TimeWindows, type Topology } from "@blumfeld/streams";
 
 export type ApplicationName = "filter" | "count" | "windows" | "join" | "restore" | JsonApplicationName;
-/** The work of the queries that `npm run bench -- ksql` measures. */
+/** The work of the queries that `npm run check -- bench ksql` measures. */
 type JsonApplicationName = `json-${"filter" | "count" | "join"}`;
 
 export const ordersTopic = "orders";

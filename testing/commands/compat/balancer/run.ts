@@ -1,4 +1,4 @@
-// npm run compat -- balancer: the balancer on Blumfeld and on two releases of Apache Kafka.
+// npm run check -- compat balancer: the balancer on Blumfeld and on two releases of Apache Kafka.
 import { judge } from "../runner/checks.ts";
 import type { ClientReport } from "../runner/report.ts";
 import { runTests } from "../runner/vitest.ts";

@@ -1,4 +1,4 @@
-// The runs of `npm run compat -- bucket`: replication through SeaweedFS, judged by Apache Kafka and franz-go.
+// The runs of `npm run check -- compat bucket`: replication through SeaweedFS, judged by Apache Kafka and franz-go.
 import { fetchSeaweed } from "../connect/lake.ts";
 import type { ConnectRun } from "../connect/runs.ts";
 

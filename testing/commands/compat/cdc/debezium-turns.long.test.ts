@@ -1,5 +1,5 @@
 // Java's worker with Debezium and this project's worker take turns on the same topics. Each continues at the offsets that the other has stored, and uses the
-// schema history that the other has written. `npm run compat -- cdc-mysql` fetches what the test needs.
+// schema history that the other has written. `npm run check -- compat cdc-mysql` fetches what the test needs.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // Changes rows at random while connector, worker, broker and database are killed by turns. Afterwards the tables that are rebuilt from the topics must equal
-// the database's, and the topics must have every change, in order. `npm run compat -- cdc-postgres` runs this.
+// the database's, and the topics must have every change, in order. `npm run check -- compat cdc-postgres` runs this.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

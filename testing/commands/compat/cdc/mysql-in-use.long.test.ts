@@ -1,4 +1,4 @@
-// Change data capture on a MySQL server as people have it. `npm run compat -- cdc-mysql` fetches the server.
+// Change data capture on a MySQL server as people have it. `npm run check -- compat cdc-mysql` fetches the server.
 import { testServerInUse } from "./mysql-in-use.ts";
 
 testServerInUse(false);

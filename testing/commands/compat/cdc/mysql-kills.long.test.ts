@@ -1,5 +1,5 @@
-// Kills the worker, the broker and the database by turns while rows change at random, and rebuilds the tables from the records. `npm run compat -- cdc-mysql`
-// fetches the servers.
+// Kills the worker, the broker and the database by turns while rows change at random, and rebuilds the tables from the
+// records. `npm run check -- compat cdc-mysql` fetches the servers.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // Tests the connector for MySQL and MariaDB with a server that replaces another one, with one that has removed its binlog, with all kinds of passwords, and
-// with databases that lack a setting or a right which the connector needs. `npm run compat -- cdc-mysql` fetches the servers.
+// with databases that lack a setting or a right which the connector needs. `npm run check -- compat cdc-mysql` fetches the servers.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

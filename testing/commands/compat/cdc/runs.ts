@@ -1,15 +1,15 @@
-// The runs of `npm run compat -- cdc`: change data capture from real databases. Each run is a file of tests.
+// The runs of `npm run check -- compat cdc`: change data capture from real databases. Each run is a file of tests.
 
 import { fetchMysql, fetchPostgresql, requireMariadb, requirePostgresql } from "../connect/databases.ts";
 import { fetchJavaWorker } from "../connect/workers.ts";
 import { judge } from "../runner/checks.ts";
 import type { ClientReport } from "../runner/report.ts";
-import { runTests } from "../runner/vitest.ts";
+import { runTests, testFileOf } from "../runner/vitest.ts";
 import { fetchDebezium } from "./debezium.ts";
 
 interface CdcRun {
   readonly name: string;
-  /** The names of the files with the run's tests. They are in this folder, and the names lack `.test.ts`. */
+  /** The files with the run's tests, as `testFileOf` takes them. */
   readonly files: readonly string[];
   /** Fetches what the tests need. Returns their environment variables. */
   prepare(): Promise<Readonly<Record<string, string>>>;
@@ -69,7 +69,7 @@ export async function runCdc(names: ReadonlySet<string>, { say, verbose }: CdcRu
   for (const { files, name, prepare } of runs.filter((each) => names.has(each.name))) {
     const startedMs = performance.now();
     const checks = await runTests({
-      files: files.map((file) => `testing/commands/compat/cdc/${file}.test.ts`),
+      files: files.map((file) => testFileOf("cdc", file)),
       env: await prepare(),
       deadlineMs,
       print: (text) => verbose && say(text),

@@ -1,4 +1,4 @@
-// npm run compat -- client: runs the tests of this project's client against the newest Apache Kafka and an older one.
+// npm run check -- compat client: runs the tests of this project's client against the newest Apache Kafka and an older one.
 // `npm run test:system` runs the same tests against Blumfeld's broker.
 import { type Check, judge } from "../runner/checks.ts";
 import { fetchKafkaJars, kafkaVersion, olderKafkaVersion } from "../runner/kafka.ts";
@@ -11,9 +11,9 @@ const subjects = { kafka: kafkaVersion, "kafka-3.9": olderKafkaVersion } as cons
 /** The tests that start the broker that BLUMFELD_SUBJECT names. */
 const files = [
   ...["consumer-broker", "retry-broker", "share-broker", "streams-member"].map(
-    (name) => `testing/suites/client/${name}.test.ts`,
+    (name) => `testing/suites/client/${name}.system.test.ts`,
   ),
-  "testing/commands/exactly-once/transactions-broker.system.test.ts",
+  "testing/suites/client/transactions-broker.system.test.ts",
 ];
 const deadlineMs = 600_000;
 

@@ -1,5 +1,5 @@
 // Debezium's JDBC sink on Java's worker and this project's write the same change events with the same configurations,
-// each to a database of its own. The tables must then be equal. `npm run compat -- connect-debezium-sink` runs this.
+// each to a database of its own. The tables must then be equal. `npm run check -- compat connect-debezium-sink` runs this.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 // Kills the worker, the broker, the database and the S3 server by turns while connectors copy records between them, and compares what arrived.
-// `npm run compat -- connect-kills` fetches the servers.
+// `npm run check -- compat connect-kills` fetches the servers.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Tests that MirrorMaker 2 and this project's `connect-mirror-maker` can continue each other's work with the same mm2.properties. `npm run compat --
+// Tests that MirrorMaker 2 and this project's `connect-mirror-maker` can continue each other's work with the same mm2.properties. `npm run check -- compat --
 // connect-mirror` fetches MirrorMaker.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

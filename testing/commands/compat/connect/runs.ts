@@ -1,11 +1,10 @@
-// The runs of `npm run compat -- connect`: this project's Connect worker and its connectors, with Java's worker and with
+// The runs of `npm run check -- compat connect`: this project's Connect worker and its connectors, with Java's worker and with
 // real databases, search engines and S3 servers. Each run is a file of tests.
-import { join } from "node:path";
 import { fetchDebezium } from "../cdc/debezium.ts";
 import { judge } from "../runner/checks.ts";
 import { fetchKafkaJars } from "../runner/kafka.ts";
 import type { ClientReport } from "../runner/report.ts";
-import { runTests } from "../runner/vitest.ts";
+import { runTests, testFileOf } from "../runner/vitest.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "./databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "./lake.ts";
 import { fetchMirrorMaker } from "./mirror-makers.ts";
@@ -16,8 +15,10 @@ import { fetchJavaWorker } from "./workers.ts";
 
 export interface ConnectRun {
   readonly name: string;
-  /** The name of the file with the run's tests. It is in this folder, and the name lacks `.test.ts`. */
+  /** The file with the run's tests, as `testFileOf` takes it. */
   readonly file: string;
+  /** The folder that `testFileOf` takes. Default: connect. */
+  readonly folder?: string;
   /** Functions that fetch what the tests need, so that a download does not count towards a test's timeout. */
   readonly needs: readonly (() => Promise<unknown>)[];
 }
@@ -54,11 +55,11 @@ export async function runConnect(
   among = runs,
 ): Promise<ClientReport[]> {
   const reports: ClientReport[] = [];
-  for (const { file, name, needs } of among.filter((each) => names.has(each.name))) {
+  for (const { file, folder = "connect", name, needs } of among.filter((each) => names.has(each.name))) {
     const startedMs = performance.now();
     for (const provide of needs) await provide();
     const checks = await runTests({
-      files: [join("testing/commands/compat/connect", `${file}.test.ts`)],
+      files: [testFileOf(folder, file)],
       deadlineMs,
       print: (text) => verbose && say(text),
     });

@@ -1,4 +1,4 @@
-// Tests the search sinks with Elasticsearch 7.10 and OpenSearch 2.19, which `npm run compat -- connect-search` fetches.
+// Tests the search sinks with Elasticsearch 7.10 and OpenSearch 2.19, which `npm run check -- compat connect-search` fetches.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// Tests that Java's Connect worker and this project's can continue each other's work, and can work together in one group. `npm run compat -- connect-worker`
-// fetches Java's.
+// Tests that Java's Connect worker and this project's can continue each other's work, and can work together in one
+// group. `npm run check -- compat connect-worker` fetches Java's.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

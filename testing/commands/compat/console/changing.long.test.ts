@@ -1,5 +1,5 @@
-// Tests changes that a user makes to topics and settings in the console, and how the console shows changes that were made elsewhere. `npm run compat --
-// console` runs this test.
+// Tests changes that a user makes to topics and settings in the console, and how the console shows changes that were
+// made elsewhere. `npm run check -- compat -- console` runs this test.
 import { describe, expect, test } from "vitest";
 import { fillShop } from "../../../support/console/shop.ts";
 import { closed, labFor, patiently, testMsMax, visit } from "./suite.ts";

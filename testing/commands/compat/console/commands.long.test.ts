@@ -1,5 +1,5 @@
 // Tests the command that each sheet shows. The console applies a change to one cluster, a shell runs the sheet's command against a second cluster, and the two
-// clusters must then be alike. `npm run compat -- console` runs this test.
+// clusters must then be alike. `npm run check -- compat console` runs this test.
 
 import type { AccessEntry, Change } from "@blumfeld/console/contract";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";

@@ -1,4 +1,4 @@
-// Tests the form for a new connector in a browser, against a real PostgreSQL. `npm run compat -- console` runs this test.
+// Tests the form for a new connector in a browser, against a real PostgreSQL. `npm run check -- compat console` runs this test.
 import { afterAll, describe, expect, test } from "vitest";
 import { accessibilityFindings } from "../../../support/console/browser.ts";
 import { ConsoleClient } from "../../../support/console/console-client.ts";

@@ -1,4 +1,4 @@
-// Tests the page of a group: why the group is behind, and moving its offsets. `npm run compat -- console` runs this test.
+// Tests the page of a group: why the group is behind, and moving its offsets. `npm run check -- compat console` runs this test.
 import { Consumer, Producer } from "@blumfeld/client";
 import type { Page } from "playwright-core";
 import { describe, expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// Tests the console's pages after one of three brokers was killed. `npm run compat -- console` runs this test.
+// Tests the console's pages after one of three brokers was killed. `npm run check -- compat console` runs this test.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

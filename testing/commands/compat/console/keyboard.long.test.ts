@@ -1,4 +1,4 @@
-// Tests the console for people who use no mouse, a screen reader, or no motion. `npm run compat -- console` runs this test.
+// Tests the console for people who use no mouse, a screen reader, or no motion. `npm run check -- compat console` runs this test.
 import type { Locator, Page } from "playwright-core";
 import { describe, expect, test } from "vitest";
 import { fillShop } from "../../../support/console/shop.ts";

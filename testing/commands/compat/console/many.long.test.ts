@@ -1,5 +1,6 @@
-// Tests the console's page with thousands of topics: the list, its filter, and what the page shows while the service is still reading. `npm run bench --
-// console` measures how fast the page is. `npm run compat -- console` runs this test.
+// Tests the console's page with thousands of topics: the list, its filter, and what the page shows while the service is
+// still reading. `npm run check -- bench -- console` measures how fast the page is. `npm run check -- compat console`
+// runs this test.
 import { describe, expect, test } from "vitest";
 import { labFor, patiently, testMsMax } from "./suite.ts";
 

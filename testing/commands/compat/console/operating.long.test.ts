@@ -1,4 +1,4 @@
-// Tests masks, the diagnoses and the balancer's moves in a browser. `npm run compat -- console` runs this test.
+// Tests masks, the diagnoses and the balancer's moves in a browser. `npm run check -- compat console` runs this test.
 import { startBalancer } from "@blumfeld/balancer";
 import { Admin, Producer } from "@blumfeld/client";
 import { startConsole } from "@blumfeld/console";

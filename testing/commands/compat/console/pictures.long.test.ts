@@ -1,4 +1,4 @@
-// Writes the pictures of docs/console.md again. `BLUMFELD_PICTURES=1 npm run compat -- console` runs this.
+// Writes the pictures of docs/console.md again. `BLUMFELD_PICTURES=1 npm run check -- compat console` runs this.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,4 +1,4 @@
-// Tests how a person reads records in the console: in both directions through a topic, by time, and by links. `npm run compat --
+// Tests how a person reads records in the console: in both directions through a topic, by time, and by links. `npm run check -- compat --
 // console` runs this test.
 import { describe, expect, test } from "vitest";
 import { exactNumber, fillShop } from "../../../support/console/shop.ts";

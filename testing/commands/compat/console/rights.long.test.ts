@@ -1,4 +1,4 @@
-// Tests what the console shows to a user who lacks rights. `npm run compat -- console` runs this test.
+// Tests what the console shows to a user who lacks rights. `npm run check -- compat console` runs this test.
 import { Admin } from "@blumfeld/client";
 import type { Page } from "playwright-core";
 import { describe, expect, test } from "vitest";

@@ -1,10 +1,10 @@
-// npm run compat -- console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own.
+// npm run check -- compat console: the web console in a browser. Each file of tests has a cluster, the console and a browser of its own.
 // With BLUMFELD_PICTURES=1, the pictures of docs/console.md are written again. With BLUMFELD_SCREENSHOTS=1, the
 // screenshots that the pages are compared with are written again.
 import { requireBrowser } from "../../../support/console/browser.ts";
 import { judge } from "../runner/checks.ts";
 import type { ClientReport } from "../runner/report.ts";
-import { runTests } from "../runner/vitest.ts";
+import { runTests, testFileOf } from "../runner/vitest.ts";
 
 export const consoleRun = "console";
 /** The part of the run that is a system test too: each page at both widths, with its screenshot and axe-core. */
@@ -47,7 +47,7 @@ export async function runConsole(
   const chosen = Object.entries(filesByRun).filter(([name]) => names.has(name));
   const files = [...new Set(chosen.flatMap(([, ofRun]) => ofRun))];
   const checks = await runTests({
-    files: files.map((file) => `testing/commands/compat/console/${file}.test.ts`),
+    files: files.map((file) => testFileOf("console", file)),
     deadlineMs,
     print: (text) => verbose && say(text),
   });

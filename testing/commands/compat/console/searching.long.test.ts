@@ -1,4 +1,4 @@
-// Tests searches in the console: in a topic with a million records, and in several topics at once. `npm run compat -- console` runs this test.
+// Tests searches in the console: in a topic with a million records, and in several topics at once. `npm run check -- compat console` runs this test.
 
 import type { RecordsRequest } from "@blumfeld/console/contract";
 import type { Page, Request } from "playwright-core";

@@ -1,4 +1,4 @@
-// Tests the console's pages beside a Schema Registry and a Connect worker. `npm run compat -- console` runs this test.
+// Tests the console's pages beside a Schema Registry and a Connect worker. `npm run check -- compat console` runs this test.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { string, topic } from "@blumfeld/client";

@@ -1,4 +1,4 @@
-// Tests the console's page for SQL in a browser: a live query, and a job with its graph. `npm run compat -- console` runs this test.
+// Tests the console's page for SQL in a browser: a live query, and a job with its graph. `npm run check -- compat console` runs this test.
 import { describe, expect, test } from "vitest";
 import { accessibilityFindings } from "../../../support/console/browser.ts";
 import type { ConsoleLab } from "../../../support/console/lab.ts";

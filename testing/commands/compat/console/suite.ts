@@ -1,4 +1,4 @@
-// What the test files of `npm run compat -- console` share: a lab for each file, time limits, and steps that a person takes on many pages.
+// What the test files of `npm run check -- compat console` share: a lab for each file, time limits, and steps that a person takes on many pages.
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect } from "vitest";
 import { stepMsMax } from "../../../support/console/browser.ts";

@@ -1,4 +1,4 @@
-// Tests the pages about Iceberg tables, which a real sink and a real SQL job write. `npm run compat -- console` runs this test.
+// Tests the pages about Iceberg tables, which a real sink and a real SQL job write. `npm run check -- compat console` runs this test.
 import { join } from "node:path";
 import { startCatalog } from "@blumfeld/catalog";
 import { startConsole } from "@blumfeld/console";

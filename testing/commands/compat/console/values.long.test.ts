@@ -1,4 +1,4 @@
-// Tests how the console shows keys, values and headers, and the files that it makes of them. `npm run compat -- console` runs this test.
+// Tests how the console shows keys, values and headers, and the files that it makes of them. `npm run check -- compat console` runs this test.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,8 @@
-// npm run compat -- kafka-opens-ours: Blumfeld's and Apache Kafka's brokers use one data directory in turn. Each broker fills and compacts the directory and
-// commits offsets. The first two brokers are then killed while they write, and the later ones are shut down normally. The next broker must always show the same
-// data. After that, Blumfeld opens the directories that Apache Kafka left (testing/golden/protocol/data-dirs), and what it shows is compared with what Kafka's
-// clients saw.
+// npm run check -- compat kafka-opens-ours: Blumfeld's and Apache Kafka's brokers use one data directory in turn. Each
+// broker fills and compacts the directory and commits offsets. The first two brokers are then killed while they write,
+// and the later ones are shut down normally. The next broker must always show the same data. After that, Blumfeld opens
+// the directories that Apache Kafka left (testing/golden/protocol/data-dirs), and what it shows is compared with what
+// Kafka's clients saw.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -25,7 +25,8 @@ const path = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /** The folder with the executable, as the Dockerfile's first stage leaves it. run.ts builds it and unshares. */
 const built = process.env.DEPLOY_BUILT;
-if (built === undefined) throw new Error("these tests need namespaces of their own: run npm run compat -- deploy");
+if (built === undefined)
+  throw new Error("these tests need namespaces of their own: run npm run check -- compat deploy");
 vi.setConfig({ testTimeout: 1_200_000, hookTimeout: 1_200_000 });
 const work = fs.mkdtempSync(join(dirname(built), "containers-"));
 call("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", work);

@@ -1,4 +1,4 @@
-// npm run compat -- deploy: checks the files of deploy/ with the real tools, and runs what they describe. No container
+// npm run check -- compat deploy: checks the files of deploy/ with the real tools, and runs what they describe. No container
 // engine, Kubernetes or systemd runs: containers.ts says what stands for them.
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

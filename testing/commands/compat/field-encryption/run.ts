@@ -1,4 +1,4 @@
-// npm run compat -- field-encryption: Confluent's Python client reads the fields that our serdes have encrypted, and the
+// npm run check -- compat field-encryption: Confluent's Python client reads the fields that our serdes have encrypted, and the
 // reverse, in every format and algorithm, with and without rotation. Each side creates the data keys of its own topics.
 import { deepStrictEqual, ok } from "node:assert";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-// How `npm run compat` runs franz-go, a Go client that writes every feature of the record format and can be limited to old protocol versions.
+// How `npm run check -- compat` runs franz-go, a Go client that writes every feature of the record format and can be limited to old protocol versions.
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { goProgram } from "../runner/go.ts";
 

@@ -1,5 +1,5 @@
-// A Kerberos realm for `npm run compat -- gssapi`: Debian's krb5-kdc on a free port of 127.0.0.1, with database, keytabs and configuration in a folder of its
-// own.
+// A Kerberos realm for `npm run check -- compat gssapi`: Debian's krb5-kdc on a free port of 127.0.0.1, with database,
+// keytabs and configuration in a folder of its own.
 import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// The environment of Blumfeld's programs in `npm run compat -- gssapi`: the Kerberos configuration, and the npm module through which Node.js calls the
+// The environment of Blumfeld's programs in `npm run check -- compat gssapi`: the Kerberos configuration, and the npm module through which Node.js calls the
 // machine's Kerberos library.
 import { join } from "node:path";
 import { npmProgram } from "../runner/npm.ts";

@@ -1,5 +1,6 @@
-// npm run compat -- gssapi: logins with Kerberos, in a realm of the run's own. Kafka's Java client, kcat and Blumfeld's client log in to Blumfeld's broker and
-// to Apache Kafka, write and read. Both brokers must refuse invalid tokens. Then Blumfeld and Apache Kafka nodes log in to each other.
+// npm run check -- compat gssapi: logins with Kerberos, in a realm of the run's own. Kafka's Java client, kcat and
+// Blumfeld's client log in to Blumfeld's broker and to Apache Kafka, write and read. Both brokers must refuse invalid
+// tokens. Then Blumfeld and Apache Kafka nodes log in to each other.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// The JSON file that `npm run compat -- gssapi` passes to its own programs, and the form in which they print their checks.
+// The JSON file that `npm run check -- compat gssapi` passes to its own programs, and the form in which they print their checks.
 import { readFileSync } from "node:fs";
 
 export const topic = "kerberos";

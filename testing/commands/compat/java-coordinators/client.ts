@@ -1,5 +1,6 @@
-// How `npm run compat` tests what coordinators do for Apache Kafka's Java clients: consumer groups of both protocols, transactions and share groups. One Java
-// program runs under three names, so that each of these can be tested alone.
+// How `npm run check -- compat` tests what coordinators do for Apache Kafka's Java clients: consumer groups of both
+// protocols, transactions and share groups. One Java program runs under three names, so that each of these can be
+// tested alone.
 import type { CompatClient } from "../runner/client.ts";
 import { javaProgram } from "../runner/java.ts";
 

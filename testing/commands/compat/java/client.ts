@@ -1,4 +1,4 @@
-// How `npm run compat` runs Apache Kafka's own Java clients: a producer, a consumer with assigned partitions, and the admin client.
+// How `npm run check -- compat` runs Apache Kafka's own Java clients: a producer, a consumer with assigned partitions, and the admin client.
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { javaProgram } from "../runner/java.ts";
 

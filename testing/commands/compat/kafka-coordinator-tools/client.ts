@@ -1,5 +1,5 @@
-// How `npm run compat` runs Apache Kafka's command line tools for groups and transactions, in one JVM. With Blumfeld's broker, they must print the same as with
-// Apache Kafka in the same state. That output is in expected-*.txt.
+// How `npm run check -- compat` runs Apache Kafka's command line tools for groups and transactions, in one JVM. With
+// Blumfeld's broker, they must print the same as with Apache Kafka in the same state. That output is in expected-*.txt.
 import { join } from "node:path";
 import { compatDir } from "../runner/cache.ts";
 import type { CompatClient } from "../runner/client.ts";

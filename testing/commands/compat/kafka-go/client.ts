@@ -1,4 +1,4 @@
-// How `npm run compat` runs kafka-go, a Go client.
+// How `npm run check -- compat` runs kafka-go, a Go client.
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { goProgram } from "../runner/go.ts";
 

@@ -1,4 +1,4 @@
-// How `npm run compat` runs Apache Kafka's own command line tools, in one JVM: on the running broker, and on its data directory once it has stopped.
+// How `npm run check -- compat` runs Apache Kafka's own command line tools, in one JVM: on the running broker, and on its data directory once it has stopped.
 import type { CompatClient } from "../runner/client.ts";
 import { javaProgram } from "../runner/java.ts";
 

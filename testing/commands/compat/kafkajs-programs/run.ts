@@ -1,5 +1,5 @@
-// npm run compat -- kafkajs-programs: runs each program of programs/ twice, unchanged, side by side: with kafkajs, and with @blumfeld/kafkajs installed under
-// that name. Both must report the same.
+// npm run check -- compat kafkajs-programs: runs each program of programs/ twice, unchanged, side by side: with
+// kafkajs, and with @blumfeld/kafkajs installed under that name. Both must report the same.
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

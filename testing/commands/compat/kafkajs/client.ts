@@ -1,4 +1,4 @@
-// How `npm run compat` runs kafkajs. Its consumer always belongs to a (classic) group. Codecs other than gzip are plugins.
+// How `npm run check -- compat` runs kafkajs. Its consumer always belongs to a (classic) group. Codecs other than gzip are plugins.
 import { dirname, join } from "node:path";
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { npmProgram } from "../runner/npm.ts";

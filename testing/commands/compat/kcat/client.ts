@@ -1,4 +1,4 @@
-// How `npm run compat` runs kcat, from Debian's package of that name, through a program of this project.
+// How `npm run check -- compat` runs kcat, from Debian's package of that name, through a program of this project.
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { compatDir } from "../runner/cache.ts";

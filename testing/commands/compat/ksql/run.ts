@@ -1,4 +1,4 @@
-// npm run compat -- ksql: tests Blumfeld's ksqlDB with clients of other projects, and while its servers fail.
+// npm run check -- compat ksql: tests Blumfeld's ksqlDB with clients of other projects, and while its servers fail.
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,7 +36,7 @@ export async function runKsql(name: (typeof ksqlRuns)[number], options: Options)
   const broker = await startTarget(options.target, join(folder, "data"), properties);
   try {
     const { bootstrap } = broker;
-    const [seed, faultCount] = [Number(process.env.COMPAT_SEED ?? 1), Number(process.env.COMPAT_FAULTS ?? 4)];
+    const [seed, faultCount] = [Number(process.env.BLUMFELD_SEED ?? 1), Number(process.env.COMPAT_FAULTS ?? 4)];
     if (name === "ksql-kills") await checkKills(list, { bootstrap, folder, seed, faultCount });
     else await checkOneServer(list, bootstrap, folder, log);
   } finally {

@@ -1,4 +1,4 @@
-// The runs of `npm run compat -- lake`: Iceberg tables, judged by Iceberg's own parts and by other people's readers.
+// The runs of `npm run check -- compat lake`: Iceberg tables, judged by Iceberg's own parts and by other people's readers.
 import { requirePostgresql } from "../connect/databases.ts";
 import { fetchSeaweed } from "../connect/lake.ts";
 import type { ConnectRun } from "../connect/runs.ts";
@@ -9,12 +9,18 @@ import { fetchIcebergJars } from "./stage.ts";
 const engines = [fetchSeaweed, fetchSparkJars, () => fetchTableReaders(true)];
 
 export const lakeRuns: readonly ConnectRun[] = [
-  { name: "lake-tables", file: "../lake/tables.system", needs: [fetchTableReaders] },
-  { name: "lake-catalogs", file: "../lake/catalogs.long", needs: [...engines, fetchTableReaders, fetchIcebergJars] },
+  { name: "lake-tables", folder: "lake", file: "tables.system", needs: [fetchTableReaders] },
+  {
+    name: "lake-catalogs",
+    folder: "lake",
+    file: "catalogs.long",
+    needs: [...engines, fetchTableReaders, fetchIcebergJars],
+  },
   {
     name: "lake-apache-sink",
-    file: "../lake/apache-sink.long",
+    folder: "lake",
+    file: "apache-sink.long",
     needs: [fetchSeaweed, fetchTableReaders, fetchIcebergJars, fetchJavaWorker],
   },
-  { name: "lake-kills", file: "../lake/kills.long", needs: [...engines, requirePostgresql] },
+  { name: "lake-kills", folder: "lake", file: "kills.long", needs: [...engines, requirePostgresql] },
 ];

@@ -1,4 +1,4 @@
-// How `npm run compat` runs librdkafka, as part of the Python package confluent-kafka, in a virtual environment of its own.
+// How `npm run check -- compat` runs librdkafka, as part of the Python package confluent-kafka, in a virtual environment of its own.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cached, compatDir, requireTool } from "../runner/cache.ts";

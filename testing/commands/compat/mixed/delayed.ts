@@ -1,5 +1,6 @@
-// npm run compat -- mixed-delayed: a topic with delayed delivery whose replicas are on Blumfeld and Apache Kafka brokers. Apache Kafka replicates and compacts
-// waiting records, and delivers none of them while it leads. The next Blumfeld leader must deliver them all.
+// npm run check -- compat mixed-delayed: a topic with delayed delivery whose replicas are on Blumfeld and Apache Kafka
+// brokers. Apache Kafka replicates and compacts waiting records, and delivers none of them while it leads. The next
+// Blumfeld leader must deliver them all.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
-// npm run compat -- mixed: clusters of Blumfeld and Apache Kafka nodes. A topic has replicas on three brokers, and its leadership moves between Blumfeld and
-// Apache Kafka while an idempotent producer writes and brokers are stopped and killed. In the end, no record may be lost or repeated, and the replicas must be
-// equal.
+// npm run check -- compat mixed: clusters of Blumfeld and Apache Kafka nodes. A topic has replicas on three brokers,
+// and its leadership moves between Blumfeld and Apache Kafka while an idempotent producer writes and brokers are
+// stopped and killed. In the end, no record may be lost or repeated, and the replicas must be equal.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// Fetches Eclipse Mosquitto from conda-forge: the command-line clients for tests, and the server, with which `npm run bench -- mqtt` compares Blumfeld's MQTT
-// gateway.
+// Fetches Eclipse Mosquitto from conda-forge: the command-line clients for tests, and the server, with which `npm run
+// check -- bench mqtt` compares Blumfeld's MQTT gateway.
 import { join } from "node:path";
 import { fetchFromConda } from "../runner/conda.ts";
 

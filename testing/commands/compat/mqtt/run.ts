@@ -1,4 +1,4 @@
-// npm run compat -- mqtt: tests Blumfeld's MQTT gateway with MQTT clients of other projects: Mosquitto's commands, Paho for Python, and MQTT.js.
+// npm run check -- compat mqtt: tests Blumfeld's MQTT gateway with MQTT clients of other projects: Mosquitto's commands, Paho for Python, and MQTT.js.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// How `npm run compat` runs @platformatic/kafka. This client needs a newer Node.js than this project does. If the installed one is too old, the client runs
-// with one from the npm registry.
+// How `npm run check -- compat` runs @platformatic/kafka. This client needs a newer Node.js than this project does. If
+// the installed one is too old, the client runs with one from the npm registry.
 import { chmodSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { allCodecs, type CompatClient } from "../runner/client.ts";

@@ -1,5 +1,5 @@
-// npm run compat -- registry: tests Blumfeld's Schema Registry with registry clients of other projects. Each writes topics in its formats, then each reads all
-// of them.
+// npm run check -- compat registry: tests Blumfeld's Schema Registry with registry clients of other projects. Each
+// writes topics in its formats, then each reads all of them.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

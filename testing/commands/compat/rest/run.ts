@@ -1,5 +1,5 @@
-// npm run compat -- rest: tests the REST proxy with what people use instead of a Kafka client: curl, Python's requests, a client made by a code generator, and
-// a browser.
+// npm run check -- compat rest: tests the REST proxy with what people use instead of a Kafka client: curl, Python's
+// requests, a client made by a code generator, and a browser.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

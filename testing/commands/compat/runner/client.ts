@@ -1,4 +1,4 @@
-// What `npm run compat` needs to know of a client. Each folder testing/commands/compat/<client>/ has a client.ts that exports it.
+// What `npm run check -- compat` needs to know of a client. Each folder testing/commands/compat/<client>/ has a client.ts that exports it.
 import type { FixtureRecord, FixtureTopic, RecordTrait } from "./fixture.ts";
 
 /**

@@ -1,4 +1,4 @@
-// All clients that `npm run compat` can run, in the order in which they run.
+// All clients that `npm run check -- compat` can run, in the order in which they run.
 import { client as franzGo } from "../franz-go/client.ts";
 import { client as java } from "../java/client.ts";
 import { clients as javaCoordinators } from "../java-coordinators/client.ts";

@@ -5,8 +5,8 @@ import { cached, compatDir } from "./cache.ts";
 import { mustRun } from "./process.ts";
 
 /**
- * Installs the npm packages that a Node.js program of `npm run compat` needs, without running their install scripts. Returns the folder with main.mjs, the
- * files that it shares with other programs, and node_modules.
+ * Installs the npm packages that a Node.js program of `npm run check -- compat` needs, without running their install
+ * scripts. Returns the folder with main.mjs, the files that it shares with other programs, and node_modules.
  */
 export async function npmProgram(folder: string, dependencies: Readonly<Record<string, string>>): Promise<string> {
   const manifest = JSON.stringify({ name: `compat-${folder}`, private: true, type: "module", dependencies }, null, 1);

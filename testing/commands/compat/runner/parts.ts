@@ -1,4 +1,5 @@
-// Runs the parts of `npm run compat` side by side. Each part starts brokers of its own, and waits for much of its time, such as for sessions that time out.
+// Runs the parts of `npm run check -- compat` side by side. Each part starts brokers of its own, and waits for much of
+// its time, such as for sessions that time out.
 import { availableParallelism, totalmem } from "node:os";
 import type { ClientReport } from "./report.ts";
 
@@ -16,7 +17,8 @@ export interface Part {
 }
 
 /**
- * How much memory to reserve for each part of `npm run compat` that runs at the same time as others. A part can start brokers and ten JVMs with group members.
+ * How much memory to reserve for each part of `npm run check -- compat` that runs at the same time as others. A part
+ * can start brokers and ten JVMs with group members.
  */
 const placeBytesMax = 4 * 1024 ** 3;
 

@@ -59,3 +59,11 @@ export async function runTests({ deadlineMs, env, files, print, through = [] }: 
     rmSync(work, { recursive: true, force: true });
   }
 }
+
+/**
+ * The path of a test file whose name lacks `.test.ts`, such as `kills.long`. Long tests lie in a folder of compat, and
+ * system tests in the folder of testing/suites that has the same name.
+ */
+export function testFileOf(folder: string, name: string): string {
+  return `${name.endsWith(".system") ? "testing/suites" : "testing/commands/compat"}/${folder}/${name}.test.ts`;
+}

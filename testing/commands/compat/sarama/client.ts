@@ -1,4 +1,4 @@
-// How `npm run compat` runs sarama, a Go client.
+// How `npm run check -- compat` runs sarama, a Go client.
 import { allCodecs, type CompatClient } from "../runner/client.ts";
 import { goProgram } from "../runner/go.ts";
 

@@ -1,4 +1,4 @@
-// npm run compat -- security: the names of its runs, and the runs of other projects' clients and tools against a broker that requires authentication.
+// npm run check -- compat security: the names of its runs, and the runs of other projects' clients and tools against a broker that requires authentication.
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -41,7 +41,7 @@ export const securityRuns: readonly string[] = [authorizationRun, toolsRun, ...c
 
 export type SecurityOptions = { target: Target; verbose: boolean; keep: boolean; say: (line: string) => void };
 
-/** Runs those security tests of `npm run compat` whose names are given, such as `security-java`. Returns one report per test run. */
+/** Runs those security tests of `npm run check -- compat` whose names are given, such as `security-java`. Returns one report per test run. */
 export async function runSecurity(names: ReadonlySet<string>, options: SecurityOptions): Promise<ClientReport[]> {
   const reports: ClientReport[] = [];
   if (names.has(authorizationRun)) reports.push(await runAuthorization(options));

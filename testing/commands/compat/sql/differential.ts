@@ -1,5 +1,5 @@
-// npm run compat -- sql-queries: runs random queries and expressions here and on the real Apache Flink. Both must have the same types, send the same changes
-// and leave the same rows, or refuse the query in the same stage.
+// npm run check -- compat sql-queries: runs random queries and expressions here and on the real Apache Flink. Both must
+// have the same types, send the same changes and leave the same rows, or refuse the query in the same stage.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -69,7 +69,7 @@ async function answersOf(questions: readonly object[]): Promise<{ answers: reado
 export async function runQueries({ say }: { readonly say: (line: string) => void }): Promise<ClientReport> {
   const startedMs = performance.now();
   // By default, the seed changes every day, so that other queries are tested. The report contains the seed, with which the same queries can be tested again.
-  const seed = Number(process.env.COMPAT_SEED ?? Math.floor(Date.now() / dayMs));
+  const seed = Number(process.env.BLUMFELD_SEED ?? Math.floor(Date.now() / dayMs));
   const queryCount = Number(process.env.COMPAT_QUERIES ?? 500);
   const choice = new Choices(seededRandom(seed));
   // Flink must not explain the queries: that takes longer than running them, and the plans are not compared.
@@ -84,7 +84,7 @@ export async function runQueries({ say }: { readonly say: (line: string) => void
   const { answers, output } = await answersOf(asked);
   const checks = answers.map((answer): Check => {
     const differences = differencesOf(answer);
-    return { name: answer.id, ok: differences.length === 0, why: `${differences.join("\n")} (COMPAT_SEED=${seed})` };
+    return { name: answer.id, ok: differences.length === 0, why: `${differences.join("\n")} (BLUMFELD_SEED=${seed})` };
   });
   const expressionCount = expressions.length * expressionsPerTable;
   say(

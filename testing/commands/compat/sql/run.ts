@@ -1,5 +1,6 @@
-// npm run compat -- sql: runs the SQL scripts of examples/ with `blum sql` and on the real Apache Flink, on the same topics. Both must write what the comment
-// at the script's end says. Then gateway/checks.ts tries Flink's SQL gateway with `blum sql`, and Flink's JDBC driver with this project's gateway.
+// npm run check -- compat sql: runs the SQL scripts of examples/ with `blum sql` and on the real Apache Flink, on the
+// same topics. Both must write what the comment at the script's end says. Then gateway/checks.ts tries Flink's SQL
+// gateway with `blum sql`, and Flink's JDBC driver with this project's gateway.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// npm run compat -- streams-topologies: runs random topologies on this project's test driver and on that of Kafka Streams. Both must give the same records,
-// stores and reads.
+// npm run check -- compat streams-topologies: runs random topologies on this project's test driver and on that of Kafka
+// Streams. Both must give the same records, stores and reads.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ export async function runTopologies({ say }: { readonly say: (line: string) => v
   };
   // By default, the seed changes every day, so that other topologies are tested. The report contains the seed, with which the same topologies can be tested
   // again.
-  const seed = Number(process.env.COMPAT_SEED ?? Math.floor(Date.now() / dayMs));
+  const seed = Number(process.env.BLUMFELD_SEED ?? Math.floor(Date.now() / dayMs));
   const count = Number(process.env.COMPAT_TOPOLOGIES ?? 1000);
   const env = { STREAMS_ORACLE_BUILD: join(cacheDir, "streams-oracle"), PYTHONDONTWRITEBYTECODE: "1" };
   const work = mkdtempSync(join(tmpdir(), "blumfeld-topologies-"));
@@ -43,7 +43,7 @@ export async function runTopologies({ say }: { readonly say: (line: string) => v
     const parts = differencesOfCase(each);
     if (parts === null) continue;
     if (parts.length === 0) equal++;
-    else checks.push({ name: each.name, ok: false, why: `${parts.join(", ")} differ (COMPAT_SEED=${seed})` });
+    else checks.push({ name: each.name, ok: false, why: `${parts.join(", ")} differ (BLUMFELD_SEED=${seed})` });
   }
   say(`${topologiesRun}: ${equal} of ${cases.length} topologies from seed ${seed} agree`);
   const isWhole = cases.length === count;

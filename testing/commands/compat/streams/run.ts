@@ -1,5 +1,6 @@
-// npm run compat -- streams: tests that an application in Java and one of this project can take turns under the same application id. Both use the same group,
-// the same repartition topic and the same changelog, and each continues the other's counts.
+// npm run check -- compat streams: tests that an application in Java and one of this project can take turns under the
+// same application id. Both use the same group, the same repartition topic and the same changelog, and each continues
+// the other's counts.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// npm run compat -- tier: runs Blumfeld's broker with an S3 server as its remote storage. Apache Kafka's consumer reads the records, and the classes with which
-// Kafka's brokers use __remote_log_metadata read that topic. Then the broker restarts, and everything is read again.
+// npm run check -- compat tier: runs Blumfeld's broker with an S3 server as its remote storage. Apache Kafka's consumer
+// reads the records, and the classes with which Kafka's brokers use __remote_log_metadata read that topic. Then the
+// broker restarts, and everything is read again.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
-// npm run compat -- versions: runs this project's client on clusters of each release from 2.1 on. By default, these are Blumfeld's broker behind a proxy that
-// offers only the release's API versions. With --against kafka they are real brokers of some releases.
+// npm run check -- compat versions: runs this project's client on clusters of each release from 2.1 on. By default,
+// these are Blumfeld's broker behind a proxy that offers only the release's API versions. With --against kafka they are
+// real brokers of some releases.
 import { type Check, judge } from "../runner/checks.ts";
 import { kafkaVersion, olderKafkaVersion, startKafka } from "../runner/kafka.ts";
 import type { ClientReport } from "../runner/report.ts";

@@ -1,4 +1,4 @@
-// A seed of the cluster that replicates through a bucket. `npm run sim -- bucket` runs many.
+// A seed of the cluster that replicates through a bucket. `npm run check -- sim bucket` runs many.
 import { expect, test } from "vitest";
 import { runBucketSeed } from "./cluster-sim.ts";
 

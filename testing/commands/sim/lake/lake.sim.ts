@@ -1,4 +1,4 @@
-// A few seeds of the lake's simulation. `npm run sim -- lake` runs many.
+// A few seeds of the lake's simulation. `npm run check -- sim lake` runs many.
 import { expect, test } from "vitest";
 import { runLakeSeed } from "./lake-sim.ts";
 

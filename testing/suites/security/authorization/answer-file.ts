@@ -16,7 +16,7 @@ const principalsTitle = "# principals: ";
 
 export function answersText({ principals }: MatrixPlan, rows: readonly MatrixRow[]): string {
   const head = [
-    "# What Apache Kafka 4.4 answered, written by `COMPAT_RECORD=1 npm run compat -- security-authorization --against kafka`.",
+    "# What Apache Kafka 4.4 answered, written by `COMPAT_RECORD=1 npm run check -- compat security-authorization --against kafka`.",
     principalsTitle + principals.map(({ name }) => name).join(" "),
   ];
   const blocks = rows.map(({ answers, name }) => {

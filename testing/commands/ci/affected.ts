@@ -1,0 +1,80 @@
+// Decides which tests a set of changed files can affect, and which of them fit into the time that is left.
+import { posix } from "node:path";
+import { longestFiles } from "../../support/test-order.ts";
+import { distancesFrom } from "./import-graph.ts";
+import { foldersBySuite } from "./system-suites.ts";
+
+export interface AffectedTests {
+  readonly quick: readonly string[];
+  /** The tests that are closest to a change come first. */
+  readonly system: readonly string[];
+}
+
+const testFile = /(?<!\.long)\.(test|golden|sim)\.ts$/;
+const systemTestFile = /\.system\.test\.ts$/;
+/** Every test depends on these without importing them. */
+const commonFile = /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports)\.ts)$/;
+/** The distances of tests that do not import a changed file. They rank with those that import it directly, or nearly. */
+const sameFolderDistance = 1;
+const suiteDistance = 2;
+const usualSystemSeconds = 8;
+/** The times of `longestFiles` are those of a run in which about so many files share two cores. */
+const filesAtOnce = 3;
+
+export const isBelow = (file: string, folder: string): boolean => file.startsWith(`${folder}/`);
+
+/** Whether the file belongs to the product or to a check, as opposed to a page or a test that nothing else loads. */
+export const isCode = (file: string): boolean => !file.endsWith(".md") && !testFile.test(file);
+
+/**
+ * @param mentions Whether a test's source contains the text. Tests read pages and golden data by their names.
+ */
+export function affectedTests(
+  changed: readonly string[],
+  files: readonly string[],
+  importers: ReadonlyMap<string, readonly string[]>,
+  mentions: (test: string, text: string) => boolean,
+): AffectedTests {
+  const distances = distancesFrom(changed, importers);
+  const folders = changed.filter(isCode).map((file) => posix.dirname(file).replace(/\/testdata(\/.*)?$/, ""));
+  const dataNames = changed
+    .filter((file) => !/\.(tsx?|mjs)$/.test(file))
+    .map((file) => (isBelow(file, "testing/golden") ? "testing/golden" : posix.basename(file)));
+  const isAllAffected = changed.some((file) => commonFile.test(file));
+  const coversChange = (test: string): boolean => {
+    const covered = isBelow(test, "testing/suites") ? foldersBySuite[test.split("/")[2]!] : undefined;
+    return covered?.some((folder) => changed.some((file) => !testFile.test(file) && isBelow(file, folder))) === true;
+  };
+  const distanceOf = (test: string): number =>
+    Math.min(
+      distances.get(test) ?? (isAllAffected ? Number.MAX_SAFE_INTEGER : Number.POSITIVE_INFINITY),
+      folders.includes(posix.dirname(test)) ? sameFolderDistance : Number.POSITIVE_INFINITY,
+      coversChange(test) || dataNames.some((name) => mentions(test, name)) ? suiteDistance : Number.POSITIVE_INFINITY,
+    );
+  const tests = files
+    .filter((file) => testFile.test(file))
+    .map((test) => ({ test, distance: distanceOf(test) }))
+    .filter(({ distance }) => Number.isFinite(distance))
+    .sort((one, other) => one.distance - other.distance || secondsOf(one.test) - secondsOf(other.test))
+    .map(({ test }) => test);
+  return {
+    quick: tests.filter((test) => !systemTestFile.test(test)),
+    system: tests.filter((test) => systemTestFile.test(test)),
+  };
+}
+
+function secondsOf(test: string): number {
+  return longestFiles[test] ?? usualSystemSeconds;
+}
+
+/** Takes system tests in their order, and passes over those that would not end within `seconds`. */
+export function testsWithin(tests: readonly string[], seconds: number): string[] {
+  const chosen: string[] = [];
+  let leftSeconds = seconds * filesAtOnce;
+  for (const test of tests) {
+    if (secondsOf(test) > Math.min(seconds, leftSeconds)) continue;
+    leftSeconds -= secondsOf(test);
+    chosen.push(test);
+  }
+  return chosen;
+}

@@ -1,4 +1,0 @@
-// Change data capture on a MariaDB server as people have it. mysql-in-use.ts has the tests.
-import { testServerInUse } from "./mysql-in-use.ts";
-
-testServerInUse(true);

@@ -1,0 +1,69 @@
+// The kill tests: real processes under load are killed, paused and cut off. A seed repeats the plan but not its timing,
+// so CI keeps one seed for each, and the hunt gives them fresh ones.
+import { groupFolders, replicationFolders } from "./checks.ts";
+
+export interface KillTest {
+  readonly name: string;
+  readonly folders: readonly string[];
+  /** The words after `npm run check --` for the form of CI and the hunt, and for the nightly run. Both lack `--seed`. */
+  readonly short: string;
+  readonly full: string;
+  readonly ciSeed: number;
+  /** About how long the short form takes on two cores. */
+  readonly seconds: number;
+  /** Whether it keeps all cores busy. A CI run takes only one of these. */
+  readonly isAlone?: boolean;
+}
+
+export const killTests: readonly KillTest[] = [
+  {
+    name: "crash",
+    folders: ["core/log", "host/disk", "broker/partition"],
+    short: "crash --kills 20",
+    full: "crash --kills 200",
+    ciSeed: 8231,
+    seconds: 60,
+  },
+  {
+    name: "streams-kills",
+    folders: ["platform/streams", "platform/state"],
+    short: "streams-kills --orders 12000 --instances 2 --partitions 4 --kills 4 --kill-every 0.3 --minutes 5",
+    full: "streams-kills",
+    ciSeed: 1,
+    seconds: 60,
+  },
+  {
+    name: "sql-kills",
+    folders: ["platform/sql/jobs", "platform/sql/connectors/kafka"],
+    short: "sql-kills --faults 4 --minutes 5",
+    full: "sql-kills",
+    ciSeed: 1,
+    seconds: 60,
+  },
+  {
+    name: "exactly-once",
+    folders: [...groupFolders, "client/producer", "client/consumer"],
+    short: "exactly-once --records 20000 --kills 3 --kill-every 1 --messages 20 --minutes 5",
+    full: "exactly-once",
+    ciSeed: 1,
+    seconds: 30,
+  },
+  {
+    name: "chaos",
+    folders: [...replicationFolders, "core/quorum"],
+    short: "chaos --minutes 1",
+    full: "chaos --minutes 20",
+    ciSeed: 1,
+    seconds: 90,
+    isAlone: true,
+  },
+  {
+    name: "chaos-bucket",
+    folders: ["broker/bucket"],
+    short: "chaos --bucket --minutes 1",
+    full: "chaos --bucket --minutes 20",
+    ciSeed: 1,
+    seconds: 100,
+    isAlone: true,
+  },
+];

@@ -1,0 +1,109 @@
+// `blum start` with its catalog and a local folder. DuckDB and pyiceberg judge what the sink and SQL write.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Admin, Producer } from "@blumfeld/client";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { partitions, writeEveryType } from "../../commands/compat/lake/every-type.ts";
+import { type Readers, startReaders } from "../../commands/compat/lake/readers.ts";
+import { projectDir } from "../../commands/compat/runner/cache.ts";
+import { type StartedCommand, startCommand } from "../../support/service/started-command.ts";
+
+const patiently = { timeout: 60_000, interval: 500 };
+const folder = mkdtempSync(join(tmpdir(), "blumfeld tables-"));
+let command: StartedCommand;
+let readers: Readers;
+
+beforeAll(async () => {
+  command = await startCommand(join(projectDir, "bin", "blum"), folder, [
+    "--listen",
+    "0",
+    "--with",
+    "connect,catalog,sql",
+  ]);
+  readers = await startReaders(command.urls.catalog);
+});
+afterAll(async () => {
+  await readers?.[Symbol.asyncDispose]();
+  await command?.end("SIGTERM");
+  rmSync(folder, { recursive: true, force: true });
+});
+
+test.each([...partitions.entries()])(
+  "every type is read as it was, also through filters: %i %s",
+  async (at, partitionBy) => {
+    const table = `types.t${at}`;
+    const config = {
+      "iceberg.catalog.uri": command.urls.catalog,
+      "iceberg.tables": table,
+      "iceberg.tables.default-partition-by": partitionBy,
+    };
+    const filtered = (await writeEveryType(readers, config)).filter((name) => at === 0 || partitionBy.includes(name));
+    for (const reader of ["duckdb", "pyiceberg"] as const) {
+      expect(await readers.differences(reader, table), reader).toEqual([]);
+      // DuckDB 1.5 looks for a moment before 1970 in the wrong day's partition. Spark and pyiceberg find it.
+      const known =
+        reader === "duckdb" && partitionBy.includes("day(seen)") ? [["seen", "1969-12-31 23:59:59.999000+00:00"]] : [];
+      expect(await readers.missed(reader, table, filtered), reader).toEqual(known);
+    }
+  },
+);
+
+test("blum lake add keeps committed records, follows new fields, refuses a misfit, and outlives its topic", async () => {
+  const [cluster, topic] = [{ bootstrapServers: command.bootstrap }, "web-orders"];
+  await using admin = new Admin(cluster);
+  const send = async (isAborted: boolean, ...values: string[]): Promise<void> => {
+    await using producer = new Producer({ ...cluster, transactionalId: "orders" });
+    await producer
+      .transaction(async (transaction) => {
+        await transaction.send(values.map((value) => ({ topic, value })));
+        if (isAborted) throw new RangeError();
+      })
+      .catch((error: unknown) => expect(error).toBeInstanceOf(RangeError));
+  };
+  await admin.createTopic({ name: topic, partitions: 1 });
+  await send(true, '{"id":0}');
+  await send(false, '{"id":1,"price":3}', '{"id":2,"price":0.5,"to":{"city":"Oslo"}}', '{"id":"three"}', "no JSON");
+  expect(await command.blum("lake", "add", topic, "--interval", "0.2")).toContain("lake.web_orders gets every record");
+  await expect
+    .poll(() => command.blum("lake", "status"), patiently)
+    .toMatch(/lake\.web_orders +\d+ s ago +2 +\d .* 2 +lake-web_orders +RUNNING/);
+  const rows = () => readers.sql("FROM blum.lake.web_orders ORDER BY id");
+  await expect.poll(rows, patiently).toEqual([
+    [1, 3, null],
+    [2, 0.5, { city: "Oslo" }],
+  ]);
+  await admin.deleteTopics([topic]);
+  await admin.createTopic({ name: topic, partitions: 1 });
+  await send(false, '{"id":4}');
+  await readers.sql(`DETACH blum; ${await command.blum("lake", "attach", "duckdb")}`);
+  await expect.poll(rows, patiently).toHaveLength(3);
+});
+
+test("an SQL job keeps an aggregate in a table, and appends each row once, across a kill of its gateway", async () => {
+  const iceberg = "WITH ('connector' = 'iceberg', 'catalog-database' = 'jobs')";
+  await command.blum(
+    "sql",
+    "--detach",
+    `
+    SET 'execution.checkpointing.interval' = '200 ms';
+    CREATE TABLE numbers (n INT) WITH ('connector' = 'datagen', 'rows-per-second' = '250',
+      'fields.n.kind' = 'sequence', 'fields.n.start' = '1', 'fields.n.end' = '1000');
+    CREATE TABLE sums (digit INT PRIMARY KEY NOT ENFORCED, total DECIMAL(9, 2)) ${iceberg};
+    CREATE TABLE copies (n INT, made TIMESTAMP(6), odd INT) PARTITIONED BY (odd) ${iceberg};
+    EXECUTE STATEMENT SET BEGIN
+      INSERT INTO sums SELECT MOD(n, 10), CAST(SUM(n) AS DECIMAL(9, 2)) FROM numbers GROUP BY MOD(n, 10);
+      INSERT INTO copies SELECT n, TIMESTAMP '1969-12-31 23:59:59.000001', MOD(n, 2) FROM numbers;
+    END;`,
+  );
+  await expect
+    .poll(() => readers.sql("FROM blum.jobs.copies LIMIT 1"), { ...patiently, interval: 100 })
+    .toHaveLength(1);
+  process.kill([...command.processes()].find(([lock]) => lock.endsWith("sql.lock"))![1], "SIGKILL");
+  await readers.sql("CREATE OR REPLACE TABLE expected AS SELECT n % 10, sum(n) FROM range(1, 1001) t(n) GROUP BY 1");
+  await expect.poll(() => readers.differences("duckdb", "jobs.sums"), patiently).toEqual([]);
+  await readers.sql(
+    "CREATE OR REPLACE TABLE expected AS SELECT n, TIMESTAMP '1969-12-31 23:59:59.000001', n % 2 FROM range(1, 1001) t(n)",
+  );
+  await expect.poll(() => readers.differences("pyiceberg", "jobs.copies"), patiently).toEqual([]);
+});

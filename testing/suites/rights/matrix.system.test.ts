@@ -1,0 +1,52 @@
+// The matrix of rights: every route and operation of every service, for each kind of user and each kind of login, directly
+// and through the console. The routes come from the running services, so a route without a row fails the test.
+// With BLUMFELD_SUBJECT=kafka and `-t "by (password|certificate)"`, the cluster is Apache Kafka.
+
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { rotated } from "../../support/rotation.ts";
+import { catalogTable } from "./rows/catalog.ts";
+import { connectTable } from "./rows/connect.ts";
+import { consoleTable } from "./rows/console.ts";
+import { ksqlTable } from "./rows/ksql.ts";
+import { mqttTable } from "./rows/mqtt.ts";
+import { registryTable } from "./rows/registry.ts";
+import { restTable } from "./rows/rest.ts";
+import { sqlTable } from "./rows/sql.ts";
+import { runTable, type Table } from "./table.ts";
+import { type ServiceName, startWorld, type World } from "./world.ts";
+
+const tables: Record<ServiceName, (world: World) => Promise<Table>> = {
+  registry: registryTable,
+  catalog: catalogTable,
+  connect: connectTable,
+  rest: restTable,
+  mqtt: mqttTable,
+  sql: sqlTable,
+  ksql: ksqlTable,
+  // It has only the routes that every service has. The ACLs of its topic decide who sees and steers it.
+  balancer: async () => ({ values: {}, rows: {} }),
+  console: consoleTable,
+};
+
+let totalCells = 0;
+afterAll(() => void process.stdout.write(`the matrix of permissions has ${totalCells} cells\n`));
+
+const logins = rotated("the logins of the matrix of rights", ["password", "bearer token", "certificate"] as const, {
+  turns: 3,
+  nameOf: String,
+});
+
+describe.each(logins)("by %s", (login) => {
+  let world: World;
+  beforeAll(async () => {
+    world = await startWorld(login);
+    expect(Object.keys(world.services)).toEqual(Object.keys(tables));
+  });
+  afterAll(() => world?.close());
+
+  test.for(Object.keys(tables) as ServiceName[])("%s", async (service) => {
+    const { cellCount, wrong } = await runTable(world, service, await tables[service](world));
+    totalCells += cellCount;
+    expect.assert(wrong.length === 0, wrong.join("\n"));
+  });
+});
