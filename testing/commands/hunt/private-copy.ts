@@ -1,0 +1,38 @@
+// Copies the project as it is now and builds the copy, so that a hunt is not disturbed by edits, builds or `npm ci`.
+import { cpSync, existsSync, linkSync, mkdirSync, readdirSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { filesBelow } from "../../support/project-files.ts";
+import { mustRun } from "../compat/runner/process.ts";
+
+/** npm replaces installed files and never changes them, so hard links are as private as copies, and much quicker. */
+function linkTree(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const source = join(from, entry.name);
+    const target = join(to, entry.name);
+    if (/^\.(cache|vite.*)$/.test(entry.name)) continue;
+    if (entry.isDirectory()) linkTree(source, target);
+    // The links to the workspaces are relative, so in the copy they lead to the copy's.
+    else if (entry.isSymbolicLink()) cpSync(source, target, { verbatimSymlinks: true });
+    else linkOrCopy(source, target);
+  }
+}
+
+function linkOrCopy(source: string, target: string): void {
+  try {
+    linkSync(source, target);
+  } catch (error) {
+    if (!/^(EXDEV|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    cpSync(source, target);
+  }
+}
+
+/** Copies the project in the current folder to `copy`. */
+export async function makePrivateCopy(copy: string): Promise<void> {
+  const files = filesBelow(".");
+  for (const file of files) cpSync(file, join(copy, file));
+  const workspaces = files.filter((file) => /(^|\/)package\.json$/.test(file)).map(dirname);
+  const installed = workspaces.map((folder) => join(folder, "node_modules")).filter(existsSync);
+  for (const folder of installed) linkTree(folder, join(copy, folder));
+  await mustRun(process.execPath, ["tools/build/build.mjs"], { cwd: copy, deadlineMs: 3_600_000 });
+}
