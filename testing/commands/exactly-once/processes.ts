@@ -14,7 +14,7 @@ const restartDelayMs = 100;
 const moduleUrls: Plugin = {
   name: "module-urls",
   setup(bundler) {
-    bundler.onLoad({ filter: /[\\/]testing[\\/].*\.ts$/ }, ({ path }) => ({
+    bundler.onLoad({ filter: /[\\/](testing|tools)[\\/].*\.ts$/ }, ({ path }) => ({
       contents: readFileSync(path, "utf8").replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),
       loader: "ts",
     }));
@@ -30,7 +30,7 @@ export class Bundles {
 
   /**
    * Bundles the programs into a folder below node_modules, where native packages that are not bundled are found. `entries` are paths below testing/ without
-   * `.ts`. With `keepsModuleUrls`, the modules of testing/ still find the files beside their source, such as golden data.
+   * `.ts`. With `keepsModuleUrls`, the modules of testing/ and tools/ still find the files beside their source, such as golden data.
    */
   static async create(entries: readonly string[], { keepsModuleUrls = false } = {}): Promise<Bundles> {
     const directory = join(root, "node_modules", ".cache", `processes-${process.pid}`);

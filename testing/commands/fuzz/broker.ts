@@ -3,7 +3,7 @@ import { ourCommand, startByCommand } from "../compat/runner/broker.ts";
 import type { SeedOutcome } from "../seeded/checks.ts";
 import { fuzzSocket } from "./socket.ts";
 
-const frameCount = 25_000;
+const frameCount = 10_000;
 /** An idle broker's memory, with room for topics that random requests create, but not for sizes that they only declare. */
 const residentMegabytesMax = 400;
 

@@ -5,6 +5,6 @@ await runSeededCommand(
   "fuzz",
   `npm run check -- fuzz            all three
 npm run check -- fuzz frames     each seed gives 10,000 random and damaged frames to the parsers
-npm run check -- fuzz sockets    each seed sends 25,000 such frames to a broker
+npm run check -- fuzz sockets    each seed sends 10,000 such frames to a broker
 npm run check -- fuzz log        each seed causes power losses, and damages the files of a log`,
 );

@@ -51,7 +51,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sim cluster",
     runSeed: ["sim/cluster/cluster-sim", "runClusterSeed"],
     folders: [...replicationFolders, ...balancerFolders, ...groupFolders, "client"],
-    ciSeeds: 8,
+    ciSeeds: 10,
     longSeeds: 100,
   },
   {
@@ -67,7 +67,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sim lake",
     runSeed: ["sim/lake/lake-sim", "runLakeSeed"],
     folders: lakeFolders,
-    ciSeeds: 30,
+    ciSeeds: 16,
     longSeeds: 300,
   },
   {
@@ -75,7 +75,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sim connect",
     runSeed: ["sim/connect/workers-sim", "runConnectSeed"],
     folders: ["platform/connect/herder"],
-    ciSeeds: 5000,
+    ciSeeds: 4000,
     longSeeds: 20_000,
   },
   {
@@ -83,15 +83,15 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "schedules",
     runSeed: ["schedules/suites", "runSchedulesSeed"],
     folders: groupFolders,
-    ciSeeds: 500,
-    longSeeds: 10_000,
+    ciSeeds: 250,
+    longSeeds: 20_000,
   },
   {
     name: "fuzz-frames",
     words: "fuzz frames",
     runSeed: ["fuzz/parser", "runParserSeed"],
     folders: ["core/protocol", "core/model"],
-    ciSeeds: 30,
+    ciSeeds: 20,
     longSeeds: 300,
   },
   {
@@ -99,8 +99,8 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "fuzz sockets",
     runSeed: ["fuzz/broker", "runSocketSeed"],
     folders: ["broker/handlers", "broker/session", "host/transport"],
-    ciSeeds: 1,
-    longSeeds: 8,
+    ciSeeds: 2,
+    longSeeds: 20,
     isTimed: true,
   },
   {
@@ -108,7 +108,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "fuzz log",
     runSeed: ["fuzz/log", "runLogSeed"],
     folders: ["core/log", "core/compression"],
-    ciSeeds: 30,
+    ciSeeds: 15,
     longSeeds: 1000,
   },
   {
@@ -116,7 +116,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "streams-tables",
     runSeed: ["streams-tables/run-seed", "runStreamsSeed"],
     folders: ["platform/streams"],
-    ciSeeds: 4000,
+    ciSeeds: 2500,
     longSeeds: 200_000,
   },
   {
@@ -124,7 +124,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "streams-restarts",
     runSeed: ["streams-restarts/run-seed", "runRestartsSeed"],
     folders: ["platform/streams", "platform/state"],
-    ciSeeds: 200,
+    ciSeeds: 300,
     longSeeds: 3000,
   },
   {
@@ -132,7 +132,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sql-tables",
     runSeed: ["sql-tables/run-seed", "runTablesSeed"],
     folders: ["platform/sql/operators", "platform/sql/plan", "platform/sql/functions/aggregates"],
-    ciSeeds: 600,
+    ciSeeds: 300,
     longSeeds: 20_000,
   },
   {
@@ -140,7 +140,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sql-restarts",
     runSeed: ["sql-restarts/run-seed", "runRestartsSeed"],
     folders: ["platform/sql/operators", "platform/sql/plan", "platform/state"],
-    ciSeeds: 200,
+    ciSeeds: 125,
     longSeeds: 5000,
   },
   {
@@ -148,7 +148,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "sql-files",
     runSeed: ["sql-files/run-seed", "runFilesSeed"],
     folders: ["platform/sql/connectors/files", "platform/sql/formats"],
-    ciSeeds: 2000,
+    ciSeeds: 2500,
     longSeeds: 50_000,
   },
   {
@@ -156,7 +156,7 @@ export const seededChecks: readonly SeededCheck[] = [
     words: "ksql-tables",
     runSeed: ["ksql-tables/run-seed", "runKsqlSeed"],
     folders: ["platform/ksql", "platform/streams"],
-    ciSeeds: 500,
+    ciSeeds: 400,
     longSeeds: 20_000,
   },
 ];

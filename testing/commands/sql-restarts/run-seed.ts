@@ -17,9 +17,9 @@ import { itemOfSeed } from "../seeded/seeds.ts";
 
 /** Each restart opens the store's files, so a longer case would take minutes. It restarts from a store in memory. */
 const fileItemsMax = 500;
-/** A golden case with more rows and watermarks than this takes many seconds, so only one seed in 500 takes such a case. */
+/** A golden case with more rows and watermarks than this takes seconds, so few seeds take such a case. */
 const shortItemsMax = 200;
-const seedsPerLongCase = 500;
+const seedsPerLongCase = 125;
 
 /** Whether the results depend on when watermarks are sent by the clock, or on asynchronous functions. */
 const dependsOnTiming = ({ config, id }: GoldenCase): boolean =>

@@ -1,18 +1,21 @@
 // A consumer of the new protocol (KIP-848), as the coordinator sees it: it sends heartbeats, gives up revoked partitions at once or a little later, reports
 // those that it still has, and takes the ones it is assigned. Responses may be lost.
+
 import type { Uuid } from "@blumfeld/core/base";
 import { ConsumerGroup, type ConsumerJoin } from "@blumfeld/core/coordinator";
 import { type ConsumerGroupHeartbeatResponseInit, ErrorCode } from "@blumfeld/core/protocol";
 import { rebalanceTimeoutMs } from "./classic-member.ts";
-import { client, groupId, type Member, type World } from "./world.ts";
+import type { RevokingMember } from "./stuck-revocation.ts";
+import { client, groupId, type World } from "./world.ts";
 
 const joinEpoch = 0;
 const leaveEpoch = -1;
 const staticLeaveEpoch = -2;
 
-export class ConsumerMember implements Member {
+export class ConsumerMember implements RevokingMember {
   readonly name: string;
   isPaused = false;
+  isStuck = false;
   isGone = false;
   owned: ReadonlySet<string> = new Set();
   readonly positions = new Map<string, number>();
@@ -46,6 +49,10 @@ export class ConsumerMember implements Member {
     const member = group instanceof ConsumerGroup ? group.members.get(this.name) : undefined;
     // The member may not have got the response with its newer epoch, so the coordinator knows it by the previous epoch too.
     return member !== undefined && (member.memberEpoch === this.epoch || member.previousMemberEpoch === this.epoch);
+  }
+
+  revokingEpoch(): number | null {
+    return this.target !== null && this.isRecognised() ? this.epoch : null;
   }
 
   isSettled(): boolean {
@@ -88,7 +95,7 @@ export class ConsumerMember implements Member {
   step(): void {
     // Giving up partitions takes time in a real consumer: callbacks run and offsets are committed. So in one of three steps, the member does not apply its new
     // assignment yet.
-    if (this.target !== null && this.world.below(3) !== 0) this.reconcile();
+    if (this.target !== null && !this.isStuck && this.world.below(3) !== 0) this.reconcile();
     const response = this.beat(this.epoch);
     // Sometimes the response is lost. Then the next heartbeat carries all fields again.
     if (this.world.below(8) === 0) this.isAssignmentKnown = false;

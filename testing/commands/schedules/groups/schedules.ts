@@ -3,6 +3,7 @@
 
 import { ClassicMember, sessionTimeoutMs } from "./classic-member.ts";
 import { ConsumerMember } from "./consumer-member.ts";
+import { stickInRevocation } from "./stuck-revocation.ts";
 import { groupId, World } from "./world.ts";
 
 const stepCount = 50;
@@ -117,6 +118,8 @@ function act(
     while (world.members.filter(({ isGone }) => !isGone).length <= membersAtOnceMax) start(null, "consumer");
     return joinTogether(world);
   }
+  const revoking = awake.filter((each) => each instanceof ConsumerMember).find((each) => each.revokingEpoch() !== null);
+  if (action === 38 && revoking !== undefined) return stickInRevocation(world, revoking);
   switch (action) {
     case 28:
       member.leave();

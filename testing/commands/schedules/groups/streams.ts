@@ -1,9 +1,11 @@
 // Simulates a streams group (KIP-1071) with random sequences of events. Its members count words from one to four partitions, with standby tasks if the seed
 // says so. Each task reads one partition. The simulation checks that no two members own the same partition, and that the group keeps the committed offsets.
+
 import { type StreamsAnswer, type StreamsConfig, StreamsGroup, type Topology } from "@blumfeld/core/coordinator";
 import { ErrorCode, type StreamsGroupHeartbeatRequest } from "@blumfeld/core/protocol";
 import { rebalanceTimeoutMs, sessionTimeoutMs } from "./classic-member.ts";
-import { client, groupId, type Member, World } from "./world.ts";
+import { type RevokingMember, stickInRevocation } from "./stuck-revocation.ts";
+import { client, groupId, World } from "./world.ts";
 
 const stepCount = 40;
 const membersAtOnceMax = 5;
@@ -39,10 +41,11 @@ interface TaskIds {
   readonly partitions: readonly number[];
 }
 
-class StreamsMember implements Member {
+class StreamsMember implements RevokingMember {
   readonly name: string;
   readonly instanceId = null;
   isPaused = false;
+  isStuck = false;
   isGone = false;
   owned: ReadonlySet<string> = new Set();
   readonly positions = new Map<string, number>();
@@ -75,6 +78,10 @@ class StreamsMember implements Member {
     return member !== undefined && (member.memberEpoch === this.epoch || member.previousMemberEpoch === this.epoch);
   }
 
+  revokingEpoch(): number | null {
+    return this.target !== null && this.isRecognised() ? this.epoch : null;
+  }
+
   isSettled(): boolean {
     return this.inGroup()?.memberEpoch === this.epoch && this.target === null;
   }
@@ -99,7 +106,7 @@ class StreamsMember implements Member {
   }
 
   step(): void {
-    if (this.target !== null && this.world.below(3) !== 0) this.reconcile();
+    if (this.target !== null && !this.isStuck && this.world.below(3) !== 0) this.reconcile();
     const response = this.beat(this.epoch);
     if (this.world.below(8) === 0) {
       // The response was lost. Blumfeld's coordinator, like Kafka's, sends an assignment only once, so a member that did not get it joins again.
@@ -218,6 +225,8 @@ function act(world: World, create: () => StreamsMember): string {
     world.commit(member);
     return `${member.name} commits`;
   }
+  const revoking = (awake as StreamsMember[]).find((each) => each.revokingEpoch() !== null);
+  if (action === 35 && revoking !== undefined) return stickInRevocation(world, revoking);
   switch (action) {
     case 29:
       member.leave();
