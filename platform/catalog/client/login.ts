@@ -19,10 +19,14 @@ export class CatalogLogin {
     this.#fetch = fetch;
   }
 
-  /** Call this when the catalog has refused the login. Returns whether the next request gets a new token. */
-  renew(): boolean {
-    this.#token = null;
+  /** Whether the request after `forgetToken` gets a new token. */
+  get isRenewable(): boolean {
     return Boolean(this.#properties.credential);
+  }
+
+  /** Call this when the catalog has refused the login. */
+  forgetToken(): void {
+    this.#token = null;
   }
 
   async headersFor(url: string, request: CatalogRequest): Promise<Properties> {

@@ -1,5 +1,5 @@
 // Calls a catalog. It repeats no request whose outcome is unknown: only the caller can find out what became of a commit.
-import { withoutUrlSecrets } from "@blumfeld/core/base";
+import { assert, withoutUrlSecrets } from "@blumfeld/core/base";
 import { parseExact, writeExact } from "@blumfeld/core/json";
 import { callHttp, HttpFailure, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
 import {
@@ -44,8 +44,9 @@ export class RestCatalog {
 
   /** `properties`: those of Iceberg's own client, such as `uri`, `warehouse` and `token`. */
   constructor(properties: Properties, fetch: HttpFetch) {
+    assert(properties.uri !== undefined, "the caller names the catalog's uri");
     this.#given = properties;
-    this.#url = properties.uri!.replace(/\/+$/, "");
+    this.#url = properties.uri.replace(/\/+$/, "");
     this.#fetch = fetch;
     this.#login = new CatalogLogin(properties, fetch);
   }
@@ -124,7 +125,8 @@ export class RestCatalog {
   }
 
   #joined(levels: readonly string[]): string {
-    return levels.map(encodeURIComponent).join(this.#merged!["namespace-separator"] ?? "%1F");
+    assert(this.#merged !== null, "the catalog's properties are read before a path is made");
+    return levels.map(encodeURIComponent).join(this.#merged["namespace-separator"] ?? "%1F");
   }
 
   async #namespacePath(levels: readonly string[]): Promise<string> {
@@ -153,7 +155,10 @@ export class RestCatalog {
     expected: readonly number[] = [],
   ): Promise<Body> {
     let response = await this.#send(method, path, sent);
-    if ([401, 419].includes(response.status) && this.#login.renew()) response = await this.#send(method, path, sent);
+    if ([401, 419].includes(response.status) && this.#login.isRenewable) {
+      this.#login.forgetToken();
+      response = await this.#send(method, path, sent);
+    }
     const { ok, status } = response;
     let body: Body | null = null;
     try {

@@ -1,4 +1,5 @@
 // One request to the catalog, with what its route needs.
+import { assert } from "@blumfeld/core/base";
 import { parseExact } from "@blumfeld/core/json";
 import type { HttpMethod, HttpRequest, ServiceContext, TableRecord } from "@blumfeld/service";
 import { refusal } from "./errors.ts";
@@ -79,6 +80,8 @@ export class Call {
 
   /** Java's client writes a space as a plus, also in a path. */
   #pathPart(at: number): string {
-    return decodeURIComponent(this.request.path.split("/")[at]!.replaceAll("+", " "));
+    const part = this.request.path.split("/")[at];
+    assert(part !== undefined, "a route reads only the parts that its path has");
+    return decodeURIComponent(part.replaceAll("+", " "));
   }
 }

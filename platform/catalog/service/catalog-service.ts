@@ -1,5 +1,5 @@
 // The catalog as a service. Every instance answers reads; one is elected to write, and fences those before it.
-import { unlessAborted } from "@blumfeld/core/base";
+import { assert, unlessAborted } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import {
   defineService,
@@ -63,7 +63,9 @@ async function start(context: Context): Promise<StartedService> {
     onError,
   });
   const changes = new Changes(context, topic);
-  const { hostname, port, protocol } = new URL(context.remoteUrls[0]!);
+  const [url] = context.remoteUrls;
+  assert(url !== undefined, "a service has a listener");
+  const { hostname, port, protocol } = new URL(url);
   const address = { scheme: protocol.slice(0, -1), host: settings.get("host.name") || hostname, port: Number(port) };
   const joining = LeaderElection.join({
     client,
@@ -133,11 +135,8 @@ class Changes {
   async onLeader(request: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
     const unknown = (reason: string) =>
       refusal("CommitStateUnknown", `no response from the instance that leads, ${reason}`);
-    for (
-      let leader = await this.leadership.current();
-      leader !== null;
-      leader = await this.leadership.current(leader)
-    ) {
+    let leader = await this.leadership.current();
+    while (leader !== null) {
       if (leader.isSelf) return this.#inTurn(request, run);
       if (request.headers[forwardHeader] !== undefined) break;
       const response = await forward(
@@ -149,6 +148,7 @@ class Changes {
         unknown,
       );
       if (response !== null) return response;
+      leader = await this.leadership.current(leader);
     }
     throw noLeader();
   }

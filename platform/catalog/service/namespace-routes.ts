@@ -25,7 +25,8 @@ async function list(call: Call, parts: CatalogParts) {
 
 async function create(call: Call, { state, write }: CatalogParts) {
   const body = call.body<{ namespace: Name; properties: Properties }>();
-  const [namespace, properties] = [checkedName(body.namespace), checkedProperties(body.properties ?? {})];
+  const namespace = checkedName(body.namespace);
+  const properties = checkedProperties(body.properties ?? {});
   if (!(await call.sight(0)).mayInside("write", namespace)) await call.requireAllIn("write", namespace);
   if (state.has("namespace", namespace))
     throw refusal("AlreadyExists", `Namespace already exists: ${shown(namespace)}`);
@@ -61,7 +62,8 @@ async function changeProperties(call: Call, { state, write }: CatalogParts) {
     throw refusal("UnprocessableEntity", "removals must be a list of properties that are not among the updates");
   const properties = new Map(Object.entries({ ...state.get("namespace", namespace).properties, ...updates }));
   const missing = removals.filter((name) => !properties.has(name));
-  const removed = removals.filter((name) => properties.delete(name));
+  const removed = [...new Set(removals)].filter((name) => properties.has(name));
+  for (const name of removed) properties.delete(name);
   await write([stateRecord("namespace", namespace, { properties: checkedProperties(Object.fromEntries(properties)) })]);
   return { updated, removed, missing };
 }

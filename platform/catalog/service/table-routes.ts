@@ -149,7 +149,8 @@ async function register(call: Call, { state, warehouse, write }: CatalogParts) {
 async function rename(call: Call, { state, write }: CatalogParts) {
   const body = call.body<Record<"source" | "destination", { namespace: Name; name: string }>>();
   const nameOf = (given: typeof body.source): Name => checkedName([...checkedName(given?.namespace), given?.name]);
-  const [from, to] = [nameOf(body.source), nameOf(body.destination)];
+  const from = nameOf(body.source);
+  const to = nameOf(body.destination);
   await call.require("delete", from);
   await call.require("read", from);
   await call.require("write", to);

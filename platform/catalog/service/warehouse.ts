@@ -46,8 +46,8 @@ export class Warehouse {
       ...only(/^s3\.endpoint$/),
       ...(provider && { "client.credentials-provider": `software.amazon.awssdk.auth.credentials.${provider}` }),
       "s3.path-style-access": String(isPathStyle),
-      "client.region": region!,
-      "s3.region": region!,
+      "client.region": region,
+      "s3.region": region,
     };
     if (settings["s3.share-keys"] === "true") this.keys = only(/^s3\.(access-key-id|secret-access-key)$/);
   }

@@ -39,11 +39,11 @@ export const bucketStore = (objects: S3Objects, properties: Properties, bytesMax
   remove: (location) => objects.remove(objectOf(location).key),
   async *list(folder, prefix) {
     const start = objectOf(`${folder}/`).key;
-    for (
-      let page = await objects.list(start + prefix, null);
-      page.length > 0;
-      page = await objects.list(start + prefix, page.at(-1)!.key)
-    )
+    let after: string | null = null;
+    do {
+      const page = await objects.list(start + prefix, after);
       for (const { key } of page) yield `${folder}/${key.slice(start.length)}`;
+      after = page.at(-1)?.key ?? null;
+    } while (after !== null);
   },
 });

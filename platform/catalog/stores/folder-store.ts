@@ -1,8 +1,14 @@
 // Tables in a folder. No reader looks for a file before a commit names it, so files are written in their place.
 import { posix } from "node:path";
-import type { Disk } from "@blumfeld/core/base";
+import { assert, type Disk } from "@blumfeld/core/base";
 import type { Store } from "@blumfeld/iceberg/format";
 import { localPath } from "./locations.ts";
+
+function pathOf(location: string): string {
+  const path = localPath(location);
+  assert(path !== null, "only locations on this machine reach the store of folders");
+  return path;
+}
 
 export function folderStore(disk: Disk, readBytesMax: number): Store {
   const makeFolder = async (path: string): Promise<void> => {
@@ -13,7 +19,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
   };
   const store: Store = {
     async create(location) {
-      const path = localPath(location)!;
+      const path = pathOf(location);
       await makeFolder(posix.dirname(path));
       const file = disk.open(path, "create");
       let size = 0;
@@ -33,7 +39,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
       };
     },
     async read(location, range) {
-      const file = disk.open(localPath(location)!, "read");
+      const file = disk.open(pathOf(location), "read");
       try {
         const { end = file.sizeBytes(), start = 0 } = range ?? {};
         if (end - start > readBytesMax) throw new Error(`${location} has more than ${readBytesMax} bytes in one part`);
@@ -44,11 +50,11 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
       }
     },
     async remove(location) {
-      const path = localPath(location)!;
+      const path = pathOf(location);
       if (disk.status(path)?.isDirectory === false) await disk.removeLater(path);
     },
     async *list(folder, prefix) {
-      const path = localPath(folder)!;
+      const path = pathOf(folder);
       for (const { isDirectory, name } of disk.status(path) === null ? [] : await disk.listDirectoryLater(path))
         if (name.startsWith(prefix)) yield* isDirectory ? store.list(`${folder}/${name}`, "") : [`${folder}/${name}`];
     },

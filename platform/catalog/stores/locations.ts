@@ -20,7 +20,7 @@ export function isBelow(location: string, folder: string): boolean {
 }
 
 /** How to reach the bucket of a location, by the properties of Iceberg's S3FileIO. Null keys: the properties have none. */
-export function bucketPlaceOf(location: string, properties: Properties): S3Place {
+export function bucketPlaceOf(location: string, properties: Properties): S3Place & { readonly region: string } {
   const {
     "s3.access-key-id": accessKeyId,
     "s3.secret-access-key": secretAccessKey,

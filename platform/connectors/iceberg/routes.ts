@@ -5,7 +5,8 @@ import { isKeyed, isTableName, tableOption } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
 
 export function router({ config, settings }: Context): (record: SinkRecord) => readonly string[] {
-  const [tables, field] = [[...new Set(settings.get("iceberg.tables"))], settings.get("iceberg.tables.route-field")];
+  const tables = [...new Set(settings.get("iceberg.tables"))];
+  const field = settings.get("iceberg.tables.route-field");
   if (!field) return () => tables;
   const patterns = tables.map((table) => javaRegExp(tableOption(config, table, "route-regex"), { isWhole: true }));
   // With an operation in each record, a tombstone only repeats the deletion before it.

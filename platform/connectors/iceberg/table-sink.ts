@@ -1,7 +1,7 @@
 // Applies records to one table: creates it, changes its schema, and writes or deletes rows.
 import { DataError, type SchemaAndValue, type SinkRecord, type SinkTaskContext } from "@blumfeld/connect";
 import { isFields } from "@blumfeld/connect/data";
-import { RecentMap } from "@blumfeld/core/base";
+import { assert, RecentMap } from "@blumfeld/core/base";
 import {
   columnNamed,
   columnsOf,
@@ -61,11 +61,12 @@ export class TableSink {
       hasDatabaseTypes: settings.get("iceberg.tables.database-types-enabled"),
       isPlaceholder: this.#isKeyed ? placeholderTest(settings.get("unavailable.value.placeholder")) : undefined,
       onUnknown(field) {
-        if (warned.size < warnedFieldsMax && warned.size < warned.add(field).size)
-          logger.warn(
-            { table: name, field },
-            "a field has no column and is not stored; iceberg.tables.evolve-schema-enabled=true adds it",
-          );
+        if (warned.size >= warnedFieldsMax || warned.has(field)) return;
+        warned.add(field);
+        logger.warn(
+          { table: name, field },
+          "a field has no column and is not stored; iceberg.tables.evolve-schema-enabled=true adds it",
+        );
       },
     };
   }
@@ -118,7 +119,7 @@ export class TableSink {
 
   /** Returns a promise only if there is something to wait for. A DataError means that the record changed nothing. */
   apply(record: SinkRecord, change: Change, others: () => readonly unknown[]): Promise<void> | null {
-    const writer = this.writer!;
+    const writer = this.#writer;
     if (this.#isKeyed && this.#index === null) this.#useKeys(record);
     if (change.operation === "truncate") return writer.truncate();
     if (change.operation === "delete") {
@@ -139,8 +140,13 @@ export class TableSink {
     await this.#index?.close(isIndexTrusted);
   }
 
+  get #writer(): TableWriter {
+    assert(this.writer !== null, "only a table that exists gets records");
+    return this.writer;
+  }
+
   get #rows(): TableRows {
-    const { metadata } = this.writer!;
+    const { metadata } = this.#writer;
     if (this.#converting?.metadata !== metadata)
       this.#converting = { metadata, rows: new TableRows(metadata, this.#rules, this.#keyIds) };
     return this.#converting.rows;
@@ -167,7 +173,7 @@ export class TableSink {
   }
 
   #useKeys(record: SinkRecord): void {
-    const writer = this.writer!;
+    const writer = this.#writer;
     this.#keyIds = this.#keysFor(currentSchema(writer.metadata), record);
     this.#index = this.#lake.openIndex(writer.table.view.filePrefix);
     writer.useKeys(new KeyIndex(this.#index.store, this.#keyIds));
@@ -175,27 +181,27 @@ export class TableSink {
 
   async #evolveFor(record: SinkRecord, change: Change, others: () => readonly unknown[]): Promise<void> {
     const plan = (metadata: TableMetadata) => this.#rows.evolved(metadata, change, others());
-    if (plan(this.writer!.metadata) === null)
+    if (plan(this.#writer.metadata) === null)
       throw new DataError("the value has fields for which no column can be made; give them one type");
-    await this.writer!.evolve(plan);
+    await this.#writer.evolve(plan);
     await this.apply(record, change, others);
   }
 
   async #valuesOf(key: Row): Promise<ReadonlyMap<number, unknown> | undefined> {
-    const row = await this.writer!.rowOf(key);
+    const row = await this.#writer.rowOf(key);
     return row === null
       ? undefined
-      : new Map(currentSchema(this.writer!.metadata).fields.map(({ id }, at) => [id, row[at]]));
+      : new Map(currentSchema(this.#writer.metadata).fields.map(({ id }, at) => [id, row[at]]));
   }
 
   async #moveAway(key: Row): Promise<void> {
     const values = await this.#valuesOf(key);
-    if (values !== undefined) this.#moved.set(this.writer!.identityOf(key), values);
-    this.writer!.delete(key);
+    if (values !== undefined) this.#moved.set(this.#writer.identityOf(key), values);
+    this.#writer.delete(key);
   }
 
   async #addPartial(record: SinkRecord, row: Row): Promise<void> {
-    const writer = this.writer!;
+    const writer = this.#writer;
     const { fields } = currentSchema(writer.metadata);
     const header = headerOf(record, "__debezium.oldkey");
     const oldKey = header && this.#rows.keyOf(header);

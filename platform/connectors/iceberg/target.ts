@@ -1,4 +1,5 @@
 // One table of a task, with its offsets: which records it has, and what its next commit covers.
+import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
 import type { Batch, Offsets } from "@blumfeld/iceberg";
 import type { TableSink } from "./table-sink.ts";
@@ -44,10 +45,12 @@ export class Target {
   async reset(nowMs: number): Promise<void> {
     await this.drop();
     await this.sink.load();
-    [this.#beganMs, this.#committedMs] = [nowMs, nowMs];
+    this.#beganMs = nowMs;
+    this.#committedMs = nowMs;
     if (this.sink.writer === null) return;
     const { offsets, starts } = this.#progress();
-    [this.offsets, this.starts] = [new Map(offsets), starts];
+    this.offsets = new Map(offsets);
+    this.starts = starts;
   }
 
   /** Prepares a commit, unless the table got nothing and its offsets are less than an hour old. */
@@ -67,7 +70,10 @@ export class Target {
       if (sink.writer?.continues(this.#progress().offsets, this.#stretches(inputs)) === false) return false;
     } else {
       // After three days, uncommitted files count as orphans.
-      if (nowMs - this.#beganMs > dayMs || !(await sink.writer!.commit(batch))) return false;
+      if (nowMs - this.#beganMs > dayMs) return false;
+      assert(sink.writer !== null, "only a table that exists has a batch");
+      const isCommitted = await sink.writer.commit(batch);
+      if (!isCommitted) return false;
       for (const { end, input } of batch.stretches) this.offsets.set(input, end);
       this.batch = null;
       this.#committedMs = nowMs;
@@ -96,6 +102,7 @@ export class Target {
   }
 
   #progress() {
-    return this.sink.writer!.table.view.progress;
+    assert(this.sink.writer !== null, "only a table that exists has offsets");
+    return this.sink.writer.table.view.progress;
   }
 }

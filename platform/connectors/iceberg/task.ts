@@ -1,5 +1,11 @@
 // A task of the Iceberg sink. Whatever goes wrong, it drops what it has not committed and reads again from the offsets
 // in its tables. Only a commit that fails is tried again as it is.
+//
+//   rewinding    The next `put` takes no record. It seeks to the tables' offsets, and the task is writing.
+//   writing      Records go to the tables' writers. When a commit is due, their batches are sealed, and the task is
+//                committing. After an error it is rewinding.
+//   committing   The batches are committed, after an error again by the next `put`. Then the task is writing, or
+//                rewinding if a table has other offsets than it expects.
 import {
   DataError,
   RecordFailure,
@@ -8,7 +14,7 @@ import {
   type SinkTask,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { mebibyte, withJitter } from "@blumfeld/core/base";
+import { assert, mebibyte, withJitter } from "@blumfeld/core/base";
 import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { Lake } from "./lake.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
@@ -110,6 +116,12 @@ export class IcebergSinkTask implements SinkTask {
     return [...this.#inputs.values()].flat();
   }
 
+  #inputOf({ partition, topic }: TopicPartition): Input {
+    const input = this.#inputs.get(topic)?.[partition];
+    assert(input !== undefined, "records come only from the partitions that the task has");
+    return input;
+  }
+
   /** Returns the names that the partitions have in a table. That of a topic which was made again is new. */
   async #namesOf(partitions: readonly TopicPartition[]): Promise<string[]> {
     const topics = await this.#context.worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
@@ -174,11 +186,10 @@ export class IcebergSinkTask implements SinkTask {
       records.flatMap(({ value }) => [value, (value as { after?: unknown } | null)?.after]);
     const reports: Promise<void>[] = [];
     // If the next records fail, those of every partition must come again.
-    for (const { original } of records)
-      advance(this.#inputs.get(original.topic)![original.partition]!, original.offset, 0);
+    for (const { original } of records) advance(this.#inputOf(original), original.offset, 0);
     for (const record of records) {
-      const { offset, partition, topic } = record.original;
-      const input = this.#inputs.get(topic)![partition]!;
+      const { offset } = record.original;
+      const input = this.#inputOf(record.original);
       if (offset < input.position!) continue;
       let names: readonly string[] = [];
       try {
@@ -200,7 +211,7 @@ export class IcebergSinkTask implements SinkTask {
     const writers = [...this.#targets.values()]
       .flatMap(({ sink }) => sink.writer ?? [])
       .sort((one, other) => one.heldBytes - other.heldBytes);
-    while (writers.reduce((sum, writer) => sum + writer.heldBytes, 0) > heldBytesMax) await writers.pop()!.write(0);
+    while (writers.reduce((sum, writer) => sum + writer.heldBytes, 0) > heldBytesMax) await writers.pop()?.write(0);
   }
 
   #apply(target: Target, input: Input, record: SinkRecord, others: () => unknown[]): Promise<void> | null {
@@ -262,7 +273,8 @@ export class IcebergSinkTask implements SinkTask {
 
   async #commit(): Promise<void> {
     const { clock, logger } = this.#lake;
-    const [inputs, targets] = [this.#allInputs, [...this.#targets.values()]];
+    const inputs = this.#allInputs;
+    const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
     if (this.#state === "writing")
       for (const target of targets) await target.seal(inputs, clock.wallMs(), targets.length === 1);

@@ -1,4 +1,5 @@
 // Manifests: lists of data files or of delete files, with each file's partition and bounds.
+import { assert } from "@blumfeld/core/base";
 import { bytesOfInteger } from "@blumfeld/core/java";
 import { writeExact } from "@blumfeld/core/json";
 import {
@@ -139,8 +140,11 @@ export async function writeManifest(
   location: string,
   entries: readonly Entry[],
 ): Promise<NewManifest> {
-  const { content, specId } = entries[0]!.data_file;
-  const [{ fields }, types] = [specOf(metadata, specId), typesOf(metadata, specId)];
+  const [first] = entries;
+  assert(first !== undefined, "a manifest has entries");
+  const { content, specId } = first.data_file;
+  const { fields } = specOf(metadata, specId);
+  const types = typesOf(metadata, specId);
   const partition = fields.map(({ "field-id": id, name }, at) =>
     optional(id, avroName(name), avroType(types[at]!, `f${id}`)),
   );

@@ -47,11 +47,16 @@ async function filesOf(
   known: ReadonlySet<string> = new Set(),
 ): Promise<Set<string>> {
   const found = new Set<string>();
-  const isNew = (location: string): boolean => !known.has(location) && found.size < found.add(location).size;
-  for (const snapshot of snapshots.filter((one) => isNew(one["manifest-list"]))) {
+  const isSeen = (location: string): boolean => known.has(location) || found.has(location);
+  for (const snapshot of snapshots) {
+    if (isSeen(snapshot["manifest-list"])) continue;
+    found.add(snapshot["manifest-list"]);
     signal.throwIfAborted();
-    for (const manifest of await readManifestList(view.store, snapshot))
-      if (isNew(manifest.manifest_path)) for (const file of await view.filesIn(manifest)) isNew(file.file_path);
+    for (const manifest of await readManifestList(view.store, snapshot)) {
+      if (isSeen(manifest.manifest_path)) continue;
+      found.add(manifest.manifest_path);
+      for (const file of await view.filesIn(manifest)) if (!known.has(file.file_path)) found.add(file.file_path);
+    }
   }
   return found;
 }

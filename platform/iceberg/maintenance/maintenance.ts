@@ -4,6 +4,8 @@ import type { Table } from "../table/table.ts";
 import { expireSnapshots, removeOrphans, snapshotAgeMsMax } from "./expiry.ts";
 import { mergeFiles } from "./merge.ts";
 
+const roundsMax = 10;
+
 export class Maintenance {
   readonly #table: Table;
   readonly #unreadable = new Set<string>();
@@ -31,7 +33,8 @@ export class Maintenance {
   }
 
   async #work(): Promise<void> {
-    const [table, { signal }] = [this.#table, this.#stop];
+    const table = this.#table;
+    const { signal } = this.#stop;
     await this.#repeat("files were not merged", () => mergeFiles(table, this.#unreadable, signal));
     const { ports, properties } = table.view;
     const nowMs = ports.clock.monotonicMs();
@@ -50,7 +53,10 @@ export class Maintenance {
   async #repeat(failure: string, step: () => Promise<boolean>): Promise<void> {
     const { ports, use } = this.#table.view;
     try {
-      for (let round = 0; round < 10 && !this.#stop.signal.aborted; round++) if (!(await step())) return;
+      for (let round = 0; round < roundsMax && !this.#stop.signal.aborted; round++) {
+        const hasMore = await step();
+        if (!hasMore) return;
+      }
     } catch (error) {
       if (!this.#stop.signal.aborted) ports.logger.warn({ table: use.name, error: String(error) }, failure);
     }

@@ -19,7 +19,9 @@ export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (fil
     files: readonly LiveFile[],
     isWorth: (count: number, rows: number, last: LiveFile) => boolean,
   ): LiveFile[] => {
-    let [bytes, rows, best] = [0, 0, 0];
+    let bytes = 0;
+    let rows = 0;
+    let best = 0;
     for (const [at, file] of files.slice(0, filesMax).entries()) {
       bytes += file.file_size_in_bytes;
       rows += rowsOf(file);
@@ -36,11 +38,14 @@ export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (fil
     return [small, groupIn(files.slice(small.length).filter(isWorn), () => true)].filter((group) => group.length > 0);
   });
   // One snapshot has about one file's worth of work, so that a conflict or a stop loses little.
-  let [bytes, count] = [0, 0];
-  return groups.filter((group) => {
-    const hasRoom = bytes < targetBytes && count < filesMax;
+  const planned: LiveFile[][] = [];
+  let bytes = 0;
+  let count = 0;
+  for (const group of groups) {
+    if (bytes >= targetBytes || count >= filesMax) break;
+    planned.push(group);
     bytes += group.reduce((sum, file) => sum + file.file_size_in_bytes, 0);
     count += group.length;
-    return hasRoom;
-  });
+  }
+  return planned;
 }

@@ -1,4 +1,5 @@
 // Rewrites small files, and files with many deleted rows, while the table is being written.
+import { assert } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import type { FileWriter } from "../files/file-writer.ts";
 import type { ContentFile } from "../files/manifest.ts";
@@ -76,7 +77,8 @@ async function copy(
     }
     return { inputs, output: (await writer?.finish()) ?? null };
   } catch (error) {
-    if (error instanceof TableProblem && inputs.length < group.length) unreadable.add(group[inputs.length]!.file_path);
+    const failed = group[inputs.length];
+    if (error instanceof TableProblem && failed !== undefined) unreadable.add(failed.file_path);
     await writer?.abort();
     throw error;
   }
@@ -109,7 +111,9 @@ async function replacement(view: TableView, merges: readonly Merged[]) {
         if (input.omitted[at] === 0) position++;
       }
     }
-    if (positions.length > 0) moved.set(output!, positions);
+    if (positions.length === 0) continue;
+    assert(output !== null, "a merge that has copied rows has an output");
+    moved.set(output, positions);
   }
   const deletes: ContentFile[] = [];
   for (const [output, positions] of moved) deletes.push(await view.writeDeletes(output, positions));

@@ -19,8 +19,9 @@ export async function expiredAncestor(
   let oldest = snapshot;
   for (const { "metadata-file": location } of metadata["metadata-log"].toReversed()) {
     const earlier = await metadataAt(store, location);
-    for (let steps = earlier?.snapshots.length ?? 0; steps > 0 && !isWanted(oldest); steps--) {
-      const parent = snapshotOf(earlier!, oldest["parent-snapshot-id"] ?? undefined);
+    if (earlier === null) continue;
+    for (let steps = earlier.snapshots.length; steps > 0 && !isWanted(oldest); steps--) {
+      const parent = snapshotOf(earlier, oldest["parent-snapshot-id"] ?? undefined);
       if (parent === undefined) break;
       oldest = parent;
     }

@@ -1,5 +1,5 @@
 // The files of one snapshot, and which delete files apply to which data file.
-import { groupBy } from "@blumfeld/core/base";
+import { assert, groupBy } from "@blumfeld/core/base";
 import { type ByColumn, type ContentFile, contents, type Entry, type Partition } from "../files/manifest.ts";
 import type { StructType } from "../format/index.ts";
 import { identityOf } from "../format/values.ts";
@@ -22,6 +22,7 @@ export interface LiveFile extends ContentFile {
 
 export function liveFileOf({ data_file: file, sequence_number }: Entry, manifest: string): LiveFile {
   const { content, file_format, file_path, file_size_in_bytes, partition, record_count, specId } = file;
+  assert(sequence_number !== null, "an entry that was read has its own or its manifest's sequence number");
   const pathIn = (bounds?: ByColumn<Uint8Array> | null): string =>
     Buffer.from(bounds?.find(({ key }) => key === pathId)?.value ?? []).toString();
   const only = pathIn(file.lower_bounds) === pathIn(file.upper_bounds) ? pathIn(file.lower_bounds) : "";
@@ -36,7 +37,7 @@ export function liveFileOf({ data_file: file, sequence_number }: Entry, manifest
     specId,
     referenced_data_file,
     manifest,
-    sequence: sequence_number!,
+    sequence: sequence_number,
   };
 }
 

@@ -150,7 +150,7 @@ export class Table {
     const oldest = history.some(decides) ? undefined : history.at(-1);
     if (oldest !== undefined && this.#traced?.from !== oldest["snapshot-id"])
       this.#traced = { from: oldest["snapshot-id"], expired: await expiredAncestor(loaded, oldest, decides) };
-    this.view = this.#viewOf({ ...loaded, expired: oldest && this.#traced!.expired });
+    this.view = this.#viewOf({ ...loaded, expired: oldest && this.#traced?.expired });
     return this.view;
   }
 

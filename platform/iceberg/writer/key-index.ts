@@ -1,5 +1,7 @@
 // Where the row of each key is in a table. It is only a cache: the key columns of the table's files have the same.
+
 import { createHash } from "node:crypto";
+import { assert } from "@blumfeld/core/base";
 import type { StateStore } from "@blumfeld/state";
 import { readRows } from "../files/file-reader.ts";
 import type { ContentFile } from "../files/manifest.ts";
@@ -49,7 +51,8 @@ export async function forEachKey<Key>(view: TableView, keys: Iterable<Key>, visi
   let count = 0;
   for (const key of keys) {
     visit(key);
-    if (++count % keysInTurn === 0) await new Promise<void>((resolve) => view.ports.timers.nextTurn(resolve));
+    count++;
+    if (count % keysInTurn === 0) await new Promise<void>((resolve) => view.ports.timers.nextTurn(resolve));
   }
 }
 
@@ -70,6 +73,7 @@ export class KeyIndex {
 
   /** The rows of a key, the newest last. Another writer may have deleted one; it does no harm to delete it again. */
   find(key: string): { readonly path: string; readonly position: number }[] {
+    assert(this.#indexed !== null, "the index has caught up before it is asked");
     return this.#placesOf(Buffer.from(key)).map((place) => ({
       path: this.#paths.get(fileAt(place))!,
       position: positionAt(place),
@@ -87,13 +91,14 @@ export class KeyIndex {
     const history = historyOf(view.metadata, view.use.branch);
     const since = history.slice(0, history.findIndex((one) => parentIdOf(one) === known?.snapshotId) + 1);
     // After a rollback, deleted rows are back in files that the index knows.
-    const indexed = since.length > 0 ? known! : { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false };
+    const isRebuilt = since.length === 0;
+    const indexed = isRebuilt ? { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false } : known;
+    assert(indexed !== null, "only an index with a snapshot has later snapshots");
     const areKeysUnique =
-      since.length > 0 && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
+      !isRebuilt && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
     await this.#change(indexed, headId, async () => {
-      if (since.length === 0) this.#store.deleteRange({});
-      for (const [number, path] of this.#paths)
-        if (since.length === 0 || !live.data.has(path)) this.#paths.delete(number);
+      if (isRebuilt) this.#store.deleteRange({});
+      for (const [number, path] of this.#paths) if (isRebuilt || !live.data.has(path)) this.#paths.delete(number);
       const had = new Set(this.#paths.values());
       const schema = selected(view.schema, this.keyIds);
       const keyOf = keyReader(schema, this.keyIds);

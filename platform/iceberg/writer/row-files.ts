@@ -1,4 +1,5 @@
 // Sorts the rows of one commit into data files by their partitions, in bounded memory.
+import { assert } from "@blumfeld/core/base";
 import { parquetSizeOf } from "@blumfeld/file-formats/parquet";
 import type { FileWriter } from "../files/file-writer.ts";
 import type { ContentFile } from "../files/manifest.ts";
@@ -29,6 +30,11 @@ interface Held {
   bytes: number;
 }
 
+interface OpenFile {
+  readonly writer: FileWriter;
+  readonly number: number;
+}
+
 export class RowFiles {
   /** The files by their numbers. Null: it is still open. */
   readonly files: (ContentFile | null)[] = [];
@@ -36,7 +42,7 @@ export class RowFiles {
   /** Told where each row with a key was written. */
   onWritten: (key: string, place: RowPlace) => void = () => {};
   readonly #held = new Map<string, Held>();
-  readonly #open = new Map<string, { readonly writer: FileWriter; readonly number: number }>();
+  readonly #open = new Map<string, OpenFile>();
   #view!: TableView;
   #partitionOf!: (row: Row) => Row;
   #hasGroup = false;
@@ -67,7 +73,8 @@ export class RowFiles {
     held.bytes += bytes;
     this.heldBytes += bytes;
     if (key !== undefined) held.keys.push(key);
-    if (held.rows.push(row) >= groupRows) this.#hasGroup = true;
+    held.rows.push(row);
+    if (held.rows.length >= groupRows) this.#hasGroup = true;
   }
 
   /** Writes whole row groups, and the largest partitions until at most `keptBytes` are in memory. */
@@ -80,7 +87,8 @@ export class RowFiles {
   /** Writes all rows, and closes the files. */
   async finish(): Promise<readonly ContentFile[]> {
     await this.write(0);
-    for (const name of [...this.#open.keys()]) await this.#close(name);
+    for (const [name, file] of [...this.#open]) await this.#close(name, file);
+    assert(!this.files.includes(null), "all files are closed");
     return this.files as ContentFile[];
   }
 
@@ -95,20 +103,26 @@ export class RowFiles {
   async #writeHeld(name: string, { bytes, keys, partition, rows }: Held): Promise<void> {
     this.#held.delete(name);
     this.heldBytes -= bytes;
-    if (!this.#open.has(name)) {
-      if (this.#open.size >= openFilesMax) await this.#close(this.#open.keys().next().value!);
-      const writer = await this.#view.openDataFile({ partition, specId: this.#view.metadata["default-spec-id"] });
-      this.#open.set(name, { writer, number: this.files.push(null) - 1 });
-    }
-    const { number, writer } = this.#open.get(name)!;
+    assert(keys.length === 0 || keys.length === rows.length, "all rows have a key, or none has");
+    const file = this.#open.get(name) ?? (await this.#openFile(name, partition));
+    const { number, writer } = file;
     for (const [at, key] of keys.entries()) this.onWritten(key, placeOf(number, writer.rowCount + at));
     await writer.write(rows);
     await writer.flush();
-    if (writer.byteCount >= this.#view.targetFileBytes) await this.#close(name);
+    if (writer.byteCount >= this.#view.targetFileBytes) await this.#close(name, file);
   }
 
-  async #close(name: string): Promise<void> {
-    const { number, writer } = this.#open.get(name)!;
+  async #openFile(name: string, partition: Row): Promise<OpenFile> {
+    const [oldest] = this.#open;
+    if (oldest !== undefined && this.#open.size >= openFilesMax) await this.#close(...oldest);
+    const writer = await this.#view.openDataFile({ partition, specId: this.#view.metadata["default-spec-id"] });
+    const file = { writer, number: this.files.length };
+    this.files.push(null);
+    this.#open.set(name, file);
+    return file;
+  }
+
+  async #close(name: string, { number, writer }: OpenFile): Promise<void> {
     this.files[number] = await writer.finish();
     this.#open.delete(name);
   }

@@ -1,5 +1,6 @@
 // Writes rows to a table exactly once. `seal` makes a batch of them durable, and `commit` makes it visible together with
 // the offsets that it reaches, but only if the table still has the offsets at which it begins.
+import { assert } from "@blumfeld/core/base";
 import type { ContentFile, NewManifest } from "../files/manifest.ts";
 import {
   newestRecordProperty,
@@ -34,6 +35,11 @@ export interface Batch extends Intent {
   readonly newestRecordMs: number;
 }
 
+interface Keyed {
+  readonly index: KeyIndex;
+  readonly upserts: Upserts;
+}
+
 /** The keys and the files of a batch are in memory until its commit. */
 const batchKeysMax = 250_000;
 const batchFilesMax = 5000;
@@ -45,7 +51,7 @@ export class TableWriter {
   hasChanges = false;
   #view: TableView;
   #files: RowFiles;
-  #keyed: { readonly index: KeyIndex; readonly upserts: Upserts } | null = null;
+  #keyed: Keyed | null = null;
   #keyOfRow!: (row: Row) => string;
   #keyOfKey!: (key: Row) => string;
 
@@ -94,7 +100,7 @@ export class TableWriter {
 
   delete(key: Row): void {
     this.hasChanges = true;
-    this.#keyed!.upserts.set(this.#keyOfKey(key), null);
+    this.#keys.upserts.set(this.#keyOfKey(key), null);
   }
 
   /** Deletes all rows of a table with keys. */
@@ -108,13 +114,13 @@ export class TableWriter {
   }
 
   hasFormer(row: Row): Promise<boolean> {
-    return this.#keyed!.upserts.has(this.#keyOfRow(row));
+    return this.#keys.upserts.has(this.#keyOfRow(row));
   }
 
   /** The present row of a key. This reads a file, so it is for rare cases. */
   async rowOf(key: Row): Promise<Row | null> {
     await this.write();
-    for await (const [, row] of this.#keyed!.upserts.read(this.#view, [this.#keyOfKey(key)])) return row;
+    for await (const [, row] of this.#keys.upserts.read(this.#view, [this.#keyOfKey(key)])) return row;
     return null;
   }
 
@@ -158,7 +164,7 @@ export class TableWriter {
       });
       const newestMs = Math.max(batch.newestRecordMs, Number(metadata.properties[newestRecordProperty]) || 0);
       const deleting =
-        changes === null ? { deletes: [], removed: [] } : await deletesFor(view, this.#keyed!.index, files, changes);
+        changes === null ? { deletes: [], removed: [] } : await deletesFor(view, this.#keys.index, files, changes);
       return {
         isRewrite: false,
         files,
@@ -169,13 +175,11 @@ export class TableWriter {
       };
     });
     if (committed === null) return false;
-    if (changes?.isTruncation === false)
-      await this.#keyed!.index.follow(
-        committed,
-        snapshotOf(committed.metadata, batch.snapshotId)!,
-        files,
-        changes.keys,
-      );
+    if (changes?.isTruncation === false) {
+      const snapshot = snapshotOf(committed.metadata, batch.snapshotId);
+      assert(snapshot !== undefined, "the table has the snapshot that was committed");
+      await this.#keys.index.follow(committed, snapshot, files, changes.keys);
+    }
     this.renew();
     return true;
   }
@@ -193,6 +197,11 @@ export class TableWriter {
         ...batch.files.map((file) => file.file_path),
         ...batch.manifests.map((one) => one.manifest_path),
       ]);
+  }
+
+  get #keys(): Keyed {
+    assert(this.#keyed !== null, "useKeys is called before a key is used");
+    return this.#keyed;
   }
 
   async #finishFiles(): Promise<readonly ContentFile[]> {

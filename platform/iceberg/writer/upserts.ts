@@ -1,9 +1,9 @@
 // The changes by key since the last commit, and the position deletes that they cause.
-import { groupBy } from "@blumfeld/core/base";
+import { assert, groupBy } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import type { ContentFile } from "../files/manifest.ts";
 import { LakeUnavailable, type Row } from "../format/index.ts";
-import type { LiveFile } from "../table/live-files.ts";
+import type { LiveFile, LiveFiles } from "../table/live-files.ts";
 import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { forEachKey, type KeyIndex } from "./key-index.ts";
@@ -26,6 +26,18 @@ const heldKeysMax = 10_000;
 const deleteFilesMax = 4;
 
 const completed = (row: Row, former: Row): Row => row.map((value, at) => (value === unchanged ? former[at] : value));
+
+function newFileAt(files: readonly ContentFile[], place: RowPlace): ContentFile {
+  const file = files[fileAt(place)];
+  assert(file !== undefined, "a written row is in one of the new files");
+  return file;
+}
+
+function indexedFile(live: LiveFiles, path: string): LiveFile {
+  const file = live.data.get(path);
+  assert(file !== undefined, "an index that has caught up names only files of the snapshot");
+  return file;
+}
 
 export class Upserts {
   readonly changes: KeyChanges;
@@ -73,7 +85,9 @@ export class Upserts {
     this.#held.clear();
     this.heldBytes = 0;
     for await (const [key, former] of this.read(view, [...partial.keys()])) {
-      this.#files.add(completed(partial.get(key)!, former), key);
+      const row = partial.get(key);
+      assert(row !== undefined, "each key has one former row");
+      this.#files.add(completed(row, former), key);
       partial.delete(key);
       if (this.#files.isFull) await this.#files.write();
     }
@@ -87,13 +101,13 @@ export class Upserts {
     if (keys.length === 0) return;
     const view = await this.#table.load();
     await this.#index.catchUp(view);
-    const { data } = await view.files();
+    const live = await view.files();
     const own = keys.some((key) => this.changes.keys.has(key)) ? await this.#files.finish() : [];
     const wanted = keys.flatMap((key) => {
       const place = this.changes.keys.get(key);
-      if (typeof place === "number") return [{ key, file: own[fileAt(place)]!, position: positionAt(place) }];
+      if (typeof place === "number") return [{ key, file: newFileAt(own, place), position: positionAt(place) }];
       const found = place === null || this.changes.isTruncation ? [] : this.#index.find(key).slice(-1);
-      return found.map(({ path, position }) => ({ key, file: data.get(path)!, position }));
+      return found.map(({ path, position }) => ({ key, file: indexedFile(live, path), position }));
     });
     for (const [file, some] of groupBy(wanted, (one) => one.file)) {
       const between = (start: number, end: number) =>
@@ -119,14 +133,17 @@ export class Upserts {
 export async function deletesFor(view: TableView, index: KeyIndex, files: readonly ContentFile[], changes: KeyChanges) {
   const live = await view.files();
   const positions = new Map<ContentFile, number[]>();
-  const add = (file: ContentFile, position: number) =>
-    positions.get(file)?.push(position) ?? positions.set(file, [position]);
-  for (const place of changes.replaced) add(files[fileAt(place)]!, positionAt(place));
+  const add = (file: ContentFile, position: number): void => {
+    const known = positions.get(file);
+    if (known === undefined) positions.set(file, [position]);
+    else known.push(position);
+  };
+  for (const place of changes.replaced) add(newFileAt(files, place), positionAt(place));
   if (!changes.isTruncation) {
     await index.catchUp(view);
     // In this order, each block of the index is read once.
     await forEachKey(view, [...changes.keys.keys()].sort(), (key) => {
-      for (const { path, position } of index.find(key)) add(live.data.get(path)!, position);
+      for (const { path, position } of index.find(key)) add(indexedFile(live, path), position);
     });
   }
   const removed: LiveFile[] = changes.isTruncation ? [...live.all] : [];

@@ -111,7 +111,10 @@ function together(values: readonly unknown[]): unknown {
   if (Array.isArray(first)) return values.filter(Array.isArray).flat();
   if (!isFields(first)) return first;
   const byName = new Map<string, unknown[]>();
-  for (const [name, value] of values.filter(isFields).flatMap(Object.entries))
-    byName.get(name)?.push(value) ?? byName.set(name, [value]);
+  for (const [name, value] of values.filter(isFields).flatMap(Object.entries)) {
+    const known = byName.get(name);
+    if (known === undefined) byName.set(name, [value]);
+    else known.push(value);
+  }
   return Object.fromEntries([...byName].map(([name, some]) => [name, together(some)]));
 }
