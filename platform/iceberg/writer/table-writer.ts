@@ -41,22 +41,25 @@ interface Keyed {
 }
 
 /** The keys and the files of a batch are in memory until its commit. */
-const batchKeysMax = 250_000;
-const batchFilesMax = 5000;
+export const batchLimits = { keysMax: 250_000, replacedMax: 1_000_000, filesMax: 5000 };
 
 /** After an error of any method but `commit`, the rows that are not sealed are lost: call `abort`. */
 export class TableWriter {
   readonly table: Table;
   /** Whether anything has changed since the last `seal`. */
   hasChanges = false;
+  readonly #limits: typeof batchLimits;
+  /** `commit` can fail after the table has taken a batch, for example in the index. Its files must stay then. */
+  readonly #committed = new WeakSet<Batch>();
   #view: TableView;
   #files: RowFiles;
   #keyed: Keyed | null = null;
   #keyOfRow!: (row: Row) => string;
   #keyOfKey!: (key: Row) => string;
 
-  constructor(table: Table) {
+  constructor(table: Table, limits = batchLimits) {
     this.table = table;
+    this.#limits = limits;
     this.#view = table.view;
     this.#files = new RowFiles(table.view);
   }
@@ -85,9 +88,9 @@ export class TableWriter {
   get isOverdue(): boolean {
     const { keys, replaced } = this.#keyed?.upserts.changes ?? {};
     return (
-      (keys?.size ?? 0) >= batchKeysMax ||
-      (replaced?.length ?? 0) >= 4 * batchKeysMax ||
-      this.#files.files.length >= batchFilesMax
+      (keys?.size ?? 0) >= this.#limits.keysMax ||
+      (replaced?.length ?? 0) >= this.#limits.replacedMax ||
+      this.#files.files.length >= this.#limits.filesMax
     );
   }
 
@@ -175,6 +178,7 @@ export class TableWriter {
       };
     });
     if (committed === null) return false;
+    this.#committed.add(batch);
     if (changes?.isTruncation === false) {
       const snapshot = snapshotOf(committed.metadata, batch.snapshotId);
       assert(snapshot !== undefined, "the table has the snapshot that was committed");
@@ -192,7 +196,7 @@ export class TableWriter {
   /** Drops the rows that are not sealed, and a batch that was not committed. */
   async abort(batch: Batch | null = null): Promise<void> {
     await this.#begin(false).abort();
-    if (batch?.isInDoubt === false)
+    if (batch?.isInDoubt === false && !this.#committed.has(batch))
       await this.#view.discard([
         ...batch.files.map((file) => file.file_path),
         ...batch.manifests.map((one) => one.manifest_path),
