@@ -7,6 +7,7 @@ import {
   type Commit,
   checkMetadata,
   checkRequirements,
+  isGcEnabled,
   type NewTable,
   newMetadata,
   type TableMetadata,
@@ -122,7 +123,7 @@ async function drop(call: Call, { logger, state, warehouse, write }: CatalogPart
     const { metadata } = await warehouse.read(file);
     const isAlone =
       isBelow(location, warehouse.root) && location.endsWith(metadata["table-uuid"]) && tablesAt(state, location) === 1;
-    if (!isAlone || metadata.properties["gc.enabled"] === "false")
+    if (!isAlone || !isGcEnabled(metadata.properties))
       throw refusal(
         "BadRequest",
         `others may use the files in ${location}; drop the table without purging, and remove them yourself`,

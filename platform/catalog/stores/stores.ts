@@ -39,7 +39,12 @@ export class Stores {
       },
       remove: async (location) => (await at(location)).remove(location).catch(unavailable),
       async *list(folder, prefix) {
-        yield* (await at(`${folder}/${prefix}`)).list(folder, prefix);
+        const store = await at(`${folder}/${prefix}`);
+        try {
+          yield* store.list(folder, prefix);
+        } catch (cause) {
+          unavailable(cause);
+        }
       },
     };
   }

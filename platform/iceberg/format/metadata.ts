@@ -147,6 +147,10 @@ export function numberProperty(properties: Properties, name: string, fallback: n
   );
 }
 
+/** Whether files may be removed when the table no longer has them. As in Java, any value but `true` means false. */
+export const isGcEnabled = (properties: Properties): boolean =>
+  (properties["gc.enabled"] ?? "true").toLowerCase() === "true";
+
 /** The table property with the timestamp of the newest record that a sink has committed. */
 export const newestRecordProperty = "blumfeld.newest-record-ms";
 

@@ -91,7 +91,8 @@ export async function expireSnapshots(table: Table, signal: AbortSignal): Promis
 /** Removes the old files of this writer that no snapshot has, such as those of a killed task. */
 export async function removeOrphans(table: Table, signal: AbortSignal): Promise<void> {
   const beforeMs = table.view.ports.clock.wallMs() - orphanAgeMs;
-  const view = await table.load();
+  // This waits for its turn among the commits. A slow `load` could replace the writer's view with an older one.
+  const view = await table.update(() => null);
   const nameOf = (location: string): string => location.slice(location.lastIndexOf("/") + 1);
   // Only names are compared, because one file has several locations, such as s3://… and s3a://….
   const needed = new Set([...(await filesOf(view, view.metadata.snapshots, signal))].map(nameOf));

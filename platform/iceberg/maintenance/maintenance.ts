@@ -1,5 +1,6 @@
 // Keeps a table tidy beside its writer. A failure only delays this work, so it is logged and tried again later.
 import { dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
+import { isGcEnabled } from "../format/index.ts";
 import type { Table } from "../table/table.ts";
 import { expireSnapshots, removeOrphans, snapshotAgeMsMax } from "./expiry.ts";
 import { mergeFiles } from "./merge.ts";
@@ -38,7 +39,7 @@ export class Maintenance {
     await this.#repeat("files were not merged", () => mergeFiles(table, this.#unreadable, signal));
     const { ports, properties } = table.view;
     const nowMs = ports.clock.monotonicMs();
-    if (properties["gc.enabled"]?.toLowerCase() === "false") return;
+    if (!isGcEnabled(properties)) return;
     if (nowMs >= this.#expiryDueMs)
       await this.#repeat("snapshots were not expired", () => {
         this.#expiryDueMs = nowMs + Math.min(10 * minuteMs, snapshotAgeMsMax(properties));
