@@ -31,12 +31,14 @@ export class Warehouse {
   readonly #stores = new Stores();
   readonly #store: Store;
   readonly #random: Random;
+  readonly #fileBytesMax: number;
   readonly #recent = new RecentMap<string, MetadataFile>(16);
 
-  constructor(place: string, settings: Properties, random: Random) {
+  constructor(place: string, settings: Properties, random: Random, fileBytesMax = metadataBytesMax) {
     const root = /^\w\w+:/.test(place) ? place : `file://${resolve(place).replaceAll(sep, "/").replace(/^\/?/, "/")}`;
     this.root = root.replace(/\/+$/, "");
     this.#random = random;
+    this.#fileBytesMax = fileBytesMax;
     this.#store = this.#stores.open(() => settings);
     if (localPath(root) !== null) return;
     const { isPathStyle, region } = bucketPlaceOf(root, settings);
@@ -77,9 +79,9 @@ export class Warehouse {
     const version = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1) + 1;
     const location = `${next.location}/metadata/${String(version).padStart(5, "0")}-${this.#random.bytes(16).toString("hex")}.metadata.json`;
     const file = { location, metadata, text: writeExact(metadata) };
-    if (file.text.length > metadataBytesMax)
+    if (file.text.length > this.#fileBytesMax)
       throw new TableProblem(
-        `the metadata would have ${file.text.length} bytes, and ${metadataBytesMax} are allowed; expire snapshots`,
+        `the metadata would have ${file.text.length} bytes, and ${this.#fileBytesMax} are allowed; expire snapshots`,
       );
     await writeWhole(this.#store, location, Buffer.from(file.text));
     if (former !== null) this.#recent.delete(former.location);
