@@ -99,6 +99,7 @@ test("a file stays if another engine has added it again", async () => {
 test("a file stays if a kept snapshot has added it before the expired one", async () => {
   const lab = await TableLab.create();
   const writer = await lab.keyedWriter();
+  await lab.commit(writer);
   await lab.setRef("first", await lab.commit(writer, rowsOf([1])), { type: "tag" });
   await lab.setRef("second", await lab.commit(writer, rowsOf([2])), { type: "tag" });
   await lab.commit(writer, rowsOf([3]));
@@ -107,6 +108,17 @@ test("a file stays if a kept snapshot has added it before the expired one", asyn
   lab.elapsedMs += 6 * dayMs;
   await expireSnapshots(writer.table, running);
   expect([lab.metadata.snapshots.length, await lab.audit()]).toEqual([3, tidy]);
+});
+
+test("a file stays if another engine's expired snapshot has it under the same sequence number", async () => {
+  const lab = await TableLab.create();
+  const writer = await lab.writer();
+  await lab.commit(writer);
+  const head = await lab.commit(writer, rowsOf([1]));
+  const snapshot = { ...head, "snapshot-id": 1, "parent-snapshot-id": undefined, "timestamp-ms": 0 };
+  await lab.update({ action: "add-snapshot", snapshot });
+  await expireSnapshots(writer.table, running);
+  expect([lab.metadata.snapshots.length, await lab.audit()]).toEqual([2, tidy]);
 });
 
 test("a rollback during the expiry keeps the snapshot that it returns to", async () => {
@@ -135,7 +147,7 @@ test("a thousand snapshots expire at once, each in an update of its own", async 
     return { ...lab.metadata, snapshots: [...old.slice(1000), head] };
   };
   expect(await expireSnapshots(table, running)).toBe(true);
-  expect(await lab.audit().then(({ missing }) => missing), "the files are shared").toEqual([]);
+  expect(await lab.rows(), "the head shares their files").toEqual(rowsOf([1]));
 });
 
 test("a writer's uncommitted files go after three days, and nobody else's", async () => {

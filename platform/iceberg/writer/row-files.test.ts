@@ -123,6 +123,19 @@ test("a file ends when it has the table's target size", async () => {
   expect([await groupsAt(500), await groupsAt(1500), await groupsAt(100_000)]).toEqual([[1, 1, 1], [2, 1], [3]]);
 });
 
+test("a file that has exactly the target size ends", async () => {
+  const openCountAt = async (targetBytes: number): Promise<number> => {
+    const { files, lab } = await start({ properties: { "write.target-file-size-bytes": `${targetBytes}` } });
+    files.add([1, "a"]);
+    await files.write(0);
+    return lab.uploads.size;
+  };
+  const writer = await (await (await TableLab.create()).open()).view.openDataFile({ partition: [], specId: 0 });
+  await writer.write([[1, "a"]]);
+  await writer.flush();
+  expect([await openCountAt(writer.byteCount), await openCountAt(writer.byteCount + 1)]).toEqual([0, 1]);
+});
+
 test("abort removes finished and open files, also if one upload cannot be aborted", async () => {
   const { files, lab } = await start();
   files.add([1, "a"]);

@@ -175,12 +175,12 @@ test.each(["writer", "keyedWriter"] as const)("a %s changes the schema between t
   const lab = await TableLab.create();
   const writer = await lab[kind]();
   writer.add([1, "a"]);
-  await writer.evolve(() => wider);
-  expect(columnsIn(writer.metadata)).toEqual(["id", "note", "size"]);
-  await lab.commit(writer, [[2, "b", 7]]);
+  await writer.evolve(() => ({ ...wider, fields: [0, 2, 1].map((at) => wider.fields[at]!) }));
+  expect(columnsIn(writer.metadata)).toEqual(["id", "size", "note"]);
+  await lab.commit(writer, [[2, 7, "b"]]);
   expect(await lab.rows()).toEqual([
-    [1, "a", null],
-    [2, "b", 7],
+    [1, null, "a"],
+    [2, 7, "b"],
   ]);
 });
 

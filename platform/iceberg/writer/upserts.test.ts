@@ -1,11 +1,12 @@
 // Changes by key, judged by a map: after each commit, a reader finds one row for each key that has one.
 import { seededRandom } from "@blumfeld/core/base";
 import { MemoryStore } from "@blumfeld/state";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { contents } from "../files/manifest.ts";
 import { LakeUnavailable, type Row } from "../format/index.ts";
 import { mergeFiles } from "../maintenance/merge.ts";
 import { range, rowsOf, TableLab, tidy } from "../test-support/table-lab.ts";
+import { RowFiles, rowBytes } from "./row-files.ts";
 import { unchanged } from "./upserts.ts";
 
 async function tableWith(ids: readonly number[]) {
@@ -190,6 +191,41 @@ test("a commit that meets another engine's rewrite deletes the rows in their new
   await lab.commit(writer, rowsOf([1], "b"));
   expect(await lab.rows()).toEqual([[1, "b"], ...rowsOf([2, 3])]);
   expect(await lab.audit()).toEqual(tidy);
+});
+
+test("completed rows are written when they fill the memory, and not before", async () => {
+  const lab = await TableLab.create({ partitionBy: "id" });
+  const writer = await lab.keyedWriter();
+  await lab.commit(writer, rowsOf([1, 2, 3]));
+  const stepsOf = async (): Promise<string> => {
+    for (const id of [1, 2, 3]) writer.add([id, unchanged]);
+    const requests = await lab.requestsOf(() => writer.write(), /^(read|open) .*parquet/);
+    await writer.abort();
+    return requests
+      .map((one) => one[0])
+      .join("")
+      .replace(/r+/g, "r");
+  };
+  expect(await stepsOf()).toBe("rooo");
+  // Rows of that size would take long, so the files only act as if they were full.
+  const { write } = RowFiles.prototype;
+  onTestFinished(() => void vi.restoreAllMocks());
+  const spy = vi.spyOn(RowFiles.prototype, "write").mockImplementation(function (this: RowFiles) {
+    return write.call(this, 0);
+  });
+  expect([await stepsOf(), spy.mock.calls.length]).toEqual(["rooo", 1]);
+  vi.spyOn(RowFiles.prototype, "isFull", "get").mockReturnValue(true);
+  expect(await stepsOf()).toBe("rororo");
+});
+
+test("16 MiB of changed rows fill the writer", async () => {
+  const writer = await (await TableLab.create()).keyedWriter();
+  const fullAt = (bytes: number): boolean => {
+    writer.add([1, "x".repeat(bytes - rowBytes([1, ""]))]);
+    expect(writer.heldBytes).toBe(bytes);
+    return writer.isFull;
+  };
+  expect([fullAt(16 * 2 ** 20 - 1), fullAt(16 * 2 ** 20)]).toEqual([false, true]);
 });
 
 test("10,000 changed keys fill the writer", async () => {
