@@ -1,0 +1,241 @@
+// Delivery: through restarts, outages, lost responses and refused records, a table has each record of its topic once.
+import { RecordFailure, RetriableError } from "@blumfeld/connect";
+import { dayMs } from "@blumfeld/core/java";
+import { Gate, outage } from "@blumfeld/iceberg/test-support/watched-lake.ts";
+import { expect, test } from "vitest";
+import { intervalMs, SinkLab, table, upserts } from "./test-support/sink-lab.ts";
+
+const routed = {
+  "iceberg.tables": "a.x,a.y",
+  "iceberg.tables.route-field": "to",
+  "iceberg.table.a.x.route-regex": "x|both",
+  "iceberg.table.a.y.route-regex": "y|both",
+};
+
+/** The table has the record 1, and the topic also has 2 and 3. */
+async function started(config = {}, lab = new SinkLab()) {
+  const worker = await lab.start(config);
+  lab.produceIds([1]);
+  await worker.commit();
+  lab.produceIds([2, 3]);
+  return { lab, worker };
+}
+
+test("records become visible at the interval, and the group's offsets never pass the table's", async () => {
+  const { lab, worker } = await started();
+  lab.elapsedMs += intervalMs - 1;
+  await worker.put();
+  expect([await lab.ids(), await worker.commitGroup()]).toEqual([[1], [1]]);
+  lab.elapsedMs += 1;
+  await worker.put();
+  expect([await lab.ids(), await worker.commitGroup()]).toEqual([[1, 2, 3], [3]]);
+  await worker.commit();
+  expect(lab.metadata().snapshots).toHaveLength(2);
+});
+
+test.each([0, 3])("after a kill, a task continues at the table's offset, and not at the group's %i", async (offset) => {
+  const { lab, worker } = await started();
+  await worker.put();
+  lab.groupOffsets[0] = offset;
+  await (await lab.start()).commit();
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("a table without offsets begins at the group's", async () => {
+  const lab = new SinkLab();
+  lab.produceIds([1, 2, 3]);
+  lab.groupOffsets[0] = 2;
+  await (await lab.start()).commit();
+  expect(await lab.ids()).toEqual([3]);
+});
+
+test("a task that stops commits what it has, or leaves it to the next one if it cannot", async () => {
+  const { lab, worker } = await started();
+  await worker.put();
+  worker.stopping.abort();
+  expect([await worker.commitGroup(), await lab.ids()]).toEqual([[3], [1, 2, 3]]);
+  const next = await lab.start();
+  const fileCount = lab.lake.files.size;
+  lab.produceIds([4]);
+  await next.put();
+  lab.before(/^load/, outage);
+  await next.stop();
+  expect([lab.lake.files.size, lab.warnings.length]).toEqual([fileCount, 1]);
+  await (await lab.start()).commit();
+  expect(await lab.ids()).toEqual([1, 2, 3, 4]);
+});
+
+test("a replaced task commits nothing twice, and tasks of other partitions do not disturb each other", async () => {
+  const { lab, worker: replaced } = await started();
+  await replaced.put();
+  lab.produceIds([10], 1);
+  await (await lab.start({}, [1])).commit();
+  await (await lab.start()).commit();
+  lab.produceIds([4]);
+  await replaced.catchUp();
+  expect(await lab.ids()).toEqual([1, 2, 3, 4, 10]);
+});
+
+const requests = [/^load/, /^commit/, /^read .*list/, /^write .*parquet/, /^finish .*parquet/, /^finish .*list/];
+test.each(requests.flatMap((request) => (["before", "after"] as const).map((when) => [when, request] as const)))(
+  "an outage %s %s is retried, and no record is lost or repeated",
+  async (when, request) => {
+    const { lab, worker } = await started();
+    lab[when](request, outage);
+    await expect(worker.commit()).rejects.toThrow(RetriableError);
+    expect(await worker.commitGroup()).toEqual([1]);
+    lab.produceIds([4]);
+    await worker.catchUp();
+    expect([await lab.ids(), await worker.commitGroup()]).toEqual([[1, 2, 3, 4], [4]]);
+  },
+);
+
+test("a task that ends after a lost acknowledgement leaves the files, and the next repeats nothing", async () => {
+  const { lab, worker } = await started();
+  lab.after(/^commit/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  await worker.task.stop();
+  await (await lab.start()).commit();
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("outages at the start and at the table's creation lose no record", async () => {
+  const lab = new SinkLab();
+  lab.produceIds([1, 2]);
+  lab.produceIds([3], 1);
+  lab.before(/^load/, outage);
+  const worker = await lab.start({}, [0, 1]);
+  await worker.put();
+  lab.after(/^create/, outage);
+  await expect(worker.put()).rejects.toThrow(RetriableError);
+  await worker.catchUp();
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("a batch that is older than a day is written again, because its files may count as orphans", async () => {
+  const { lab, worker } = await started();
+  const committed = new Set(lab.lake.files.keys());
+  lab.before(/^load/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  lab.elapsedMs += dayMs;
+  for (const location of lab.lake.files.keys()) if (!committed.has(location)) lab.lake.files.delete(location);
+  await worker.catchUp();
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("a refused record in the middle of a batch is a dead letter before the offsets pass it", async () => {
+  const lab = new SinkLab();
+  const gate = new Gate();
+  const { report } = lab;
+  lab.report = (record, error) => gate.hold().then(() => report?.(record, error));
+  const { worker } = await started({}, lab);
+  lab.produce({ id: "four" });
+  lab.produceIds([5]);
+  const commit = worker.commit();
+  await gate.reached;
+  await new Promise(setImmediate);
+  expect(await lab.ids()).toEqual([1]);
+  gate.release();
+  await commit;
+  expect(await lab.ids()).toEqual([1, 2, 3, 5]);
+  expect(lab.deadLetters).toEqual([{ offset: 3, reason: expect.stringContaining(`offset 3 does not fit ${table}`) }]);
+});
+
+test.each([
+  ["cannot be reported", null, RecordFailure],
+  ["whose dead letter fails", () => Promise.reject(new RangeError()), RangeError],
+])("a refused record that %s fails the task, and nothing after it is committed", async (_, report, Failure) => {
+  const { lab, worker } = await started(
+    { ...upserts, "iceberg.tables.default-id-columns": "id" },
+    Object.assign(new SinkLab(), { report }),
+  );
+  lab.produce({ id: "four" });
+  lab.produceIds([5]);
+  await expect(worker.commit()).rejects.toThrow(Failure);
+  await worker.stop();
+  expect([await lab.ids(), await worker.commitGroup(), lab.closedIndexes]).toEqual([[1], [1], [false]]);
+});
+
+test("with errors.tolerance=all and no dead letters, a refused record is skipped with a warning", async () => {
+  const { lab, worker } = await started({ "errors.tolerance": "ALL" }, Object.assign(new SinkLab(), { report: null }));
+  lab.produce("no fields");
+  lab.produce(null);
+  lab.produceIds([5]);
+  await worker.commit();
+  expect([await lab.ids(), lab.warnings.length]).toEqual([[1, 2, 3, 5], 1]);
+});
+
+test("the table's offsets pass records that a transform has dropped", async () => {
+  const { lab, worker } = await started();
+  await worker.put();
+  for (const partition of worker.positions.keys()) worker.positions.set(partition, 9);
+  await worker.commitGroup();
+  await worker.commit();
+  expect([await worker.commitGroup(), await lab.ids()]).toEqual([[9], [1, 2, 3]]);
+});
+
+test("after a rollback, also an idle task writes the records again", async () => {
+  const { lab, worker } = await started();
+  const { refs } = lab.metadata();
+  await worker.commit();
+  await worker.commitGroup();
+  lab.lake.tables.set(table, { ...lab.metadata(), refs });
+  await worker.catchUp();
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("a topic that was made again is read from its beginning", async () => {
+  const { lab, worker } = await started();
+  await worker.commit();
+  await worker.commitGroup();
+  lab.records = [];
+  lab.topicId = "new";
+  lab.produceIds([11, 12, 13, 14]);
+  await worker.catchUp();
+  expect(await lab.ids()).toEqual([1, 2, 3, 11, 12, 13, 14]);
+});
+
+test("a missing table fails the task unless it may be created, and so does a dropped one", async () => {
+  await expect(new SinkLab().start({ "iceberg.tables.auto-create-enabled": "false" })).rejects.toThrow(RecordFailure);
+  const { lab, worker } = await started();
+  lab.lake.tables.clear();
+  await expect(worker.commit()).rejects.toThrow("was dropped or renamed");
+});
+
+test("after a kill between the commits of two tables, each gets only the records that it lacks", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start(routed);
+  for (const [id, to] of ["x", "y", "both", "none", "bothx", null].entries()) lab.produce({ id, to });
+  await worker.commitGroup();
+  lab.before(/^commit a\.y/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  expect([await lab.ids("a.x"), await lab.ids("a.y"), await worker.commitGroup()]).toEqual([[0, 2], [], [0]]);
+  await (await lab.start(routed)).commit();
+  expect([await lab.ids("a.x"), await lab.ids("a.y"), lab.deadLetters]).toEqual([[0, 2], [1, 2], []]);
+});
+
+test("a field names a record's table, and a restart repeats nothing in it", async () => {
+  const lab = new SinkLab();
+  const config = { "iceberg.tables": "", "iceberg.tables.dynamic-enabled": "true", "iceberg.tables.route-field": "to" };
+  for (const [id, to] of ["a.x", "x", "A.X", null, "a.y"].entries()) lab.produce({ id, to });
+  await (await lab.start(config)).commit();
+  expect(lab.deadLetters.map(({ offset }) => offset)).toEqual([1, 3]);
+  lab.produce({ id: 5, to: "a.x" });
+  await (await lab.start(config)).commit();
+  expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([[0, 2, 5], [4]]);
+});
+
+test("only the task with a table's first partition maintains it", async () => {
+  const lab = new SinkLab();
+  const config = { "iceberg.tables.maintenance-enabled": "true" };
+  const snapshotsAfter = async (partition: number): Promise<number> => {
+    const worker = await lab.start(config, [partition]);
+    lab.produceIds([partition], partition);
+    await worker.commit();
+    await new Promise(setImmediate);
+    await worker.stop();
+    lab.elapsedMs += 6 * dayMs;
+    return lab.metadata().snapshots.length;
+  };
+  expect([await snapshotsAfter(0), await snapshotsAfter(1), await snapshotsAfter(0)]).toEqual([1, 2, 1]);
+});

@@ -1,0 +1,160 @@
+// The Iceberg sink's task with a topic and a lake in memory, and a worker whose every step a test makes.
+import type { Config, SinkRecord, TopicPartition } from "@blumfeld/connect";
+import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
+import { currentSchema, type Row, type TableMetadata } from "@blumfeld/iceberg";
+import { scan } from "@blumfeld/iceberg/test-support/memory-lake.ts";
+import { WatchedLake } from "@blumfeld/iceberg/test-support/watched-lake.ts";
+import { MemoryStore } from "@blumfeld/state";
+import { sinkSettings } from "../settings.ts";
+import type { Context } from "../table-sink.ts";
+import { IcebergSinkTask } from "../task.ts";
+
+export const table = "a.orders";
+export const intervalMs = 60_000;
+export const upserts = { "iceberg.tables.upsert-mode-enabled": "true" };
+
+const topic = "orders";
+const usualConfig = {
+  "iceberg.tables": table,
+  "iceberg.tables.auto-create-enabled": "true",
+  "iceberg.tables.maintenance-enabled": "false",
+  "iceberg.tables.write-props.write.parquet.compression-codec": "uncompressed",
+  "iceberg.control.commit.interval-ms": String(intervalMs),
+};
+
+export class SinkLab extends WatchedLake {
+  records: SinkRecord[] = [];
+  topicId = "id";
+  partitionCount = 1;
+  readonly groupOffsets: number[] = [];
+  readonly deadLetters: { readonly offset: number; readonly reason: string }[] = [];
+  /** Whether each closed index was trusted. */
+  readonly closedIndexes: boolean[] = [];
+  report: Context["report"] = async ({ offset }, error) => {
+    this.deadLetters.push({ offset, reason: (error as Error).message });
+  };
+
+  produce(value: unknown, more: Partial<SinkRecord> = {}): void {
+    const { partition = 0 } = more;
+    const offset = (this.records.findLast((one) => one.partition === partition)?.offset ?? -1) + 1;
+    const original = { topic, partition, offset };
+    const data = { key: null, keySchema: null, value, valueSchema: null, headers: [] };
+    this.records.push({ ...original, ...data, original, timestamp: 1, timestampType: "create", ...more });
+  }
+
+  /** Each record has its id as the only field. */
+  produceIds(ids: readonly number[], partition = 0): void {
+    for (const id of ids) this.produce({ id }, { partition });
+  }
+
+  async start(config: Config = {}, partitions: readonly number[] = [0]): Promise<Worker> {
+    const worker = new Worker(this, { ...usualConfig, ...config }, partitions);
+    await worker.open();
+    return worker;
+  }
+
+  metadata(name = table): TableMetadata {
+    return this.lake.frozen(name).metadata;
+  }
+
+  /** Such as `id: long`, with a question mark after an optional one. */
+  columns(name = table): string[] {
+    return currentSchema(this.metadata(name)).fields.map((one) => `${one.name}: ${one.type}${one.required ? "" : "?"}`);
+  }
+
+  /** What a reader finds, in the order of the first column. */
+  async rows(name = table, branch = "main"): Promise<Row[]> {
+    const rows = this.lake.tables.has(name) ? await scan(this.lake.frozen(name), branch) : [];
+    return rows.sort((one, other) => Number(one[0]) - Number(other[0]));
+  }
+
+  async ids(name = table): Promise<unknown[]> {
+    return (await this.rows(name)).map(([id]) => id);
+  }
+}
+
+export class Worker {
+  readonly task: IcebergSinkTask;
+  /** The offset after the last record that the task has taken. */
+  readonly positions: Map<TopicPartition, number>;
+  readonly stopping = new AbortController();
+  readonly #lab: SinkLab;
+  readonly #seeks = new Map<TopicPartition, number>();
+  /** The records of a `put` that has failed. */
+  #pending: SinkRecord[] | null = null;
+
+  constructor(lab: SinkLab, config: Config, numbers: readonly number[]) {
+    const partitions = numbers.map((partition) => ({ topic, partition }));
+    const nothing = (): void => {};
+    this.#lab = lab;
+    this.positions = new Map(partitions.map((one) => [one, lab.groupOffsets[one.partition] ?? 0]));
+    const context: Context = {
+      connector: "sink",
+      task: 0,
+      config,
+      logger: lab.ports.logger,
+      signal: this.stopping.signal,
+      settings: readPluginSettings(sinkSettings, config),
+      report: lab.report,
+      pause: nothing,
+      resume: nothing,
+      requestCommit: nothing,
+      assignment: () => partitions,
+      seek: (partition, offset) => void this.#seeks.set(partition, offset),
+      worker: {
+        describeTopics: async () => new Map([[topic, { id: lab.topicId, partitionCount: lab.partitionCount }]]),
+        committed: async () => numbers.map((number) => lab.groupOffsets[number] ?? null),
+        requirePlace: async () => {},
+        catalog: () => null,
+      },
+    };
+    const close = async (isTrusted: boolean): Promise<void> => void lab.closedIndexes.push(isTrusted);
+    const openIndex = () => ({ store: new MemoryStore(), close });
+    this.task = new IcebergSinkTask(context, { ...lab.ports, openIndex, close: nothing });
+  }
+
+  async open(): Promise<void> {
+    await this.task.open([...this.positions.keys()]);
+    this.#seek();
+  }
+
+  /** One `put`: with the records of the last one if that has failed, and otherwise with all new ones. */
+  async put(): Promise<void> {
+    const recordsOf = ([{ partition }, position]: [TopicPartition, number]): SinkRecord[] =>
+      this.#lab.records.filter((one) => one.partition === partition && one.offset >= position);
+    const records = this.#pending ?? [...this.positions].flatMap(recordsOf);
+    this.#pending = records;
+    await this.task.put(records);
+    this.#pending = null;
+    for (const own of this.positions.keys())
+      for (const { offset, partition } of records) if (partition === own.partition) this.positions.set(own, offset + 1);
+    this.#seek();
+  }
+
+  /** A `put` at which a commit is due. */
+  commit(): Promise<void> {
+    this.#lab.elapsedMs += intervalMs;
+    return this.put();
+  }
+
+  /** Enough steps for a task to find that it is out of step, to rewind, and to commit all records. */
+  async catchUp(): Promise<void> {
+    for (let step = 0; step < 3; step++) await this.commit();
+  }
+
+  async commitGroup(): Promise<number[]> {
+    for (const [{ partition }, offset] of await this.task.preCommit(this.positions))
+      this.#lab.groupOffsets[partition] = offset;
+    return this.#lab.groupOffsets;
+  }
+
+  async stop(): Promise<void> {
+    await this.task.close();
+    await this.task.stop();
+  }
+
+  #seek(): void {
+    for (const [partition, offset] of this.#seeks) this.positions.set(partition, offset);
+    this.#seeks.clear();
+  }
+}
