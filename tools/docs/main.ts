@@ -1,6 +1,7 @@
 // Writes the generated documents. With --check it lists those that are not current instead. Part of `npm run codegen`.
+
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { cliDocuments } from "./cli.ts";
 import { compatibilityDocument } from "./compatibility.ts";
@@ -12,12 +13,14 @@ import { metricsDocument } from "./metrics.ts";
 import { servicesDocument } from "./services.ts";
 import { sqlFunctionsDocument } from "./sql-functions.ts";
 import { sqlOptionsDocument } from "./sql-options.ts";
+import { testingReadme } from "./testing-map.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const docs = join(root, "docs");
 const documents: Readonly<Record<string, string>> = {
   ...(await cliDocuments()),
   ...dashboardDocuments(),
+  "../testing/README.md": testingReadme(root),
   "compatibility.md": compatibilityDocument(root),
   "configuration.md": configurationDocument(),
   "errors.md": errorsDocument(),
@@ -37,7 +40,7 @@ const ofRemovedCommands = readdirSync(join(docs, "cli"))
   .filter((name) => !(name in documents));
 const changed = [...wrong.map(([name]) => name), ...ofRemovedCommands];
 if (process.argv.includes("--check")) {
-  for (const name of changed) process.stdout.write(`docs/${name} is not current; run npm run codegen\n`);
+  for (const name of changed) process.stdout.write(`${posix.join("docs", name)} is not current; run npm run codegen\n`);
   process.exitCode = changed.length === 0 ? 0 : 1;
 } else {
   for (const [name, text] of wrong) writeFileSync(join(docs, name), text);

@@ -54,7 +54,15 @@ export async function runPlantedCommand(): Promise<void> {
   for (const suite of chosen) {
     const shares = Array.from({ length: jobs }, (_, job): Share => {
       const first = part - 1 + job * partCount;
-      return { suite, only: values.planted, firstSeed, seedsMax, first, step: jobs * partCount };
+      return {
+        suite,
+        only: values.planted,
+        isWholeSuite: partCount === 1,
+        firstSeed,
+        seedsMax,
+        first,
+        step: jobs * partCount,
+      };
     });
     const reports = (await Promise.all(shares.map((share) => reportsOf(bundles, share)))).flat();
     if (reports.length === 0) continue;

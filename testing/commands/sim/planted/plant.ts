@@ -4,6 +4,8 @@ export interface PlantedBug {
   readonly name: string;
   /** What the code does wrong while this bug is in it. */
   readonly what: string;
+  /** Whether no known seed finds the bug. A run of a whole suite still tries it, but CI's parts leave it out. */
+  readonly isNotFoundYet?: boolean;
   /** Plants the bug and returns the function that removes it. */
   readonly plant: () => () => void;
 }

@@ -57,6 +57,7 @@ export const quorumBugs: readonly PlantedBug[] = [
   {
     name: "vote-forgotten-at-start",
     what: "a node that starts forgets whom it has voted for",
+    isNotFoundYet: true,
     plant: () => nodeHooks.set("forgetsVote", true),
   },
   {

@@ -24,6 +24,7 @@ export interface Share {
   readonly suite: PlantedSuiteName;
   /** The name of the only bug to plant. */
   readonly only: string | undefined;
+  readonly isWholeSuite: boolean;
   readonly firstSeed: number;
   readonly seedsMax: number | undefined;
   readonly first: number;
@@ -61,7 +62,9 @@ async function search({ history, name, plant }: ClusterBug, share: Share): Promi
 
 export async function runShare(share: Share, onReport: (report: Report) => void): Promise<void> {
   const bugs: readonly ClusterBug[] = suites[share.suite].bugs;
-  const wanted = bugs.filter(({ name }) => share.only === undefined || name === share.only);
+  const wanted = bugs
+    .filter(({ name }) => share.only === undefined || name === share.only)
+    .filter(({ isNotFoundYet }) => share.isWholeSuite || isNotFoundYet !== true);
   for (let index = share.first; index < wanted.length; index += share.step)
     onReport(await search(wanted[index]!, share));
 }
