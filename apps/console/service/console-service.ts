@@ -2,25 +2,20 @@
 // cluster.
 
 import { version } from "@blumfeld/core/base";
-import {
-  defineService,
-  type Service,
-  type ServiceContext,
-  ServiceRefused,
-  type StartedService,
-} from "@blumfeld/service";
+import { defineService, type Service, type ServiceContext, type StartedService } from "@blumfeld/service";
 import { failureBody } from "./base/console-error.ts";
 import { Plans } from "./changing/plans.ts";
 import { type Siblings, startClusters } from "./clusters/several-clusters.ts";
 import { readTopicRules } from "./decoding/topic-rules.ts";
+import { loginPolicy } from "./login/login-policy.ts";
 import { declareLogins } from "./login/login-routes.ts";
 import { providerOptions } from "./login/provider-options.ts";
 import { PageFiles } from "./pages/page-files.ts";
 import { Downloads } from "./records/download.ts";
 import { Limits } from "./requests/limits.ts";
 import { neighboursFrom } from "./requests/neighbours.ts";
-import { hostsSetting, isLoopbackHost, pageGuard } from "./requests/page-guard.ts";
-import { hasCertificate, People } from "./requests/people.ts";
+import { hostsSetting, pageGuard } from "./requests/page-guard.ts";
+import { People } from "./requests/people.ts";
 import { Router } from "./requests/router.ts";
 import { type ConsoleSettings, consoleSettings } from "./requests/settings.ts";
 import { Viewers } from "./requests/viewers.ts";
@@ -49,17 +44,10 @@ export const consoleService: Service<ConsoleSettings> = defineService({
 async function startOne(context: Context, { idleChecks, links }: Siblings): Promise<StartedService> {
   const { http, settings } = context;
   const provider = providerOptions(context);
-  const method = settings.get("authentication.method");
-  const isLoginNeeded = provider !== null || needsLogin(context);
+  const policy = loginPolicy(context, provider !== null);
+  const { isLoginNeeded, takesPasswords } = policy;
   http.guard(pageGuard({ hosts: settings.get(hostsSetting), isLoginNeeded }), { checksHost: true });
-  const takesPasswords = provider === null || method !== "BEARER";
-  const people = new People(context, {
-    isLoginNeeded,
-    sessionIdleMsMax: settings.get("blumfeld.session.idle.ms"),
-    takesPasswords,
-    takesTokens: provider !== null || method === "BEARER",
-    takesCertificates: knowsUsers(context),
-  });
+  const people = new People(context, policy);
   const rules = await readTopicRules(settings.get("blumfeld.masks"), settings.get("blumfeld.protobuf"));
   const viewers = new Viewers({ ...context, rules }, people, neighboursFrom(settings, context, isLoginNeeded));
   const isReadOnly = settings.get("blumfeld.read.only");
@@ -108,28 +96,6 @@ function endWhenIdle(
     else timer = timers.after(idleMs / looksPerIdleTime, look);
   }
   return { cancel: () => timer.cancel() };
-}
-
-/** Whether the console itself logs in to the cluster, so that the cluster can tell users apart. */
-const knowsUsers = ({ cluster }: Context): boolean => cluster.sasl !== undefined || hasCertificate(cluster.tls);
-
-/**
- * Whether users have to log in: if the settings say so, and always if other machines can reach the console. Throws a ServiceRefused if other machines can reach
- * the console, the cluster checks no logins, and the settings do not name the console's hosts.
- */
-function needsLogin(context: Context): boolean {
-  const { cluster, remoteUrls, settings } = context;
-  const needsCertificate = settings.get("ssl.client.authentication") === "REQUIRED" || settings.get("ssl.client.auth");
-  if (needsCertificate && knowsUsers(context)) return true;
-  const asked = settings.get("authentication.method") !== "NONE";
-  const isOpen = !remoteUrls.every((url) => isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, "")));
-  if (cluster.sasl !== undefined) return asked || isOpen;
-  if (isOpen && settings.get(hostsSetting).length === 0)
-    throw new ServiceRefused(
-      "the console listens where others can reach it, and this cluster checks no logins",
-      `listen on 127.0.0.1, or name in ${hostsSetting} the hosts by which browsers may address it: then everybody who reaches it may do everything`,
-    );
-  return false;
 }
 
 function declarePage({ clock, http, random, timers }: Context, viewers: Viewers, options: SessionOptions): void {

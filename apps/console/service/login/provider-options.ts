@@ -3,6 +3,8 @@ import { type ServiceContext, ServiceRefused } from "@blumfeld/service";
 import { isLoopbackHost } from "../requests/page-guard.ts";
 import type { ConsoleSettings } from "../requests/settings.ts";
 
+type Context = Pick<ServiceContext<ConsoleSettings>, "cluster" | "settings">;
+
 export interface ProviderOptions {
   readonly issuer: URL;
   readonly clientId: string;
@@ -14,7 +16,7 @@ export interface ProviderOptions {
 }
 
 /** Null if no provider is configured. Throws a ServiceRefused if a setting is wrong. */
-export function providerOptions({ cluster, settings }: ServiceContext<ConsoleSettings>): ProviderOptions | null {
+export function providerOptions({ cluster, settings }: Context): ProviderOptions | null {
   const clientId = settings.get("blumfeld.oidc.client.id") ?? "";
   const hasIssuer = (settings.get("blumfeld.oidc.issuer.url") ?? "") !== "";
   if (!hasIssuer && clientId === "") return null;
