@@ -87,6 +87,8 @@ export class Follower implements SourceTask {
     let { isCopying } = this.#plan;
     while (!this.#isClosed) {
       try {
+        // The driver connects by itself only once. If MongoDB was unavailable then, all later commands would fail.
+        await this.#client.connect();
         const { msg, setName } = await this.#client.db("admin").command({ hello: 1 });
         if (msg !== "isdbgrid" && setName === undefined)
           throw new Error(

@@ -32,6 +32,7 @@ export class MongoSinkTask implements SinkTask {
   /** What is left of a `put` that will be repeated. Generated ids then stay the same. */
   readonly #unwritten = new WeakMap<readonly SinkRecord[], Batch[]>();
   readonly #plans = new RecentMap<string, Plan>(1000);
+  #isStopped = false;
 
   constructor(context: SinkTaskContext<typeof sinkSettings>) {
     this.#context = context;
@@ -50,6 +51,7 @@ export class MongoSinkTask implements SinkTask {
   }
 
   stop(): Promise<void> {
+    this.#isStopped = true;
     return this.#client.close();
   }
 
@@ -95,6 +97,9 @@ export class MongoSinkTask implements SinkTask {
 
   async #write({ command, items, settings, topic }: Batch): Promise<void> {
     const { journal: j, w = "majority", wtimeoutMS: wtimeout } = this.#client.writeConcern ?? {};
+    // The driver connects by itself only once. If MongoDB was unavailable then, all later commands would fail.
+    // `connect` also opens a closed client, and a task that the worker has given up must write no more.
+    if (!this.#isStopped) await this.#client.connect();
     while (items.length > 0) {
       const request = {
         [command]: settings.get("collection") || topic,
