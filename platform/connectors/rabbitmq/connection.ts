@@ -60,6 +60,7 @@ export async function connect(
     },
   );
   let [isOpen, failure] = [true, null as Error | null];
+  let isClosing = false;
   const lose = (error?: Error): void => {
     failure ??= new Error(`RabbitMQ at ${hostname}:${port}: ${error?.message ?? "the connection is closed"}`);
   };
@@ -74,11 +75,13 @@ export async function connect(
     await prepare(channel);
     return {
       channel,
-      isLost: () => failure !== null,
+      /** The driver throws if a channel is used while it closes. */
+      isUsable: () => failure === null && !isClosing,
       check(): void {
         if (failure !== null) throw failure;
       },
       async close(): Promise<void> {
+        isClosing = true;
         // Closing the channel first delivers its last acknowledgements.
         if (failure === null) await channel.close();
         if (isOpen) await connection.close();

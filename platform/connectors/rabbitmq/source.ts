@@ -58,7 +58,8 @@ export const rabbitmqSource = defineSource({
         return waiting.splice(0, settings.get("batch.size"));
       },
       committed({ sourceOffset }) {
-        if (!isDryRun && !link.isLost()) link.channel.ack({ fields: sourceOffset } as unknown as Message);
+        // RabbitMQ delivers a message again that can no longer be acknowledged.
+        if (!isDryRun && link.isUsable()) link.channel.ack({ fields: sourceOffset } as unknown as Message);
       },
       close: link.close,
     };

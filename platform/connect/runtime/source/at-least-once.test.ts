@@ -40,3 +40,19 @@ test("the offset of a milestone is stored as soon as Kafka has all records up to
   await flushed;
   expect(stored).toEqual([{ partition: { server: "a" }, offset: { at: 2 } }]);
 });
+
+test("an error of the task's `committed` fails the task, and is no unhandled rejection", async () => {
+  const error = new Error("the channel is closed");
+  const results = Promise.resolve([]);
+  const onCommitted = (): never => {
+    throw error;
+  };
+  const delivery = new AtLeastOnce({
+    producer: { send: () => results },
+    listener: { wantsRecords: true, onCommitted },
+  } as unknown as AtLeastOnceOptions);
+  const polled = [{ sourcePartition: { server: "a" }, sourceOffset: { at: 1 } }] as unknown as readonly SourceRecord[];
+  delivery.send({ polled, converted: [{ topic: "t", value: Buffer.alloc(1) }], dropped: [] });
+  await results;
+  expect(() => delivery.afterPoll()).toThrow(error);
+});

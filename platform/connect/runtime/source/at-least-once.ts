@@ -132,7 +132,12 @@ export class AtLeastOnce implements SourceDelivery {
     if (this.#isClosed) return;
     this.#sent.acknowledge(sent);
     this.#activeBytes -= bytes;
-    if (reported !== null) this.#options.listener.onCommitted(reported.polled, placesOf(reported, results));
+    try {
+      if (reported !== null) this.#options.listener.onCommitted(reported.polled, placesOf(reported, results));
+    } catch (error) {
+      // Nobody awaits this call, so an error of the task's `committed` would end the whole process.
+      this.#failure ??= { error };
+    }
     this.#onProgress?.();
   }
 
