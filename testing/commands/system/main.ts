@@ -8,6 +8,9 @@ import { requireBrowser } from "../../support/console/browser.ts";
 import { developerInstallation } from "../../support/installed-packages.ts";
 import { fetchMysql, requireMariadb, requirePostgresql } from "../compat/connect/databases.ts";
 import { fetchLakeReaders, fetchSeaweed } from "../compat/connect/lake.ts";
+import { fetchMongodb } from "../compat/connect/mongodb.ts";
+import { fetchRabbitmq, fetchRedis } from "../compat/connect/queue-servers.ts";
+import { fetchElasticsearch } from "../compat/connect/search.ts";
 import { fetchTableReaders } from "../compat/lake/readers.ts";
 import { inTurn, projectDir } from "../compat/runner/cache.ts";
 
@@ -17,6 +20,10 @@ const needs: Readonly<Record<string, () => Promise<unknown>>> = {
   MySQL: fetchMysql,
   Chromium: requireBrowser,
   "SeaweedFS, an S3 server": fetchSeaweed,
+  MongoDB: fetchMongodb,
+  Redis: fetchRedis,
+  RabbitMQ: fetchRabbitmq,
+  Elasticsearch: fetchElasticsearch,
   "Python's readers of Avro and Parquet": fetchLakeReaders,
   "DuckDB and pyiceberg": fetchTableReaders,
 };

@@ -1,0 +1,119 @@
+// The delivery scenarios for the connectors of Redis and RabbitMQ.
+import { rabbitmqSource } from "@blumfeld/connectors";
+import amqp from "amqplib";
+import { Redis } from "ioredis";
+import { afterAll, expect, test } from "vitest";
+import { startRabbitmq, startRedis } from "../../commands/compat/connect/queue-servers.ts";
+import { startSource } from "../../support/connect/connector-lab.ts";
+import { type Place, refusedByText, rowIn } from "./adapter.ts";
+import { ConnectCluster, eventually } from "./connect-cluster.ts";
+import { batchSize, type Row } from "./rows.ts";
+import { describeSink } from "./sink-scenarios.ts";
+import { describeSource } from "./source-scenarios.ts";
+import { temporaryFolder } from "./temporary-folder.ts";
+
+const folder = temporaryFolder();
+const redis = await startRedis(folder);
+afterAll(() => redis[Symbol.asyncDispose]());
+const rabbitmq = await startRabbitmq(folder);
+afterAll(() => rabbitmq[Symbol.asyncDispose]());
+const connection = await amqp.connect({ hostname: "127.0.0.1", port: Number(rabbitmq.port) }, { noDelay: true });
+afterAll(() => connection.close());
+const channel = await connection.createConfirmChannel();
+const cluster = await ConnectCluster.start();
+
+const redisClients: Redis[] = [];
+afterAll(() => {
+  for (const client of redisClients) client.disconnect();
+});
+
+describeSink(cluster, {
+  connector: "RedisSink",
+  serverPort: Number(redis.port),
+  keeps: "table",
+  refusedRecord: (id) => ({ ...refusedByText(id), key: null }),
+  create({ port }) {
+    // Each scenario has a database of its own.
+    const db = redisClients.length;
+    const client = new Redis({ host: "127.0.0.1", port: Number(redis.port), db });
+    redisClients.push(client);
+    return {
+      config: { "redis.hosts": `127.0.0.1:${port}`, "redis.database": String(db) },
+      async rows() {
+        const keys = await client.keys("*");
+        const values = keys.length === 0 ? [] : await client.mget(keys);
+        return keys.flatMap((id, index) => {
+          const row = JSON.parse(values[index] ?? "null") as Row | null;
+          return row === null ? [] : [{ id, text: row.text }];
+        });
+      },
+    };
+  },
+});
+
+const addressOf = ({ port }: Place) => ({ "rabbitmq.host": "127.0.0.1", "rabbitmq.port": String(port) });
+
+describeSink(cluster, {
+  connector: "RabbitMQSink",
+  serverPort: Number(rabbitmq.port),
+  keeps: "log",
+  // A correlation id has at most 255 bytes.
+  refusedRecord: (id) => ({ ...refusedByText(id), key: id.repeat(100) }),
+  async create(place) {
+    await channel.assertQueue(place.name, { durable: true });
+    const taken: Row[] = [];
+    return {
+      config: {
+        ...addressOf(place),
+        "rabbitmq.exchange": "",
+        "rabbitmq.routing.key": place.name,
+        "rabbitmq.forward.kafka.key": "true",
+        "rabbitmq.publish.max.batch.size": String(batchSize),
+      },
+      async rows() {
+        for (;;) {
+          const message = await channel.get(place.name, { noAck: true });
+          if (message === false) return [...taken];
+          taken.push(JSON.parse(message.content.toString()) as Row);
+        }
+      },
+    };
+  },
+});
+
+describeSource(cluster, {
+  connector: "RabbitMQSource",
+  serverPort: Number(rabbitmq.port),
+  changeOf: rowIn,
+  async create(place) {
+    await channel.assertQueue(place.name, { durable: true });
+    return {
+      topic: place.name,
+      config: {
+        ...addressOf(place),
+        "rabbitmq.queue": place.name,
+        "kafka.topic": place.name,
+        "batch.size": String(batchSize),
+        "value.converter": "ByteArrayConverter",
+      },
+      async insert(rows) {
+        for (const row of rows) channel.sendToQueue(place.name, Buffer.from(JSON.stringify(row)), { persistent: true });
+        await channel.waitForConfirms();
+      },
+      backlog: async () => (await channel.checkQueue(place.name)).messageCount,
+    };
+  },
+});
+
+test("a message that Kafka acknowledges while the source closes stays in its queue", async () => {
+  const name = cluster.nextName();
+  await channel.assertQueue(name, { durable: true });
+  channel.sendToQueue(name, Buffer.from("late"));
+  const address = addressOf({ name, port: Number(rabbitmq.port) });
+  const { read, task } = await startSource(rabbitmqSource, { ...address, "rabbitmq.queue": name, "kafka.topic": name });
+  const [record] = await read(1, Number.POSITIVE_INFINITY);
+  const closing = task.close?.();
+  task.committed?.(record!, null);
+  await closing;
+  await eventually(async () => expect(await channel.checkQueue(name)).toMatchObject({ messageCount: 1 }));
+});
