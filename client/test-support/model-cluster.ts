@@ -145,7 +145,7 @@ export class ModelCluster {
     this.requests.push(request);
     const fault = this.fault(request);
     if (fault !== undefined && fault !== "lose-answer") return fault;
-    const answer = this.#answer(request);
+    const answer = this.answer(request);
     if (fault === "lose-answer") return "close";
     return this.#throttled(request, answer);
   }
@@ -165,7 +165,8 @@ export class ModelCluster {
     return { ...reaction, afterMs, answer: { ...(reaction.answer as object), throttleTimeMs } };
   }
 
-  #answer(request: ScriptedRequest): Reaction {
+  /** Serves a request without asking `fault`. */
+  answer(request: ScriptedRequest): Reaction {
     const nodeId = Number(/^node(\d+):/.exec(request.address)?.[1]);
     const transactional = this.transactions?.answer(request, nodeId);
     if (transactional !== undefined) return { answer: transactional };
@@ -175,6 +176,8 @@ export class ModelCluster {
         return { answer: this.apiVersions() };
       case ApiKey.Metadata:
         return { answer: this.#metadata(request.body as MetadataRequest) };
+      case ApiKey.DescribeTopicPartitions:
+        return { answer: { topics: this.#metadata(request.body as MetadataRequest).topics, nextCursor: null } };
       case ApiKey.InitProducerId:
         return {
           answer: { errorCode: 0, producerId: this.#producerIdNext++, producerEpoch: 0 } satisfies ResponseInitOf<22>,
@@ -213,7 +216,8 @@ export class ModelCluster {
   }
 
   #metadata(body: MetadataRequest): ResponseInitOf<typeof ApiKey.Metadata> {
-    const names = body.topics === null ? [...this.topics.keys()] : body.topics.map(({ name }) => name!);
+    const asked = body.topics?.map(({ name, topicId }) => name ?? this.#byId(topicId, "")?.[0] ?? "");
+    const names = asked ?? [...this.topics.keys()];
     return {
       clusterId: "model",
       controllerId: this.nodeIds[0],

@@ -39,6 +39,10 @@ export class ModelGroup {
   readonly offsets = new Map<string, ModelOffset>();
   /** The partitions, as `topic-partition`, for which an open transaction includes an offset. */
   readonly unstable = new Set<string>();
+  /** The id of the node that FindCoordinator names. */
+  coordinator = 1;
+  /** The metadata of the committed offsets, by `topic-partition`. */
+  readonly #metadata = new Map<string, string | null>();
   readonly #time: VirtualTime;
   readonly #members = new Map<string, Member>();
   readonly #left = new Set<string>();
@@ -55,12 +59,17 @@ export class ModelGroup {
     return [...this.#members.keys()];
   }
 
+  /** Removes a member without telling it, as if its session had timed out. */
+  expel(memberId: string): void {
+    this.#expire(this.#members.get(memberId)!);
+  }
+
   /** Returns the answer to a request about groups; undefined for other requests. */
   answer({ body, key }: ScriptedRequest): Reaction | Promise<Reaction> | undefined {
     switch (key) {
       case ApiKey.FindCoordinator: {
         const { coordinatorKeys } = body as FindCoordinatorRequest;
-        const where = { nodeId: 1, host: "node1", port: 9092, errorCode: 0 };
+        const where = { nodeId: this.coordinator, host: `node${this.coordinator}`, port: 9092, errorCode: 0 };
         return { answer: { coordinators: coordinatorKeys.map((id) => ({ ...where, key: id })) } };
       }
       case ApiKey.JoinGroup:
@@ -200,19 +209,25 @@ export class ModelGroup {
     this.#completeWhenAllJoined();
   }
 
-  #commit({ generationIdOrMemberEpoch, memberId, topics }: OffsetCommitRequest): object {
+  protected commitErrorCode({ generationIdOrMemberEpoch, memberId }: OffsetCommitRequest): number {
     const isMember = this.#members.has(memberId);
     const isFree = this.#members.size === 0 && generationIdOrMemberEpoch < 0;
-    let errorCode: number = ErrorCode.NONE;
-    if (!isMember && !isFree) errorCode = ErrorCode.UNKNOWN_MEMBER_ID;
-    else if (isMember && generationIdOrMemberEpoch !== this.generation) errorCode = ErrorCode.ILLEGAL_GENERATION;
-    else if (this.state === "completing") errorCode = ErrorCode.REBALANCE_IN_PROGRESS;
+    if (!isMember && !isFree) return ErrorCode.UNKNOWN_MEMBER_ID;
+    if (isMember && generationIdOrMemberEpoch !== this.generation) return ErrorCode.ILLEGAL_GENERATION;
+    return this.state === "completing" ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  }
+
+  #commit(request: OffsetCommitRequest): object {
+    const errorCode = this.commitErrorCode(request);
     return {
-      topics: topics.map(({ name, partitions }) => ({
+      topics: request.topics.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map(({ committedLeaderEpoch, committedOffset, partitionIndex }) => {
+        partitions: partitions.map(({ committedLeaderEpoch, committedMetadata, committedOffset, partitionIndex }) => {
           const place = { offset: Number(committedOffset), leaderEpoch: committedLeaderEpoch };
-          if (errorCode === 0) this.offsets.set(`${name}-${partitionIndex}`, place);
+          if (errorCode === 0) {
+            this.offsets.set(`${name}-${partitionIndex}`, place);
+            this.#metadata.set(`${name}-${partitionIndex}`, committedMetadata);
+          }
           return { partitionIndex, errorCode };
         }),
       })),
@@ -231,7 +246,8 @@ export class ModelGroup {
             const { leaderEpoch, offset } = this.offsets.get(where) ?? { offset: -1, leaderEpoch: -1 };
             const errorCode = requireStable && this.unstable.has(where) ? ErrorCode.UNSTABLE_OFFSET_COMMIT : 0;
             const committedOffset = errorCode === 0 ? offset : -1;
-            return { partitionIndex, committedOffset, committedLeaderEpoch: leaderEpoch, metadata: "", errorCode };
+            const metadata = this.#metadata.get(where) ?? "";
+            return { partitionIndex, committedOffset, committedLeaderEpoch: leaderEpoch, metadata, errorCode };
           }),
         })),
       })),
