@@ -82,7 +82,9 @@ export class NodeProcess {
       await this.#restarter.start();
       return this.ready;
     } catch (error) {
-      throw new Error(`node ${this.nodeId}: ${(error as Error).message} before it was ready: ${this.#lastWords}`);
+      // The node has explained its failure itself, so a stack trace of the supervisor would only hide that.
+      const how = (error as Error).message;
+      throw new CliFailure(`node ${this.nodeId}: ${how} before it was ready: ${this.#lastWords.trim()}`);
     }
   }
 

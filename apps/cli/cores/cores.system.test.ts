@@ -77,6 +77,24 @@ test("an id that another machine has is refused", { timeout: 120_000 }, async ()
   await expect(refused).rejects.toThrow(/the id 1001 is taken.*blumfeld.cores.id.step/s);
 });
 
+test("a core that refuses its settings is not reported as a bug", { timeout: 120_000 }, async () => {
+  const data = join(temporaryFolder(), "data");
+  const withoutStorage = ["--set", "remote.log.storage.system.enable=true"];
+  const output = await blum(
+    "start",
+    "--no-console",
+    "--data",
+    data,
+    "--listen",
+    "0",
+    "--cores",
+    "2",
+    ...withoutStorage,
+  );
+  expect(output).toMatch(/^blum: node 1: it ended with code 1 before it was ready: set either /m);
+  expect(output).not.toContain("please report this");
+});
+
 test("--brokers 4 fills a new broker without a command, and --brokers 3 drains it", { timeout: 300_000 }, async () => {
   const data = temporaryFolder();
   const few = ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "num.partitions=6"];
