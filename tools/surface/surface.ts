@@ -1,10 +1,12 @@
 // Lists everything that users can rely on, one sorted line each: commands, exports with their types, settings, metrics,
-// HTTP routes, environment variables, Connect's plug-ins, and the functions and options of SQL.
+// HTTP routes, environment variables, Connect's plug-ins, roles, and the functions and options of SQL and of ksqlDB.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
 import { functions } from "@blumfeld/sql/functions/index.ts";
 import { commandLines } from "./commands.ts";
+import { ksqlLines } from "./ksql.ts";
+import { permissionLines } from "./permissions.ts";
 import { pluginLines } from "./plugins.ts";
 import { serviceLines } from "./services.ts";
 import { sqlSettingLines } from "./sql-settings.ts";
@@ -32,6 +34,8 @@ export async function linesWithoutExports(root: string): Promise<string[]> {
     ...[...functions, ...aggregates].flatMap(({ names }) => names.map((name) => `sql function ${name}`)),
     ...sqlTableLines(),
     ...(await sqlSettingLines()),
+    ...ksqlLines(),
+    ...permissionLines(),
   ];
 }
 
