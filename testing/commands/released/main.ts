@@ -1,87 +1,106 @@
-// npm run released: each release stores data, and the current build must open all of it and continue from there.
-import { mkdtempSync, rmSync } from "node:fs";
+// npm run check -- released: each release stores data, and the current build must open all of it and continue from there.
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
 import { mustRun } from "../compat/runner/process.ts";
 import { fillBrokerSample, type Outcome, upgradeBroker } from "./broker.ts";
+import { machinePlan } from "./machine/plan.ts";
 import type { Ending } from "./nodes.ts";
+import { platformPlan } from "./platform/plan.ts";
 import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platform.ts";
 import { Site } from "./platform/site.ts";
 import { releasedBuild, releasedCommits } from "./release.ts";
+import { servicesPlan } from "./services/plan.ts";
 
-const usage = `npm run check -- released            fills directories with each release, opens them with the current build and compares what is read
-  --format 1|2                only the broker's files (1), or only what the platform stores (2)
+const usage = `npm run check -- released     fills directories with each release, opens them with the current build and compares what is read
+  --format 1|2|3              only with the release of this format (docs/upgrading.md); 3 adds its platform data
+  --data NAME                 only this data: broker (its files), platform (what format 2 added), services (ksqlDB,
+                              the lake, owners and roles) or machine (--cores, bucket topics and the balancer)
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
-  --sample FILE               instead writes the archive of one format (default: 1) that a test opens
+  --sample FILE               instead writes the archive that a test opens, of the first case that the options select
 `;
 
-type Format = keyof typeof releasedCommits;
+const plans = { platform: platformPlan, services: servicesPlan, machine: machinePlan };
 
 interface Case {
-  readonly format: Format;
+  readonly format: keyof typeof releasedCommits;
+  readonly data: "broker" | keyof typeof plans;
   readonly count: 1 | 3;
   readonly how: Ending;
+  /** Whether it runs only if `--format` names its format, because it takes long. */
+  readonly isOnRequest?: boolean;
 }
 
 /** How many cases run side by side. They wait for about half of their time. */
 const laneCount = 3;
-const allCases = (["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
-  { format: 2, count: 1, how },
-  { format: 1, count: 3, how },
-  { format: 1, count: 1, how },
-]);
+const allCases: readonly Case[] = [
+  ...(["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
+    { format: 2, data: "platform", count: 1, how },
+    { format: 3, data: "services", count: 1, how },
+    { format: 3, data: "machine", count: 1, how },
+    { format: 1, data: "broker", count: 3, how },
+    { format: 1, data: "broker", count: 1, how },
+  ]),
+  // A release also stores the data of the formats before its own. To save time, that is opened only after a kill.
+  { format: 3, data: "platform", count: 1, how: "by kill -9", isOnRequest: true },
+  { format: 3, data: "broker", count: 1, how: "by kill -9" },
+];
 
 const newRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-released-"));
 
-async function upgradePlatform(how: Ending, build: string, root: string): Promise<Outcome> {
-  const site = await Site.prepare(root);
+async function upgrade({ count, data, how }: Case, build: string, root: string): Promise<Outcome> {
+  if (data === "broker") return upgradeBroker(count, how, build, root);
+  await using site = await Site.prepare(root, plans[data]);
   const lineCount = await fillPlatform(site, build, how);
   return { lineCount, wrong: await (how === "cleanly" ? resumeAndDamage(site) : resumePlatform(site)) };
 }
 
-async function passes({ count, format, how }: Case, build: string): Promise<boolean> {
+async function passes(one: Case, build: string): Promise<boolean> {
+  const { count, data, format, how } = one;
   const root = newRoot();
-  const upgrade = format === 1 ? upgradeBroker(count, how, build, root) : upgradePlatform(how, build, root);
-  const { lineCount, wrong } = await upgrade.catch((error: Error) => ({ lineCount: 0, wrong: [`${error.stack}`] }));
-  const what = `format ${format}, ${count} node${count === 1 ? "" : "s"}, stopped ${how}`;
+  const startedMs = performance.now();
+  const failed = (error: Error): Outcome => ({ lineCount: 0, wrong: [`${error.stack}`] });
+  const { lineCount, wrong } = await upgrade(one, build, root).catch(failed);
+  const seconds = Math.round((performance.now() - startedMs) / 1000);
+  const what = `format ${format}, ${data}, ${count} node${count === 1 ? "" : "s"}, stopped ${how}`;
+  const result = `${what}: ${lineCount} lines, ${wrong.length} differences, ${seconds} s`;
   const details = wrong.length === 0 ? [] : [...wrong, `the data and the logs are in ${root}`];
-  process.stdout.write(`${[`${what}: ${lineCount} lines, ${wrong.length} differences`, ...details].join("\n  ")}\n`);
+  process.stdout.write(`${[result, ...details].join("\n  ")}\n`);
   if (wrong.length === 0) rmSync(root, { recursive: true, force: true });
   return wrong.length === 0;
 }
 
-async function writeSample(file: string, format: Format): Promise<void> {
-  const [build, root] = [await releasedBuild(releasedCommits[format]), newRoot()];
-  // Logs and settings have paths and ports of the machine that wrote the sample.
-  const content =
-    format === 1
-      ? await fillBrokerSample(build, root)
-      : await fillPlatform(await Site.prepare(root), build, "cleanly").then(() => [
-          ...[
-            "node.log*",
-            "registry.log",
-            "connect.log",
-            "mqtt.log",
-            "sql.log",
-            "streams.log",
-            "server.properties",
-          ].map((name) => `--exclude=${name}`),
-          ".",
-        ]);
+/** Fills a directory with the build of a release. Returns the arguments that tell tar what belongs into the sample. */
+async function fillSample({ data }: Case, build: string, root: string): Promise<string[]> {
+  if (data === "broker") return fillBrokerSample(build, root);
+  await using site = await Site.prepare(root, plans[data]);
+  await fillPlatform(site, build, "cleanly");
+  // Logs, settings and locks have paths, ports and process ids of the machine that wrote the sample.
+  const logs = readdirSync(root).filter((name) => name.endsWith(".log"));
+  return [...[...logs, "node.log*", "server.properties", "*.lock"].map((name) => `--exclude=${name}`), "."];
+}
+
+async function writeSample(file: string, one: Case): Promise<void> {
+  const build = await releasedBuild(releasedCommits[one.format]);
+  const root = newRoot();
+  const content = await fillSample(one, build, root);
   await mustRun("tar", ["--format=ustar", "-czf", resolve(file), "-C", root, ...content]);
   rmSync(root, { recursive: true });
 }
 
 async function main(): Promise<boolean> {
   const text = { type: "string" } as const;
-  const { values } = readCommandLine(usage, { options: { format: text, nodes: text, stop: text, sample: text } });
-  if (values.sample !== undefined) return writeSample(values.sample, values.format === "2" ? 2 : 1).then(() => true);
+  const options = { format: text, data: text, nodes: text, stop: text, sample: text };
+  const { values } = readCommandLine(usage, { options });
   const cases = allCases
-    .filter(({ format }) => values.format === undefined || values.format === `${format}`)
+    .filter(({ format, isOnRequest }) => (values.format === undefined ? !isOnRequest : values.format === `${format}`))
+    .filter(({ data }) => values.data === undefined || values.data === data)
     .filter(({ count }) => values.nodes === undefined || values.nodes === `${count}`)
     .filter(({ how }) => values.stop === undefined || (values.stop === "cleanly") === (how === "cleanly"));
+  if (values.sample !== undefined && cases[0] !== undefined)
+    return writeSample(values.sample, cases[0]).then(() => true);
   const formats = [...new Set(cases.map(({ format }) => format))];
   const builds = new Map(
     await Promise.all(formats.map(async (each) => [each, await releasedBuild(releasedCommits[each])] as const)),

@@ -10,7 +10,8 @@ const clusterId = "cmVsZWFzZWQtYnktdXMtMQ";
 const readyMsMax = 120_000;
 
 export type Ending = "cleanly" | "by kill -9";
-type Properties = Readonly<Record<string, string | number | boolean>>;
+/** Null omits a setting. */
+export type Properties = Readonly<Record<string, string | number | boolean | null>>;
 
 interface Ports {
   readonly plain: number;
@@ -30,20 +31,23 @@ interface Node {
 export class ReleasedNodes {
   readonly root: string;
   readonly nodes: readonly Node[];
+  /** How many brokers each node runs, by `--cores`. */
+  readonly #coreCount: number;
 
-  private constructor(root: string, nodes: readonly Node[]) {
+  private constructor(root: string, nodes: readonly Node[], coreCount: number) {
     this.root = root;
     this.nodes = nodes;
+    this.#coreCount = coreCount;
   }
 
-  static async prepare(root: string, count: number, more: Properties = {}): Promise<ReleasedNodes> {
+  static async prepare(root: string, count: number, more: Properties = {}, coreCount = 1): Promise<ReleasedNodes> {
     const nodes: Node[] = [];
     for (let id = 1; id <= count; id++) {
       const home = join(root, `node-${id}`);
       mkdirSync(home, { recursive: true });
       nodes.push({
         id,
-        ports: { plain: await freePort(), login: await freePort(), controller: await freePort() },
+        ports: { plain: await freePorts(coreCount), login: await freePorts(coreCount), controller: await freePort() },
         dataDirectory: join(home, "data"),
         propertiesFile: join(home, "server.properties"),
         logFile: join(home, "node.log"),
@@ -53,7 +57,7 @@ export class ReleasedNodes {
     const voters = nodes.map(({ id, ports }) => `${id}@127.0.0.1:${ports.controller}`).join(",");
     for (const node of nodes)
       writeFileSync(node.propertiesFile, propertiesOf(node, voters, count, join(root, "remote"), more));
-    return new ReleasedNodes(root, nodes);
+    return new ReleasedNodes(root, nodes, coreCount);
   }
 
   get ports(): number[] {
@@ -74,11 +78,12 @@ export class ReleasedNodes {
   }
 
   async start(build: string): Promise<void> {
+    const cores = this.#coreCount > 1 ? ["--cores", `${this.#coreCount}`] : [];
     for (const node of this.nodes) {
       const { logFile, propertiesFile } = node;
       node.service = startService(
         process.execPath,
-        [join(build, "bin", "blum"), "start", "--config", propertiesFile, "--log-level", "info"],
+        [join(build, "bin", "blum"), "start", "--config", propertiesFile, "--log-level", "info", ...cores],
         { cwd: this.root, logFile },
       );
     }
@@ -94,7 +99,8 @@ export class ReleasedNodes {
   async #waitUntilAllListed(id: number, port: number): Promise<void> {
     await using asker = new Asker([port]);
     const untilMs = performance.now() + readyMsMax;
-    while ((await asker.ask(port, ApiKey.Metadata, 12, { topics: [] })).brokers.length < this.nodes.length) {
+    const brokerCount = this.nodes.length * this.#coreCount;
+    while ((await asker.ask(port, ApiKey.Metadata, 12, { topics: [] })).brokers.length < brokerCount) {
       if (performance.now() > untilMs) throw new Error(`node ${id} did not list all nodes within ${readyMsMax} ms`);
       await new Promise((wake) => setTimeout(wake, 50));
     }
@@ -128,6 +134,18 @@ export class ReleasedNodes {
   }
 }
 
+/** The first of `count` free ports in a row, because each core listens one port above the core before it. */
+async function freePorts(count: number): Promise<number> {
+  let first = await freePort();
+  let last = first;
+  while (last - first + 1 < count) {
+    const port = await freePort();
+    if (port !== last + 1) first = port;
+    last = port;
+  }
+  return first;
+}
+
 /**
  * Stops a process, by SIGTERM or by SIGKILL. Returns a complaint if it did not stop cleanly after SIGTERM, else null.
  */
@@ -140,7 +158,10 @@ export async function stopProcess(service: Service, how: Ending, name: string): 
 /** The lines of a log at level error. */
 export function errorsIn(logFile: string, name: string): string[] {
   const lines = existsSync(logFile) ? readFileSync(logFile, "utf8").split("\n") : [];
-  return lines.filter((line) => line.startsWith('{"level":50')).map((line) => `${name}: ${line.slice(0, 1000)}`);
+  // With `--cores`, each line begins with its broker.
+  return lines
+    .filter((line) => /^\{("broker":\d+,)?"level":50/.test(line))
+    .map((line) => `${name}: ${line.slice(0, 1000)}`);
 }
 
 /** Runs a `blum` command of the given build. */
@@ -193,6 +214,7 @@ function propertiesOf(
     ...more,
   };
   return Object.entries(entries)
+    .filter(([, value]) => value !== null)
     .map(([name, value]) => `${name}=${value}\n`)
     .join("");
 }

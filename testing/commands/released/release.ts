@@ -10,6 +10,7 @@ import { mustRun, run } from "../compat/runner/process.ts";
 export const releasedCommits = {
   1: "dd7bdae6be93b41b52979f1691ca5e186815ae90",
   2: "90a4e0ac2e75162e8140ce636b176918076f4261",
+  3: "d10b260ea49a6d175cae903aac643d9268a1a942",
 } as const;
 
 const installMsMax = 15 * 60_000;

@@ -69,8 +69,9 @@ export class BucketDouble {
     else if (method === "GET") {
       const found = this.objects.get(key);
       if (found === undefined) return { status: 404, body: "<Error><Code>NoSuchKey</Code></Error>" };
-      return { body: found.subarray(Number(/bytes=(\d+)/.exec(headers.range ?? "")?.[1] ?? 0)) };
-    }
+      const [, first = 0, last = found.length - 1] = /bytes=(\d+)-(\d+)?/.exec(headers.range ?? "") ?? [];
+      return { body: found.subarray(Number(first), Number(last) + 1) };
+    } else if (method === "DELETE") this.objects.delete(key);
     return {};
   }
 

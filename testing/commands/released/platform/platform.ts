@@ -1,16 +1,9 @@
-// Format 2: everything that the platform stores. A release fills a directory; the current build opens it and continues.
+// The steps of every site: a release fills its directory, and the current build opens it and continues.
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectDir } from "../../compat/runner/cache.ts";
 import type { Ending } from "../nodes.ts";
-import { storedConnectors } from "./connect.ts";
-import { storedSessions } from "./mqtt.ts";
-import { storedSchemas } from "./registry.ts";
 import type { Site, Stored } from "./site.ts";
-import { storedJobs } from "./sql.ts";
-import { storedState } from "./streams.ts";
-
-const kinds: readonly Stored[] = [storedSchemas, storedConnectors, storedSessions, storedState, storedJobs];
 
 /** The file with the lines that describe each kind of stored data. */
 export const linesFile = "lines.json";
@@ -19,9 +12,12 @@ export const linesFile = "lines.json";
  * Calls `work` for all kinds side by side. Waits for all even if one fails, so that none starts a process after the
  * stop.
  */
-async function forEachKind<Result>(work: (kind: Stored) => Promise<Result>): Promise<Result[]> {
-  const working = kinds.map(work);
-  await Promise.allSettled(working);
+async function forEachKind<Result>(site: Site, work: (kind: Stored) => Promise<Result>): Promise<Result[]> {
+  const working = site.plan.kinds.map(work);
+  const failures = (await Promise.allSettled(working)).flatMap((outcome, at) =>
+    outcome.status === "rejected" ? [`${site.plan.kinds[at]!.name}: ${(outcome.reason as Error).stack}`] : [],
+  );
+  if (failures.length > 0) throw new Error(failures.join("\n"));
   return Promise.all(working);
 }
 
@@ -30,9 +26,11 @@ export async function fillPlatform(site: Site, build: string, how: Ending): Prom
   try {
     await site.nodes.format(build);
     await site.startBroker(build);
-    const lines = await forEachKind(async (kind) => [kind.name, await kind.fill(site)] as const);
+    await site.addUsers();
+    const lines = await forEachKind(site, async (kind) => [kind.name, await kind.fill(site)] as const);
     writeFileSync(join(site.root, linesFile), JSON.stringify(Object.fromEntries(lines), null, 1));
     await site.stop(how);
+    site.ending = how;
     return lines.flatMap(([, each]) => each).length;
   } finally {
     await site.stop("by kill -9");
@@ -41,7 +39,8 @@ export async function fillPlatform(site: Site, build: string, how: Ending): Prom
 
 function resumeAll(site: Site): Promise<string[][]> {
   const before: Record<string, string[]> = JSON.parse(readFileSync(join(site.root, linesFile), "utf8"));
-  return forEachKind(async (kind) =>
+  for (const kind of site.plan.kinds) kind.prepare?.(site, before[kind.name]!);
+  return forEachKind(site, async (kind) =>
     (await kind.resume(site, before[kind.name]!)).map((text) => `${kind.name}: ${text}`),
   );
 }
@@ -69,9 +68,9 @@ export async function resumeAndDamage(site: Site): Promise<string[]> {
     rmSync(site.root, { recursive: true });
     cpSync(copy, site.root, { recursive: true });
     await site.startBroker(projectDir);
-    const patterns = await forEachKind((kind) => kind.damage(site));
+    const patterns = await forEachKind(site, (kind) => kind.damage(site));
     const found = await resumeAll(site);
-    return kinds.flatMap(({ name }, i) =>
+    return site.plan.kinds.flatMap(({ name }, i) =>
       patterns[i]!.filter((pattern) => !found[i]!.some((text) => pattern.test(text))).map(
         (pattern) => `${name}: the comparison does not notice the damage ${pattern}`,
       ),

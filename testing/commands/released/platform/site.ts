@@ -4,33 +4,41 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { freePort, type Service, startService } from "../../compat/runner/process.ts";
-import { type Ending, errorsIn, ReleasedNodes, stopProcess } from "../nodes.ts";
+import { blum, type Ending, errorsIn, type Properties, ReleasedNodes, stopProcess } from "../nodes.ts";
+import { SiteBucket } from "./site-bucket.ts";
 
 const waitMsMax = 120_000;
 const pollMs = 50;
 /** How long a group waits for a member that was killed. */
-const sessionMs = 6000;
+export const sessionMs = 6000;
 
-const serviceSettings = {
-  registry: {},
-  connect: {
-    "offset.flush.interval.ms": 200,
-    "offset.storage.partitions": 2,
-    "status.storage.partitions": 2,
-    "session.timeout.ms": sessionMs,
-    "heartbeat.interval.ms": 500,
-    "scheduled.rebalance.max.delay.ms": 0,
-  },
-  mqtt: { "blumfeld.gateway.name": "released", "blumfeld.topic.partitions": 1 },
-  sql: { "state.dir": "jobs" },
-};
-export type ServiceName = keyof typeof serviceSettings;
+const serviceNames = ["registry", "connect", "mqtt", "sql", "ksql", "catalog", "balancer"] as const;
+export type ServiceName = (typeof serviceNames)[number];
+
+/** A super user. Services with logins use it for the cluster, and requests come from it unless they name another. */
+const administrator = "keeper";
+const mechanism = "SCRAM-SHA-256";
+const passwordOf = (user: string): string => `password of ${user}`;
+export const authorizationOf = (user: string): string => `Basic ${btoa(`${user}:${passwordOf(user)}`)}`;
+
+/** What runs on a site, and what is stored there. */
+export interface SitePlan {
+  readonly kinds: readonly Stored[];
+  /** How many brokers the node runs, by `--cores`. */
+  readonly coreCount: number;
+  /** The users besides the administrator. If there are any, the services ask for logins. */
+  readonly users: readonly string[];
+  brokerSettings(bucket: SiteBucket): Properties;
+  serviceSettings(site: Site): Partial<Record<ServiceName, Properties>>;
+}
 
 /** One kind of stored data. */
 export interface Stored {
   readonly name: string;
   /** Stores data with the site's build. Returns lines that describe it. */
   fill(site: Site): Promise<string[]>;
+  /** Changes the site's files before any service of the next build starts. */
+  prepare?(site: Site, before: readonly string[]): void;
   /** Opens the data with the site's build, and continues to work with it. Returns what is wrong. */
   resume(site: Site, before: readonly string[]): Promise<string[]>;
   /** Destroys some of the data while only the broker runs. Returns patterns, which `resume` must then match. */
@@ -45,35 +53,45 @@ export interface StoredRecord {
 
 export class Site {
   readonly root: string;
+  readonly plan: SitePlan;
   readonly nodes: ReleasedNodes;
+  readonly bucket: SiteBucket;
   /** The folder of the build that runs. */
   build = "";
   /** Whether the directory comes from an archive, so that the addresses stored in it are not those of this site. */
   isMoved = false;
+  /** How the release's processes have ended. */
+  ending: Ending = "cleanly";
   readonly #ports: ReadonlyMap<string, number>;
   readonly #running = new Map<string, { readonly service: Service; readonly logFile: string }>();
   #clients: { readonly admin: Admin; readonly producer: Producer } | null = null;
 
-  private constructor(root: string, nodes: ReleasedNodes, ports: ReadonlyMap<string, number>) {
-    this.root = root;
+  private constructor(plan: SitePlan, nodes: ReleasedNodes, bucket: SiteBucket, ports: ReadonlyMap<string, number>) {
+    this.root = nodes.root;
+    this.plan = plan;
     this.nodes = nodes;
+    this.bucket = bucket;
     this.#ports = ports;
   }
 
-  static async prepare(root: string): Promise<Site> {
-    const nodes = await ReleasedNodes.prepare(root, 1, {
-      "remote.log.storage.system.enable": false,
-      // Streams restores a store from its changelog if the folder is older than this, as the sample's will be.
-      "log.cleaner.delete.retention.ms": 100 * 365 * 86_400_000,
-      "group.streams.initial.rebalance.delay.ms": 0,
-      "group.streams.min.heartbeat.interval.ms": 200,
-      "group.streams.heartbeat.interval.ms": 200,
-      "group.streams.min.session.timeout.ms": sessionMs,
-      "group.streams.session.timeout.ms": sessionMs,
-    });
+  static async prepare(root: string, plan: SitePlan): Promise<Site> {
+    const bucket = await SiteBucket.start(root);
+    const nodes = await ReleasedNodes.prepare(root, 1, plan.brokerSettings(bucket), plan.coreCount);
     const ports = new Map<string, number>();
-    for (const name of [...Object.keys(serviceSettings), "streams"]) ports.set(name, await freePort());
-    return new Site(root, nodes, ports);
+    for (const name of [...serviceNames, "streams"]) ports.set(name, await freePort());
+    return new Site(plan, nodes, bucket, ports);
+  }
+
+  [Symbol.asyncDispose](): PromiseLike<void> {
+    return this.bucket[Symbol.asyncDispose]();
+  }
+
+  get #hasLogins(): boolean {
+    return this.plan.users.length > 0;
+  }
+
+  #loginOf(user: string): Record<string, string> {
+    return this.#hasLogins ? { authorization: authorizationOf(user) } : {};
   }
 
   get admin(): Admin {
@@ -94,16 +112,44 @@ export class Site {
 
   async startBroker(build: string): Promise<void> {
     this.build = build;
+    this.bucket.load();
     this.nodes.beginLogs();
     await this.nodes.start(build);
     const { bootstrapServers } = this.nodes;
     this.#clients = { admin: new Admin({ bootstrapServers }), producer: new Producer({ bootstrapServers }) };
   }
 
+  async addUsers(): Promise<void> {
+    if (!this.#hasLogins) return;
+    const names = [administrator, ...this.plan.users];
+    await this.admin.setUserPasswords(names.map((name) => ({ name, password: passwordOf(name), mechanism })));
+    await this.until("the broker knows the users", async () => {
+      const users = await this.admin.describeUsers();
+      return users.length === names.length;
+    });
+  }
+
+  /** Runs a `blum` command of the site's build on its cluster, and returns what it prints. */
+  blum(...args: string[]): Promise<string> {
+    return blum(this.build, args, { BLUM_BOOTSTRAP: this.nodes.bootstrapServers });
+  }
+
   /** Starts a service unless it runs, and waits until it is healthy. */
   startService(name: ServiceName): Promise<void> {
-    const settings = Object.entries(serviceSettings[name]).flatMap(([key, value]) => ["--set", `${key}=${value}`]);
-    const place = ["-b", this.nodes.bootstrapServers, "--port", `${this.portOf(name)}`];
+    const login = {
+      "authentication.method": "BASIC",
+      "security.protocol": "SASL_PLAINTEXT",
+      "sasl.mechanism": mechanism,
+      "sasl.jaas.config": `org.apache.kafka.common.security.scram.ScramLoginModule required username="${administrator}" password="${passwordOf(administrator)}";`,
+    };
+    // The SQL gateway is the only one of the services with logins whose client's settings have a prefix.
+    const named = (key: string): string => (name === "sql" && key !== "authentication.method" ? `client.${key}` : key);
+    const settings = [
+      ...Object.entries(this.plan.serviceSettings(this)[name] ?? {}),
+      ...(this.#hasLogins ? Object.entries(login).map(([key, value]) => [named(key), value]) : []),
+    ].flatMap(([key, value]) => ["--set", `${key}=${value}`]);
+    const brokers = this.#hasLogins ? this.nodes.loginServers : this.nodes.bootstrapServers;
+    const place = ["-b", brokers, "--port", `${this.portOf(name)}`];
     return this.startProgram(name, [join(this.build, "bin", "blum"), name, "start", ...place, ...settings]);
   }
 
@@ -112,10 +158,11 @@ export class Site {
     const logFile = join(this.root, `${name}.log`);
     if (!this.#running.has(name)) {
       rmSync(logFile, { force: true });
-      this.#running.set(name, { service: startService(process.execPath, args, { cwd: this.root, logFile }), logFile });
+      const service = startService(process.execPath, args, { cwd: this.root, env: this.bucket.environment, logFile });
+      this.#running.set(name, { service, logFile });
     }
     await this.until(`${name} is healthy`, () =>
-      fetch(`${this.urlOf(name)}/health`).then(
+      fetch(`${this.urlOf(name)}/health`, { headers: this.#loginOf(administrator) }).then(
         ({ ok }) => ok,
         () => false,
       ),
@@ -133,6 +180,7 @@ export class Site {
     await Promise.all(clients.map((client) => client.close()));
     const unclean = (await stopping).filter((text) => text !== null);
     await this.nodes.stop(how);
+    this.bucket.save();
     return [...errors, ...unclean];
   }
 
@@ -153,9 +201,12 @@ export class Site {
   /**
    * Sends a request, and repeats it while the service says that it is not ready, as during an election or a rebalance.
    */
-  ask(name: ServiceName | "streams", method: string, path: string, body?: unknown) {
+  ask(name: ServiceName | "streams", method: string, path: string, body?: unknown, user = administrator) {
+    const login = this.#loginOf(user);
     const sent =
-      body === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+      body === undefined
+        ? { headers: login }
+        : { headers: { ...login, "content-type": "application/json" }, body: JSON.stringify(body) };
     return this.until(`${name} responds to ${method} ${path}`, async () => {
       const response = await fetch(`${this.urlOf(name)}${path}`, { method, ...sent });
       const { status } = response;
@@ -165,14 +216,29 @@ export class Site {
   }
 
   /** Like `ask`, but returns the parsed response, and throws if the request is refused. */
-  async call<Body>(name: ServiceName | "streams", method: string, path: string, body?: unknown): Promise<Body> {
-    const { status, text } = await this.ask(name, method, path, body);
+  async call<Body>(
+    name: ServiceName | "streams",
+    method: string,
+    path: string,
+    body?: unknown,
+    user = administrator,
+  ): Promise<Body> {
+    const { status, text } = await this.ask(name, method, path, body, user);
     if (status >= 300) throw new Error(`${name}: ${method} ${path}: ${status} ${text}`);
     return JSON.parse(text || "null") as Body;
   }
 
   async createTopics(names: readonly string[], partitions = 1): Promise<void> {
     await this.admin.createTopics(names.map((name) => ({ name, partitions })));
+  }
+
+  /** Creates a topic with a partition for each list of brokers. */
+  async placeTopic(
+    name: string,
+    replicas: readonly (readonly number[])[],
+    configs: Record<string, string> = {},
+  ): Promise<void> {
+    await this.admin.createTopic({ name, assignments: replicas, configs });
   }
 
   /** The committed records that a topic has now. */
