@@ -63,11 +63,9 @@ export class BucketReplication {
   private async sweep(): Promise<void> {
     const { clock, closing, image, keepMs, logger, nodeId, root, storage, timers } = this.parts;
     this.isSweeping = true;
-    for (
-      await sleep(timers, keepMs, closing.signal);
-      !closing.signal.aborted;
-      await sleep(timers, hourMs, closing.signal)
-    ) {
+    for (let pauseMs = keepMs; ; pauseMs = hourMs) {
+      await sleep(timers, pauseMs, closing.signal);
+      if (closing.signal.aborted) return;
       if ([...image().brokers].some(([id, { fenced }]) => id < nodeId && !fenced)) continue;
       try {
         for await (const { key, modifiedMs } of storage.list(root))

@@ -1,5 +1,5 @@
 // A follower's reads of the bucket. Whatever goes wrong, the follower asks its leader for the records instead.
-import { backoffMs, mebibyte, timedOut, within } from "@blumfeld/core/base";
+import { assert, backoffMs, mebibyte, timedOut, within } from "@blumfeld/core/base";
 import { crc32c } from "@blumfeld/core/model";
 import { type ObjectRead, objectReads, type Pointer } from "@blumfeld/core/replication";
 import { LimitedLog } from "../base/limited-log.ts";
@@ -60,7 +60,8 @@ export class PointerReads {
     while (this.heldBytes + bytes > heldBytesMax)
       await new Promise<void>((resolve) => this.waitingForRoom.push(resolve));
     this.heldBytes += bytes;
-    const [stop, ranges] = [new AbortController(), new Map<Pointer, Buffer>()];
+    const stop = new AbortController();
+    const ranges = new Map<Pointer, Buffer>();
     const targets = reads.map(({ sizeBytes }) => buffers.take(sizeBytes));
     const running = reads.map((read, at) => this.readObject(leaderId, read, targets[at]!, ranges, stop.signal));
     try {
@@ -76,6 +77,7 @@ export class PointerReads {
     } finally {
       stop.abort();
       this.heldBytes -= bytes;
+      assert(this.heldBytes >= 0, "reads have released more bytes than they held");
       for (const resolve of this.waitingForRoom.splice(0)) resolve();
       // A read that is late may still write into its buffer.
       void Promise.allSettled(running).then(() => targets.map((target) => buffers.give(target)));

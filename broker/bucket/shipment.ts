@@ -24,10 +24,13 @@ export function cargoOf(log: PartitionLog, from: number, to: number, bytesMax: n
     for (let firstOffset = from, bytes = 0; firstOffset < to && bytes < bytesMax; ) {
       const read = (upTo: number) =>
         log.read(offsetOf(firstOffset), { bytesMax: rangeBytesMax, upTo: offsetOf(upTo), minOneBatch: true });
-      let slice = read(to);
-      const nextOffset: number = slice.kind === "slice" ? log.endOffsetOf(slice) : firstOffset;
-      if (nextOffset > firstOffset && nextOffset < to) slice = read(nextOffset);
-      if (slice.kind !== "slice" || nextOffset <= firstOffset) break;
+      const longest = read(to);
+      if (longest.kind !== "slice") break;
+      const endOffset: number = log.endOffsetOf(longest);
+      // A slice that ends before `to` may end within a batch.
+      const slice = endOffset < to ? read(endOffset) : longest;
+      if (slice.kind !== "slice") break;
+      const nextOffset = endOfBatches(log, firstOffset, endOffset);
       cargo.push({ firstOffset, nextOffset, slice });
       bytes += slice.sizeBytes;
       firstOffset = nextOffset;
@@ -37,6 +40,26 @@ export function cargoOf(log: PartitionLog, from: number, to: number, bytesMax: n
     if (!(error instanceof DiskError)) throw error;
   }
   return cargo;
+}
+
+/** Whether compaction has removed every batch between two offsets. */
+export function isGap(log: PartitionLog, from: number, to: number): boolean {
+  return log.read(offsetOf(from), { bytesMax: 1, upTo: offsetOf(to), minOneBatch: true }).kind === "empty";
+}
+
+/**
+ * The offset after the last batch between two offsets. A follower takes only the pointer that begins at its log's end,
+ * so a gap must belong to the range after it.
+ */
+function endOfBatches(log: PartitionLog, from: number, to: number): number {
+  let inBatch = from;
+  let end = to;
+  // The first probe settles it for a log without gaps.
+  for (let probe = end - 1; probe > inBatch; probe = Math.floor((inBatch + end) / 2)) {
+    if (isGap(log, probe, to)) end = probe;
+    else inBatch = probe;
+  }
+  return end;
 }
 
 export const bytesOf = (cargo: readonly Cargo[]): number => cargo.reduce((sum, { slice }) => sum + slice.sizeBytes, 0);

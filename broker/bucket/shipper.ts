@@ -1,10 +1,10 @@
 // Collects what all partitions of this broker write in one window, and ships it as one object.
-import { compareStrings, type TimerHandle } from "@blumfeld/core/base";
+import { assert, compareStrings, type TimerHandle } from "@blumfeld/core/base";
 import { OfferedRanges, type Pointer } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
 import { Offer } from "./offer.ts";
 import { type BucketParts, heldBytesMax } from "./parts.ts";
-import { bytesOf, type Cargo, cargoOf, ship } from "./shipment.ts";
+import { bytesOf, type Cargo, cargoOf, isGap, ship } from "./shipment.ts";
 import { Uploads } from "./uploads.ts";
 
 const uploadsMax = 4;
@@ -41,16 +41,17 @@ export class Shipper {
     offer.askedMs = this.parts.clock.monotonicMs();
     if (offset >= ranges.offeredEnd || bytesMax <= 0) return offset;
     if (this.isBypassed) return ranges.offeredEnd;
-    ranges.forget(
-      Math.min(...partition.leaderReplicas!.allFollowers().map(({ logEndOffset }) => logEndOffset)),
-      offer.askedMs,
-    );
+    const { leaderReplicas } = partition;
+    assert(leaderReplicas !== null, "only a leader offers pointers");
+    ranges.forget(Math.min(...leaderReplicas.allFollowers().map(({ logEndOffset }) => logEndOffset)), offer.askedMs);
     const pointers = ranges.pointersFrom(offset, bytesMax);
     if (pointers.length > 0) return pointers;
     // Producers wait for a follower that is in sync, so it does not wait for a second upload.
-    return partition.isr.includes(followerId)
-      ? ranges.directEnd(offset)
-      : this.catchUp(offer, followerId, offset, bytesMax);
+    if (partition.isr.includes(followerId)) return ranges.directEnd(offset);
+    const plan = this.catchUp(offer, followerId, offset, bytesMax);
+    // Only a batch advances a follower, so it would never reach the end of offsets that were compacted away.
+    const isStuck = typeof plan === "number" && plan > offset && isGap(partition.leaderLog, offset, plan);
+    return isStuck ? ranges.offeredEnd : plan;
   }
 
   close(): void {
@@ -84,9 +85,10 @@ export class Shipper {
   }
 
   private onWritten(offer: Offer, bytes: number): void {
-    const { bytesPerSecondMin, clock, closing, waitMs, windowBytes } = this.parts;
-    const [{ health }, nowMs] = [this.uploads, clock.monotonicMs()];
-    if (this.isBypassed && health.takesProbe(nowMs)) void this.uploads.put(Buffer.from("probe"), nowMs + waitMs);
+    const { bytesPerSecondMin, clock, closing, windowBytes } = this.parts;
+    const { health } = this.uploads;
+    const nowMs = clock.monotonicMs();
+    if (this.isBypassed) this.probeIfDue(nowMs);
     const isQuiet = health.isQuietWith(bytes, bytesPerSecondMin, nowMs);
     // A transaction's marker alone would make each commit wait for a second window.
     const isMarkerAlone = bytes === 0 && !this.waiting.has(offer);
@@ -99,6 +101,11 @@ export class Shipper {
     if (this.timer === null || (this.waitingBytes >= windowBytes && this.uploadCount < uploadsMax)) this.look();
   }
 
+  private probeIfDue(nowMs: number): void {
+    const isDue = this.uploads.health.takesProbe(nowMs);
+    if (isDue) void this.uploads.put(Buffer.from("probe"), nowMs + this.parts.waitMs);
+  }
+
   /** Closes the window if it is due, and sends directly what has waited too long for a free upload. */
   private look(): void {
     const { clock, timers, waitMs, windowBytes, windowMs } = this.parts;
@@ -106,7 +113,9 @@ export class Shipper {
     this.timer?.cancel();
     this.timer = null;
     while (this.waiting.size > 0) {
-      const [offer, sinceMs] = this.waiting.entries().next().value!;
+      const [oldest] = this.waiting;
+      assert(oldest !== undefined, "a partition waits");
+      const [offer, sinceMs] = oldest;
       const isFree = this.uploadCount < uploadsMax;
       if (nowMs >= sinceMs + waitMs || this.isBypassed) {
         this.waiting.delete(offer);
@@ -149,6 +158,7 @@ export class Shipper {
       cargo.map(({ nextOffset }) => ({ leaderEpoch, range: ranges.take(nextOffset, null) })),
     );
     this.uploadCount++;
+    assert(this.uploadCount <= uploadsMax, "too many uploads run");
     const places = await ship(
       this.parts,
       this.uploads,
@@ -156,6 +166,7 @@ export class Shipper {
       sinceMs + waitMs,
     );
     this.uploadCount--;
+    assert(places === null || places.length === taken.length, "each range has one place in the object");
     for (const [at, { leaderEpoch, range }] of taken.entries())
       range.outcome = places === null ? "direct" : { ...places[at]!, leaderEpoch };
     const untilMs = clock.monotonicMs() + keepMs / 2;

@@ -24,7 +24,7 @@ export class Uploads {
   /** Resolves with the object's name, or with null at the deadline. `bytes` may be reused then. */
   async put(bytes: Buffer, deadlineMs: number): Promise<string | null> {
     const { clock, closing, counts, logger, timers } = this.parts;
-    for (; !closing.signal.aborted; await sleep(timers, retryMs, closing.signal)) {
+    while (!closing.signal.aborted) {
       const beganMs = clock.monotonicMs();
       try {
         const object = await this.race(bytes, deadlineMs - beganMs);
@@ -38,6 +38,7 @@ export class Uploads {
         if (!closing.signal.aborted) this.onFailure(error, isSilent);
         if (Number.isFinite(deadlineMs)) break;
       }
+      await sleep(timers, retryMs, closing.signal);
     }
     return null;
   }
@@ -59,12 +60,16 @@ export class Uploads {
   private race(bytes: Buffer, leftMs: number): Promise<string> {
     const { closing, storage, timers, waitMs, windowMs } = this.parts;
     const { slowMs } = this.health;
-    const [stop, handles] = [new AbortController(), [] as TimerHandle[]];
+    const stop = new AbortController();
+    const handles: TimerHandle[] = [];
     return new Promise<string>((resolve, reject) => {
       let running = 0;
       const begin = (): void => {
         running++;
-        this.attempt(bytes, stop.signal).then(resolve, (error: unknown) => --running === 0 && reject(error));
+        this.attempt(bytes, stop.signal).then(resolve, (error: unknown) => {
+          running--;
+          if (running === 0) reject(error);
+        });
       };
       handles.push({ cancel: onAbort(closing.signal, () => reject(closing.signal.reason)) });
       if (slowMs !== null && !this.health.isFailing) handles.push(timers.after(Math.max(slowMs, windowMs), begin));
