@@ -1,5 +1,6 @@
 // Keeps new replicas away from a broker's log directories, or lets them in again (`cordoned.log.dirs`, KIP-1066).
 import type { Admin, ConfigChange } from "@blumfeld/client";
+import { assert } from "@blumfeld/core/base";
 
 const name = "cordoned.log.dirs";
 /** The level of metadata.version 4.3-IV0. */
@@ -16,10 +17,14 @@ export async function setCordon(
   const { features } = await admin.describeFeatures();
   if (!features.some((one) => one.name === "metadata.version" && one.finalized >= cordonLevelMin)) return false;
   const directories = await admin.describeLogDirs([brokerId], { topics: [] });
+  // Without the broker's response the other directories' cordons are unknown, and the new list would lift them.
+  const failure = directories.find((one) => one.path === "")?.error ?? null;
+  if (path !== null && failure !== null) throw failure;
   const paths = directories.filter((one) => (path === null || one.path === path ? isOn : one.isCordoned));
   const value = path === null ? "*" : paths.map((one) => one.path).join();
   const change: ConfigChange = paths.length === 0 ? { name, operation: "delete" } : { name, operation: "set", value };
   const [altered] = await admin.alterConfigs([{ type: "broker", name: String(brokerId), changes: [change] }], options);
-  if (altered!.error !== null) throw altered!.error;
+  assert(altered !== undefined, "the alteration has a result");
+  if (altered.error !== null) throw altered.error;
   return true;
 }
