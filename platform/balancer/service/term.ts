@@ -41,6 +41,8 @@ export class Term {
   /** The brokers and the operator's wishes for which `#waiting` was planned. */
   #premises = "";
   #settled: Standing | null = null;
+  /** A failed move is forgotten after the picture is marked, so only the next plan stops avoiding its target. */
+  #hadFewerRestraints = false;
   #wishCount = -1;
   #planAtMs = 0;
   #skipsLeft = 0;
@@ -59,8 +61,10 @@ export class Term {
     const { wishCount } = state;
     const isDue = clock.monotonicMs() >= this.#planAtMs || wishCount !== this.#wishCount;
     if (isDue) {
-      const maySkip = this.#skipsLeft-- > 0 && wishCount === this.#wishCount;
-      if (!maySkip || !(await this.#observer.hasSameBrokers())) await this.#plan(tuning);
+      const maySkip = this.#skipsLeft > 0 && wishCount === this.#wishCount;
+      this.#skipsLeft--;
+      const isSkipped = maySkip && (await this.#observer.hasSameBrokers());
+      if (!isSkipped) await this.#plan(tuning);
       this.#wishCount = wishCount;
       this.#planAtMs = clock.monotonicMs() + tuning.intervalMs;
     }
@@ -89,7 +93,9 @@ export class Term {
     const open = picture.brokers.map(({ directories, nodeId }) => [nodeId, directories.map((one) => one.isCordoned)]);
     const premises = JSON.stringify([wishCount, open]);
     if (premises !== this.#premises || !isActing(tuning.mode)) this.#waiting = [];
-    if (premises !== this.#premises || restraints() < restraintCount) this.#settled = null;
+    const hasFewerRestraints = restraints() < restraintCount;
+    if (premises !== this.#premises || hasFewerRestraints || this.#hadFewerRestraints) this.#settled = null;
+    this.#hadFewerRestraints = hasFewerRestraints;
     this.#premises = premises;
     this.#obstacles = [];
     if (tuning.mode !== "off") this.#choose(picture, tuning);
