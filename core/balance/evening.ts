@@ -2,6 +2,7 @@
 //
 // It begins when a broker is outside the tolerance, and continues until all are within half of it. The moves are kept
 // only if together they gain more than chance could take back. Both keep a cluster from moving back and forth.
+import { assert } from "../base/index.ts";
 import { amount, type Broker, type Cause, type Layout, type Placed } from "./layout.ts";
 import { leaderMeasures, type Measure, replicaMeasures, Scale } from "./measures.ts";
 
@@ -58,8 +59,13 @@ export class Evening {
       this.level();
       return hasGained();
     };
-    if (layout.tentatively(directly)) return true;
-    return scale.index === amount.size && layout.tentatively(() => this.exchange() && hasGained());
+    const byExchange = (): boolean => {
+      const keepsLoad = this.exchange();
+      return keepsLoad && hasGained();
+    };
+    const isKept = layout.tentatively(directly);
+    if (isKept || scale.index !== amount.size) return isKept;
+    return layout.tentatively(byExchange);
   }
 
   /**
@@ -87,12 +93,15 @@ export class Evening {
     for (let isChanged = true; isChanged; ) {
       isChanged = false;
       for (const target of ranked()) {
+        const tried = exhausted.get(target);
+        assert(tried !== undefined, "a target is a broker that takes replicas");
         for (const source of ranked().reverse()) {
           if (!this.isUneven(source, target)) break;
-          if (exhausted.get(target)!.has(source) || !this.mayCrossRacks(source, target)) continue;
+          if (tried.has(source) || !this.mayCrossRacks(source, target)) continue;
           const reason = `${name}: broker ${source.nodeId} has ${percents.get(source)} % of the mean, broker ${target.nodeId} has ${percents.get(target)} %`;
-          if (this.transfer(source, target, { rule, reason })) isChanged = true;
-          else exhausted.get(target)!.add(source);
+          const hasMoved = this.transfer(source, target, { rule, reason });
+          if (hasMoved) isChanged = true;
+          else tried.add(source);
         }
       }
     }
@@ -107,14 +116,17 @@ export class Evening {
   }
 
   private isUneven(source: Broker, target: Broker): boolean {
-    const [high, low, goal] = [this.scale.excess(source), this.scale.excess(target), this.scale.tolerance / 2];
+    const high = this.scale.excess(source);
+    const low = this.scale.excess(target);
+    const goal = this.scale.tolerance / 2;
     return high - low > goal && (high > goal || low < -goal);
   }
 
   /** Moves the best partitions from one broker to the other, until one of the two has its share. */
   private transfer(source: Broker, target: Broker, cause: Cause): boolean {
     const { layout, scale } = this;
-    const [high, low] = [scale.excess(source), scale.excess(target)];
+    const high = scale.excess(source);
+    const low = scale.excess(target);
     const wanted = high > 0 && low < 0 ? Math.min(high, -low) + scale.tolerance / 4 : Number.POSITIVE_INFINITY;
     let left = Math.min(wanted, (high - low) / 2);
     let isChanged = false;
@@ -149,8 +161,9 @@ export class Evening {
       found.push({ one, score: this.copiedTo.get(one) === source ? 2 * score : score });
     }
     if (found.length === 0) return [];
-    const byScore = () => found.sort((a, b) => b.score - a.score || a.one.index - b.one.index);
-    const [atSource, atTarget] = [this.topicCounts(source), this.topicCounts(target)];
+    const byScore = () => found.toSorted((a, b) => b.score - a.score || a.one.index - b.one.index);
+    const atSource = this.topicCounts(source);
+    const atTarget = this.topicCounts(target);
     for (const candidate of byScore()) {
       const { topic } = candidate.one.picture;
       candidate.score *= 1 + topicWeight * (atSource.get(topic)! - (atTarget.get(topic) ?? 0));

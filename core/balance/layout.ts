@@ -1,4 +1,5 @@
 // The planner's working copy of a cluster: where each replica is, and what that adds up to on each broker and volume.
+import { assert } from "../base/index.ts";
 import type {
   BrokerFigures,
   BrokerPicture,
@@ -103,7 +104,10 @@ export class Layout {
   }
 
   move(one: Placed, at: number, broker: Broker, directory: Directory | null, cause: Cause | null): void {
-    const [oldBroker, oldDirectory] = [one.brokers[at]!, one.directories[at]!];
+    const oldBroker = one.brokers[at];
+    const oldDirectory = one.directories[at];
+    assert(oldBroker !== undefined && oldDirectory !== undefined, "the replica that moves exists");
+    assert(broker === oldBroker || !broker.held.has(one), "a broker has at most one replica of a partition");
     this.remember(one, cause, () => this.move(one, at, oldBroker, oldDirectory, null));
     this.count(one, -1);
     oldBroker.held.delete(one);
@@ -125,11 +129,12 @@ export class Layout {
 
   /** Keeps the changes that `attempt` makes if it returns true, and takes them back otherwise. */
   tentatively(attempt: () => boolean): boolean {
+    assert(this.undo === null, "attempts are not nested");
     const undo: (() => void)[] = [];
     this.undo = undo;
     const isKept = attempt();
     this.undo = null;
-    if (!isKept) for (const step of undo.reverse()) step();
+    if (!isKept) for (const step of undo.toReversed()) step();
     return isKept;
   }
 

@@ -1,4 +1,5 @@
 // From a picture of a cluster to the moves that make it safe and even. The same picture gives the same plan.
+import { assert } from "../base/index.ts";
 import { Evening, mayLead } from "./evening.ts";
 import { fill } from "./filling.ts";
 import { amount, Layout, laggardOf, type Placed } from "./layout.ts";
@@ -139,6 +140,7 @@ function cordons({ brokers, takers }: Layout): Obstacle[] {
 
 function moveOf({ brokers, cause, directories, picture }: Placed): Move {
   const { partition, paths, replicas: from, sizeBytes, topic } = picture;
+  assert(cause !== null, "a partition that moves has a cause");
   const copies = brokers
     .map((broker, at) => ({ broker, path: directories[at]?.picture.path, was: from.indexOf(broker.nodeId) }))
     .filter(({ path, was }) => was < 0 || (path !== undefined && paths[was] != null && path !== paths[was]));
@@ -149,8 +151,11 @@ function moveOf({ brokers, cause, directories, picture }: Placed): Move {
     replicas: brokers.map(({ nodeId }) => nodeId),
     directories: copies
       .filter(({ broker }) => broker.directories.length > 1)
-      .map(({ broker, path }) => ({ brokerId: broker.nodeId, path: path! })),
+      .map(({ broker, path }) => {
+        assert(path !== undefined, "a new copy has a directory");
+        return { brokerId: broker.nodeId, path };
+      }),
     bytes: sizeBytes * copies.length,
-    ...cause!,
+    ...cause,
   };
 }

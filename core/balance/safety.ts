@@ -1,6 +1,6 @@
 // The rules that keep data safe: replicas exist, they are apart, drained brokers and directories are empty, and no
 // volume is nearly full.
-import { groupBy } from "../base/index.ts";
+import { assert, groupBy } from "../base/index.ts";
 import {
   type Broker,
   type Cause,
@@ -52,13 +52,15 @@ export class Safety {
     const displaced = partitions.filter(
       (one) => one.picture.freedom !== "moving" && one.brokers.some((_, at) => this.causeToLeave(one, at) !== null),
     );
-    for (const one of displaced.sort(this.largestFirst)) this.layout.tentatively(() => this.evacuate(one));
+    displaced.sort(this.largestFirst);
+    for (const one of displaced) this.layout.tentatively(() => this.evacuate(one));
     this.spread();
     for (const broker of brokers) for (const directory of broker.directories) this.relieve(broker, directory);
   }
 
   private isDead({ picture }: Broker): boolean {
-    return picture!.fencedMs !== null && picture!.fencedMs >= this.layout.options.brokerDownMs;
+    assert(picture !== null, "an unregistered broker is leaving anyway");
+    return picture.fencedMs !== null && picture.fencedMs >= this.layout.options.brokerDownMs;
   }
 
   /** Describes an outage that is too large to repair without an operator: copying would fill the other brokers. */
@@ -120,11 +122,17 @@ export class Safety {
 
   private spread(): void {
     const staying = this.layout.brokers.filter(({ isLeaving }) => !isLeaving);
-    const [rackCount, hostCount] = [countOf(staying, "rack"), countOf(staying, "host")];
+    const rackCount = countOf(staying, "rack");
+    const hostCount = countOf(staying, "host");
     const isCrowded = ({ brokers }: Placed): boolean =>
       countOf(brokers, "rack") < Math.min(brokers.length, rackCount) ||
       countOf(brokers, "host") < Math.min(brokers.length, hostCount);
-    for (const one of this.layout.partitions) while (isCrowded(one) && isMovable(one) && this.separate(one));
+    for (const one of this.layout.partitions) {
+      while (isCrowded(one) && isMovable(one)) {
+        const hasMoved = this.separate(one);
+        if (!hasMoved) break;
+      }
+    }
   }
 
   /** Moves the replica that gains the most distance from the others; a follower if that is as good. */
@@ -138,7 +146,8 @@ export class Safety {
       const further = this.others(one).filter((other) => layout.distance(one, at, other) > distance);
       const target = this.target(one, at, further, diskPercentLimit);
       if (target === null || target.distance - distance <= (best?.gain ?? 0)) continue;
-      const { host, rack } = broker.picture!;
+      assert(broker.picture !== null, "only partitions on registered brokers are spread");
+      const { host, rack } = broker.picture;
       const shared = distance < 2 && target.distance >= 2 ? `in rack ${rack ?? "(none)"}` : `on host ${host}`;
       best = { at, target, gain: target.distance - distance, shared };
     }
@@ -156,8 +165,9 @@ export class Safety {
     const goal = diskPercentMax - diskPercentMargin;
     const reason = `${directory.picture.path} of broker ${broker.nodeId} is ${Math.ceil(percentUsed(volume))} % full`;
     const here = [...broker.held].filter((one) => one.directories.includes(directory) && isMovable(one));
+    here.sort(this.largestFirst);
     for (const isNear of [true, false]) {
-      for (const one of here.sort(this.largestFirst)) {
+      for (const one of here) {
         const at = one.directories.indexOf(directory);
         if (at < 0 || one.picture.sizeBytes === 0 || percentUsed(volume) <= goal) continue;
         const distance = layout.distance(one, at, broker);

@@ -7,7 +7,7 @@ import {
   type ReassignmentOptions,
 } from "@blumfeld/client";
 import { addedBy, type Move, type MoveState, type PartitionName, partitionName } from "@blumfeld/core/balance";
-import { groupBy, groupByTopic } from "@blumfeld/core/base";
+import { assert, groupBy, groupByTopic } from "@blumfeld/core/base";
 
 /** For calls that every broker gets, so that one that has just died delays the others' results no longer than this. */
 export const brokerCall = { timeoutMs: 5_000 };
@@ -66,8 +66,10 @@ export class Reassignments {
         .filter(({ brokerId }) => move.from.includes(brokerId))
         .map(({ brokerId, path }) => own.find((copy) => copy.brokerId === brokerId && copy.path === path));
       const written = [...within, ...own.filter(({ brokerId }) => addedBy(move).includes(brokerId))];
+      const partitions = topics.get(move.topic);
+      assert(partitions !== undefined, "each topic that was asked for is described");
       return {
-        partition: topics.get(move.topic)![move.partition] ?? null,
+        partition: partitions[move.partition] ?? null,
         reassignedTo: reassignment === undefined ? null : targetOf(reassignment),
         directories: within.some((copy) => copy?.isFuture)
           ? "copying"

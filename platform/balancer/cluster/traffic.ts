@@ -1,6 +1,7 @@
 // Measures the bytes per second into and out of partitions, from their sizes, their end offsets and the groups' offsets.
 import { type Admin, KafkaError } from "@blumfeld/client";
 import { type PartitionName, PartitionRates, partitionName } from "@blumfeld/core/balance";
+import { assert } from "@blumfeld/core/base";
 import { brokerCall } from "./reassignments.ts";
 
 export interface Measured extends PartitionName {
@@ -31,6 +32,7 @@ export class Traffic {
     );
     const asked = changed.map(({ partition, topic }) => ({ topic, partition, spec: "latest" as const }));
     const found = asked.length === 0 ? [] : await this.#admin.findOffsets(asked, brokerCall);
+    assert(found.length === changed.length, "each partition that was asked for has a result");
     const ends = new Map(changed.map((one, at) => [one, found[at]!.offset]));
     const read = await this.#recordsRead();
     this.#rates = new Map();
@@ -45,8 +47,9 @@ export class Traffic {
         else rates.add(sample, windowMs);
       }
       if (rates === undefined) continue;
-      if (!this.#rates.has(topicId)) this.#rates.set(topicId, []);
-      this.#rates.get(topicId)![partition] = rates;
+      const ofTopic = this.#rates.get(topicId) ?? [];
+      ofTopic[partition] = rates;
+      this.#rates.set(topicId, ofTopic);
       one.bytesInPerSecond = rates.bytesInPerSecond;
       one.bytesOutPerSecond = rates.bytesOutPerSecond;
     }

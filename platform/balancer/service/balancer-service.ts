@@ -23,7 +23,8 @@ async function start(context: ServiceContext<typeof balancerSettings>): Promise<
   const { clock, cluster, fail, logger, meter, random, settings, timers } = context;
   const moves = (outcome: string) =>
     meter.counter("blumfeld_balancer_moves_total", "Moves that this instance has ended.", { outcome });
-  const [done, givenUp] = [moves("done"), moves("given_up")];
+  const done = moves("done");
+  const givenUp = moves("given_up");
   const copied = meter.counter("blumfeld_balancer_copied_bytes_total", "Bytes of the completed moves.");
   const balancer = new Balancer({
     client: cluster,

@@ -13,6 +13,7 @@ import {
   type Verdict,
   verdictOn,
 } from "@blumfeld/core/balance";
+import { assert } from "@blumfeld/core/base";
 import { Reassignments, Throttles } from "../cluster/index.ts";
 import {
   finishedCountMax,
@@ -116,6 +117,7 @@ export class Mover {
     const { running } = this;
     const { signal } = this.#parts;
     const states = await this.#reassignments.states(running);
+    assert(states.length === running.length, "each move has a state");
     const ended = running
       .map((move, at) => ({ move, verdict: this.#verdictOn(move, states[at]!, tuning) }))
       .filter(({ verdict }) => verdict.kind !== "running");
@@ -191,7 +193,9 @@ export class Mover {
   async #unchanged<One extends Move>(moves: readonly One[]): Promise<One[]> {
     const states = await this.#reassignments.states(moves);
     return moves.filter(({ from }, at) => {
-      const { partition, reassignedTo } = states[at]!;
+      const state = states[at];
+      assert(state !== undefined, "each move has a state");
+      const { partition, reassignedTo } = state;
       return reassignedTo === null && partition !== null && isSameList(partition.replicas, from);
     });
   }

@@ -10,7 +10,7 @@ export class Rests {
   readonly #mover: Mover;
   #last: ClusterPicture | null = null;
   /** When the last two pictures were taken. Only a move that has ended since explains a change. */
-  #takenAtMs = [0, 0];
+  #takenAtMs: readonly [earlier: number, last: number] = [0, 0];
 
   constructor(parts: TermParts, mover: Mover) {
     this.#parts = parts;
@@ -38,7 +38,7 @@ export class Rests {
     }
     await write(records);
     this.#last = picture;
-    this.#takenAtMs = [this.#takenAtMs[1]!, clock.monotonicMs()];
+    this.#takenAtMs = [this.#takenAtMs[1], clock.monotonicMs()];
     if (state.rest.size + state.move.size + this.#mover.recent.size === 0) return picture;
     return { brokers: picture.brokers, partitions: picture.partitions.map((one) => this.#marked(one)) };
   }
@@ -47,7 +47,7 @@ export class Rests {
     const name = partitionName(one);
     if (this.#parts.state.move.has(name)) return true;
     const recent = this.#mover.recent.get(name);
-    if (recent === undefined || recent.atMs < this.#takenAtMs[0]!) return false;
+    if (recent === undefined || recent.atMs < this.#takenAtMs[0]) return false;
     const { from, replicas } = recent.move;
     // A broker whose metadata is behind still lists the old and the new replicas together.
     const during = [...new Set([...replicas, ...from])];

@@ -1,5 +1,6 @@
 // Reads the balancer's topic once, with the permissions of whoever asks.
 import type { Admin, LogBatch } from "@blumfeld/client";
+import { assert } from "@blumfeld/core/base";
 import { type Tuning, tuningOf } from "./settings.ts";
 import { BalancerState, balancerGroup, balancerTopic } from "./state.ts";
 
@@ -13,6 +14,7 @@ export interface StoredBalancer {
 }
 
 const where = { topic: balancerTopic, partition: 0 };
+const retriesMax = 3;
 
 export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
   const state = new BalancerState();
@@ -21,18 +23,19 @@ export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
     const tuning = tuningOf({ ...state.status.get("now")?.settings, ...Object.fromEntries(state.setting) });
     return { presence, state, tuning, damagedCount };
   };
-  const { error, partitions } = (await admin.describeTopics([balancerTopic]))[0]!;
+  const { error, partitions } = first(await admin.describeTopics([balancerTopic]));
   if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return stored("absent");
   if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
   if (error !== null) throw error;
   // Commands must still be able to repair a cluster that has lost this topic's brokers.
-  if (partitions[0]!.leader < 0) return stored("stopped");
-  let offset = (await admin.listOffsets([{ ...where, spec: "earliest" }]))[0]!.offset;
+  if (first(partitions).leader < 0) return stored("stopped");
+  let offset = first(await admin.listOffsets([{ ...where, spec: "earliest" }])).offset;
   for (let retries = 0; ; ) {
-    const part = (await admin.readLogs([{ ...where, offset }]))[0]!;
+    const part = first(await admin.readLogs([{ ...where, offset }]));
     if (part.error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
     if (part.error !== null) {
-      if (!part.error.retriable || retries++ === 3) throw part.error;
+      if (!part.error.retriable || retries === retriesMax) throw part.error;
+      retries++;
       // This waits until the partition has a leader again.
       await admin.listOffsets([{ ...where, spec: "latest" }]);
       continue;
@@ -41,9 +44,14 @@ export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
     if (part.nextOffset <= offset || part.nextOffset >= part.highWatermark) break;
     offset = part.nextOffset;
   }
-  const group = (await admin.describeGroups([balancerGroup]))[0]!;
+  const group = first(await admin.describeGroups([balancerGroup]));
   if (group.error?.code === "GROUP_AUTHORIZATION_FAILED") return stored("hidden");
   return stored(group.members.length > 0 ? "running" : "stopped");
+}
+
+function first<Result>([result]: readonly Result[]): Result {
+  assert(result !== undefined, "what was asked for has a result");
+  return result;
 }
 
 /** Returns the number of invalid records. */
