@@ -49,6 +49,34 @@ test.each<[string, Partial<MoveState & MoveSurroundings>, string]>([
   expect(verdictOn(move, { ...state, ...change }, { ...around, ...change }).kind).toBe(kind);
 });
 
+const back = new Set([1, 2, 3]);
+const arrived = { replicas: [1, 3], isr: [1, 3] };
+const gone = { reassignedTo: null, unseenMs: 5_000 };
+
+test.each<[string, Partial<Omit<Move, "partition" | "directories"> & MoveState & MoveSurroundings>, RegExp]>([
+  ["the controller lists the replicas in another order", { reassignedTo: [3, 1] }, /^running/],
+  ["the move names its replicas in descending order", { replicas: [3, 1] }, /^running/],
+  ["an operator has dropped a replica", { reassignedTo: [1] }, /^overtaken/],
+  ["a directory is still copied", { ...gone, partition: arrived, directories: "copying" }, /^running/],
+  ["a directory was not reached", { ...gone, partition: arrived, directories: "absent" }, /^vanished.*cancelled/],
+  ["the leader is another", { ...gone, partition: { replicas: [3, 1], isr: [1, 3] } }, /^vanished/],
+  ["the topic is gone", { ...gone, partition: null }, /^vanished: the topic was deleted/],
+  ["the topic is not described yet", { partition: null, withdrawal: "off" }, /^running/],
+  ["it is withdrawn", { withdrawal: "off" }, /^cancelled: off/],
+  ["it has stalled for nearly ten minutes", { stalledMs: 599_999 }, /^running/],
+  ["it has stalled", { stalledMs: 600_000 }, /^failed: broker 3 has copied nothing for 10 minutes/],
+  ["its source was never down", { activeBrokers: back, downBrokers: [] }, /^running/],
+  ["it drains a broker that is back", { activeBrokers: back, rule: "drain" }, /^running/],
+  ["one of two dead brokers is back", { activeBrokers: back, from: [1, 2, 4], downBrokers: [2, 4] }, /^running/],
+])("the verdict and its reason if %s", (_, change, expected) => {
+  const verdict = verdictOn(
+    { ...move, ...change, partition: 0, directories: [] },
+    { ...state, ...change },
+    { ...around, ...change },
+  );
+  expect(Object.values(verdict).join(": ")).toMatch(expected);
+});
+
 test("a broker without a free place holds up only its own moves", () => {
   const other = { ...move, from: [4, 2], replicas: [4, 5] };
   expect(movesToStart([move, move, other], [move], 2)).toEqual([move, other]);

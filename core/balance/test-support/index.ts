@@ -15,6 +15,11 @@ export function directory(more: Partial<DirectoryPicture> = {}): DirectoryPictur
   return { path: "/a", totalBytes: null, usableBytes: null, isCordoned: false, isDraining: false, ...more };
 }
 
+/** A directory on a volume of 100 GB. */
+export function disk(percentFull: number, path = "/a"): DirectoryPicture {
+  return directory({ path, totalBytes: 100 * gigabyte, usableBytes: (100 - percentFull) * gigabyte });
+}
+
 export function broker(nodeId: number, more: Partial<BrokerPicture> = {}): BrokerPicture {
   const directories = more.fencedMs == null ? [directory()] : [];
   return {
