@@ -62,6 +62,12 @@ describe("the stored state", () => {
     expectState(call().stateOf(rowsOf(value)), registersOf([value]));
   });
 
+  it("puts the register 0 before the others", () => {
+    const values = [1, 30_425];
+    expect(placeOf(values[1]!).register).toBe(0);
+    expectState(call().stateOf(rowsOf(...values)), registersOf(values));
+  });
+
   it("is packed as soon as the list would be as long", () => {
     const before = filled(denseLength - 2, [1, 7, 19]);
     const values = range(0, 20).filter((value) => before[placeOf(value).register] === 0);

@@ -44,6 +44,11 @@ it("keeps the other columns of the greatest rows, and of equal rows the earlier"
   call.expectAdds(rows, model);
 });
 
+it("keeps rows with other columns even if they are equal", () => {
+  const row = [Uint8Array.of(1), Uint8Array.of(2)];
+  expect(new AggregateCall("TOPK(x, y, 2)", "BYTES").resultOf([row, row])).toEqual([row, row]);
+});
+
 it.each([
   ["MAX(x)", "BOOLEAN"],
   ["MIN(x)", "ARRAY<INT>"],

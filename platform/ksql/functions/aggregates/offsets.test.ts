@@ -44,6 +44,18 @@ describe("the stored sequence number", () => {
     expect(call.stateOf(rowsOf("b"))).toEqual([12_001, "b"]);
   });
 
+  it("is not used up by a value that is not kept", () => {
+    const call = new AggregateCall("EARLIEST_BY_OFFSET(x, 1)", "STRING");
+    expect(call.stateOf(rowsOf("a", "b"))).toEqual([[1, "a"]]);
+    expect(call.stateOf(rowsOf("c"))).toEqual([[2, "c"]]);
+  });
+
+  it("gives the earliest and the latest different values if two servers have used the same one", () => {
+    const merged = (which: string) => new AggregateCall(`${which}_BY_OFFSET(x)`, "INT").fn.merge([5, 1], [5, 2]);
+    expect(merged("EARLIEST")).toEqual([5, 2]);
+    expect(merged("LATEST")).toEqual([5, 1]);
+  });
+
   it("exceeds that of the group if the clock is behind", () => {
     expect(new AggregateCall("LATEST_BY_OFFSET(x)", "INT").stateOf(rowsOf(2), [500, 1])).toEqual([501, 2]);
     const stored = [

@@ -38,6 +38,7 @@ describe("the results of a group", () => {
       '2 [4,-1,"x",[{"sort_col":5,"col0":"x"}]] @20',
     ],
     ["a, SUM(*), MIN(*) FROM l GROUP BY a", "2 [30,10] @20"],
+    ["'2', MAX(a) IN ('2') FROM l GROUP BY '2'", '"2" [true] @20'],
     ["7, COUNT(*) + 7 FROM l GROUP BY 7", "7 [9] @20"],
   ])("of SELECT %s", async (rest, expected) => {
     await using query = await PlannedQuery.of([stream("l")], `SELECT ${rest}`);

@@ -43,7 +43,7 @@ describe("a join is refused", () => {
     ["s1 JOIN t1 ON 1 = t1.k", "but 1 uses none"],
     ["s1 JOIN t1 ON s1.k + t1.a = t1.k", "uses S1 and T1"],
     ["s1 JOIN t1 ON t1.k = s1.s", "S1.S is STRING, and T1.K is INTEGER"],
-    ["maps JOIN s1 WITHIN 1 DAY ON maps.m = MAP('a' := s1.a)", "A key cannot contain a MAP"],
+    ["maps JOIN s1 WITHIN 1 DAY ON maps.m = MAP('a' := s1.a)", "The key MAPS.M has the type MAP"],
     ["w1 JOIN s1 WITHIN 1 DAY ON w1.k = s1.k", "W1 have time windows, and those of S1 have no windows"],
     ["sessions JOIN w1 WITHIN 1 DAY ON w1.k = sessions.k", "SESSIONS have sessions, and those of W1 have time windows"],
     ["w1 JOIN w2 WITHIN 1 DAY ON w1.a = w2.k", "only by their keys"],

@@ -21,6 +21,7 @@ describe("an aggregate over a stream", () => {
     await using query = await PlannedQuery.of([stream("l")], "SELECT k, COUNT(*), COUNT(a), SUM(a) FROM l GROUP BY k");
     expect(await query.send(...inputs)).toEqual(["1 [1,1,1] @1", "1 [2,1,1] @4", "2 [1,1,5] @5"]);
     expect(query.repartitions).toEqual([]);
+    expect(query.processorCount("MAPVALUES")).toBe(0);
     expect(query.plan.table).toMatchObject({ store: "Aggregate-Aggregate-Materialize", isPartitionedByHash: false });
   });
 
@@ -109,6 +110,7 @@ describe("windows", () => {
     await using query = await PlannedQuery.of([stream("l")], `${select} GROUP BY s`);
     const results = await query.send(...[19, 20, 10].map((time): Input => ["l", null, { s: "x" }, time]));
     expect(results).toEqual(['"x" 10..20 [20,1,10] @19', '"x" 20..30 [30,1,20] @20', '"x" 10..20 [20,2,10] @19']);
+    expect(query.engine.catalog.sources.get("OUT")!.window).toEqual({ type: "TUMBLING", sizeMs: 10 });
     expect(query.steps[0]).toBe("> [ AGGREGATE ] COUNT(1) BY L.S IN TUMBLING WINDOWS");
   });
 

@@ -209,6 +209,13 @@ describe("a join of tables", () => {
     expect(query.written("RightSourceKeyed-SelectKey-repartition")).toEqual(['"x" {"R_A":5}']);
   });
 
+  it("follows the changes of three", async () => {
+    const select = "SELECT l.k, r.s, x.s FROM l JOIN r ON l.k = r.k LEFT JOIN x ON r.k = x.k";
+    await using query = await PlannedQuery.of([...tables, table("x")], select);
+    const results = await query.send(...inputs.slice(0, 2), ["x", 1, { s: "c" }, 3], ["r", 1, null, 4]);
+    expect(results).toEqual(['1 ["b",null] @2', '1 ["b","c"] @3', "1 deleted @4"]);
+  });
+
   it("stores the columns that it uses, under ksqlDB's names", async () => {
     await using query = await PlannedQuery.of(tables, "SELECT l.k, l.a, r.s FROM l JOIN r ON l.k = r.k");
     await query.send(["l", 1, { a: 2, s: "x" }], ["r", 1, { a: 3, s: "y" }]);
@@ -227,6 +234,19 @@ describe("a join of tables", () => {
 });
 
 describe("the key ROWKEY", () => {
+  it("costs a step only where it exists", async () => {
+    const from = "JOIN r WITHIN 1 DAY ON l.k = r.k";
+    await using inner = await PlannedQuery.of(streams, `SELECT l.k, l.a FROM l ${from}`);
+    await using full = await PlannedQuery.of(streams, `SELECT ROWKEY, l.a FROM l FULL ${from}`);
+    expect(inner.processorCount("MAPVALUES")).toBe(full.processorCount("MAPVALUES") - 1);
+  });
+
+  it("can be grouped by and aggregated", async () => {
+    const select = "SELECT ROWKEY, SUM(ROWKEY) FROM l FULL JOIN r WITHIN 1 DAY ON l.a = r.a GROUP BY ROWKEY";
+    await using query = await PlannedQuery.of(streams, select);
+    expect(await query.send(["r", 1, { a: 6 }], ["l", 2, { a: 6 }])).toEqual(["6 [6] @0", "6 [12] @0"]);
+  });
+
   it("has the compared value of either side after a full join", async () => {
     const select = "SELECT ROWKEY, AS_VALUE(ROWKEY), l.a, r.a FROM l FULL JOIN r WITHIN 1 DAY ON l.a = r.a";
     await using query = await PlannedQuery.of(streams, select);
@@ -299,6 +319,13 @@ describe("the sides that pass through a repartition topic", () => {
     const rightKey = format === "" ? { a: 1, [second.slice(2)]: "x" } : "1|x";
     const results = await query.send(["l", format === "" ? values : "1,x", {}], ["r", rightKey, { k: 5 }]);
     expect(results).toEqual(['{"L_A":1,"L_S":"x"} [5] @0']);
+  });
+
+  it("have the names of the key columns of the side that stays", async () => {
+    const sources = [table("l", "", twoPrimaryKeys), table("r", "", "b INT PRIMARY KEY, t STRING PRIMARY KEY, n INT")];
+    await using query = await PlannedQuery.of(sources, "SELECT a, s, n FROM l JOIN r ON a = b AND s = t");
+    await query.send(["r", { b: 1, t: "x" }, { n: 5 }]);
+    expect(query.written(`${rightTable}-repartition`)).toEqual(['{"A":1,"S":"x"} {"R_N":5}']);
   });
 
   it("do not depend on the name of a single key column", async () => {

@@ -100,14 +100,15 @@ interface JoinPlan {
 
 /** `records` are those of the right source. The left side is such records too if this is the first join. */
 function joined(plan: JoinPlan, before: Relation, records: StreamRelation): Relation {
-  const { join, moves } = plan;
+  const { join } = plan;
   const key = commonKey(plan, before, records);
   const left = prepared(plan, "left", before, key);
   const right = prepared(plan, "right", records, key);
   const on = join.pairs.map((pair) => `${expressionText(pair.left)} = ${expressionText(pair.right)}`).join(" AND ");
   const shape: Shape = {
     slots: [...left.slots, ...right.slots],
-    key: join.sides === "foreignKey" || !moves.left ? left.key : key,
+    // A left side that has moved has the common key by now.
+    key: left.key,
     valueFormat: left.valueFormat,
     description: described(`[ JOIN ] ${join.kind} ON ${on}`, left, right),
   };

@@ -87,6 +87,11 @@ export class PlannedQuery {
     return [...new Set(String(this.topology.describe()).match(/[\w-]+(?=-repartition\b)/g))].sort();
   }
 
+  /** How many processors of this kind the topology has. */
+  processorCount(kind: string): number {
+    return String(this.topology.describe()).split(`Processor: KSTREAM-${kind}-`).length - 1;
+  }
+
   /** Returns the records that the inputs cause, each as `key [window] values @time` with the key and values in JSON. */
   async send(...inputs: readonly Input[]): Promise<string[]> {
     const { catalog, cluster, queries } = this.engine;

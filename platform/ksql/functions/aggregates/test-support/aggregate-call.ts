@@ -41,6 +41,9 @@ export class AggregateCall {
     expect(rounded(added)).toEqual(rounded(cuts.map((cut) => model(rows.slice(0, cut)))));
     const merged = cuts.map((cut) => this.fn.merge(this.stateOf(rows.slice(0, cut)), this.stateOf(rows.slice(cut))));
     expect(rounded(merged.map(this.fn.result))).toEqual(rounded(cuts.map(() => model(rows))));
+    // Sessions begin with an empty state, and one that has only nulls stays empty.
+    const empty = this.fn.merge(this.fn.create(), this.fn.create());
+    expect(rounded(this.fn.result(this.fn.merge(empty, this.stateOf(rows))))).toEqual(rounded(model(rows)));
     // A merged state must also be good for further rows.
     const continued = merged.map((state) => this.fn.result(this.stateOf(rows, state)));
     expect(rounded(continued)).toEqual(rounded(cuts.map(() => model([...rows, ...rows]))));
