@@ -108,7 +108,6 @@ export {
   Consumer,
   type OffsetAndTimestamp,
   type PartitionLag,
-  type ReadOptions,
 } from "./consumer/consumer.ts";
 export {
   type AnyAssignor,
@@ -121,15 +120,22 @@ export {
   stickyAssignor,
 } from "./consumer/group/assignors.ts";
 export type { CommittedOffset, GroupMetadata } from "./consumer/group/group-offsets.ts";
-export type { RebalanceListener } from "./consumer/group/group-session.ts";
 export type { RebalanceEvent } from "./consumer/group/membership.ts";
+export type { RebalanceListener } from "./consumer/group/rebalancer.ts";
 export type { BrokerPattern, Subscription } from "./consumer/group/subscription.ts";
 export type { ConsumerInterceptor } from "./consumer/interceptors.ts";
 export { LogTruncatedError, type LogTruncation } from "./consumer/log-truncated.ts";
 export { BatchIterator, Message, MessageBatch, MessageOrigin, type PartitionProgress } from "./consumer/message.ts";
 export type { AutoOffsetReset, ConsumerOptions, IsolationLevel } from "./consumer/options.ts";
 export type { OffsetWithEpoch, PartitionOffset, StartAt } from "./consumer/partition-set.ts";
-export type { RunBatches, RunMessages, RunOptions } from "./consumer/run.ts";
+export type { ReadOptions } from "./consumer/reading.ts";
+export type {
+  RunBatches,
+  RunMessages,
+  RunOptions,
+  TransactionalRunOptions,
+  TransactionContext,
+} from "./consumer/run-options.ts";
 export { parseStartAt } from "./consumer/start-at.ts";
 export { Encryption, type EncryptionOptions, encryptionHeaders } from "./encryption/encryption.ts";
 export { type KeyProvider, keysFromEnvironment, keysFromFile } from "./encryption/key-provider.ts";

@@ -21,35 +21,32 @@ const consumer = new Consumer({
   bootstrapServers,
   groupId: `squarer-${run}`,
   autoOffsetReset: "earliest",
-  autoCommit: false,
   isolationLevel: "read_committed",
 });
 consumer.subscribe([numbers]);
 const producer = new Producer({ bootstrapServers, transactionalId: `squarer-${run}` });
 
-let done = 0;
+const stop = new AbortController();
+const seen = new Set<number>();
 let hasFailed = false;
-while (done < count) {
-  const messages = await consumer.poll(1000);
-  if (messages.length === 0) continue;
-  try {
-    await producer.transaction(async (tx) => {
-      for (const message of messages) {
-        const number = Number(message.valueText());
-        tx.send({ topic: squares, key: message.key, value: `${number * number}` });
-      }
-      await tx.sendOffsets(consumer.positions(), consumer.groupMetadata());
-      if (!hasFailed && done > 0) {
-        hasFailed = true;
-        throw new Error("something went wrong after everything was written");
-      }
-    });
-    done += messages.length;
-  } catch (error) {
+await consumer.run({
+  transaction: producer,
+  signal: stop.signal,
+  eachBatch: async (batch, { transaction }) => {
+    const inputs = Array.from(batch, (message) => Number(message.valueText()));
+    await transaction.send(inputs.map((number) => ({ topic: squares, key: `${number}`, value: `${number * number}` })));
+    if (!hasFailed) {
+      hasFailed = true;
+      throw new Error("something went wrong after everything was written");
+    }
+    for (const number of inputs) seen.add(number);
+    if (seen.size === count) stop.abort();
+  },
+  onError: (error) => {
     console.log(`aborted: ${(error as Error).message}`);
-    await consumer.seekToCommitted();
-  }
-}
+    return "retry";
+  },
+});
 await producer.close();
 await consumer.close();
 

@@ -1,6 +1,8 @@
 // How a program gets the result of a call, such as `send` or `commit`: a signal can end the wait, or a callback gets
 // the result instead of a promise. Neither stops the operation itself.
+
 import type { Logger } from "@blumfeld/core/base";
+import { callObserver } from "./callbacks.ts";
 import type { KafkaError } from "./errors.ts";
 
 /** How to stop waiting for a call. */
@@ -15,11 +17,7 @@ export type Callback<Result> = (error: KafkaError | null, result: Result | null)
 /** Calls back when `promise` has settled. The program need not await the promise then. If the callback throws, the error is logged and has no other effect. */
 export function callBack<Result>(promise: Promise<Result>, callback: Callback<Result>, logger: Logger): void {
   const notify = (error: KafkaError | null, result: Result | null): void => {
-    try {
-      callback(error, result);
-    } catch (thrown) {
-      logger.warn({ error: String(thrown) }, "a callback threw");
-    }
+    callObserver("a callback", logger, () => callback(error, result));
   };
   promise.then(
     (result) => notify(null, result),

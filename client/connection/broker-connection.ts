@@ -229,12 +229,15 @@ export class BrokerConnection {
   }
 
   async #authenticate(): Promise<void> {
-    const { authenticator, clock } = this.#context;
+    const { authenticator, clock, deadlines, options } = this.#context;
     if (authenticator === null) return;
-    const lifetimeMs = await authenticator({
+    const login: Promise<unknown> = authenticator({
       address: this.address,
       request: async (key, body) => (await this.#send(key, body, this.#versionFor(key, {}), {})).body,
     });
+    // The login may wait for the program's token function, which has no deadline of its own.
+    const late = (): Error => new Error(`the login has not ended within requestTimeoutMs=${options.requestTimeoutMs}`);
+    const lifetimeMs = (await deadlines.within(login, options.requestTimeoutMs, late)) as number | undefined;
     this.#renewAtMs = lifetimeMs ? clock.monotonicMs() + lifetimeMs * renewalShare : Number.POSITIVE_INFINITY;
   }
 
@@ -243,7 +246,8 @@ export class BrokerConnection {
     this.#renewal ??= this.#authenticate()
       .catch((error: unknown) => {
         this.close(`the repeated login failed: ${causeText(error)}`);
-        throw error;
+        // As at a new connection, a failure of the program's token function counts as one that may pass.
+        throw error instanceof KafkaError ? error : this.#disconnected();
       })
       .finally(() => {
         this.#renewal = null;

@@ -4,6 +4,7 @@
 // `position` is the next offset to hand out. `fetchOffset` is the next offset to fetch, ahead of `position` by the buffered records. Each seek raises
 // `generation`, and answers to fetches of an older generation are dropped.
 
+import type { Uuid } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { batchAt, type RecordBatchView, storedDamage, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 import type { ClientFacts } from "../base/client-facts.ts";
@@ -13,6 +14,7 @@ import { type AbortedTransaction, AbortedTransactions } from "../log/aborted-tra
 import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { EpochTrail } from "./epoch-trail.ts";
 import { type BatchIterator, type Message, MessageBatch, type PartitionProgress } from "./message.ts";
+import { OffsetTracker } from "./offset-tracker.ts";
 
 /** Where to continue. `beforeEnd`: this many offsets before the end of the log, but not before its beginning. */
 export type ResetTarget = "earliest" | "latest" | { readonly timestamp: number } | { readonly beforeEnd: number };
@@ -37,14 +39,11 @@ export class AssignedPartition {
   readonly key: string;
   /** The consumer that reads the partition. */
   readonly client: ClientFacts;
-  /** The next offset to hand out; -1 while it has to be looked up. */
-  position = -1;
+  readonly tracker = new OffsetTracker();
   fetchOffset = -1;
-  /**
-   * Every message below this offset counts as processed: the program has asked for the next message or, during `run`, the handlers are done. -1: the partition
-   * has not had a position yet.
-   */
-  consumed = -1;
+  /** The id of the topic from which the position stems; null until it is known. A topic that is created again has another. */
+  topicId: Uuid | null = null;
+  deletedTopicId: Uuid | null = null;
   /** Where reading starts: the beginning, the end or a time. This is set while the offset of that place still has to be looked up, and null afterwards. */
   reset: ResetTarget | null = null;
   isResetting = false;
@@ -61,8 +60,6 @@ export class AssignedPartition {
   isHeld = false;
   /** Whether the program no longer subscribes to the topic. The partition stays until the group has rebalanced. */
   isUnsubscribed = false;
-  /** Whether the partition is no longer assigned. Answers for it are then dropped. */
-  isRevoked = false;
   generation = 0;
   isFetching = false;
   notBeforeMs = 0;
@@ -97,6 +94,22 @@ export class AssignedPartition {
     this.client = client;
   }
 
+  /** The next offset to hand out; -1 while it has to be looked up. */
+  get position(): number {
+    return this.tracker.position;
+  }
+
+  /** Whether the partition is no longer assigned. Answers for it are then dropped. */
+  get isRevoked(): boolean {
+    return this.tracker.ownership === "revoked";
+  }
+
+  /** Whether the program may get the partition's messages now. */
+  get isReadable(): boolean {
+    const isStopped = this.isPaused || this.isHeld || this.isChecking || this.isUnsubscribed;
+    return !isStopped && this.tracker.ownership === "owned";
+  }
+
   get hasData(): boolean {
     return this.#batch !== null || this.#chunks.length > 0;
   }
@@ -108,9 +121,8 @@ export class AssignedPartition {
   seek(offset: number, leaderEpoch = -1, isLookedUp = false): number {
     const freed = this.#drop();
     this.epochs.begin(offset, leaderEpoch, isLookedUp);
-    this.position = offset;
+    this.tracker.moveTo(offset);
     this.fetchOffset = offset;
-    this.consumed = offset;
     this.reset = null;
     return freed;
   }
@@ -121,10 +133,8 @@ export class AssignedPartition {
    */
   truncate(offset: number, leaderEpoch: number): number {
     const freed = offset < this.position ? this.#drop() : this.#empty();
-    if (offset < this.position) {
-      this.position = offset;
-      this.consumed = offset;
-    }
+    // Messages below the truncation that are not done yet have to come again too.
+    if (offset < this.position) this.tracker.moveTo(Math.min(offset, this.tracker.committable));
     this.fetchOffset = this.position;
     this.epochs.cut(this.position, leaderEpoch);
     return freed;
@@ -134,7 +144,7 @@ export class AssignedPartition {
   requireReset(target: ResetTarget): number {
     const freed = this.#drop();
     this.epochs.begin(-1, -1);
-    this.position = -1;
+    this.tracker.moveTo(-1);
     this.fetchOffset = -1;
     this.reset = target;
     return freed;
@@ -144,7 +154,7 @@ export class AssignedPartition {
   restart(): number {
     const freed = this.#drop();
     this.epochs.begin(-1, -1);
-    this.position = -1;
+    this.tracker.moveTo(-1);
     this.fetchOffset = -1;
     this.reset = null;
     this.isStarting = true;
@@ -205,7 +215,7 @@ export class AssignedPartition {
       this.#iterator ??= batch[Symbol.iterator]();
       const message = this.#iterator.nextMessage();
       if (message !== null) {
-        this.position = message.offset + 1;
+        this.tracker.position = message.offset + 1;
         return message;
       }
       this.#closeBatch(batch.nextOffset);
@@ -229,7 +239,7 @@ export class AssignedPartition {
       if (view instanceof DecompressionProblem) throw this.#decompressionError(view, chunk);
       if (!this.#isWanted(view, chunk, options)) {
         chunk.at += size;
-        this.position = Math.max(this.position, view.nextOffset);
+        this.tracker.position = Math.max(this.position, view.nextOffset);
         continue;
       }
       const records = batchRecordsBytes(view, { outputBytesMax: options.decompressedBytesMax });
@@ -241,7 +251,7 @@ export class AssignedPartition {
   }
 
   #closeBatch(nextOffset: number): void {
-    this.position = Math.max(this.position, nextOffset);
+    this.tracker.position = Math.max(this.position, nextOffset);
     this.#batch = null;
     this.#iterator = null;
     const chunk = this.#chunks[0];

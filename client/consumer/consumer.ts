@@ -8,8 +8,8 @@
 //   worker.subscribe(["orders"]);
 //   for await (const message of worker) await handle(message);   // commits offsets every five seconds, and on close
 //
-// Use one loop at a time: if two loops read from one consumer, each gets only some of the messages. After a loop has ended, the consumer is still open, and the
-// next loop continues with the records that are already fetched. `close` ends running loops.
+// Use one loop at a time: if two loops read from one consumer, each gets only some of the messages. After a loop has
+// ended, the consumer is still open. `close` ends running loops.
 import { unlessAborted } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
@@ -19,12 +19,16 @@ import { type Callback, callBack, type WaitOptions } from "../base/waiting.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import type { TopicInfo } from "../connection/metadata.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
+import { TransactionError } from "../producer/transaction-error.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { ClientMetrics } from "../telemetry/client-metrics.ts";
 import { type TelemetryPush, telemetryOf } from "../telemetry/telemetry-push.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
 import type { CommittedOffset, GroupMetadata } from "./group/group-offsets.ts";
-import { GroupSession, type RebalanceListener } from "./group/group-session.ts";
+import { GroupSession } from "./group/group-session.ts";
+import { incompletePositions } from "./group/member-link.ts";
+import { pollIntervalMsDefault } from "./group/options.ts";
+import type { RebalanceListener } from "./group/rebalancer.ts";
 import type { Subscription } from "./group/subscription.ts";
 import { ConsumerInterceptors } from "./interceptors.ts";
 import type { Message, MessageBatch, PartitionProgress } from "./message.ts";
@@ -38,11 +42,12 @@ import {
   takeBatch,
   takeMessage,
 } from "./partition-set.ts";
-import { createReader, type Reader } from "./reader.ts";
-import { type RunMessages, Runner, type RunOptions } from "./run.ts";
+import { Reading, type ReadOptions } from "./reading.ts";
+import { Runner } from "./run.ts";
+import type { RunMessages, RunOptions, TransactionalRunOptions } from "./run-options.ts";
 import { RunRetries } from "./run-retries.ts";
+import { inTransactions } from "./run-transactions.ts";
 import { checkOffset, checkStartAt } from "./start-at.ts";
-import { TurnWatch } from "./turn-watch.ts";
 
 /** A partition to read, and where to start. */
 export interface Assignment extends TopicPartitionInput {
@@ -51,17 +56,6 @@ export interface Assignment extends TopicPartitionInput {
    * `autoOffsetReset` says.
    */
   readonly startAt?: StartAt | OffsetWithEpoch;
-}
-
-/** The options of a loop over messages or batches. They decide when the loop ends. */
-export interface ReadOptions {
-  /** When this signal aborts, the loop ends by throwing the signal's reason. */
-  readonly signal?: AbortSignal;
-  /**
-   * The loop ends when it has reached the given offset in every partition of this list. "end": the end that each partition has when the loop begins. A loop
-   * over batches never divides a batch, so its last batch may go beyond the given offset.
-   */
-  readonly until?: "end" | readonly PartitionOffset[];
 }
 
 /** How far the consumer is behind the end of a partition. */
@@ -85,11 +79,11 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   readonly #options: ResolvedConsumerOptions;
   readonly #set: PartitionSet;
   readonly #group: GroupSession | null;
-  readonly #turn: TurnWatch;
-  readonly #interceptors: ConsumerInterceptors;
+  readonly #reading: Reading;
   readonly #telemetry: TelemetryPush | null;
   #runner: Runner | null = null;
   #closing: Promise<void> | null = null;
+  #isClosedByCallback = false;
 
   /** Connects at the first call that needs a broker. Throws KafkaError CLIENT_INVALID_OPTION if an option is invalid. */
   constructor(options: ConsumerOptions) {
@@ -102,31 +96,29 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       { allowAutoTopicCreation, topicIdleMsMax: Number.MAX_SAFE_INTEGER },
       metrics,
     );
-    this.#interceptors = new ConsumerInterceptors(options.interceptors ?? [], this.#cluster.context.logger);
-    this.#set = new PartitionSet(this.#cluster, this.#options);
-    this.#turn = new TurnWatch(this.#cluster.context.clock, this.#cluster.context.timers);
-    const { group } = this.#options;
-    const set = this.#set;
+    const interceptors = new ConsumerInterceptors(options.interceptors ?? [], this.#cluster.context.logger);
+    const set = new PartitionSet(this.#cluster, this.#options);
+    const isRunning = (): boolean => this.#runner !== null;
+    const { group, pollRecordsMax } = this.#options;
+    this.#set = set;
     this.#group =
       group === null
         ? null
         : new GroupSession(this.#cluster, group, {
-            assigned: () => set.all,
-            done: () => set.done(),
-            add: (partitions) => partitions.map((where) => set.add(where)),
-            remove: (partitions) => {
-              for (const where of partitions) set.remove(set.get(where));
-            },
-            start: (partition, committed) => set.startCommitted(partition, committed),
-            settle: async (partitions, isLost) =>
-              this.#runner?.settle(
-                partitions.map((where) => set.get(where)),
-                isLost,
-              ),
-            wake: () => set.wake(),
-            notify: (error) => set.notify(error),
-            committed: (offsets) => this.#interceptors.onCommit(offsets),
+            partitions: set,
+            isRunning,
+            settle: async (partitions, isLost) => this.#runner?.settle(partitions, isLost),
+            onCommitted: (offsets) => interceptors.onCommit(offsets),
           });
+    this.#reading = new Reading({
+      cluster: this.#cluster,
+      partitions: set,
+      group: this.#group,
+      interceptors,
+      pollRecordsMax,
+      isClosing: () => this.#closing !== null,
+      isRunning,
+    });
     metrics.gauge("coordinator.assigned.partitions", () => set.all.length);
     this.#telemetry = telemetryOf(this.#cluster, () => this.#group?.labels ?? {});
   }
@@ -145,15 +137,16 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   }
 
   /**
-   * Commits these offsets. Without `offsets`, commits the position of every partition, so every message handed out counts as processed. Resolves when the
-   * group's coordinator has stored the offsets. Rejects with REBALANCE_IN_PROGRESS, ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID if another member may own the
-   * partitions by now.
+   * Commits these offsets. Without `offsets`, commits the position of every partition, so every message handed out
+   * counts as processed; during `run`, only those whose handlers are done. Resolves when the group's coordinator has
+   * stored the offsets. Rejects with REBALANCE_IN_PROGRESS, ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID if another member
+   * may own the partitions by now.
    */
   commit(
     offsets: readonly CommittedOffset[] | null = null,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<void> {
-    return this.#needGroup("commit").commit(offsets, options.signal);
+    return this.#needGroup("commit").committer.commit(offsets ?? this.#processed(), { signal: options.signal });
   }
 
   /** The same as `commit`, under its name in Kafka's Java client. */
@@ -168,7 +161,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       if (error !== null) this.#cluster.context.logger.warn({ error: String(error) }, "the offsets were not committed");
     },
   ): void {
-    const given = offsets ?? this.positions();
+    const given = offsets ?? this.#processed();
     callBack(
       this.commit(given).then(() => given),
       callback,
@@ -184,14 +177,22 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     return this.#needGroup("committed").committed(partitions, options.signal);
   }
 
-  /** The position in each partition that has one, for the `sendOffsets` of a transaction. */
+  /**
+   * For the `sendOffsets` of a transaction: the offset after the messages that the program has got, in each partition
+   * that has a position. In a handler of `run` that includes the handler's own message, if `concurrency` is 1. With more
+   * handlers at a time it includes none of theirs, and `sendOffsets` refuses the result.
+   */
   positions(): CommittedOffset[] {
-    return this.#set.done();
+    const runner = this.#runner;
+    if (runner === null) return this.#processed();
+    const offsets = this.#set.offsetsOf(this.#set.all, (partition) => runner.offsetWithRunning(partition));
+    if (runner.leavesOutRunning) incompletePositions.add(offsets);
+    return offsets;
   }
 
   /** This consumer's group membership, for offsets committed in a transaction. The coordinator refuses such offsets once another member owns the partitions. */
   groupMetadata(): GroupMetadata {
-    return this.#needGroup("groupMetadata").metadata;
+    return this.#needGroup("groupMetadata").committer.metadata;
   }
 
   /**
@@ -202,9 +203,10 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     partitions: readonly TopicPartitionInput[] = this.assignment(),
     options: WaitOptions = {},
   ): Promise<void> {
+    const { starts } = this.#needGroup("seekToCommitted");
     const assigned = partitions.map((where) => this.#set.get(where));
     for (const partition of assigned) this.#set.restart(partition);
-    await unlessAborted(this.#needGroup("seekToCommitted").startFromCommitted(assigned), options.signal);
+    await unlessAborted(starts.start(assigned), options.signal);
   }
 
   /**
@@ -218,7 +220,9 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     }
     for (const { startAt } of assignments) if (startAt !== undefined) checkStartAt(startAt);
     const next = new Set(assignments.map(({ topic, partition }) => topicPartitionKey(topic, partition)));
-    for (const partition of this.#set.all) if (!next.has(partition.key)) this.#set.remove(partition);
+    const leaving = this.#set.all.filter(({ key }) => !next.has(key));
+    this.#group?.onAssign(leaving);
+    for (const partition of leaving) this.#set.remove(partition);
     const fromCommitted: AssignedPartition[] = [];
     for (const { topic, partition, startAt } of assignments) {
       const known = this.#set.find({ topic, partition });
@@ -227,7 +231,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       else if (known === undefined && this.#group !== null) fromCommitted.push(assigned);
       else if (known === undefined) this.#set.startByPolicy(assigned);
     }
-    void this.#group?.startAssigned(fromCommitted);
+    this.#group?.starts.startInBackground(fromCommitted);
     this.#set.fetcher.schedule();
   }
 
@@ -288,6 +292,9 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   /** The offset of the next message. Waits if it still has to be looked up, and rejects if the partition is revoked meanwhile. */
   async position(where: TopicPartitionInput, options: { readonly signal?: AbortSignal } = {}): Promise<number> {
+    const partition = this.#set.get(where);
+    // The committed offsets are normally fetched after onAssigned has returned, which may be waiting for this call.
+    if (partition.tracker.ownership !== "owned" && partition.isStarting) await this.#group?.starts.start([partition]);
     while (this.#set.get(where).position < 0) {
       this.#set.throwError();
       this.#checkOpen();
@@ -304,6 +311,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   /** Continues reading paused partitions. */
   resume(partitions: readonly TopicPartitionInput[] = this.assignment()): void {
     for (const where of partitions) this.#set.get(where).isPaused = false;
+    this.#runner?.onResume();
     this.#set.wake();
     this.#set.fetcher.schedule();
   }
@@ -372,97 +380,101 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   /** Returns up to `pollRecordsMax` messages, or an empty list if none arrive within `timeoutMs`. */
   async poll(timeoutMs: number, options: { readonly signal?: AbortSignal } = {}): Promise<Message[]> {
     this.#checkOpen();
-    const deadlineMs = this.#cluster.context.clock.monotonicMs() + timeoutMs;
-    const messages: Message[] = [];
-    this.#set.markConsumed();
-    this.#group?.asking();
-    try {
-      return await this.#pollUntil(deadlineMs, messages, options.signal);
-    } finally {
-      this.#group?.asked();
-    }
-  }
-
-  async #pollUntil(deadlineMs: number, messages: Message[], signal: AbortSignal | undefined): Promise<Message[]> {
-    const take = this.#interceptors.around(takeMessage);
-    const { clock, deadlines } = this.#cluster.context;
-    for (;;) {
-      await this.#prepare(deadlineMs, signal);
-      this.#fill(messages, take);
-      const leftMs = deadlineMs - clock.monotonicMs();
-      if (messages.length > 0 || leftMs <= 0 || this.#closing !== null) return messages;
-      const timer = deadlines.after(leftMs, () => this.#set.wake());
-      await this.#set.woken(signal).finally(() => timer.cancel());
-    }
+    this.#reading.checkFree("poll");
+    return this.#reading.poll(timeoutMs, options.signal);
   }
 
   /**
-   * Adds the buffered messages to `messages`, up to `pollRecordsMax`. If an error occurs when `messages` already has some, the program gets these messages now,
-   * and the error from the next `poll`. The position is already past these messages, so they would be lost if the error were thrown now.
+   * Iterates over messages. If `break` or an error ends the loop of a consumer with a group, the message in hand is not
+   * done: the next loop gets it again, unless `commit` is called first.
    */
-  #fill(messages: Message[], take: Take<Message>): void {
-    while (messages.length < this.#options.pollRecordsMax) {
-      if (messages.length > 0 && this.#set.hasError) return;
-      let message: Message | null;
-      try {
-        message = this.#set.take(take);
-      } catch (error) {
-        // First hand out the messages that come before the damaged records. The damaged records stay in the partition's buffer, so the next `poll` throws the
-        // error.
-        if (messages.length > 0) return;
-        throw error;
-      }
-      if (message === null) return;
-      messages.push(message);
-    }
-  }
-
-  /** Iterates over messages. */
   messages(options: ReadOptions = {}): AsyncIterableIterator<Message> {
-    return this.#read(takeMessage, options);
+    this.#reading.checkFree("a loop");
+    return this.#reading.reader(takeMessage, options);
   }
 
   /** Iterates over batches as the producers sent them, without a promise per message. */
   batches(options: ReadOptions = {}): AsyncIterableIterator<MessageBatch> {
-    return this.#read(takeBatch, options);
+    this.#reading.checkFree("a loop");
+    return this.#reading.reader(takeBatch, options);
   }
 
   /**
-   * Calls a handler for each message or batch, up to `concurrency` at a time, in the order that `orderBy` sets. In each partition, commits only the offsets
-   * below the first unfinished message. Runs until the signal aborts or the consumer is closed, then resolves when running handlers are done. Rejects with the
-   * error of a handler or of the group.
+   * Calls a handler for each message or batch, up to `concurrency` at a time, in the order that `orderBy` sets. In each
+   * partition, commits only the offsets below the first unfinished message. Runs until the signal aborts or the consumer
+   * is closed, then resolves when running handlers are done. Rejects with the error of a handler or of the group.
    */
-  async run(options: RunOptions): Promise<void> {
+  run(options: RunOptions): Promise<void>;
+  /** Each call of the handler is a transaction that also commits the offsets, so that its results exist exactly once. */
+  run(options: TransactionalRunOptions): Promise<void>;
+  async run(options: RunOptions | TransactionalRunOptions): Promise<void> {
     this.#checkOpen();
-    if (this.#runner !== null) throw clientError("CLIENT_INVALID_ARGUMENT", "the consumer is already running");
+    this.#reading.checkFree("run");
     if ((options.eachMessage === undefined) === (options.eachBatch === undefined))
       throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
+    if (options.transaction !== undefined) await this.#runInTransactions(options);
+    else await this.#run(options, async () => {});
+    // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
+    if (this.#isClosedByCallback) await this.#closing;
+  }
+
+  async #run(options: RunOptions, prepare: () => Promise<void>): Promise<void> {
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
-    const items: Reader<Message | MessageBatch> =
-      options.eachMessage === undefined ? this.#read(takeBatch, {}) : this.#read(takeMessage, {});
+    const take: Take<Message | MessageBatch> = options.eachMessage === undefined ? takeBatch : takeMessage;
+    const items = this.#reading.reader(take, {});
     const retries = options.retry === undefined ? null : this.#retries(options);
-    this.#set.markConsumed();
-    this.#set.isTracked = true;
-    const { clock, deadlines } = this.#cluster.context;
+    const { clock, deadlines, logger } = this.#cluster.context;
+    this.#set.onAsk();
     this.#runner = new Runner(retries?.options ?? options, concurrency, {
+      handlerMsMax: this.#options.group?.pollIntervalMsMax ?? pollIntervalMsDefault,
+      logger,
       nextAtOnce: () => items.nextAtOnce(),
       next: () => items.next(),
       partitionOf: (item) => this.#set.find(item),
-      rewind: (partition, offset) => this.#set.startAt(partition, offset),
+      partitions: () => this.#set.all,
+      rewind: (partition) => this.#set.rewind(partition),
       end: () => void items.return?.(),
       delayMs: (item) => (retries === null ? 0 : retries.dueMs(item as Message) - clock.wallMs()),
       after: (delayMs, callback) => deadlines.after(delayMs, callback),
       wake: () => this.#set.wake(),
     });
     try {
+      await prepare();
       await retries?.open();
       await this.#runner.run();
     } finally {
       this.#runner = null;
-      // `run` has ended. From now on, messages count as processed when the program asks a loop or `poll` for the next ones.
-      this.#set.isTracked = false;
       await retries?.close();
     }
+  }
+
+  async #runInTransactions(options: TransactionalRunOptions): Promise<void> {
+    const group = this.#needGroup("run with the option transaction");
+    const ordinary = inTransactions(options, {
+      isReadCommitted: this.#options.isReadCommitted,
+      groupMetadata: () => group.committer.metadata,
+      offsetAfter: (item) => {
+        const offset = "recordCount" in item ? item.nextOffset : item.offset + 1;
+        return this.#set.offsetsOf([this.#set.get(item)], () => offset)[0]!;
+      },
+    });
+    try {
+      await this.#run(ordinary, () => group.stopAutoCommit());
+    } catch (error) {
+      // The last transaction may have been committed although its producer never learnt that. Only the group knows.
+      if (this.#closing === null && error instanceof TransactionError && error.fate !== "abort") {
+        const owned = this.#set.all.filter(({ tracker }) => tracker.ownership === "owned");
+        for (const partition of owned) this.#set.restart(partition);
+        group.starts.startInBackground(owned);
+      }
+      throw error;
+    }
+  }
+
+  /** The offsets after all messages that the program has got or, during `run`, after those whose handlers are done. */
+  #processed(): CommittedOffset[] {
+    const isRunning = this.#runner !== null;
+    return this.#set.offsetsOf(this.#set.all, ({ tracker }) => (isRunning ? tracker.committable : tracker.position));
   }
 
   #retries(options: RunMessages): RunRetries {
@@ -472,7 +484,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       group.isSubscribed ? group.topicNames : [...new Set(this.assignment().map(({ topic }) => topic))];
     return new RunRetries(options, {
       failed: (retry) =>
-        new FailedMessages(clientOptionsOf(this.#given), retry, group.metadata.groupId, () => clock.wallMs()),
+        new FailedMessages(clientOptionsOf(this.#given), retry, group.committer.metadata.groupId, () => clock.wallMs()),
       topics,
       addTopics: (names) => group.addTopics(names),
       isClosing: () => this.#closing !== null,
@@ -484,10 +496,20 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     return this.messages();
   }
 
-  /** Ends running loops, commits and leaves the group, and closes every connection and timer. */
+  /**
+   * Ends running loops, waits for running handlers, calls `onRevoked`, commits, leaves the group, and closes every
+   * connection and timer. If `onRevoked` fails, its error is logged and nothing is committed.
+   * In a handler or a listener it resolves at once, and the consumer closes when that callback has returned.
+   */
   close(): Promise<void> {
-    this.#closing ??= this.#close();
-    return this.#closing;
+    const isInCallback = this.#runner?.scope.isInside === true || this.#group?.isInListener === true;
+    if (this.#closing === null) {
+      this.#isClosedByCallback = isInCallback;
+      // The work begins after this assignment, so that the callbacks that it calls find the consumer closing.
+      this.#closing = Promise.resolve().then(() => this.#close());
+      this.#runner?.stop();
+    }
+    return isInCallback ? Promise.resolve() : this.#closing;
   }
 
   /** Closes the consumer at the end of an `await using` scope. */
@@ -497,93 +519,12 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#set.wake();
-    this.#runner?.stop();
     await this.#runner?.drained();
     await this.#group?.close();
     await this.#set.close();
     await this.#telemetry?.close();
     this.#cluster.close();
     this.#set.wake();
-  }
-
-  #read<Item extends Message | MessageBatch>(takeAny: Take<Item>, options: ReadOptions): Reader<Item> {
-    const take = this.#interceptors.around(takeAny);
-    let ends: ReadonlyMap<AssignedPartition, number> | null = null;
-    // With the option `until`, hands out only records before the end offset. Later records, which may have arrived after the loop began, stay in the
-    // partition's buffer.
-    const takeBefore: Take<Item> = (partition, decode) =>
-      partition.position < (ends?.get(partition) ?? Number.MAX_SAFE_INTEGER) ? take(partition, decode) : null;
-    const { until, signal } = options;
-    return createReader<Item>(
-      {
-        isClosed: () => this.#closing !== null,
-        begin: () =>
-          until === undefined
-            ? null
-            : this.#ends(until).then((found) => {
-                ends = found;
-              }),
-        asks: () => {
-          this.#set.markConsumed();
-          this.#group?.touch();
-        },
-        takeAtOnce: () =>
-          !this.#set.hasReady || this.#group?.needsWork === true || this.#turn.isLong()
-            ? null
-            : this.#set.take(takeBefore),
-        prepare: (stop) => this.#prepare(Number.POSITIVE_INFINITY, stop),
-        take: () => this.#set.take(takeBefore),
-        isAtEnd: () => {
-          if (ends === null) return false;
-          for (const [partition, end] of ends) if (!partition.isRevoked && partition.position < end) return false;
-          return true;
-        },
-        woken: (stop) => this.#set.woken(stop),
-        wake: () => this.#set.wake(),
-        waits: () => this.#group?.asking(),
-        rests: () => this.#group?.asked(),
-      },
-      signal,
-    );
-  }
-
-  async #ends(until: "end" | readonly PartitionOffset[]): Promise<Map<AssignedPartition, number>> {
-    const partitions = this.#set.all;
-    const ends = until === "end" ? await this.#set.offsets(partitions, offsetSpecs.latest) : until;
-    const unlessRevoked = (partition: AssignedPartition, error: unknown) =>
-      partition.isRevoked || Promise.reject(error);
-    await Promise.all(partitions.map((one) => this.position(one).catch((error) => unlessRevoked(one, error))));
-    const byKey = new Map(ends.map((end) => [topicPartitionKey(end.topic, end.partition), end.offset]));
-    return new Map(partitions.map((partition) => [partition, byKey.get(partition.key) ?? Number.MAX_SAFE_INTEGER]));
-  }
-
-  /**
-   * Joins the group and commits offsets, if either is due. Returns when that is done, but no later than the deadline; the rest is then done in the background.
-   */
-  async #prepare(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
-    if (this.#turn.isOver) await this.#turn.ended();
-    const group = this.#group;
-    if (group === null || !group.needsWork) return;
-    const { clock, deadlines } = this.#cluster.context;
-    const prepared = group.prepare();
-    let isLate = false;
-    const timer = Number.isFinite(deadlineMs)
-      ? deadlines.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => {
-          isLate = true;
-          this.#set.wake();
-        })
-      : null;
-    let isDone = false;
-    const done = prepared.finally(() => {
-      isDone = true;
-    });
-    done.catch(() => {});
-    try {
-      while (!isDone && !isLate && this.#closing === null) await Promise.race([done, this.#set.woken(signal)]);
-      if (isDone) await prepared;
-    } finally {
-      timer?.cancel();
-    }
   }
 
   #needGroup(what: string): GroupSession {

@@ -112,7 +112,7 @@ export class Fetcher {
     const toReset: AssignedPartition[] = [];
     const toCheck: AssignedPartition[] = [];
     for (const partition of this.partitions.values()) {
-      if (partition.isChecking) continue;
+      if (partition.isChecking || this.#isOfDeletedTopic(partition)) continue;
       const isUnsure = this.#isUnsure(partition);
       const isWanted = partition.reset === null ? isUnsure || this.#isFetchable(partition) : !partition.isResetting;
       if (!isWanted) continue;
@@ -141,6 +141,35 @@ export class Fetcher {
       const lane = this.#lanesOf(nodeId).find(({ isBusy }) => !isBusy);
       if (lane !== undefined) void this.#fetch(lane, partitions);
     }
+  }
+
+  /**
+   * Notices a topic that was deleted and created again. The position then means nothing, and no record of the new topic
+   * has been read, so reading continues at its beginning. Returns true as long as the partition must not be fetched.
+   */
+  #isOfDeletedTopic(partition: AssignedPartition): boolean {
+    const { key, topic } = partition;
+    const topicId = this.#cluster.metadata.topic(topic)?.id ?? uuidZero;
+    if (topicId === uuidZero || topicId === partition.topicId) return false;
+    // A broker with outdated metadata may name the deleted topic once more.
+    if (topicId === partition.deletedTopicId) {
+      this.#cluster.metadata.requestRefresh();
+      return true;
+    }
+    // The program first gets the records that were fetched from the deleted topic.
+    if (partition.hasData) return true;
+    const wasRead = partition.topicId !== null && partition.position >= 0;
+    partition.deletedTopicId = partition.topicId;
+    partition.topicId = topicId;
+    if (!wasRead) return false;
+    const message = `the topic of ${key} was deleted and created again`;
+    this.#cluster.context.logger.warn({ topic, partition: partition.partition, offset: partition.position }, message);
+    if (this.#options.autoOffsetReset === "none") {
+      this.freed(partition.seek(-1));
+      this.#fail(clientError("CLIENT_NO_POSITION", `${message}, and autoOffsetReset is none`));
+    } else this.freed(partition.requireReset("earliest"));
+    partition.tracker.startOffset = -1;
+    return false;
   }
 
   /**

@@ -1,6 +1,8 @@
 // Kafka's ConsumerInterceptor: a program's own code that is called with each message before it is handed out, and with the offsets that were committed. If an
 // interceptor throws, the error is logged and has no other effect.
+
 import type { Logger } from "@blumfeld/core/base";
+import { callObserver } from "../base/callbacks.ts";
 import type { CommittedOffset } from "./group/group-offsets.ts";
 import type { Message, MessageBatch } from "./message.ts";
 import type { Take } from "./partition-set.ts";
@@ -49,11 +51,6 @@ export class ConsumerInterceptors {
   }
 
   #guarded<Result>(call: () => Result): Result | undefined {
-    try {
-      return call();
-    } catch (error) {
-      this.#logger.warn({ error: String(error) }, "a consumer interceptor threw");
-      return undefined;
-    }
+    return callObserver("a consumer interceptor", this.#logger, call);
   }
 }

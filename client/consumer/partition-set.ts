@@ -1,6 +1,7 @@
 // The assigned partitions: where each starts, which of them have records to hand out, and which reads wait for records. The fetcher adds records, and the
 // consumer takes messages. `GroupSession` joins the group and commits offsets.
 
+import { rareBranch } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { type ClientFacts, clientFacts } from "../base/client-facts.ts";
 import { clientError, type KafkaError } from "../base/errors.ts";
@@ -37,11 +38,6 @@ export const takeBatch: Take<MessageBatch> = (partition, options) => partition.t
 
 export class PartitionSet {
   readonly fetcher: Fetcher;
-  /**
-   * True while `run` is active. Then `run` decides which messages count as processed. Otherwise, messages count as processed when the program asks for the next
-   * one.
-   */
-  isTracked = false;
   readonly #cluster: ClusterClient;
   readonly #options: ResolvedConsumerOptions;
   readonly #client: ClientFacts;
@@ -51,8 +47,8 @@ export class PartitionSet {
    * the end.
    */
   readonly #ready = new Set<AssignedPartition>();
-  /** Partitions whose messages the program has got since it last asked for more. When it next asks, these messages count as processed. */
-  readonly #handed = new Set<AssignedPartition>();
+  /** The partitions whose messages the program has got since it last asked for more. */
+  readonly #lent: AssignedPartition[] = [];
   #isClosed = false;
 
   constructor(cluster: ClusterClient, options: ResolvedConsumerOptions) {
@@ -95,7 +91,7 @@ export class PartitionSet {
   remove(partition: AssignedPartition): void {
     this.fetcher.partitions.delete(partition.key);
     this.#ready.delete(partition);
-    partition.isRevoked = true;
+    partition.tracker.ownership = "revoked";
     // Whoever still holds the object, such as a commit that waits for its turn, must find no offset in it.
     this.fetcher.freed(partition.seek(-1));
     this.wake();
@@ -115,12 +111,13 @@ export class PartitionSet {
   take<Item>(take: Take<Item>): Item | null {
     this.throwError();
     for (const partition of this.#ready) {
-      if (partition.isPaused || partition.isHeld || partition.isChecking || partition.isUnsubscribed) continue;
-      const before = partition.bufferedBytes;
+      if (!partition.isReadable) continue;
+      const { bufferedBytes: before, position, tracker } = partition;
       try {
         const item = take(partition, this.#options);
         if (item !== null) {
-          if (this.#options.group !== null) this.#handed.add(partition);
+          if (!tracker.isLent) this.#lent.push(partition);
+          tracker.lend(position);
           return item;
         }
       } finally {
@@ -135,21 +132,41 @@ export class PartitionSet {
     return null;
   }
 
-  /** Call this when the program asks for more messages. The messages that it already got then count as processed. */
-  markConsumed(): void {
-    if (this.#handed.size === 0) return;
-    if (!this.isTracked) for (const partition of this.#handed) partition.consumed = partition.position;
-    this.#handed.clear();
+  /** Call this when the program asks for more messages. Those that it has got are done, unless their loop has ended. */
+  onAsk(): void {
+    while (this.#lent.length > 0) {
+      const partition = this.#lent.pop()!;
+      if (partition.tracker.isAbandoned) this.rewind(partition);
+      else partition.tracker.finishLent();
+    }
   }
 
-  /** The offsets to commit. Each is the offset after the last message handed out or, during `run`, after the last processed one. */
-  done(): CommittedOffset[] {
-    const offsets: CommittedOffset[] = [];
-    for (const { consumed, epochs, partition, position, topic } of this.all) {
-      const offset = this.isTracked ? consumed : position;
-      if (offset >= 0) offsets.push({ topic, partition, offset, leaderEpoch: epochs.before(offset) });
-    }
-    return offsets;
+  /**
+   * Call this when a loop ends early. JavaScript does not tell an iterator whether `break` or an error has ended it, so
+   * the message in hand is not done. A consumer without a group has no notion of done, and continues at its position.
+   */
+  onLoopEnd(): void {
+    if (this.#options.group !== null) for (const { tracker } of this.#lent) tracker.abandonLent();
+  }
+
+  /** Moves the position back to the first message that is not done, so that it comes again. */
+  rewind(partition: AssignedPartition): void {
+    const { committable: offset, position } = partition.tracker;
+    if (offset === position) return;
+    rareBranch("sim-client", "a message that is not done comes again");
+    this.startAt(partition, { offset, leaderEpoch: partition.epochs.before(offset) });
+  }
+
+  /** The offsets that `offsetOf` gives for these partitions, in the form of a commit. Unknown ones are left out. */
+  offsetsOf(
+    partitions: readonly AssignedPartition[],
+    offsetOf: (partition: AssignedPartition) => number,
+  ): CommittedOffset[] {
+    return partitions.flatMap((assigned) => {
+      const { epochs, partition, topic } = assigned;
+      const offset = offsetOf(assigned);
+      return offset < 0 ? [] : [{ topic, partition, offset, leaderEpoch: epochs.before(offset) }];
+    });
   }
 
   notify(error: unknown): void {
@@ -193,10 +210,17 @@ export class PartitionSet {
     this.wake();
   }
 
-  /** Starts reading at the committed offset or, if there is none, where `autoOffsetReset` says. */
+  /**
+   * Starts reading at the committed offset. Without one, a new partition starts where `autoOffsetReset` says, and one that
+   * was read before goes back to where it began: "latest" would now lie behind the messages that have to come again.
+   */
   startCommitted(partition: AssignedPartition, committed: CommittedOffset | null): void {
-    if (committed === null) this.startByPolicy(partition);
-    else this.fetcher.freed(partition.seek(committed.offset, committed.leaderEpoch));
+    const { tracker } = partition;
+    if (committed !== null) {
+      tracker.onCommittedFetched(committed.offset);
+      this.fetcher.freed(partition.seek(committed.offset, committed.leaderEpoch));
+    } else if (tracker.startOffset >= 0) this.fetcher.freed(partition.seek(tracker.startOffset));
+    else this.startByPolicy(partition);
     this.wake();
     this.fetcher.schedule();
   }
@@ -211,7 +235,6 @@ export class PartitionSet {
   /** Drops the partition's position and its buffered records. The caller has to set a new position. */
   restart(partition: AssignedPartition): void {
     this.#ready.delete(partition);
-    this.#handed.delete(partition);
     this.fetcher.freed(partition.restart());
   }
 

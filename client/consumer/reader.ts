@@ -8,6 +8,8 @@ export interface ReaderSource<Item> {
   begin(): Promise<void> | null;
   /** Called when the program asks for the next item: it has then processed the previous one. */
   asks(): void;
+  /** Called when the loop is left before its end, by `break`, `return` or an error. */
+  abandons(): void;
   /**
    * Returns a buffered item. Null if there is none, or if something else has to be done first, such as joining the group. If an error is waiting to be reported
    * to the program, throws that error.
@@ -33,6 +35,8 @@ export function createReader<Item>(source: ReaderSource<Item>, signal: AbortSign
   const done = { done: true, value: undefined } as const;
   let isDone = false;
   let beginning = source.begin();
+  // The first `next` reports a failure. A loop that never begins has nobody to report it to.
+  beginning?.catch(() => {});
   const next = async (): Promise<IteratorResult<Item, undefined>> => {
     if (beginning !== null) {
       await beginning;
@@ -58,8 +62,9 @@ export function createReader<Item>(source: ReaderSource<Item>, signal: AbortSign
     }
   };
   const nextAtOnce = (): Item | null => {
+    if (isDone) return null;
     source.asks();
-    const isOpen = beginning === null && !isDone && !source.isClosed() && signal?.aborted !== true;
+    const isOpen = beginning === null && !source.isClosed() && signal?.aborted !== true;
     return isOpen ? source.takeAtOnce() : null;
   };
   const iterator: Reader<Item> = {
@@ -73,6 +78,7 @@ export function createReader<Item>(source: ReaderSource<Item>, signal: AbortSign
       }
     },
     return() {
+      if (!isDone) source.abandons();
       isDone = true;
       source.wake();
       return Promise.resolve(done);

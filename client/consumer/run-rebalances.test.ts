@@ -10,7 +10,7 @@ import {
 } from "../test-support/consumer-fixture.ts";
 import { Outcome } from "../test-support/outcome.ts";
 import type { Consumer } from "./consumer.ts";
-import type { RunMessages } from "./run.ts";
+import type { RunMessages } from "./run-options.ts";
 
 let fixture: ConsumerFixture;
 

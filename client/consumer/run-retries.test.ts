@@ -4,7 +4,7 @@ import { ConsumerFixture, orders0, range } from "../test-support/consumer-fixtur
 import { Outcome } from "../test-support/outcome.ts";
 import type { Consumer } from "./consumer.ts";
 import type { Message } from "./message.ts";
-import type { RunMessages } from "./run.ts";
+import type { RunMessages } from "./run-options.ts";
 
 let fixture: ConsumerFixture;
 let consumer: Consumer;

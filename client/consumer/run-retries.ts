@@ -4,7 +4,7 @@ import type { FailureDecision } from "../handlers/handler-run.ts";
 import type { FailedMessages } from "../retry/failed-messages.ts";
 import { type ResolvedRetry, resolveRetry } from "../retry/options.ts";
 import type { Message } from "./message.ts";
-import type { RunMessages } from "./run.ts";
+import type { RunMessages } from "./run-options.ts";
 
 export interface RetriesContext {
   failed(retry: ResolvedRetry): FailedMessages;

@@ -6,7 +6,7 @@ import { ConsumerFixture, type Options, orders0, range } from "../test-support/c
 import { Outcome } from "../test-support/outcome.ts";
 import type { Consumer } from "./consumer.ts";
 import type { Message } from "./message.ts";
-import type { RunOptions } from "./run.ts";
+import type { RunOptions } from "./run-options.ts";
 
 let fixture: ConsumerFixture;
 let consumer: Consumer;

@@ -1,6 +1,8 @@
 // Kafka's ProducerInterceptor: a program's own code that may change a record before it is put into a batch, and that is told whether the record was written. If
 // an interceptor throws, the error is logged and has no other effect.
+
 import type { Logger } from "@blumfeld/core/base";
+import { callObserver } from "../base/callbacks.ts";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata } from "../base/records.ts";
@@ -67,11 +69,6 @@ export class Interceptors {
   }
 
   #guarded<Result>(call: () => Result): Result | undefined {
-    try {
-      return call();
-    } catch (error) {
-      this.#logger.warn({ error: String(error) }, "a producer interceptor threw");
-      return undefined;
-    }
+    return callObserver("a producer interceptor", this.#logger, call);
   }
 }

@@ -132,11 +132,24 @@ export class Producer implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): Promise<RecordMetadata | RecordMetadata[]> {
     if (this.#closing !== null) return Promise.reject(closedError());
-    const { accumulator, transactions } = this.#sender;
-    if (transactions !== null) {
-      const problem = transactions.sendProblem;
-      if (problem !== null) return Promise.reject(problem);
+    const { transactions } = this.#sender;
+    if (transactions === null) return this.#enqueue(input, signal);
+    const problem = transactions.sendProblem;
+    if (problem !== null) {
+      transactions.onRecordRefused(problem);
+      return Promise.reject(problem);
     }
+    // The program need not await a record of a transaction, so every way in which one can fail has to reach the commit.
+    const sent = this.#enqueue(input, signal);
+    sent.catch(transactions.refusalHandler());
+    return sent;
+  }
+
+  #enqueue(
+    input: AnyRecord | readonly AnyRecord[],
+    signal: AbortSignal | undefined,
+  ): Promise<RecordMetadata | RecordMetadata[]> {
+    const { accumulator } = this.#sender;
     if (signal !== undefined || !this.#interceptors.isEmpty) return this.#sendWatched(input, signal);
     if (!isList(input)) {
       return new Promise<RecordMetadata>((resolve, reject) => {
@@ -195,9 +208,10 @@ export class Producer implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction. Commits when `work` resolves. Aborts and rejects with the error when `work` rejects or a record or offset of the
-   * transaction fails. After a TransactionError with the fate "fatal" the producer can only be closed; after any other error you may run `work` again. If the
-   * signal aborts before the commit begins, the transaction is aborted.
+   * Runs `work` in a transaction. Commits when `work` resolves. Aborts and rejects with the error when `work` rejects or a
+   * record or offset of the transaction fails; you may then run `work` again. After a TransactionError with the fate
+   * "fatal" or "unknown", the producer can only be closed. If the signal aborts before the commit begins, the transaction
+   * is aborted.
    */
   async transaction<Result>(
     work: (tx: Transaction) => Promise<Result> | Result,
@@ -211,14 +225,16 @@ export class Producer implements AsyncDisposable {
     try {
       const result = await unlessAborted(Promise.resolve(work(tx)), signal);
       signal?.throwIfAborted();
-      if (tx.isOpen) await tx.commit();
+      // An abort by `close` is not the end that `work` has chosen.
+      if (!tx.isEnded || this.#closing !== null) await transactions.commitToOutcome();
       return result;
     } catch (error) {
       // If the transaction has failed, throw the transaction's error instead of a single record's: only the transaction's error says whether the producer can
       // be used again.
-      const failure = error instanceof KafkaError ? (transactions.failure ?? error) : error;
-      const isFatal = failure instanceof TransactionError && failure.fate === "fatal";
-      if (!isFatal && tx.isOpen) await tx.abort();
+      const isOfRecord =
+        error instanceof KafkaError && !(error instanceof TransactionError && error.fate === "unknown");
+      const failure = isOfRecord ? (transactions.failure ?? error) : error;
+      if (tx.isOpen) await tx.abort();
       throw failure;
     }
   }
@@ -275,8 +291,15 @@ export class Producer implements AsyncDisposable {
     const { promise, reject, resolve } = deferred<RecordMetadata | RecordMetadata[]>();
     const call = isList(input) ? new ListCall(records.length, resolve, reject) : new SingleCall(resolve, reject);
     if (!this.#interceptors.isEmpty) this.#interceptors.watch(call, promise);
-    this.#typed.add(records, call);
+    try {
+      this.#typed.add(records, call);
+    } catch (error) {
+      reject(error as KafkaError);
+    }
     if (signal === undefined) return promise;
+    // The commit must not overtake the failure, which reaches the promise that is returned only some steps later.
+    const { transactions } = this.#sender;
+    if (transactions !== null) promise.catch(transactions.refusalHandler());
     const withdraw = (): void => {
       this.#withdrawn.add(call);
       this.#sender.accumulator.withdraw(call, withdrawnError());

@@ -17,26 +17,34 @@ export type Fate =
   /** The producer cannot be used any more. */
   | "fatal";
 
-/** An error of a transaction. If `fate` is "fatal", close the producer; otherwise abort the transaction, and retry it if you like. */
+/** An error of a transaction. If `fate` is "abort", abort the transaction and retry it if you like; otherwise close the producer. */
 export class TransactionError extends KafkaError {
   override name = "TransactionError";
-  /** Whether the producer can be used again. "abort": yes, after the transaction was aborted. "fatal": no, it can only be closed. */
-  readonly fate: "abort" | "fatal";
+  /**
+   * Whether the producer can be used again. "abort": yes, after the transaction was aborted. "fatal": no, it can only be
+   * closed. "unknown": the same, and the transaction may have been committed, so do not simply run its work again.
+   */
+  readonly fate: "abort" | "fatal" | "unknown";
 
-  constructor(cause: KafkaError, fate: "abort" | "fatal") {
+  constructor(cause: KafkaError, fate: "abort" | "fatal" | "unknown") {
     const isFenced = fate === "fatal" && fencedCodes.has(cause.code);
     super({
       code: isFenced ? "PRODUCER_FENCED" : cause.code,
       message: `${cause.message}${isFenced ? fencedHint : cause.code === "INVALID_TXN_STATE" ? notOpenHint : ""}`,
       retriable: false,
       recovery: "none",
-      nextStep: fate === "abort" ? "Abort the transaction; it can then be tried again." : fatalStep(isFenced, cause),
+      nextStep: fate === "fatal" ? fatalStep(isFenced, cause) : nextSteps[fate],
       cause,
     });
     this.fate = fate;
   }
 }
 
+const nextSteps = {
+  abort: "Abort the transaction; it can then be tried again.",
+  unknown:
+    "Close this producer. A new one with its transactional id completes the transaction; then look whether it was committed.",
+};
 const fencedHint = ": another producer with this transactional id has started, or the transaction exceeded its timeout";
 const notOpenHint =
   ": the coordinator has no open transaction of this producer; it aborts transactions that exceed their timeout";

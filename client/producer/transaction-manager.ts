@@ -11,11 +11,13 @@
 //   any      → fatal           another producer has taken over, a permission is missing, or the coordinator's state contradicts the producer's
 //
 // In transactions v1 the client adds each partition at the coordinator before the first write. In v2 (KIP-890) the brokers do, and each end bumps the epoch.
+
 import { clientBackoffMs } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
+import { memberLinks } from "../consumer/group/member-link.ts";
 import type { ProducerIdentity } from "./partition-queue.ts";
 import { fateOf, type TransactionCall, TransactionError } from "./transaction-error.ts";
 import { TransactionRequests } from "./transaction-requests.ts";
@@ -66,6 +68,11 @@ export class TransactionManager {
   #mustRenew = false;
   /** Whether the coordinator no longer knows this producer. Then no abort is sent, and a new producer id is requested instead. */
   #isForgotten = false;
+  #isCommitSent = false;
+  #endedCount = 0;
+  #isLastCommitted = false;
+  /** Tells consumers that the transaction has committed their offsets. */
+  #onCommitted: (() => void)[] = [];
   #prepared: ProducerIdentity | null = null;
   #initializing: Promise<ProducerIdentity | null> | null = null;
   #ending: { readonly isCommit: boolean; readonly done: Promise<void> } | null = null;
@@ -148,6 +155,19 @@ export class TransactionManager {
     this.#mustRenew = true;
   }
 
+  /** Call this when a record was refused before it got into a batch. Without it, the transaction must not be committed. */
+  onRecordRefused(error: unknown): void {
+    if (!this.#isCommitSent) this.onBatchFailed(asKafkaError(error), false);
+  }
+
+  /** Returns the function to call if a record that is sent now fails. It has no effect on a later transaction. */
+  refusalHandler(): (error: unknown) => void {
+    const { endedCount } = this;
+    return (error) => {
+      if (this.endedCount === endedCount) this.onRecordRefused(error);
+    };
+  }
+
   /** Call this when the producer is closed: every later call fails. */
   close(): void {
     if (this.#state === "fatal") return;
@@ -159,6 +179,28 @@ export class TransactionManager {
 
   get isNew(): boolean {
     return this.#state === "new";
+  }
+
+  /** How many transactions were committed or aborted. */
+  get endedCount(): number {
+    return this.#endedCount;
+  }
+
+  /** Whether the coordinator may already have decided to commit the current transaction. */
+  get isCommitSent(): boolean {
+    return this.#isCommitSent;
+  }
+
+  /** Whether the transaction with this number was committed or aborted; null unless it is the last one that has ended. */
+  outcomeOf(number: number): boolean | null {
+    return number === this.#endedCount - 1 ? this.#isLastCommitted : null;
+  }
+
+  /** The program need not await `send` in a transaction, so the rejection alone might tell nobody. */
+  reportLateRecord(): void {
+    const { transactionalId } = this.#options;
+    const message = "a record was sent after its transaction had ended, and is not written";
+    this.#cluster.context.logger.error({ transactionalId }, message);
   }
 
   /** Why the transaction failed; null if it did not. */
@@ -196,7 +238,11 @@ export class TransactionManager {
 
   /** Commits consumed offsets as part of the transaction. */
   sendOffsets(offsets: readonly CommittedOffset[], group: GroupMetadata): Promise<void> {
-    if (this.#state !== "open") return Promise.reject(this.sendProblem);
+    if (this.#state !== "open") {
+      const problem = this.sendProblem;
+      this.onRecordRefused(problem);
+      return Promise.reject(problem);
+    }
     if (offsets.length === 0) return Promise.resolve();
     return this.#bounded("sendOffsets", this.#operation(this.#sendOffsets(offsets, group)));
   }
@@ -238,7 +284,28 @@ export class TransactionManager {
     } else if (this.#ending.isCommit !== isCommit) {
       return Promise.reject(this.#wrongState(what, `the transaction is being ${isCommit ? "aborted" : "committed"}`));
     }
-    return this.#bounded(what, this.#ending.done);
+    const bounded = this.#bounded(what, this.#ending.done);
+    bounded.catch(() => {});
+    return bounded;
+  }
+
+  /**
+   * Commits, and waits longer than `end` does: until the transaction would have timed out at the coordinator. If the
+   * outcome is still unknown then, this producer is of no further use, because to run the work again could commit it twice.
+   */
+  async commitToOutcome(): Promise<void> {
+    const bounded = this.end(true);
+    if (this.#ending?.isCommit !== true) return bounded;
+    const { blockMsMax, timeoutMs, transactionalId } = this.#options;
+    const waitMs = blockMsMax + (timeoutMs ?? 0);
+    await this.#cluster.context.deadlines.within(this.#ending.done, waitMs, () => {
+      const message = `the commit of transactional id ${transactionalId} has no outcome after ${waitMs} ms`;
+      const cause = clientError("CLIENT_TIMEOUT", message);
+      this.#state = "fatal";
+      this.#error = new TransactionError(cause, "fatal");
+      this.#host.failUnsent(this.#error);
+      return new TransactionError(cause, "unknown");
+    });
   }
 
   /** Resolves when the commit or abort in progress is done; rejects if it fails. */
@@ -272,6 +339,20 @@ export class TransactionManager {
   }
 
   async #sendOffsets(offsets: readonly CommittedOffset[], group: GroupMetadata): Promise<void> {
+    const member = memberLinks.get(group);
+    try {
+      member?.checkCommit(offsets);
+      await this.#requestOffsets(offsets, group);
+    } catch (error) {
+      if (error instanceof TransactionError) throw error;
+      // Offsets that the client itself refuses must keep the transaction from committing too.
+      this.onRecordRefused(error);
+      throw this.#error ?? error;
+    }
+    if (member !== undefined) this.#onCommitted.push(() => member.onCommitted(offsets));
+  }
+
+  async #requestOffsets(offsets: readonly CommittedOffset[], group: GroupMetadata): Promise<void> {
     const { groupId } = group;
     const identity = this.#identity!;
     if (!this.#isV2 && !this.#groupsAdded.has(groupId)) {
@@ -340,7 +421,10 @@ export class TransactionManager {
     // The abort clears the earlier failure. Any error from here on belongs to the commit or abort itself.
     this.#error = null;
     if (this.#isStarted && !this.#isForgotten) {
-      await this.#sendEnd(isCommit);
+      this.#isCommitSent = isCommit;
+      await this.#sendEnd(isCommit).finally(() => {
+        this.#isCommitSent = false;
+      });
     }
     const isV2 = this.#requests.isV2;
     // The cluster has changed from transactions v1 to v2. In v1, the marker that ends a transaction has the same epoch as the transaction's records. So if the
@@ -355,7 +439,10 @@ export class TransactionManager {
     this.#added.clear();
     this.#toAdd.clear();
     this.#groupsAdded.clear();
-    this.#state = "ready";
+    this.#endedCount++;
+    this.#isLastCommitted = isCommit;
+    for (const notify of this.#onCommitted.splice(0)) if (isCommit) notify();
+    if (!this.#isFatal) this.#state = "ready";
   }
 
   async #sendEnd(isCommit: boolean): Promise<void> {
@@ -476,3 +563,7 @@ const hintOf: Readonly<Record<Exclude<State, "ready" | "fatal">, string>> = {
   ending: "the last transaction has not finished ending",
   failed: "the last transaction failed; abort it first",
 };
+
+function asKafkaError(error: unknown): KafkaError {
+  return error instanceof KafkaError ? error : clientError("CLIENT_INVALID_ARGUMENT", String(error), error);
+}

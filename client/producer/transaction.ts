@@ -21,11 +21,21 @@ interface Sends {
 export class Transaction {
   readonly #sends: Sends;
   readonly #manager: TransactionManager;
-  #isOver = false;
+  /** Which of the manager's transactions this is. */
+  readonly #number: number;
+  #isPrepared = false;
+  /** Whether a call of `commit` or `abort` has resolved. */
+  #isAnswered = false;
 
   constructor(sends: Sends, manager: TransactionManager) {
     this.#sends = sends;
     this.#manager = manager;
+    this.#number = manager.endedCount;
+  }
+
+  /** Whether the transaction is committed, aborted or prepared. Its calls can then never reach the next transaction. */
+  get isEnded(): boolean {
+    return this.#isPrepared || this.#manager.endedCount !== this.#number;
   }
 
   /** Like `Producer.send`. You need not await the promise: the commit waits for the record, and fails if the record fails. */
@@ -34,16 +44,18 @@ export class Transaction {
   send(records: readonly ProducerRecord[]): Promise<RecordMetadata[]>;
   send<Key, Value>(records: readonly TypedRecord<Key, Value>[]): Promise<RecordMetadata[]>;
   send(input: AnyRecord | readonly AnyRecord[]): Promise<RecordMetadata | RecordMetadata[]> {
-    if (this.#isOver) return Promise.reject(overError());
-    const sent: Promise<RecordMetadata | RecordMetadata[]> = this.#sends.send(input as ProducerRecord);
+    if (this.isEnded || this.#manager.isCommitSent) this.#manager.reportLateRecord();
+    const sent: Promise<RecordMetadata | RecordMetadata[]> = this.isEnded
+      ? Promise.reject(overError())
+      : this.#sends.send(input as ProducerRecord);
     sent.catch(() => {});
     return sent;
   }
 
   /** Commits consumed offsets with the transaction; `group` is the consumer's `groupMetadata()`. */
   sendOffsets(offsets: readonly CommittedOffset[], group: GroupMetadata, options: WaitOptions = {}): Promise<void> {
-    if (this.#isOver) return Promise.reject(overError());
-    const sent = unlessAborted(this.#manager.sendOffsets(offsets, group), options.signal);
+    const sending = this.isEnded ? Promise.reject(overError()) : this.#manager.sendOffsets(offsets, group);
+    const sent = unlessAborted(sending, options.signal);
     sent.catch(() => {});
     return sent;
   }
@@ -53,16 +65,20 @@ export class Transaction {
    * `fate` is "fatal", close the producer instead.
    */
   async commit(options: WaitOptions = {}): Promise<void> {
-    if (this.#isOver) throw overError();
-    await unlessAborted(this.#manager.end(true), options.signal);
-    this.#isOver = true;
+    await this.#end(true, options);
   }
 
   /** Aborts the transaction: consumers that read committed records never see its records, and its offsets are not committed. */
   async abort(options: WaitOptions = {}): Promise<void> {
-    if (this.#isOver) throw overError();
-    await unlessAborted(this.#manager.end(false), options.signal);
-    this.#isOver = true;
+    await this.#end(false, options);
+  }
+
+  async #end(isCommit: boolean, { signal }: WaitOptions): Promise<void> {
+    // A call that has timed out is repeated to learn the outcome, which may have been reached in between.
+    const isReached = !this.#isAnswered && this.#manager.outcomeOf(this.#number) === isCommit;
+    if (this.isEnded && !isReached) throw overError();
+    if (!isReached) await unlessAborted(this.#manager.end(isCommit), signal);
+    this.#isAnswered = true;
   }
 
   /**
@@ -70,15 +86,15 @@ export class Transaction {
    * its transactional id.
    */
   async prepare(options: WaitOptions = {}): Promise<PreparedState> {
-    if (this.#isOver) throw overError();
+    if (this.isEnded) throw overError();
     const prepared = await unlessAborted(this.#manager.prepare(), options.signal);
-    this.#isOver = true;
+    this.#isPrepared = true;
     return preparedStateText(prepared);
   }
 
   /** Whether the transaction is not yet committed, aborted or prepared. */
   get isOpen(): boolean {
-    return !this.#isOver && this.#manager.needsEnd;
+    return !this.isEnded && this.#manager.needsEnd;
   }
 }
 

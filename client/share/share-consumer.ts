@@ -25,6 +25,7 @@ import type { WaitOptions } from "../base/waiting.ts";
 import { Wakers } from "../base/wakers.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
+import { pollIntervalMsDefault } from "../consumer/group/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { resolveRetry } from "../retry/options.ts";
@@ -69,6 +70,9 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   readonly #wakers = new Wakers();
   readonly #stopListening: () => void;
   #closing: Promise<void> | null = null;
+  #isClosedByHandler = false;
+  /** Whether `break` or an error has ended the loop that got the messages in `#delivered`. */
+  #isAbandoned = false;
   #topics: readonly string[] = [];
   #runner: ShareRunner | null = null;
   /** How long a record stays acquired, as the brokers report it. */
@@ -104,7 +108,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
    */
   async poll(timeoutMs: number, options: ShareReadOptions = {}): Promise<ShareMessage[]> {
     this.#checkOpen();
-    this.#acceptDelivered();
+    this.#onAsk();
     const { clock, deadlines } = this.#cluster.context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
@@ -118,16 +122,22 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     }
   }
 
-  /** Iterates over messages. When the loop ends, its last message stays unacknowledged; `close` releases it. */
+  /**
+   * Iterates over messages. If `break` or an error ends the loop, its last message stays unacknowledged: `commit`
+   * accepts it, and the next read or `close` releases it.
+   */
   async *messages(options: ShareReadOptions = {}): AsyncIterableIterator<ShareMessage> {
     for (;;) {
-      this.#acceptDelivered();
+      this.#onAsk();
       options.signal?.throwIfAborted();
       if (this.#closing !== null) return;
       this.#throwError();
       const [message] = this.#handOut(1);
       if (message !== undefined) {
+        this.#isAbandoned = true;
         yield message;
+        // A loop that ends never comes here.
+        this.#isAbandoned = false;
         continue;
       }
       this.#fetchAll();
@@ -149,7 +159,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     const { groupId } = this.#options;
     const failed =
       retry === null ? null : new FailedMessages(clientOptionsOf(this.#given), retry, groupId, () => clock.wallMs());
-    this.#acceptDelivered();
+    this.#onAsk();
     this.#runner = new ShareRunner(failed === null ? options : withRetries(options, failed), concurrency, {
       next: async (signal) => {
         const { done, value } = await this.messages({ signal }).next();
@@ -159,7 +169,8 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       lockMs: () => this.#lockMs,
       after: (delayMs, callback) => deadlines.after(delayMs, callback),
       sleep: (delayMs, signal) => deadlines.sleep(delayMs, signal),
-      log: (details, message) => logger.warn(details, message),
+      logger,
+      handlerMsMax: pollIntervalMsDefault,
       client: clientFacts(this.#cluster, groupId),
     });
     try {
@@ -169,6 +180,8 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       this.#runner = null;
       await failed?.close();
     }
+    // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
+    if (this.#isClosedByHandler) await this.#closing;
   }
 
   /** Iterates over messages, for `for await`. */
@@ -194,8 +207,11 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   /** Sends the acknowledgements, releases the messages that were not acknowledged, leaves the group, and closes every connection and timer. */
   close(): Promise<void> {
+    // A handler would wait for itself. The consumer closes when that handler has returned.
+    const isInHandler = this.#runner?.scope.isInside === true;
+    this.#isClosedByHandler ||= isInHandler;
     this.#closing ??= this.#close();
-    return this.#closing;
+    return isInHandler ? Promise.resolve() : this.#closing;
   }
 
   /** Closes the consumer at the end of an `await using` scope. */
@@ -205,7 +221,6 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   async #close(): Promise<void> {
     this.#wake();
-    this.#runner?.stop();
     await this.#runner?.drained();
     await Promise.all([...this.#nodes.values()].map((node) => node.close()));
     await this.#membership.leave();
@@ -235,6 +250,13 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       "CLIENT_INVALID_ARGUMENT",
       `${where}: the record was already acknowledged, or this consumer no longer holds it`,
     );
+  }
+
+  /** The program asks for more messages, so it has processed those that it has got, unless their loop has ended. */
+  #onAsk(): void {
+    if (this.#isAbandoned) for (const message of this.#delivered) if (this.#held.has(message)) message.release();
+    this.#isAbandoned = false;
+    this.#acceptDelivered();
   }
 
   #acceptDelivered(): void {

@@ -4,7 +4,14 @@
 import type { TimerHandle } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { KafkaError } from "../base/errors.ts";
-import { type FailureDecision, HandlerRun, type RunContext } from "../handlers/handler-run.ts";
+import {
+  type FailureDecision,
+  HandlerContext,
+  HandlerRun,
+  type RunContext,
+  type RunHost,
+  type RunningCall,
+} from "../handlers/handler-run.ts";
 import type { FailedMessages } from "../retry/failed-messages.ts";
 import type { ShareRetryOptions } from "../retry/options.ts";
 import type { ShareMessage } from "./share-message.ts";
@@ -45,14 +52,12 @@ export function withRetries(options: ShareRunOptions, failed: FailedMessages): S
   };
 }
 
-export interface ShareRunSource {
+export interface ShareRunSource extends RunHost {
   next(signal: AbortSignal): Promise<ShareMessage | null>;
   /** Whether this member still has the message and has not acknowledged it. */
   isHeld(message: ShareMessage): boolean;
   lockMs(): number;
-  after(delayMs: number, callback: () => void): TimerHandle;
   sleep(delayMs: number, signal: AbortSignal): Promise<void>;
-  log(details: object, message: string): void;
   readonly client: ClientFacts;
 }
 
@@ -61,7 +66,23 @@ const delayedPerHandlerMax = 64;
 /** The fraction of a lock's duration after which the lock is renewed. */
 const renewAfter = 0.5;
 
-export class ShareRunner extends HandlerRun {
+class ShareCall extends HandlerContext implements RunningCall {
+  readonly #message: ShareMessage;
+  readonly client: ClientFacts;
+
+  constructor(message: ShareMessage, client: ClientFacts) {
+    super();
+    this.#message = message;
+    this.client = client;
+  }
+
+  get place(): RunningCall["place"] {
+    const { offset, partition, topic } = this.#message;
+    return { topic, partition, offset };
+  }
+}
+
+export class ShareRunner extends HandlerRun<ShareCall> {
   readonly #options: ShareRunOptions;
   readonly #source: ShareRunSource;
   readonly #ending = new AbortController();
@@ -69,13 +90,14 @@ export class ShareRunner extends HandlerRun {
   #inHand = 0;
 
   constructor(options: ShareRunOptions, concurrency: number, source: ShareRunSource) {
-    super(concurrency, options.signal);
+    super(concurrency, options.signal, source);
     this.#options = options;
     this.#source = source;
   }
 
   protected override onStop(): void {
     this.#ending.abort();
+    for (const call of [...this.running]) call.abort(this.#ending.signal.reason);
   }
 
   protected override isDrained(): boolean {
@@ -85,7 +107,7 @@ export class ShareRunner extends HandlerRun {
   protected override async takeAll(): Promise<void> {
     const { signal } = this.#ending;
     while (!this.isStopping) {
-      if (this.running >= this.concurrency || this.#inHand >= this.concurrency * delayedPerHandlerMax) {
+      if (this.running.length >= this.concurrency || this.#inHand >= this.concurrency * delayedPerHandlerMax) {
         await this.changed();
         continue;
       }
@@ -116,35 +138,39 @@ export class ShareRunner extends HandlerRun {
   }
 
   /** Calls the handler once. If it has to be called again for this message, resolves with the number of milliseconds until then; otherwise with null. */
-  async #call(message: ShareMessage, attempts: number): Promise<number | null> {
+  readonly #call = this.scope.mark(async (message: ShareMessage, attempts: number): Promise<number | null> => {
     const { eachMessage, onError } = this.#options;
-    const { signal } = this.#ending;
-    this.running++;
+    const call = new ShareCall(message, this.#source.client);
+    if (this.isStopping) call.abort(this.#ending.signal.reason);
+    this.running.push(call);
     try {
-      await eachMessage(message, { signal, client: this.#source.client });
-      if (this.#source.isHeld(message)) message.accept();
+      await eachMessage(message, call);
+      this.#acknowledge(message, !call.mayHaveGivenUp);
       return null;
     } catch (error) {
       // This consumer does not hold the message any more: another member may have it by now, or the handler has acknowledged it itself.
       if (!this.#source.isHeld(message)) return null;
-      const decision = (await onError?.(error, message, attempts)) ?? "stop";
-      if (typeof decision === "object") return Math.max(0, decision.retryAfterMs);
-      if (decision === "retry") return 0;
-      if (!this.#source.isHeld(message)) return null;
-      if (decision === "skip") message.accept();
-      else throw error;
+      const outcome = await this.decide(() => onError?.(error, message, attempts), error, attempts);
+      if (typeof outcome === "object") return outcome.retryAfterMs;
+      this.#acknowledge(message, outcome === "skip");
       return null;
     } finally {
-      this.running--;
+      this.onCallEnded(call);
       this.notify();
     }
+  });
+
+  #acknowledge(message: ShareMessage, isDone: boolean): void {
+    if (!this.#source.isHeld(message)) return;
+    if (isDone) message.accept();
+    else message.release();
   }
 
   /** Waits before a retry. Returns false if this consumer must not handle the message again. */
   async #wait(message: ShareMessage, delayMs: number): Promise<boolean> {
     const { signal } = this.#ending;
-    if (delayMs > 0) await this.#source.sleep(delayMs, signal).catch(() => {});
-    while (!signal.aborted && this.running >= this.concurrency) await this.changed();
+    await this.#source.sleep(delayMs, signal).catch(() => {});
+    while (!signal.aborted && this.running.length >= this.concurrency) await this.changed();
     if (!this.#source.isHeld(message)) return false;
     if (!signal.aborted) return true;
     message.release();
@@ -160,7 +186,10 @@ export class ShareRunner extends HandlerRun {
         message.renew().then(arm, (error: unknown) => {
           if (!(error instanceof KafkaError)) throw error;
           const { offset, partition, topic } = message;
-          this.#source.log({ topic, partition, offset, error: error.message }, "the lock of a message was not renewed");
+          this.#source.logger.warn(
+            { topic, partition, offset, error: error.message },
+            "the lock of a message was not renewed",
+          );
         });
       });
     };

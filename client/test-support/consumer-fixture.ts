@@ -3,7 +3,7 @@
 import type { Logger } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type OffsetCommitRequest } from "@blumfeld/core/protocol";
 import { Consumer } from "../consumer/consumer.ts";
-import type { RebalanceListener } from "../consumer/group/group-session.ts";
+import type { RebalanceListener } from "../consumer/group/rebalancer.ts";
 import type { Message } from "../consumer/message.ts";
 import type { ConsumerOptions } from "../consumer/options.ts";
 import type { RunContext } from "../handlers/handler-run.ts";

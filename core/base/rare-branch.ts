@@ -2,7 +2,14 @@
 // proves nothing about it, so the seeded checks count them, and a long run fails if one was never reached.
 
 /** The seeded checks that are meant to reach a branch, by their names in testing/commands/seeded/checks.ts. */
-export type RareBranchCheck = "sim-quorum" | "sim-cluster" | "sim-bucket" | "sim-lake" | "sim-connect" | "schedules";
+export type RareBranchCheck =
+  | "sim-quorum"
+  | "sim-cluster"
+  | "sim-bucket"
+  | "sim-lake"
+  | "sim-connect"
+  | "sim-client"
+  | "schedules";
 
 let observer: ((check: RareBranchCheck, description: string) => void) | null = null;
 

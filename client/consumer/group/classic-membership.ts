@@ -57,6 +57,10 @@ export class ClassicMembership implements GroupMembership, GroupRole {
     return this.#session.needsWork;
   }
 
+  get isLost(): boolean {
+    return this.#session.isLost;
+  }
+
   get isExchanging(): boolean {
     return this.#session.isExchanging;
   }

@@ -79,6 +79,10 @@ export class ConsumerMembership implements GroupMembership {
     return this.#epoch <= epochJoining || this.#isSubscriptionNew || this.#wanted !== null;
   }
 
+  get isLost(): boolean {
+    return this.#isLost;
+  }
+
   get committer(): GroupMetadata {
     const { groupId, groupInstanceId } = this.#options;
     const generation = this.#epoch <= epochJoining ? -1 : this.#epoch;

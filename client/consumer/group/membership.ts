@@ -60,6 +60,8 @@ export interface GroupMembership {
   readonly needsWork: boolean;
   /** The member and generation that offsets are committed with. */
   readonly committer: GroupMetadata;
+  /** Whether the group has removed this member, or may have, and the member has not given up its partitions yet. */
+  readonly isLost: boolean;
   readonly watch: PollWatch;
   /** Tells the group that the subscribed topics have changed, so that the partitions are divided again. */
   rejoin(reason: string): void;

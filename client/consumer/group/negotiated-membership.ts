@@ -44,6 +44,14 @@ export class NegotiatedMembership implements GroupMembership {
     return this.#membership?.needsWork ?? true;
   }
 
+  get isLost(): boolean {
+    return this.#membership?.isLost === true;
+  }
+
+  get isAsking(): boolean {
+    return this.#asking > 0;
+  }
+
   get isExchanging(): boolean {
     return this.#membership?.isExchanging === true;
   }

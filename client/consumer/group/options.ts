@@ -5,6 +5,8 @@ import { checkedNumber } from "../../connection/options.ts";
 import { checkHeartbeat } from "../../group/options.ts";
 import { type AnyAssignor, assignorsByName } from "./assignors.ts";
 
+export const pollIntervalMsDefault = 300_000;
+
 export interface GroupOptions {
   /** The consumer group. Needed for `subscribe` and for committing offsets. */
   readonly groupId?: string;
@@ -85,7 +87,7 @@ export function resolveGroupOptions(
     groupInstanceId: options.groupInstanceId ?? null,
     sessionTimeoutMs,
     heartbeatIntervalMs,
-    pollIntervalMsMax: checkedNumber("pollIntervalMsMax", options.pollIntervalMsMax, 300_000, 1),
+    pollIntervalMsMax: checkedNumber("pollIntervalMsMax", options.pollIntervalMsMax, pollIntervalMsDefault, 1),
     autoCommit: options.autoCommit ?? true,
     autoCommitIntervalMs: checkedNumber("autoCommitIntervalMs", options.autoCommitIntervalMs, 5000, 1),
     assignors,

@@ -6,8 +6,8 @@ import type { TopicPartitionInput } from "../../base/records.ts";
 import { ConsumerFixture, orders0, orders1, protocols, range } from "../../test-support/consumer-fixture.ts";
 import { Outcome } from "../../test-support/outcome.ts";
 import type { Consumer } from "../consumer.ts";
-import type { RebalanceListener } from "./group-session.ts";
 import type { RebalanceEvent } from "./membership.ts";
+import type { RebalanceListener } from "./rebalancer.ts";
 
 let fixture: ConsumerFixture;
 

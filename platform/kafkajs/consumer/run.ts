@@ -240,7 +240,8 @@ export class ConsumerRun implements HandlerContext {
   async #onRevoked(partitions: readonly TopicPartition[], isLost: boolean): Promise<void> {
     const { client, events, groupId } = this.#parts;
     this.#joinStartedMs = Date.now();
-    events.emit(consumerEvents.REBALANCING, { groupId, memberId: client.groupMetadata().memberId });
+    // The client also gives up its partitions when it is closed, which kafkajs does not report as a rebalance.
+    if (this.isRunning) events.emit(consumerEvents.REBALANCING, { groupId, memberId: client.groupMetadata().memberId });
     for (const where of partitions) this.#leaving.add(keyOf(where));
     const works = partitions.flatMap((where) => this.#works.get(keyOf(where)) ?? []);
     for (const work of works) {

@@ -1,6 +1,12 @@
 // Writes records in transactions, one after another. Records that arrive while a transaction is in flight go into the next one, so the throughput does not
 // depend on how long a transaction takes.
-import { type ClientOptions, KafkaError, Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
+import {
+  type ClientOptions,
+  Producer,
+  type ProducerRecord,
+  type RecordMetadata,
+  TransactionError,
+} from "@blumfeld/client";
 import { type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Ledger, Written } from "../gateway/ports.ts";
 import { writeFailureOf } from "./write-failure.ts";
@@ -115,7 +121,7 @@ export class TransactionWriter implements Ledger {
         placed = await this.#transaction(entries.flatMap(({ records }) => records));
       } catch (error) {
         if (this.#isClosed) return;
-        if (error instanceof KafkaError && (error as { fate?: string }).fate === "fatal") return this.#fail(error);
+        if (error instanceof TransactionError && error.fate !== "abort") return this.#fail(error);
         const failure = writeFailureOf(error);
         if (entries.length > 1 && failure.isFinal) {
           for (const entry of entries) await this.#write([entry]);

@@ -1,0 +1,195 @@
+// Sends a member's commits, one at a time, and refuses those of partitions that the member has lost. The partitions'
+// OffsetTrackers decide what there is to commit.
+import { rareBranch } from "@blumfeld/core/base";
+import { topicPartitionKey } from "@blumfeld/core/model";
+import { ErrorCode } from "@blumfeld/core/protocol";
+import { commitChannel } from "../../base/diagnostics.ts";
+import { clientError, errorFromCode, KafkaError } from "../../base/errors.ts";
+import type { ClusterClient } from "../../connection/cluster-client.ts";
+import type { AssignedPartition } from "../assigned-partition.ts";
+import type { PartitionSet } from "../partition-set.ts";
+import { type CommittedOffset, commitOffsets, type GroupMetadata } from "./group-offsets.ts";
+import { incompletePositions, type MemberLink, memberLinks } from "./member-link.ts";
+import type { GroupMembership } from "./membership.ts";
+
+interface CommitOptions {
+  readonly signal?: AbortSignal | undefined;
+  readonly timeoutMs?: number;
+}
+
+export interface CommitterContext {
+  readonly cluster: ClusterClient;
+  readonly partitions: PartitionSet;
+  readonly membership: GroupMembership;
+  isSubscribed(): boolean;
+  /** Called with offsets that the coordinator has stored. */
+  onCommitted(offsets: readonly CommittedOffset[]): void;
+}
+
+/** How long an automatic commit may take, so that an unreachable coordinator blocks neither a rebalance nor closing. */
+const automaticCommitMsMax = 5000;
+const staleRetriesMax = 10;
+const rebalanceCodes: ReadonlySet<string> = new Set(["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"]);
+
+export class OffsetCommitter implements MemberLink {
+  readonly #context: CommitterContext;
+  /** The partitions that the group has taken from this member and not given back. */
+  readonly #revokedKeys = new Set<string>();
+  /** The membership in which this member last got partitions. */
+  #lastMember: GroupMetadata | null = null;
+  /** Resolves when every commit sent so far has succeeded or failed. */
+  #commitsDone: Promise<void> = Promise.resolve();
+  #openCount = 0;
+
+  constructor(context: CommitterContext) {
+    this.#context = context;
+  }
+
+  get isBusy(): boolean {
+    return this.#openCount > 0;
+  }
+
+  /**
+   * The membership for offsets in a transaction. A member that has left the group has the generation -1, with which a
+   * coordinator accepts offsets from anybody. It therefore names its former generation, which the coordinator refuses.
+   */
+  get metadata(): GroupMetadata {
+    const { committer } = this.#context.membership;
+    const isOut = committer.generation < 0 && this.#context.isSubscribed();
+    const metadata = { ...(isOut ? (this.#lastMember ?? committer) : committer) };
+    memberLinks.set(metadata, this);
+    return metadata;
+  }
+
+  /** Resolves when the commits that were begun so far have succeeded or failed. */
+  idle(): Promise<void> {
+    return this.#commitsDone;
+  }
+
+  onAssigned(partitions: readonly AssignedPartition[]): void {
+    const { committer } = this.#context.membership;
+    if (committer.generation >= 0) this.#lastMember = committer;
+    for (const { key } of partitions) this.#revokedKeys.delete(key);
+  }
+
+  onRevoked(partitions: readonly AssignedPartition[]): void {
+    for (const { key } of partitions) this.#revokedKeys.add(key);
+  }
+
+  /** Sends one commit at a time. If two were retried in parallel, the older could arrive last and overwrite the newer one. */
+  commit(offsets: readonly CommittedOffset[], options: CommitOptions): Promise<void> {
+    const tickets = this.#beginCommit(offsets);
+    const held = tickets.map(({ partition }) => partition);
+    const committed = this.#commitsDone.then(async () => {
+      await this.#send(offsets, held, options);
+      for (const { partition, ticket } of tickets) partition.tracker.onCommitStored(ticket);
+    });
+    this.#openCount++;
+    const end = (): void => {
+      this.#openCount--;
+    };
+    this.#commitsDone = committed.then(end, end);
+    return committed;
+  }
+
+  /** Commits what is done in these partitions and not yet stored. A failure is logged: the messages then come again. */
+  async commitDone(among: readonly AssignedPartition[]): Promise<void> {
+    const { cluster, membership, partitions } = this.#context;
+    const late = (): Error => clientError("CLIENT_TIMEOUT", "the previous commit has not finished");
+    try {
+      if (this.isBusy) await cluster.context.deadlines.within(this.#commitsDone, automaticCommitMsMax, late);
+      const uncommitted = among.filter(({ tracker }) => tracker.ownership !== "assigning" && tracker.hasUncommitted);
+      const offsets = partitions.offsetsOf(uncommitted, ({ tracker }) => tracker.committable);
+      await this.commit(offsets, { timeoutMs: automaticCommitMsMax });
+    } catch (error) {
+      const fields = { groupId: membership.committer.groupId, error: String(error) };
+      cluster.context.logger.warn(fields, "the offsets were not committed");
+    }
+  }
+
+  // --- for transactions -------------------------------------------------------------------------
+
+  checkCommit(offsets: readonly CommittedOffset[]): void {
+    this.#refuseLost(offsets, []);
+    if (!incompletePositions.has(offsets)) return;
+    throw clientError(
+      "CLIENT_INVALID_ARGUMENT",
+      "positions() lacks the messages whose handlers are running, so they would be processed twice; " +
+        "use run({ transaction: producer }), or send the offset after the handler's own message",
+    );
+  }
+
+  onCommitted(offsets: readonly CommittedOffset[]): void {
+    for (const { partition, ticket } of this.#beginCommit(offsets)) partition.tracker.onCommitStored(ticket);
+  }
+
+  // --- private methods --------------------------------------------------------------------------
+
+  #beginCommit(offsets: readonly CommittedOffset[]) {
+    return offsets.flatMap((where) => {
+      const partition = this.#context.partitions.find(where);
+      return partition === undefined ? [] : [{ partition, ticket: partition.tracker.beginCommit(where.offset) }];
+    });
+  }
+
+  async #send(
+    offsets: readonly CommittedOffset[],
+    held: readonly AssignedPartition[],
+    options: CommitOptions,
+  ): Promise<void> {
+    const { cluster, membership } = this.#context;
+    for (let retry = 0; ; retry++) {
+      this.#refuseLost(offsets, held);
+      const { committer, isExchanging } = membership;
+      try {
+        // Behind a JoinGroup that the coordinator holds back, the commit would arrive only in the next generation.
+        await commitOffsets(cluster, committer, offsets, isExchanging ? { ...options, lane: "main" } : options);
+        this.#publish(offsets, null);
+        return;
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error;
+        this.#publish(offsets, error);
+        // The member has got a new epoch or generation since the commit was sent, or is about to. If it still owns the
+        // partitions, as a cooperative member does, the commit can be sent again with the new one.
+        const isSameGeneration = membership.committer.generation === committer.generation;
+        const isOvertaken =
+          rebalanceCodes.has(error.code) && (isExchanging || membership.isExchanging || !isSameGeneration);
+        const isStale = error.code === "STALE_MEMBER_EPOCH" || (isOvertaken && held.length === offsets.length);
+        if (!isStale || retry >= staleRetriesMax) {
+          // A refusal for an earlier generation says nothing about the present one.
+          if (!isOvertaken) membership.onRefusedCommit(error);
+          throw error;
+        }
+        const { deadlines, options: settings } = cluster.context;
+        if (isSameGeneration) await deadlines.sleep(settings.retryBackoffMs, options.signal);
+      }
+    }
+  }
+
+  /**
+   * Refuses to commit offsets of partitions that this member has lost, because the new owner may have read further. The
+   * coordinator might accept such a commit: this member may have a new, valid epoch by now, and an empty group accepts
+   * commits from anyone.
+   */
+  #refuseLost(offsets: readonly CommittedOffset[], held: readonly AssignedPartition[]): void {
+    if (offsets.length === 0 || !this.#context.isSubscribed()) return;
+    const { committer, isLost } = this.#context.membership;
+    const keys = offsets.map(({ partition, topic }) => topicPartitionKey(topic, partition));
+    const lostKey = held.find(({ isRevoked }) => isRevoked)?.key ?? keys.find((key) => this.#revokedKeys.has(key));
+    if (lostKey === undefined && committer.generation >= 0 && !isLost) return;
+    rareBranch("sim-client", "a member that has lost its partitions tries to commit");
+    throw errorFromCode(
+      ErrorCode.UNKNOWN_MEMBER_ID,
+      `commit of ${lostKey ?? "offsets"} by group ${committer.groupId}`,
+      "the partition was taken from this consumer before it could commit",
+    );
+  }
+
+  #publish(offsets: readonly CommittedOffset[], error: KafkaError | null): void {
+    if (offsets.length === 0) return;
+    if (error === null) this.#context.onCommitted(offsets);
+    if (!commitChannel.hasSubscribers) return;
+    const { clientId } = this.#context.cluster.context.options;
+    commitChannel.publish({ clientId, groupId: this.#context.membership.committer.groupId, offsets, error });
+  }
+}

@@ -1,0 +1,69 @@
+// Starts partitions at the offsets that their group has committed.
+import { clientBackoffMs } from "@blumfeld/core/base";
+import { KafkaError } from "../../base/errors.ts";
+import type { ClusterClient } from "../../connection/cluster-client.ts";
+import type { AssignedPartition } from "../assigned-partition.ts";
+import type { PartitionSet } from "../partition-set.ts";
+import { fetchCommitted } from "./group-offsets.ts";
+
+export class StartOffsets {
+  readonly #cluster: ClusterClient;
+  readonly #groupId: string;
+  readonly #partitions: PartitionSet;
+  readonly #isSubscribed: () => boolean;
+
+  constructor(cluster: ClusterClient, groupId: string, partitions: PartitionSet, isSubscribed: () => boolean) {
+    this.#cluster = cluster;
+    this.#groupId = groupId;
+    this.#partitions = partitions;
+    this.#isSubscribed = isSubscribed;
+  }
+
+  /**
+   * Asks for the committed offsets, and starts the partitions there. Rejects if the first attempt fails, but goes on
+   * trying in the background, because a partition without a position is never read.
+   */
+  async start(partitions: readonly AssignedPartition[]): Promise<void> {
+    try {
+      await this.#tryToStart(partitions);
+    } catch (error) {
+      void this.#keepTrying(partitions, 1);
+      throw error;
+    }
+  }
+
+  /**
+   * Like `start`, but reports errors at the program's next read. An open transaction may delay the coordinator's answer,
+   * and the group must be able to rebalance meanwhile. The partitions are not read before the answer.
+   */
+  startInBackground(partitions: readonly AssignedPartition[]): void {
+    void this.#keepTrying(partitions, 0);
+  }
+
+  async #tryToStart(partitions: readonly AssignedPartition[]): Promise<void> {
+    const generations = partitions.map(({ generation }) => generation);
+    const found = await fetchCommitted(this.#cluster, this.#groupId, partitions);
+    for (const [index, partition] of partitions.entries()) {
+      // The position stays if the program has called `seek` while the committed offsets were being fetched.
+      if (partition.generation === generations[index]) this.#partitions.startCommitted(partition, found[index] ?? null);
+    }
+  }
+
+  async #keepTrying(partitions: readonly AssignedPartition[], failedCount: number): Promise<void> {
+    const { deadlines, logger, options, random } = this.#cluster.context;
+    const policy = { initialMs: options.retryBackoffMs, maxMs: options.retryBackoffMsMax };
+    for (let attempt = failedCount; !this.#cluster.isClosed; attempt++) {
+      // The sleep only rejects when the client is closed.
+      if (attempt > 0) await deadlines.sleep(clientBackoffMs(policy, attempt - 1, random)).catch(() => {});
+      try {
+        return await this.#tryToStart(partitions.filter(({ isStarting }) => isStarting));
+      } catch (error) {
+        if (this.#cluster.isClosed) return;
+        const isRetriable = error instanceof KafkaError && error.retriable;
+        const isSilent = isRetriable && (this.#isSubscribed() || error.code === "UNSTABLE_OFFSET_COMMIT");
+        if (isSilent) logger.warn({ error: error.message }, "the committed offsets were not received in time");
+        else this.#partitions.notify(error);
+      }
+    }
+  }
+}

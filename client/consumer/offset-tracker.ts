@@ -1,0 +1,138 @@
+// Decides for one partition which messages are done, and so which offset may be committed. Every way of reading, every
+// commit, seek and rebalance goes through it. It does no IO. docs/design/client.md has a picture.
+//
+// The partition:  assigning → owned → revoking → revoked.  Messages are handed out only while it is owned.
+//
+// A message:      fetched   → lent        a loop or `poll` has handed it out
+//                 lent      → done        the program asks for more, or commits it
+//                 lent      → abandoned   its loop has ended, perhaps by an error
+//                 abandoned → done        the program commits it
+//                 abandoned → fetched     the program reads on: the position moves back
+//                 lent      → tracked     `run` has taken it as a Delivery
+//                 tracked   → done        its handler has succeeded, or `onError` has skipped it
+//                 tracked   → fetched     `run` ends: the position moves back
+//                 any       → void        the position moves for another reason, such as a seek
+//
+// The offset to commit is that of the first message that is lent, abandoned or tracked. If there is none, it is the
+// position, which includes transaction markers and aborted records that the program never sees.
+
+export type Ownership = "assigning" | "owned" | "revoking" | "revoked";
+
+/** A message or batch whose end `run` reports by itself. */
+export interface Delivery {
+  readonly offset: number;
+  isDone: boolean;
+  /** Is called when the position has moved. What becomes of the delivery then says nothing about the partition. */
+  onVoid(): void;
+}
+
+/** What `onCommitStored` needs to know about the moment at which a commit began. */
+export interface CommitTicket {
+  readonly moveCount: number;
+  readonly offset: number;
+  readonly committable: number;
+}
+
+const none = -1;
+
+export class OffsetTracker<Tracked extends Delivery = Delivery> {
+  ownership: Ownership = "owned";
+  /** The next offset to hand out, or -1 while it is not known. Whoever takes records moves it forward. */
+  position = none;
+  /** Where this consumer began to read the partition, or -1. A group without a committed offset has to go back there. */
+  startOffset = none;
+  /** The deliveries in the order of their offsets. The first one is never done. */
+  #deliveries: Tracked[] = [];
+  #lentFrom = none;
+  #isAbandoned = false;
+  #moveCount = 0;
+  /** The value of `committable` that the coordinator's offset stands for. */
+  #stored = none;
+
+  /** Every message below this offset is done. It is -1 while the position is not known. */
+  get committable(): number {
+    return this.#deliveries[0]?.offset ?? (this.#lentFrom === none ? this.position : this.#lentFrom);
+  }
+
+  /** Whether an automatic commit has something new to store. */
+  get hasUncommitted(): boolean {
+    return this.committable !== none && this.committable !== this.#stored;
+  }
+
+  get deliveries(): readonly Tracked[] {
+    return this.#deliveries;
+  }
+
+  get isLent(): boolean {
+    return this.#lentFrom !== none;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
+  }
+
+  /** The program has got messages. `offset` is the position before them. */
+  lend(offset: number): void {
+    if (this.#lentFrom === none) this.#lentFrom = offset;
+  }
+
+  finishLent(): void {
+    this.#lentFrom = none;
+    this.#isAbandoned = false;
+  }
+
+  abandonLent(): void {
+    this.#isAbandoned = this.isLent;
+  }
+
+  /** Turns what is lent into a delivery. Returns false if a seek or a rebalance has made it void since it was taken. */
+  track(delivery: Tracked): boolean {
+    if (!this.isLent) return false;
+    this.finishLent();
+    this.#deliveries.push(delivery);
+    return true;
+  }
+
+  finish(delivery: Tracked): void {
+    delivery.isDone = true;
+    while (this.#deliveries[0]?.isDone === true) this.#deliveries.shift();
+  }
+
+  /** What `committable` will be when this delivery is done. */
+  committableAfter(delivery: Tracked): number {
+    const next = this.#deliveries.find((each) => each !== delivery && !each.isDone);
+    return next?.offset ?? (this.#lentFrom === none ? this.position : this.#lentFrom);
+  }
+
+  /** Sets the position, or makes it unknown with -1. All that was handed out becomes void. */
+  moveTo(offset: number): void {
+    const voided = this.#deliveries;
+    this.#deliveries = [];
+    this.finishLent();
+    this.#moveCount++;
+    this.position = offset;
+    if (this.startOffset === none) this.startOffset = offset;
+    // The last comes first, so that no delivery begins because the one before it has gone.
+    for (const delivery of voided.reverse()) delivery.onVoid();
+  }
+
+  /** The coordinator has this offset, as it has said when the partition was assigned. */
+  onCommittedFetched(offset: number): void {
+    this.#stored = offset;
+  }
+
+  /** A commit of this offset begins. By that, the program declares the lent messages below the offset as done. */
+  beginCommit(offset: number): CommitTicket {
+    if (this.isLent && offset >= this.position) this.finishLent();
+    else if (this.isLent) this.#lentFrom = Math.max(this.#lentFrom, offset);
+    return { moveCount: this.#moveCount, offset, committable: this.committable };
+  }
+
+  /**
+   * The coordinator has stored the offset. If the program has chosen another offset than `committable`, its choice stands
+   * until more is done. What has happened since the commit began is still uncommitted.
+   */
+  onCommitStored({ committable, moveCount, offset }: CommitTicket): void {
+    this.#stored = moveCount === this.#moveCount ? committable : offset;
+  }
+}

@@ -1,0 +1,161 @@
+// Hands out messages: to `poll`, to loops and to `run`. Before that it does what the group needs, such as joining.
+import { clientError } from "../base/errors.ts";
+import type { ClusterClient } from "../connection/cluster-client.ts";
+import type { GroupSession } from "./group/group-session.ts";
+import type { ConsumerInterceptors } from "./interceptors.ts";
+import { LoopEnds } from "./loop-ends.ts";
+import type { Message, MessageBatch } from "./message.ts";
+import { type PartitionOffset, type PartitionSet, type Take, takeMessage } from "./partition-set.ts";
+import { createReader, type Reader } from "./reader.ts";
+import { TurnWatch } from "./turn-watch.ts";
+
+/** The options of a loop over messages or batches. They decide when the loop ends. */
+export interface ReadOptions {
+  /** When this signal aborts, the loop ends by throwing the signal's reason. */
+  readonly signal?: AbortSignal;
+  /**
+   * The loop ends when it has reached the given offset in every partition of this list that is assigned. "end": the end
+   * that each partition has when the loop begins. A loop over batches never divides a batch, so its last batch may go
+   * beyond the given offset.
+   */
+  readonly until?: "end" | readonly PartitionOffset[];
+}
+
+export interface ReadingContext {
+  readonly cluster: ClusterClient;
+  readonly partitions: PartitionSet;
+  readonly group: GroupSession | null;
+  readonly interceptors: ConsumerInterceptors;
+  readonly pollRecordsMax: number;
+  isClosing(): boolean;
+  isRunning(): boolean;
+}
+
+export class Reading {
+  readonly #context: ReadingContext;
+  readonly #partitions: PartitionSet;
+  readonly #group: GroupSession | null;
+  readonly #turn: TurnWatch;
+
+  constructor(context: ReadingContext) {
+    this.#context = context;
+    this.#partitions = context.partitions;
+    this.#group = context.group;
+    this.#turn = new TurnWatch(context.cluster.context.clock, context.cluster.context.timers);
+  }
+
+  /** Throws if the program may not begin to read now. `what` names its call. */
+  checkFree(what: string): void {
+    if (this.#context.isRunning())
+      throw clientError("CLIENT_INVALID_ARGUMENT", `${what}: the consumer is already running; stop run first`);
+    if (this.#group?.isInListener === true)
+      throw clientError("CLIENT_INVALID_ARGUMENT", `${what} in a rebalance listener would wait for that listener`);
+  }
+
+  async poll(timeoutMs: number, signal: AbortSignal | undefined): Promise<Message[]> {
+    const { clock, deadlines } = this.#context.cluster.context;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
+    const take = this.#context.interceptors.around(takeMessage);
+    this.#partitions.onAsk();
+    this.#group?.asking();
+    try {
+      for (;;) {
+        await this.#prepare(deadlineMs, signal);
+        if (this.#context.isClosing()) return [];
+        const messages = this.#takeSome(take);
+        const leftMs = deadlineMs - clock.monotonicMs();
+        if (messages.length > 0 || leftMs <= 0) return messages;
+        const timer = deadlines.after(leftMs, () => this.#partitions.wake());
+        await this.#partitions.woken(signal).finally(() => timer.cancel());
+      }
+    } finally {
+      this.#group?.asked();
+    }
+  }
+
+  /**
+   * Takes the buffered messages, up to `pollRecordsMax`. If an error occurs after some, the program gets these now, and
+   * the error from the next `poll`. The position is already past them, so they would be lost if the error were thrown now.
+   */
+  #takeSome(take: Take<Message>): Message[] {
+    const messages: Message[] = [];
+    while (messages.length < this.#context.pollRecordsMax) {
+      if (messages.length > 0 && this.#partitions.hasError) break;
+      let message: Message | null;
+      try {
+        message = this.#partitions.take(take);
+      } catch (error) {
+        // The damaged records stay in the partition's buffer, so the next `poll` throws the error.
+        if (messages.length > 0) break;
+        throw error;
+      }
+      if (message === null) break;
+      messages.push(message);
+    }
+    return messages;
+  }
+
+  reader<Item extends Message | MessageBatch>(takeAny: Take<Item>, { signal, until }: ReadOptions): Reader<Item> {
+    const partitions = this.#partitions;
+    const group = this.#group;
+    const takeWanted = this.#context.interceptors.around(takeAny);
+    const ends = until === undefined ? null : new LoopEnds(this.#context.cluster, partitions, group);
+    const take: Take<Item> =
+      ends === null
+        ? takeWanted
+        : (partition, options) => (ends.mayTake(partition) ? takeWanted(partition, options) : null);
+    return createReader<Item>(
+      {
+        isClosed: () => this.#context.isClosing(),
+        begin: () => (until === undefined ? null : ends!.lookUp(until)),
+        asks: () => {
+          partitions.onAsk();
+          group?.touch();
+        },
+        abandons: () => partitions.onLoopEnd(),
+        takeAtOnce: () =>
+          !partitions.hasReady || group?.needsWork === true || this.#turn.isLong() ? null : partitions.take(take),
+        prepare: (stop) => this.#prepare(Number.POSITIVE_INFINITY, stop),
+        take: () => partitions.take(take),
+        isAtEnd: () => ends?.isReached === true,
+        woken: (stop) => partitions.woken(stop),
+        wake: () => partitions.wake(),
+        waits: () => group?.asking(),
+        rests: () => group?.asked(),
+      },
+      signal,
+    );
+  }
+
+  /**
+   * Joins the group and commits offsets, if either is due. Returns when that is done, but no later than the deadline;
+   * the rest is then done in the background.
+   */
+  async #prepare(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+    if (this.#turn.isOver) await this.#turn.ended();
+    const group = this.#group;
+    if (group === null || !group.needsWork || this.#context.isClosing()) return;
+    const { clock, deadlines } = this.#context.cluster.context;
+    const prepared = group.prepare();
+    let isLate = false;
+    const timer = Number.isFinite(deadlineMs)
+      ? deadlines.after(Math.max(0, deadlineMs - clock.monotonicMs()), () => {
+          isLate = true;
+          this.#partitions.wake();
+        })
+      : null;
+    let isDone = false;
+    const done = prepared.finally(() => {
+      isDone = true;
+    });
+    // If this read no longer waits, the next one tries again and gets the error.
+    done.catch(() => {});
+    try {
+      while (!isDone && !isLate && !this.#context.isClosing())
+        await Promise.race([done, this.#partitions.woken(signal)]);
+      if (isDone) await prepared;
+    } finally {
+      timer?.cancel();
+    }
+  }
+}

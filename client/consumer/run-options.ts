@@ -1,0 +1,71 @@
+// The options of `consumer.run`.
+import type { FailureDecision, RunContext } from "../handlers/handler-run.ts";
+import type { Producer } from "../producer/producer.ts";
+import type { Transaction } from "../producer/transaction.ts";
+import type { RetryOptions } from "../retry/options.ts";
+import type { Message, MessageBatch } from "./message.ts";
+
+interface CommonRunOptions {
+  /** When the signal aborts, the run ends as soon as the running handlers are done. */
+  readonly signal?: AbortSignal;
+  /** The number of handlers that may run at a time. Default 1. */
+  readonly concurrency?: number;
+  /** With a producer here, the options are `TransactionalRunOptions`. */
+  readonly transaction?: undefined;
+}
+
+/** The options of `run` with a handler for messages. */
+export interface RunMessages extends CommonRunOptions {
+  /** The message is processed when this returns, or when its promise resolves. */
+  readonly eachMessage: (message: Message, context: RunContext) => unknown;
+  readonly eachBatch?: undefined;
+  /**
+   * Which messages are handled one after another. "partition" (default): those of the same partition. "key": those with the same key in a partition. "none":
+   * any messages may be handled at the same time.
+   */
+  readonly orderBy?: "partition" | "key" | "none";
+  /** Decides what to do when the handler fails. Default: "stop". `attempts`: how often the handler was called for this message. */
+  readonly onError?: (error: unknown, message: Message, attempts: number) => FailureDecision | Promise<FailureDecision>;
+  /** Retries failed messages, then sends them to a dead-letter topic. Without such a topic, `onError` decides after the last attempt. */
+  readonly retry?: RetryOptions;
+}
+
+/** The options of `run` with a handler for batches. */
+export interface RunBatches extends CommonRunOptions {
+  /** Gets batches as the producers sent them. The batches of a partition are handled one after another. */
+  readonly eachBatch: (batch: MessageBatch, context: RunContext) => unknown;
+  readonly eachMessage?: undefined;
+  readonly orderBy?: undefined;
+  /** Decides what to do when the handler fails. Default: "stop". `attempts`: how often the handler was called for this batch. */
+  readonly onError?: (
+    error: unknown,
+    batch: MessageBatch,
+    attempts: number,
+  ) => FailureDecision | Promise<FailureDecision>;
+  readonly retry?: undefined;
+}
+
+/** The options of `run`. */
+export type RunOptions = RunMessages | RunBatches;
+
+/** What a handler gets in a run with the option `transaction`. */
+export interface TransactionContext extends RunContext {
+  /** Send the results with this. The run adds the offsets and commits when the handler has returned. */
+  readonly transaction: Transaction;
+}
+
+type InTransaction<Options extends RunOptions> = Pick<Options, "signal" | "onError"> & {
+  /** A producer with a `transactionalId`. Each call of the handler is one transaction of it. */
+  readonly transaction: Producer;
+};
+
+/** The options of a `run` that writes the results of each message or batch exactly once. */
+export type TransactionalRunOptions =
+  | (InTransaction<RunMessages> & {
+      readonly eachMessage: (message: Message, context: TransactionContext) => unknown;
+      readonly eachBatch?: undefined;
+    })
+  | (InTransaction<RunBatches> & {
+      readonly eachBatch: (batch: MessageBatch, context: TransactionContext) => unknown;
+      readonly eachMessage?: undefined;
+    });
