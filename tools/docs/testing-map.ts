@@ -40,7 +40,8 @@ function rowOf(folder: string, files: readonly string[]): string {
   const covering = (all: readonly Covering[]): string[] =>
     all.filter(({ folders }) => folders.some((each) => overlaps(folder, each))).map(({ name }) => name);
   const suites = Object.entries(foldersBySuite).map(([name, folders]) => ({ name, folders }));
-  const cells = [tiers, covering(suites), covering([...seededChecks, ...killTests]), covering(longRuns)];
+  const checks = [suites, [...seededChecks, ...killTests], longRuns];
+  const cells = [tiers, ...checks.map((all) => covering(all).map((name) => `\`${name}\``))];
   return `| \`${folder}\` | ${cells.map((names) => names.join(", ") || "–").join(" | ")} |`;
 }
 

@@ -71,6 +71,14 @@ export const seededChecks: readonly SeededCheck[] = [
     longSeeds: 300,
   },
   {
+    name: "sim-client",
+    words: "sim client",
+    runSeed: ["sim/client/client-sim", "runClientSeed"],
+    folders: ["client/consumer", "client/producer", "client/group", "client/handlers"],
+    ciSeeds: 60,
+    longSeeds: 2000,
+  },
+  {
     name: "sim-connect",
     words: "sim connect",
     runSeed: ["sim/connect/workers-sim", "runConnectSeed"],

@@ -132,6 +132,7 @@ export class ClusterNode {
       ...(this.fate === null ? {} : brokerAlone),
       ...(plan.bucket && bucketSettings),
       ...clusterSettings,
+      ...(plan.nodeCount === 1 && singleNodeSettings),
     };
     return configureNode({ properties }).settings;
   }
@@ -254,3 +255,9 @@ const clusterSettings = {
   "replica.lag.time.max.ms": 3_000,
   "log.segment.bytes": 1_048_576,
 };
+
+const singleNodeSettings = Object.fromEntries(
+  Object.keys(clusterSettings)
+    .filter((name) => /replication\.factor|min\.isr|min\.insync/.test(name))
+    .map((name) => [name, 1]),
+);

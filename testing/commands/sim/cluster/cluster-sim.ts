@@ -196,7 +196,8 @@ class ClusterSim {
     for (const node of nodes) world.at(world.below(1000), null, () => node.start());
     await world.runUntil(startMsMax, () => this.present.every(({ isReady }) => isReady));
     if (this.present.some(({ isReady }) => !isReady)) throw new InvariantBroken("the cluster did not start");
-    const topics = loads.flatMap((load) => load.topics).map((topic) => ({ ...topic, replicationFactor: 3 }));
+    const replicationFactor = Math.min(3, nodes.length);
+    const topics = loads.flatMap((load) => load.topics).map((topic) => ({ ...topic, replicationFactor }));
     await this.done(admin.createTopics(topics), 30_000, "the topics were not made");
     for (const load of loads)
       if (load.prepare !== undefined) await this.done(load.prepare(admin), 30_000, "no settings");
@@ -290,7 +291,8 @@ class ClusterSim {
     for (const load of this.loads)
       await this.done(Promise.resolve(load.judge(readAll)), judgingMsMax, "the records could not be read");
     const hasGroups = this.nodes[0]!.process!.metadata!.image.topics.get(commitTopic) !== undefined;
-    if (hasGroups) judgeOffsets(await this.done(readAll(commitTopic), 30_000, "the commits could not be read"));
+    if (hasGroups && !this.loads.some(({ rewindsOffsets }) => rewindsOffsets))
+      judgeOffsets(await this.done(readAll(commitTopic), 30_000, "the commits could not be read"));
     const unequal = unequalReplica(this.nodes);
     if (unequal !== null) throw new InvariantBroken(unequal);
   }

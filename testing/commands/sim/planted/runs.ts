@@ -1,9 +1,12 @@
 // Plants known bugs in the code, one at a time, and runs seeds until one of them shows the bug.
+
+import { runClientSeed } from "../client/client-sim.ts";
 import { runBucketSeed, runClusterSeed } from "../cluster/cluster-sim.ts";
 import { runLakeSeed } from "../lake/lake-sim.ts";
 import { runQuorumSeed } from "../quorum/quorum-sim.ts";
 import { balancerBugs } from "./balancer-bugs.ts";
 import { bucketBugs } from "./bucket-bugs.ts";
+import { clientBugs } from "./client-bugs.ts";
 import { type ClusterBug, clusterBugs } from "./cluster-bugs.ts";
 import { lakeBugs } from "./lake-bugs.ts";
 import { quorumBugs } from "./quorum-bugs.ts";
@@ -17,6 +20,7 @@ export const suites = {
   cluster: { run: runClusterSeed, bugs: [...clusterBugs, ...balancerBugs], seedsMax: 200 },
   bucket: { run: runBucketSeed, bugs: bucketBugs, seedsMax: 400 },
   lake: { run: runLakeSeed, bugs: lakeBugs, seedsMax: 400 },
+  client: { run: runClientSeed, bugs: clientBugs, seedsMax: 400 },
 } as const satisfies Record<PlantedSuiteName, unknown>;
 
 /** The bugs that one process plants: every `step`th of a suite, beginning with the bug number `first`. */
