@@ -10,7 +10,10 @@ const int = schemaOf("int32");
 const text = schemaOf("string");
 
 type Sent = readonly [value: unknown, more?: Partial<SinkRecord>];
-const keyed = (id: number, value: unknown, more: Partial<SinkRecord> = {}): Sent => [value, { key: { id }, ...more }];
+const keyed = (id: number | bigint, value: unknown, more: Partial<SinkRecord> = {}): Sent => [
+  value,
+  { key: { id }, ...more },
+];
 const envelope = (op: string, before: unknown, after: unknown) => ({ op, before, after, source: {} });
 
 /** Each list of records is committed by a new task. */
@@ -126,4 +129,33 @@ test("a placeholder keeps the stored value, also through a change of the key, an
     ],
   );
   expect([(await lab.rows()).join(" "), refused(lab)]).toEqual(["1,2,of 1 20,2,of 2 30,2,of 3", [8]]);
+});
+
+test("without upserts, a placeholder is a value like any other", async () => {
+  expect(await (await sink({}, [[{ note: placeholder }]])).rows()).toEqual([[placeholder]]);
+});
+
+test.each([
+  ["true", [[1], [2]]],
+  ["false", [[null], [1]]],
+])("with schema-case-insensitive=%s, the fields id and ID give %j", async (value, rows) => {
+  const lab = await sink({ "iceberg.tables.schema-case-insensitive": value }, [[{ id: 1 }], [{ ID: 2 }]]);
+  expect(await lab.rows()).toEqual(rows);
+});
+
+test("the key is id-columns, or else the table's identifier fields, or else the record's key", async () => {
+  const lab = await sink(upserts, [keyed(1n, { size: 1n, id: 1n, note: "a" })]);
+  const rowsAfter = async (config: Record<string, string>, value: object): Promise<string> => {
+    lab.produce(value, { key: { note: "a" } });
+    await (await lab.start({ ...upserts, ...config })).commit();
+    return (await lab.rows()).join(" ");
+  };
+  expect(await rowsAfter({}, { size: 2n, id: 2n, note: "a" })).toBe("1,1,a 2,2,a");
+  const named = { "iceberg.tables.default-id-columns": "SIZE, note", "iceberg.tables.schema-case-insensitive": "true" };
+  expect(await rowsAfter(named, { size: 2n, id: 1n, note: "a" })).toBe("1,1,a 2,1,a");
+});
+
+test("a key of floating-point numbers works, but the specification forbids it as an identifier", async () => {
+  const lab = await sink(upserts, [keyed(0.5, { id: 0.5, note: "a" }), keyed(0.5, { id: 0.5, note: "b" })]);
+  expect([await lab.rows(), currentSchema(lab.metadata())["identifier-field-ids"]]).toEqual([[[0.5, "b"]], undefined]);
 });

@@ -1,6 +1,7 @@
 // Delivery: through restarts, outages, lost responses and refused records, a table has each record of its topic once.
 import { RecordFailure, RetriableError } from "@blumfeld/connect";
-import { dayMs } from "@blumfeld/core/java";
+import { dayMs, hourMs } from "@blumfeld/core/java";
+import { totalsOf } from "@blumfeld/iceberg";
 import { Gate, outage } from "@blumfeld/iceberg/test-support/watched-lake.ts";
 import { expect, test } from "vitest";
 import { intervalMs, SinkLab, table, upserts } from "./test-support/sink-lab.ts";
@@ -238,4 +239,91 @@ test("only the task with a table's first partition maintains it", async () => {
     return lab.metadata().snapshots.length;
   };
   expect([await snapshotsAfter(0), await snapshotsAfter(1), await snapshotsAfter(0)]).toEqual([1, 2, 1]);
+});
+
+test("a failed commit is repeated by the next put, without reading or writing its records again", async () => {
+  const { lab, worker } = await started();
+  lab.before(/^commit/, outage);
+  await expect(worker.commit()).rejects.toThrow(RetriableError);
+  expect(await lab.requestsOf(() => worker.put(), /^open .*parquet/)).toEqual([]);
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+});
+
+test("a rebalance commits what the task has, and it seeks only when the worker holds no records", async () => {
+  const { lab, worker } = await started();
+  await worker.put();
+  await worker.task.open([]);
+  expect(await lab.ids()).toEqual([1, 2, 3]);
+  lab.produceIds([4]);
+  await (await lab.start()).commit();
+  lab.produceIds([5]);
+  await worker.put();
+  expect([...worker.positions.values()]).toEqual([4]);
+  await worker.commit();
+  expect(await lab.ids()).toEqual([1, 2, 3, 4, 5]);
+});
+
+test("a partition that is new to a table begins at the group's offset, and a rollback returns there", async () => {
+  const { lab } = await started();
+  const { refs } = lab.metadata();
+  lab.produceIds([10, 11, 12], 1);
+  lab.groupOffsets[1] = 1;
+  const worker = await lab.start({}, [1]);
+  await worker.commit();
+  await worker.commitGroup();
+  expect(await lab.ids()).toEqual([1, 11, 12]);
+  lab.lake.tables.set(table, { ...lab.metadata(), refs });
+  await worker.catchUp();
+  expect(await lab.ids()).toEqual([1, 11, 12]);
+});
+
+test("a task that commits every day never begins again, and the table has the time of its newest record", async () => {
+  const { lab, worker } = await started();
+  for (const timestamp of [7000, 5000]) {
+    lab.produce({ id: 4 }, { timestamp });
+    lab.elapsedMs += dayMs;
+    await worker.put();
+  }
+  expect([await lab.ids(), totalsOf(lab.metadata()).newestRowMs]).toEqual([[1, 2, 3, 4, 4], 7000]);
+});
+
+test("the offsets of a table that gets no records are committed once an hour", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start(routed);
+  const counts: number[] = [];
+  for (const [id, ms] of [0, hourMs - intervalMs - 1, 1 - intervalMs + hourMs, 0].entries()) {
+    lab.produce({ id, to: id === 0 ? "both" : "x" });
+    lab.elapsedMs += ms;
+    await worker.commit();
+    counts.push(lab.metadata("a.y").snapshots.length);
+  }
+  expect(counts).toEqual([1, 1, 2, 2]);
+});
+
+test("without auto-creation, a named table gets its records and those of a missing one are refused", async () => {
+  const { lab } = await started();
+  lab.records.length = 1;
+  lab.groupOffsets[0] = 1;
+  for (const to of ["a.none", table]) lab.produce({ id: 7, to });
+  const worker = await lab.start({
+    "iceberg.tables": "",
+    "iceberg.tables.dynamic-enabled": "true",
+    "iceberg.tables.route-field": "to",
+    "iceberg.tables.auto-create-enabled": "false",
+  });
+  await worker.commit();
+  expect([await lab.ids(), lab.lake.tables.size, lab.deadLetters]).toMatchObject([[1, 7], 1, [{ offset: 1 }]]);
+});
+
+test.each([
+  [upserts, [], [2]],
+  [{ "iceberg.tables.cdc-field": "op" }, [1], []],
+  [{}, [1], []],
+])("with %j, a tombstone is routed by its key only if nothing else deletes", async (config, ids, refused) => {
+  const lab = new SinkLab();
+  lab.produce({ id: 1, to: "x", op: "I" }, { key: { id: 1 } });
+  lab.produce(null, { key: { id: 1, to: "x" } });
+  lab.produce(null, { key: { id: 1 } });
+  await (await lab.start({ ...routed, ...config })).commit();
+  expect([await lab.ids("a.x"), lab.deadLetters.map(({ offset }) => offset)]).toEqual([ids, refused]);
 });

@@ -146,3 +146,45 @@ test("version 1 has its older members and no sequence, version 3 counts row ids,
   expect(() => apply(filled, adding(4, { "first-row-id": 4 }))).toThrow(CommitConflict);
   expect(() => apply(third, { action: "upgrade-format-version", "format-version": 2 })).toThrow(TableProblem);
 });
+
+test("a schema with another key is another schema, and an update may name an earlier one", () => {
+  const keyed = apply(
+    tableOf(),
+    { action: "add-schema", schema: { ...schema, "identifier-field-ids": [1] } },
+    { action: "set-current-schema", "schema-id": 0 },
+  );
+  expect([keyed.schemas.length, keyed["current-schema-id"]]).toEqual([2, 0]);
+});
+
+test("partition fields keep their ids or get the next ones, and equal sort orders share theirs", () => {
+  const field = (name: string) => ({ name, transform: "identity", "source-id": 1 });
+  const fields = [field("a"), field("b"), { ...field("c"), "field-id": 1007 }];
+  const sorting = (direction: string) => ({
+    action: "add-sort-order",
+    "sort-order": { fields: [{ ...field("a"), direction, "null-order": "nulls-last" }] },
+  });
+  const updates: object[] = [{ action: "add-spec", spec: { fields } }, ...["asc", "desc", "asc"].map(sorting)];
+  const table = apply(tableOf(), ...(updates as Update[]), { action: "set-default-sort-order", "sort-order-id": -1 });
+  expect(table["partition-specs"][1]?.fields.map((one) => one["field-id"])).toEqual([1000, 1001, 1007]);
+  expect([table["sort-orders"].map((one) => one["order-id"]), table["default-sort-order-id"]]).toEqual([[0, 1, 2], 1]);
+});
+
+test("members of other versions are not added, and a repeated upgrade keeps the row ids", () => {
+  expect(withThree["next-row-id"]).toBeUndefined();
+  expect(withThree).toMatchObject({ "partition-spec": undefined });
+  const table = { ...tableOf(3), "next-row-id": 5 };
+  expect(apply(table, { action: "upgrade-format-version", "format-version": 3 })).toBe(table);
+});
+
+test.each<object>([
+  ...["snapshot-id", "sequence-number", "timestamp-ms", "manifest-list"].map((name) => adding(4, { [name]: 4.5 })),
+  adding(4, { summary: { count: 1 } } as object),
+  { ...pointing("release", 1), type: "label" },
+  { action: "set-properties", updates: "text" },
+  { action: "add-spec", spec: { fields: [{ name: "p", "source-id": 1 }] } },
+  { action: "add-spec", spec: { fields: [{ name: "p", transform: "void" }] } },
+  { action: "add-spec", spec: { fields: [{ name: "p", transform: "void", "source-id": 1, "field-id": "1" }] } },
+  { action: "add-sort-order", "sort-order": { fields: [{ transform: "identity", "source-id": 1 }] } },
+])("a malformed update is refused: %j", (update) => {
+  expect(() => apply(withThree, update as Update)).toThrow(TableProblem);
+});

@@ -1,10 +1,12 @@
 // Commits to a table beside other writers, and the snapshots that they make, by Iceberg's specification.
 import { expect, test } from "vitest";
+import { readRows } from "../files/file-reader.ts";
 import { contents } from "../files/manifest.ts";
 import { readManifestList } from "../files/manifest-list.ts";
-import { CommitConflict, LakeUnavailable, type Schema, TableProblem } from "../format/index.ts";
+import { CommitConflict, LakeUnavailable, type Properties, type Schema, TableProblem } from "../format/index.ts";
 import { contentOf } from "../test-support/memory-lake.ts";
 import { idAndNote, input, range, rowsOf, TableLab, tableName, tidy } from "../test-support/table-lab.ts";
+import { positionDeleteSchema } from "./live-files.ts";
 import { Table } from "./table.ts";
 
 const offsetIn = async (lab: TableLab, branch = "main") =>
@@ -135,4 +137,58 @@ test("a rollback to a snapshot whose offsets are lost is refused, and not guesse
   await lab.setRef("main", foreign);
   await lab.update({ action: "remove-snapshots", "snapshot-ids": [first["snapshot-id"]] });
   await expect(offsetIn(lab)).rejects.toThrow("have expired");
+});
+
+test.each([
+  [{}, 3],
+  [{ "commit.manifest.min-count-to-merge": "2" }, 2],
+  [{ "commit.manifest.min-count-to-merge": "2", "commit.manifest-merge.enabled": "false" }, 3],
+])("with %j, three commits leave %i manifests", async (properties, count) => {
+  const lab = await TableLab.create({ properties: properties as Properties });
+  const writer = await lab.writer();
+  for (const id of [1, 2, 3]) await lab.commit(writer, rowsOf([id]));
+  expect(await readManifestList(writer.table.view.store, lab.head)).toHaveLength(count);
+  expect(await lab.rows()).toEqual(rowsOf([1, 2, 3]));
+});
+
+test("a manifest with as many added as existing files is kept", async () => {
+  const lab = await TableLab.create();
+  const writer = await lab.writer();
+  const batch = await lab.seal(writer, rowsOf([1]));
+  await writer.commit({ ...batch, manifests: batch.manifests.map((one) => ({ ...one, existing_files_count: 1 })) });
+  await lab.commit(writer, rowsOf([2]));
+  expect(await lab.rows()).toEqual(rowsOf([1, 2]));
+});
+
+test("a delete file has each position once and in order, in the table's folder for data", async () => {
+  const lab = await TableLab.create({ properties: { "write.data.path": "s3://other/" } });
+  await lab.foreign({ rows: rowsOf([1]) });
+  const { view } = await lab.open();
+  const file = await view.writeDeletes((await lab.files(contents.rows))[0]!, [10, 2, 10, 0]);
+  const positions: unknown[] = [];
+  for await (const { rows } of readRows(view.store, file, positionDeleteSchema))
+    positions.push(...rows.map(([, position]) => position));
+  expect(positions).toEqual([0n, 2n, 10n]);
+  expect(file.file_path).toMatch(/^s3:\/\/other\/blum-[\da-f]{12}-1700000000000-\w+-deletes\.parquet$/);
+});
+
+test("a snapshot has the clock's time, unless that has gone back", async () => {
+  const lab = await TableLab.create();
+  const writer = await lab.writer();
+  const times: number[] = [];
+  for (const elapsedMs of [5, 2]) {
+    lab.elapsedMs = elapsedMs;
+    times.push((await lab.commit(writer))["timestamp-ms"] % 1000);
+  }
+  expect(times).toEqual([5, 5]);
+});
+
+test("one table's commits take turns, and a plan without a change sends nothing", async () => {
+  const lab = await TableLab.create();
+  const table = await lab.open();
+  const change = { isRewrite: false, files: [], manifests: [], deletes: [], removed: [] };
+  const commit = () => table.commit(table.newIntent(), async () => change);
+  const all = () => Promise.all([commit(), table.evolve(() => null), commit()]);
+  expect(await lab.requestsOf(all, /^commit/)).toHaveLength(2);
+  expect(lab.metadata.snapshots).toHaveLength(2);
 });
