@@ -65,7 +65,9 @@ const packagingToRun = rotated("the tests of packaging", packaging, {
 const packagingLeftOut = packaging.filter((file) => !packagingToRun.includes(file));
 
 /** Many tests wait for timers and sockets, so there are more workers than cores. With still more, some time out. */
-const maxWorkers = Math.min(availableParallelism() + 2, 12);
+const usualWorkers = Math.min(availableParallelism() + 2, 12);
+/** A project's own number would override the command line's. */
+const maxWorkers = Number(/--max-?workers[= ](\d+)(?!\S)/i.exec(process.argv.join(" "))?.[1] ?? usualWorkers);
 /** Some system tests take 45 s on a quiet machine. */
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
