@@ -1,5 +1,5 @@
 // A follower's reads of the bucket. Whatever goes wrong, the follower asks its leader for the records instead.
-import { assert, backoffMs, mebibyte, timedOut, within } from "@blumfeld/core/base";
+import { assert, backoffMs, mebibyte, rareBranch, timedOut, within } from "@blumfeld/core/base";
 import { crc32c } from "@blumfeld/core/model";
 import { type ObjectRead, objectReads, type Pointer } from "@blumfeld/core/replication";
 import { LimitedLog } from "../base/limited-log.ts";
@@ -70,8 +70,10 @@ export class PointerReads {
         Math.max(0, deadlineMs - clock.monotonicMs()),
         Promise.all(running).then(() => null, String),
       );
-      if (outcome !== null)
+      if (outcome !== null) {
+        rareBranch("sim-bucket", "a follower cannot read an object, and fetches directly");
         return this.onFailure(leaderId, outcome === timedOut ? `no response within ${msMax} ms` : outcome);
+      }
       this.failures.delete(leaderId);
       await use(ranges);
     } finally {
@@ -99,7 +101,10 @@ export class PointerReads {
     if (count !== read.sizeBytes) throw new Error(`${key} gave ${count} of ${read.sizeBytes} bytes`);
     for (const pointer of read.pointers) {
       const range = target.subarray(pointer.position - read.position).subarray(0, pointer.sizeBytes);
-      if (!this.isIntact(pointer, range)) throw new Error(`${key} has a wrong checksum at byte ${pointer.position}`);
+      if (!this.isIntact(pointer, range)) {
+        rareBranch("sim-bucket", "the bucket returns damaged bytes");
+        throw new Error(`${key} has a wrong checksum at byte ${pointer.position}`);
+      }
       ranges.set(pointer, range);
     }
   }

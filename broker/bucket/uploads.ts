@@ -1,5 +1,5 @@
 // Stores this broker's objects, and deletes them when they are old. A lost object costs a direct copy, never a record.
-import { onAbort, sleep, type TimerHandle } from "@blumfeld/core/base";
+import { onAbort, rareBranch, sleep, type TimerHandle } from "@blumfeld/core/base";
 import { BucketHealth } from "@blumfeld/core/replication";
 import { bytesSource } from "@blumfeld/core/tiering";
 import type { BucketParts } from "./parts.ts";
@@ -47,6 +47,7 @@ export class Uploads {
     const { clock, counts, logger, waitMs } = this.parts;
     const wasFailing = this.health.isFailing;
     this.problem = (error as Error).message;
+    rareBranch("sim-bucket", "an upload fails");
     this.health.onFailed(clock.monotonicMs(), isSilent);
     counts.putFailures.add(1);
     const effect = Number.isFinite(waitMs)
@@ -65,6 +66,7 @@ export class Uploads {
     return new Promise<string>((resolve, reject) => {
       let running = 0;
       const begin = (): void => {
+        if (running > 0) rareBranch("sim-bucket", "a slow upload is started a second time");
         running++;
         this.attempt(bytes, stop.signal).then(resolve, (error: unknown) => {
           running--;

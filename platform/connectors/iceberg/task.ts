@@ -14,7 +14,7 @@ import {
   type SinkTask,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { assert, mebibyte, withJitter } from "@blumfeld/core/base";
+import { assert, mebibyte, rareBranch, withJitter } from "@blumfeld/core/base";
 import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { Lake } from "./lake.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
@@ -282,7 +282,10 @@ export class IcebergSinkTask implements SinkTask {
     let isInStep = (await this.#namesOf(inputs)).every((name, at) => name === inputs[at]!.name);
     for (const target of targets) isInStep &&= await target.commit(inputs, clock.wallMs());
     this.#state = isInStep ? "writing" : "rewinding";
-    if (!isInStep) return logger.info({}, "a table has other offsets than this task, which continues at the table's");
+    if (!isInStep) {
+      rareBranch("sim-lake", "a task finds other offsets in its table than it expects");
+      return logger.info({}, "a table has other offsets than this task, which continues at the table's");
+    }
     for (const input of inputs) input.stored = input.position;
     this.#context.requestCommit();
     for (const target of targets) if (target.isMaintainedBy(inputs)) void target.sink.maintenance?.run();

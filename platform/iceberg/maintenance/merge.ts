@@ -1,5 +1,5 @@
 // Rewrites small files, and files with many deleted rows, while the table is being written.
-import { assert } from "@blumfeld/core/base";
+import { assert, rareBranch } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import type { FileWriter } from "../files/file-writer.ts";
 import type { ContentFile } from "../files/manifest.ts";
@@ -104,6 +104,7 @@ async function replacement(view: TableView, merges: readonly Merged[]) {
       if (file === undefined || live.mayHaveEqualityDeletes(file)) return null;
       removed.push(file, ...live.ownDeletes(file));
       if (names(live.deletes(file)) === names(input.deletes)) continue;
+      rareBranch("sim-lake", "rows are deleted while their file is merged");
       const deleted = await view.deletedRows(file, live.deletes(file));
       for (let at = 0, position = input.start; at < deleted.length; at++) {
         if (deleted[at]! < input.omitted[at]!) return null;

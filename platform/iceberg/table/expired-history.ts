@@ -1,5 +1,6 @@
 // Follows a branch's history beyond its expired snapshots, in the table's earlier metadata files. Without that, a
 // rollback whose snapshots another engine has expired would look as if the table still had the writer's last commit.
+import { rareBranch } from "@blumfeld/core/base";
 import {
   type LoadedTable,
   parseMetadataFile,
@@ -23,6 +24,7 @@ export async function expiredAncestor(
     for (let steps = earlier.snapshots.length; steps > 0 && !isWanted(oldest); steps--) {
       const parent = snapshotOf(earlier, oldest["parent-snapshot-id"] ?? undefined);
       if (parent === undefined) break;
+      rareBranch("sim-lake", "an expired snapshot is read from an earlier metadata file");
       oldest = parent;
     }
     if (isWanted(oldest)) break;

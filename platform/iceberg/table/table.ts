@@ -1,5 +1,5 @@
 // A table in a catalog: loads it, and commits to it until no other writer is in the way.
-import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
+import { backoffMs, rareBranch, sleep, withJitter } from "@blumfeld/core/base";
 import {
   allFields,
   type Commit,
@@ -78,7 +78,10 @@ export class Table {
   commit(intent: Intent, plan: (view: TableView) => Promise<Change | null>): Promise<TableView | null> {
     let leftOver: readonly string[] = [];
     return this.#untilAlone(async (view) => {
-      if (snapshotOf(view.metadata, intent.snapshotId) !== undefined) return view;
+      if (snapshotOf(view.metadata, intent.snapshotId) !== undefined) {
+        rareBranch("sim-lake", "a commit whose response was lost is found in the table");
+        return view;
+      }
       await view.discard(leftOver);
       const change = await plan(view);
       if (change === null) return null;
@@ -126,6 +129,7 @@ export class Table {
           return await attempt(await this.load());
         } catch (error) {
           if (!(error instanceof CommitConflict)) throw error;
+          rareBranch("sim-lake", "another writer has committed first");
           if (conflicts === conflictsMax)
             throw new LakeUnavailable(
               `other writers of ${this.#use.name} came first ${conflicts} times: ${error.message}`,

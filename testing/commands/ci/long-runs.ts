@@ -38,6 +38,7 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
     isAlone: true,
   },
+  { name: "released-3", folders: ["testing/commands/released"], full: check("released --format 3"), seconds: 180 },
   { name: "soak", folders: ["client"], full: check("soak --minutes 20"), slice: check("soak"), seconds: 65 },
   {
     name: "newer-node",
