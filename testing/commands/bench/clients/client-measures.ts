@@ -70,6 +70,8 @@ const lines: readonly Line[] = [
     promised: twice,
   },
   { figure: "awaited sends", unit: "records/s", measure: "singles", of: perSecond, promised: "≥ 95,000" },
+  { figure: "sends with key, headers", unit: "records/s", measure: "keyed", of: perSecond },
+  { figure: "sends with key, headers, CPU", unit: "µs/record", measure: "keyed", of: cpuMicros },
   { figure: "latency p50", unit: "ms", measure: "latency", of: (one) => one.p50 },
   { figure: "latency p99", unit: "ms", measure: "latency", of: (one) => one.p99, promised: "≤ 5" },
   { figure: "memory, produce", unit: "MB", measure: "produce", of: (one) => one.residentMax, promised: "≤ 150" },
@@ -111,7 +113,13 @@ async function oneRound(
 ): Promise<void> {
   const admin = new Admin({ bootstrapServers: bootstrap });
   const scale = isQuick ? 0.1 : 1;
-  const counts = { produce: 2e6 * scale, consume: 2e6 * scale, singles: 3e5 * scale, latency: 5000 * scale };
+  const counts = {
+    produce: 2e6 * scale,
+    consume: 2e6 * scale,
+    singles: 3e5 * scale,
+    keyed: 3e5 * scale,
+    latency: 5000 * scale,
+  };
   const topics: string[] = [];
   try {
     for (const { measure, valueBytes } of jobsOf(client)) {

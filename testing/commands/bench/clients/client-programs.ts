@@ -11,7 +11,7 @@ import { cached, projectDir } from "../../compat/runner/cache.ts";
 import { fetchKafkaJars, javaCommand } from "../../compat/runner/kafka.ts";
 import { mustRun } from "../../compat/runner/process.ts";
 
-export type ClientMeasure = "produce" | "consume" | "singles" | "latency";
+export type ClientMeasure = "produce" | "consume" | "singles" | "keyed" | "latency";
 
 export type ClientJob = {
   readonly bootstrap: string;
@@ -45,7 +45,7 @@ export type BenchClient = {
 const here = dirname(fileURLToPath(import.meta.url));
 const deadlineMs = 180_000;
 const compileMsMax = 40 * 60_000;
-const allMeasures: readonly ClientMeasure[] = ["produce", "consume", "singles", "latency"];
+const allMeasures: readonly ClientMeasure[] = ["produce", "consume", "singles", "keyed", "latency"];
 
 async function runProgram(
   command: string,

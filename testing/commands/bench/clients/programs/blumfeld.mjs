@@ -15,6 +15,7 @@ await measure({
   importMs,
   produce: (count) => inLists(count, 4, (length) => producer.send(Array.from({ length }, () => ({ topic, value })))),
   single: (one) => producer.send({ topic, value: one }),
+  keyed: (key, text, headers) => producer.send({ topic, key, value: text, headers }),
   async consume(count) {
     await consumer.assignTopics([topic], "beginning");
     let seen = 0;

@@ -21,6 +21,7 @@ await measure({
       producer.send({ topic, acks: -1, messages: Array.from({ length }, () => ({ value })) }),
     ),
   single: (one) => producer.send({ topic, acks: -1, messages: [{ value: one }] }),
+  keyed: (key, text, headers) => producer.send({ topic, acks: -1, messages: [{ key, value: text, headers }] }),
   async consume(count) {
     await consumer.subscribe({ topics: [topic], fromBeginning: true });
     let seen = 0;

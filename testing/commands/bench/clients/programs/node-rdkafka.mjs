@@ -44,6 +44,12 @@ await measure({
     new Promise((resolve, reject) => {
       singles.produce(topic, null, one, null, null, (error, offset) => (error ? reject(error) : resolve(offset)));
     }),
+  keyed: (key, text, headers) =>
+    new Promise((resolve, reject) => {
+      const list = Object.entries(headers).map(([name, one]) => ({ [name]: one }));
+      const onDelivered = (error, offset) => (error ? reject(error) : resolve(offset));
+      singles.produce(topic, null, Buffer.from(text), key, null, list, onDelivered);
+    }),
   async consume(count) {
     consumer.subscribe([topic]);
     let seen = 0;

@@ -20,6 +20,11 @@ await measure({
       producer.send({ acks: -1, messages: Array.from({ length }, () => ({ topic, value })) }),
     ),
   single: (one) => producer.send({ acks: -1, messages: [{ topic, value: one }] }),
+  keyed(key, text, headers) {
+    const bytes = new Map(Object.entries(headers).map(([name, one]) => [Buffer.from(name), Buffer.from(one)]));
+    const message = { topic, key: Buffer.from(key), value: Buffer.from(text), headers: bytes };
+    return producer.send({ acks: -1, messages: [message] });
+  },
   async consume(count) {
     const stream = await openStream(MessagesStreamModes.EARLIEST);
     let seen = 0;

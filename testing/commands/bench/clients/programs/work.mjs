@@ -11,9 +11,9 @@ const look = () => {
 };
 setInterval(look, 50).unref();
 
-/** `parts`: { importMs, produce(count), consume(count), single(value), listen(onValue), close() }. */
+/** `parts`: { importMs, produce(count), consume(count), single(value), keyed(key, value, headers), listen(onValue), close() }. */
 export async function measure(parts) {
-  const measures = { produce, consume, singles, latency };
+  const measures = { produce, consume, singles, keyed, latency };
   const result = await measures[job.measure](parts);
   look();
   await parts.close();
@@ -48,15 +48,27 @@ async function consume(parts) {
   );
 }
 
-async function singles(parts) {
+function singles(parts) {
   const value = Buffer.alloc(job.valueBytes, 97);
+  return awaitedSends(() => parts.single(value));
+}
+
+/** What most programs send: one record for each call, with a key, a string as its value, and a few headers. */
+function keyed(parts) {
+  const value = "a".repeat(job.valueBytes);
+  return awaitedSends((number) =>
+    parts.keyed(`customer-${number % 10_000}`, value, { "content-type": "text/plain", "request-id": `${number}` }),
+  );
+}
+
+async function awaitedSends(send) {
   let done = 0;
   // So many, or as many as some seconds allow: clients differ fifty-fold.
   const each = async (count, secondsMax) => {
     done = 0;
     const endMs = performance.now() + secondsMax * 1000;
     const worker = async () => {
-      for (; done < count && performance.now() < endMs; done++) await parts.single(value);
+      for (; done < count && performance.now() < endMs; done++) await send(done);
     };
     await Promise.all(Array.from({ length: job.atOnce }, worker));
   };
