@@ -26,8 +26,11 @@ export interface QuerySteps {
   } | null;
 }
 
+/** A row that is encoded in no bytes, such as a single null in DELIMITED, must not count as missing in a join. */
+const differences = { emptyForeignValuesCount: true };
+
 export const builderFor = (environment: PlanEnvironment): StreamsBuilder =>
-  new StreamsBuilder({ differences: hasExtensions(environment) ? {} : "none" });
+  new StreamsBuilder({ differences: hasExtensions(environment) ? differences : "none" });
 
 export function checkUnordered({ orderBy }: Query): void {
   if (orderBy.length > 0)

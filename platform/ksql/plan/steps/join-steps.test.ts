@@ -201,6 +201,12 @@ describe("a join of tables", () => {
     expect(results).toEqual(expected);
   });
 
+  it("by a foreign key finds a row that is encoded in no bytes", async () => {
+    const sources = [table("l"), table("r", "VALUE_FORMAT='DELIMITED'")];
+    await using query = await PlannedQuery.of(sources, "SELECT l.k, l.a, r.s FROM l JOIN r ON l.a = r.k");
+    expect(await query.send(["r", 7, "1,"], ["l", 1, { a: 7 }])).toEqual(["1 [7,null] @0"]);
+  });
+
   it("by a foreign key keeps the type of the left key if the right table moves", async () => {
     const sources = [table("l", "KEY_FORMAT='AVRO'"), table("r", "KEY_FORMAT='AVRO'", "k STRING PRIMARY KEY, a INT")];
     await using query = await PlannedQuery.of(sources, "SELECT l.k, r.a FROM l JOIN r ON l.s = r.k");
