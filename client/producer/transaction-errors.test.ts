@@ -112,8 +112,9 @@ test.each(
   const fatal = { code: isFenced ? "PRODUCER_FENCED" : code, fate: "fatal" };
   const error = await fixture.copy(producer, "a", 1).catch((thrown) => thrown);
   expect(error).toMatchObject({ ...fatal, nextStep: expect.stringContaining("Close this producer") });
-  expect(error.nextStep.includes("has taken over")).toBe(isFenced);
+  expect(error.nextStep.includes("has taken over its transactional id")).toBe(isFenced);
   expect(error.message.includes("no open transaction")).toBe(code === "INVALID_TXN_STATE");
+  expect(error.message.includes("commit: transactional id tx")).toBe(api === "EndTxn");
   const requestCount = fixture.cluster.requests.length;
   await expect(fixture.copy(producer, "b", 2)).rejects.toMatchObject(fatal);
   await expect(fixture.until(producer.initTransactions())).rejects.toMatchObject(fatal);
@@ -165,7 +166,21 @@ describe.each([1, 2] as const)("v%i", (version) => {
     const { tx } = await fixture.begin();
     await fixture.until(tx.send(recordOf("a")));
     fixture.faults.refuse(ApiKey.EndTxn, ErrorCode[code]);
-    await expect(fixture.until(tx.abort())).rejects.toMatchObject({ code, fate });
+    const message = expect.stringContaining("abort: transactional id tx");
+    await expect(fixture.until(tx.abort())).rejects.toMatchObject({ code, fate, message });
+    expect(tx.isOpen).toBe(fate === "abort");
+  });
+
+  test("a batch in flight is not retried once the transaction has failed", async () => {
+    fixture = new TransactionFixture(version);
+    const { tx } = await fixture.begin();
+    const release = fixture.faults.hold(ApiKey.Produce);
+    fixture.faults.refuse(ApiKey.Produce, ErrorCode.NOT_ENOUGH_REPLICAS);
+    const sent = tx.send(recordOf("a"));
+    await expect(fixture.until(tx.sendOffsets(offsetOf(1), { ...member, generation: 7 }))).rejects.toThrow();
+    release();
+    await expect(fixture.until(sent)).rejects.toThrow();
+    expect(fixture.count(ApiKey.Produce)).toBe(1);
   });
 
   test("refused offsets fail the commit, although nobody awaits them", async () => {

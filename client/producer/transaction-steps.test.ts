@@ -36,6 +36,9 @@ describe.each([1, 2] as const)("v%i", (version) => {
       (key) => fixture.cluster.requestsOf(key)[0]!.version >= 5,
     );
     expect(isNewVersion).toEqual([version === 2, version === 2]);
+    expect(fixture.count(ApiKey.AddPartitionsToTxn) + fixture.count(ApiKey.AddOffsetsToTxn)).toBe(
+      version === 1 ? 4 : 0,
+    );
   });
 
   test("a transaction of offsets alone commits them with their epochs, metadata and member", async () => {
@@ -124,7 +127,7 @@ describe.each([1, 2] as const)("v%i", (version) => {
     await fixture.until(tx.send(recordOf("a")));
     const release = fixture.faults.hold(ApiKey.EndTxn);
     const both = Promise.all([tx[ending](), tx[ending]()]);
-    await expect(fixture.until(tx[opposite]())).rejects.toThrow(hint);
+    await expect(fixture.until(tx[opposite]())).rejects.toThrow(new RegExp(`^${opposite} of .* ${hint}`));
     await expect(fixture.until(tx.send(recordOf("b")))).rejects.toMatchObject(wrongState);
     await expect(fixture.until(tx.sendOffsets(offsetOf(1), member))).rejects.toMatchObject(wrongState);
     expect(() => producer.beginTransaction()).toThrow("has not finished ending");
@@ -266,12 +269,14 @@ describe("waiting", () => {
   });
 
   test("a signal ends the wait for a commit, not the commit", async () => {
-    const { tx } = await fixture.begin();
+    const { producer, tx } = await fixture.begin();
     tx.send(recordOf("a"));
     await expect(fixture.until(tx.commit({ signal: AbortSignal.abort("enough") }))).rejects.toBe("enough");
     await fixture.advance(100);
     expect(fixture.visible().values).toEqual(["a"]);
     await expect(fixture.until(tx.abort())).rejects.toMatchObject(wrongState);
+    await fixture.until(producer.close());
+    await expect(fixture.until(tx.abort())).rejects.toMatchObject({ code: "CLIENT_CLOSED" });
   });
 
   test("a signal during the work aborts the transaction", async () => {
