@@ -108,7 +108,12 @@ function refusalBody({ body, key }: ScriptedRequest, errorCode: number): object 
         responses: (body as FetchRequest).topics.map(({ partitions, topic, topicId }) => ({
           topic,
           topicId,
-          partitions: partitions.map(({ partition }) => ({ partitionIndex: partition, errorCode, records: null })),
+          partitions: partitions.map(({ partition }) => ({
+            partitionIndex: partition,
+            errorCode,
+            highWatermark: -1,
+            records: null,
+          })),
         })),
       };
     default:
