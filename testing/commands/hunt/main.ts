@@ -102,15 +102,19 @@ function report(): void {
   if (sum("findingCount") > 0) process.exitCode = 1;
 }
 
-// This also runs after Ctrl+C, when the checks have been ended.
-process.once("exit", () => {
-  report();
-  rmSync(copy, { recursive: true, force: true, maxRetries: 5 });
-});
-takeIdlePriority();
+process.once("exit", () => rmSync(copy, { recursive: true, force: true, maxRetries: 5 }));
 console.log(`Copying and building ${code}. Ctrl+C ends the hunt.`);
-await makePrivateCopy(copy);
+// This runs at normal priority, because an edit in the middle of the copying would spoil the copy.
+await makePrivateCopy(copy).catch((error: Error) => {
+  console.error(
+    `${error.message}\nThe project does not build, so the hunt has not begun. Start it again when it does.`,
+  );
+  process.exit(2);
+});
 console.log("The copy is ready, and the project may change now.");
+takeIdlePriority();
+// This also runs after Ctrl+C.
+process.prependOnceListener("exit", report);
 // Short hunts would otherwise never reach the last checks.
 for (let turn = randomInt(checks.length); leftMs() > 0; turn++) {
   if (checks.every(({ findingCount }) => findingCount >= findingsPerCheckMax)) break;

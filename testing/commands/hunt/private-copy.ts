@@ -1,5 +1,5 @@
 // Copies the project as it is now and builds the copy, so that a hunt is not disturbed by edits, builds or `npm ci`.
-import { cpSync, existsSync, linkSync, mkdirSync, readdirSync } from "node:fs";
+import { copyFileSync, cpSync, existsSync, linkSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
 import { mustRun } from "../compat/runner/process.ts";
@@ -30,9 +30,10 @@ function linkOrCopy(source: string, target: string): void {
 /** Copies the project in the current folder to `copy`. */
 export async function makePrivateCopy(copy: string): Promise<void> {
   const files = filesBelow(".");
-  for (const file of files) cpSync(file, join(copy, file));
+  for (const folder of new Set(files.map(dirname))) mkdirSync(join(copy, folder), { recursive: true });
+  for (const file of files) copyFileSync(file, join(copy, file));
   const workspaces = files.filter((file) => /(^|\/)package\.json$/.test(file)).map(dirname);
   const installed = workspaces.map((folder) => join(folder, "node_modules")).filter(existsSync);
   for (const folder of installed) linkTree(folder, join(copy, folder));
-  await mustRun(process.execPath, ["tools/build/build.mjs"], { cwd: copy, deadlineMs: 3_600_000 });
+  await mustRun(process.execPath, ["tools/build/build.mjs"], { cwd: copy });
 }
