@@ -35,7 +35,7 @@ const withCode = (code: string) => expect.objectContaining({ code });
 describe.each([undefined, "g"])("assign with the group id %s", (groupId) => {
   test("keeps the position of a partition that stays, and forgets that of one that goes", async () => {
     fixture.fill(1, 2);
-    const consumer = reader({ groupId, pollRecordsMax: 3 });
+    const consumer = reader({ groupId, autoCommit: false, pollRecordsMax: 3 });
     expect(await fixture.poll(consumer)).toEqual([0, 1, 2]);
     consumer.assign([orders0, { ...orders1, startAt: "end" }]);
     expect(await fixture.poll(consumer)).toEqual([3, 4, 5]);

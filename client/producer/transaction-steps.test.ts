@@ -276,7 +276,7 @@ describe("waiting", () => {
     expect(fixture.visible().values).toEqual(["a"]);
     await expect(fixture.until(tx.abort())).rejects.toMatchObject(wrongState);
     await fixture.until(producer.close());
-    await expect(fixture.until(tx.abort())).rejects.toMatchObject({ code: "CLIENT_CLOSED" });
+    expect(() => producer.beginTransaction()).toThrow("the producer is closed");
   });
 
   test("a signal during the work aborts the transaction", async () => {
