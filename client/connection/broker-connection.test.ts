@@ -108,6 +108,24 @@ test("a program's own authenticator speaks first on each connection, and may ref
   own.close();
 });
 
+test.each([
+  ["fails", () => Promise.reject(new TypeError("fetch failed"))],
+  ["never returns", () => new Promise<number>(() => {})],
+])("a call is sent on a new connection if the repeated login %s", async (_case, failedLogin) => {
+  const lifetimeMs = 2000;
+  let loginCount = 0;
+  const authenticator = (): Promise<number> => (++loginCount === 2 ? failedLogin() : Promise.resolve(lifetimeMs));
+  const { bootstrapServers, ports } = cluster;
+  cluster.createTopic("orders", 1);
+  const admin = new Admin({ bootstrapServers, ports, authenticator, requestTimeoutMs: 1000, apiTimeoutMs: 5000 });
+  await cluster.time.until(admin.listTopics());
+  expect(loginCount).toBe(1);
+  await cluster.time.advance(lifetimeMs);
+  expect(await cluster.time.until(admin.listTopics())).toMatchObject([{ name: "orders" }]);
+  expect(loginCount).toBeGreaterThan(2);
+  await admin.close();
+});
+
 test("a broker that describes topics in a circle is refused, not asked forever", async () => {
   const nextCursor = { topicName: "orders", partitionIndex: 1 };
   cluster.fault = ({ key }) =>

@@ -9,7 +9,7 @@
 //                 abandoned → done        the program commits it
 //                 abandoned → fetched     the program reads on: the position moves back
 //                 lent      → tracked     `run` has taken it as a Delivery
-//                 tracked   → done        its handler has succeeded, or `onError` has skipped it
+//                 tracked   → done        its handler has succeeded, `onError` has skipped it, or a transaction has committed it
 //                 tracked   → fetched     `run` ends: the position moves back
 //                 any       → void        the position moves for another reason, such as a seek
 //
@@ -96,6 +96,12 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
   finish(delivery: Tracked): void {
     delivery.isDone = true;
     while (this.#deliveries[0]?.isDone === true) this.#deliveries.shift();
+  }
+
+  /** A transaction has committed this offset. The messages below it must not come again, whatever their handlers do next. */
+  onTransactionCommitted(offset: number): void {
+    for (const delivery of this.#deliveries.filter((each) => each.offset < offset)) this.finish(delivery);
+    this.onCommitStored(this.beginCommit(offset));
   }
 
   /** What `committable` will be when this delivery is done. */

@@ -131,3 +131,18 @@ test("a message whose offset a transaction has committed does not come again aft
   };
   expect([await fixture.until(copyOne()), await fixture.until(copyOne())]).toEqual([0, 1]);
 });
+
+test.each(["stop", "retry"] as const)(
+  "a handler that fails after its transaction is not repeated by %s",
+  async (decision) => {
+    const consumer = member({ autoCommit: false });
+    const eachBatch = async (): Promise<void> => {
+      callCount++;
+      await sendPositions(consumer);
+      throw new Error("the metrics are down");
+    };
+    new Outcome(consumer.run({ eachBatch, onError: () => decision }));
+    await fixture.advance(1000);
+    expect([callCount, consumer.positions()[0]?.offset]).toEqual([1, 2]);
+  },
+);

@@ -332,7 +332,7 @@ export class Runner extends HandlerRun<Job> {
     const onError = this.#options.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
     const ask = (): unknown => onError?.(error, job.item, job.attempts);
     const outcome = job.isAborted ? "stop" : await this.decide(ask, error, job.attempts);
-    if (typeof outcome === "object" && !job.isVoid && !job.isAborted) {
+    if (typeof outcome === "object" && !job.isVoid && !job.isAborted && !job.isDone) {
       this.onCallEnded(job);
       job.state = "waiting";
       this.#delay(job, outcome.retryAfterMs);

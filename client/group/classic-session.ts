@@ -223,7 +223,10 @@ export class ClassicSession {
   }
 
   async #joinOnce(): Promise<void> {
-    const { assignment, joined } = await this.#exchange(await this.#readyToJoin());
+    const protocols = await this.#readyToJoin();
+    // A member that has left meanwhile would join as a new one, for which the group would wait.
+    if (this.#isClosed) return;
+    const { assignment, joined } = await this.#exchange(protocols);
     if (this.#isLost || this.#isClosed) return;
     // Set this before `take` gives the member its new work. The group may rebalance again while `take` is running, and the member reacts to that only if
     // `#isStable` is true.

@@ -134,10 +134,13 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       this.#throwError();
       const [message] = this.#handOut(1);
       if (message !== undefined) {
-        this.#isAbandoned = true;
-        yield message;
-        // A loop that ends never comes here.
-        this.#isAbandoned = false;
+        let isAbandoned = true;
+        try {
+          yield message;
+          isAbandoned = false;
+        } finally {
+          this.#isAbandoned = isAbandoned;
+        }
         continue;
       }
       this.#fetchAll();

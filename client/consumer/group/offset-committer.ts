@@ -120,7 +120,7 @@ export class OffsetCommitter implements MemberLink {
   }
 
   onCommitted(offsets: readonly CommittedOffset[]): void {
-    for (const { partition, ticket } of this.#beginCommit(offsets)) partition.tracker.onCommitStored(ticket);
+    for (const where of offsets) this.#context.partitions.find(where)?.tracker.onTransactionCommitted(where.offset);
   }
 
   // --- private methods --------------------------------------------------------------------------

@@ -1,4 +1,5 @@
 // Tests share consumers with a broker on real sockets: each record is held by one member at a time and is finished once, whatever happens to the members.
+import { once } from "node:events";
 import {
   type AcknowledgementOutcome,
   Admin,
@@ -9,7 +10,7 @@ import {
   type ShareConsumerOptions,
 } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
-import { afterAll, test as anyTest, beforeAll, expect } from "vitest";
+import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
@@ -236,4 +237,73 @@ test("run: each is done once, also where it takes longer than its lock; what fai
   for await (const letter of reader.messages({ until: "end" })) {
     expect([letter.valueText(), failureOrigin(letter)]).toMatchObject(["7", { topic: "run", offset: 7, attempts: 3 }]);
   }
+});
+
+/** The offset and the delivery count of the next message that this member gets. */
+async function nextOf(member: ShareConsumer): Promise<[number, number]> {
+  const { value } = await member.messages().next();
+  return [value.offset, value.deliveryCount];
+}
+
+describe("a program that fails or stops", { timeout: 30_000 }, () => {
+  test("the message whose error ended a loop comes again, and the one before it does not", async () => {
+    await filled("loop-error", 2);
+    await using member = memberOf("loop-error");
+    const read = async (): Promise<void> => {
+      for await (const message of member) if (message.offset === 1) throw new Error("the mail server is down");
+    };
+    await expect(read()).rejects.toThrow("the mail server is down");
+    expect(await nextOf(member)).toEqual([1, 2]);
+  });
+
+  test("a handler that obeys its signal has not finished its message", async () => {
+    await filled("obeying", 1);
+    await using member = memberOf("obeying");
+    const stop = new AbortController();
+    await member.run({
+      signal: stop.signal,
+      eachMessage: async (_message, { signal }) => {
+        const aborted = once(signal, "abort");
+        stop.abort();
+        await aborted;
+      },
+    });
+    expect(await nextOf(member)).toEqual([0, 2]);
+  });
+
+  test("a handler may close its consumer, and no further handler begins", async () => {
+    await filled("closing", 3);
+    const first = memberOf("closing");
+    const handled: number[] = [];
+    await first.run({
+      eachMessage: async (message) => {
+        await first.close();
+        handled.push(message.offset);
+      },
+    });
+    expect(handled).toEqual([0]);
+    await using second = memberOf("closing");
+    expect((await nextOf(second))[0]).toBe(1);
+  });
+
+  test("timers run between the attempts that onError asks for", async () => {
+    await filled("retrying", 1);
+    await using member = memberOf("retrying");
+    const stop = new AbortController();
+    let isRepaired = false;
+    await member.run({
+      signal: stop.signal,
+      eachMessage: () => {
+        if (!isRepaired) throw new Error("not yet");
+        stop.abort();
+      },
+      onError: (_error, _message, attempts) => {
+        setImmediate(() => {
+          isRepaired = true;
+        });
+        return attempts === 1 ? "retry" : "stop";
+      },
+    });
+    expect(isRepaired).toBe(true);
+  });
 });
