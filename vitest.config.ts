@@ -15,7 +15,7 @@ const suffixes = "**/*.{test,golden,sim}.ts";
 const excluded = ["**/node_modules/**", "**/dist/**", "**/.work/**"];
 const long = ["**/*.long.test.ts"];
 const system = ["**/*.system.test.ts"];
-const quick = [`{core,host,broker,client,platform,apps,testing,tools}/${suffixes}`];
+const quick = [`{core,host,broker,client,platform,apps,testing,tools,examples}/${suffixes}`];
 const notQuick = [...excluded, ...long, ...system];
 
 /**

@@ -20,7 +20,6 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const entryPoints = {
   blum: "apps/cli/main.ts",
   index: "apps/server/index.ts",
-  demo: "apps/cli/demo/main.ts",
 };
 /** @type {import("esbuild").Metafile[]} */
 const metafiles = [];

@@ -33,7 +33,7 @@ export const bundleOptions = {
   minifyWhitespace: true,
   lineLimit: 160,
   // Native parts and libraries with their own workers stay outside: they resolve their files beside themselves.
-  external: [...loadedByName, "vega-datasets", "vega-datasets/*"],
+  external: loadedByName,
   // platform/service/http tells fastify not to use its compilers for schemas. Without them, a service's bundle is a sixth smaller, and starts sooner.
   plugins: [fastifyWithoutHttp2],
   alias: { "@fastify/ajv-compiler": nothing, "@fastify/fast-json-stringify-compiler": nothing },

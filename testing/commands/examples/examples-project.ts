@@ -10,7 +10,9 @@ let made: Promise<string> | null = null;
 /** Returns the project's folder. The first call makes it. */
 export function examplesProject(): Promise<string> {
   made ??= developerProject().then((project) => {
-    cpSync(join(projectDir, "examples"), join(project, "examples"), { recursive: true });
+    // The flights example imports workspaces that are not published, so it runs only in a clone.
+    const filter = (path: string) => path !== join(projectDir, "examples", "flights");
+    cpSync(join(projectDir, "examples"), join(project, "examples"), { recursive: true, filter });
     // NestJS needs TypeScript's older decorators.
     writeInto(project, { "tsconfig.json": '{ "compilerOptions": { "experimentalDecorators": true } }' });
     return project;

@@ -1,11 +1,12 @@
-// What the demos of both SQL dialects share: the flights that come in, and the results that change on the screen.
+// What the variants for both SQL dialects share: the flights that come in, and the results that change on the screen.
+
+import { tableLines } from "@blumfeld/cli/sql/result-text.ts";
+import type { ShownColumn, ShownRow } from "@blumfeld/cli/sql/shell-session.ts";
 import { Producer } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { colors } from "@blumfeld/terminal/colors";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { tableLines } from "../sql/result-text.ts";
-import type { ShownColumn, ShownRow } from "../sql/shell-session.ts";
 import { departureMs, flightsTopic, readFlights } from "./flights.ts";
 
 const portionSize = 250;

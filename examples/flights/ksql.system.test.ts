@@ -1,15 +1,15 @@
-// The tables that `npm run demo -- ksql` prints must have the same rows as a plain computation.
+// The tables that `npx tsx examples/flights/main.ts ksql` prints must have the same rows as a plain computation.
 import { processIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
 import { AirportTally } from "./airports.ts";
 import { departureMs, readAirports, readFlights } from "./flights.ts";
-import { ksqlDemo } from "./ksql.ts";
+import { runKsql } from "./ksql.ts";
 
-test("the join, the windows, the pull query and the skipped record are shown, and the demo ends", {
+test("the join, the windows, the pull query and the skipped record are shown, and the example ends", {
   timeout: 120_000,
 }, async () => {
   const printed: string[] = [];
-  await ksqlDemo({ ...processIo, isTerminal: false, out: (text) => void printed.push(text) });
+  await runKsql({ ...processIo, isTerminal: false, out: (text) => void printed.push(text) });
   const [joined, windows, busiest, skipped] = printed
     .at(-1)!
     .split("\n\n")

@@ -1,5 +1,6 @@
-// Checks that the consumed records are those that the demo produced: each once, with the same bytes, and in the order of sending among the records with the
-// same key. Remembers only the sent records and, for each key, the number of the last record seen.
+// Checks that the consumed records are those that the example produced: each once, with the same bytes, and in the
+// order of sending among the records with the same key. Remembers only the sent records and, for each key, the number
+// of the last record seen.
 import type { Message } from "@blumfeld/client";
 
 export interface Sent {

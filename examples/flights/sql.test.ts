@@ -1,10 +1,11 @@
-// The tables that `npm run demo -- sql` prints must have the same numbers as a count of the flights without SQL.
+// The tables that `npx tsx examples/flights/main.ts sql` prints must have the same numbers as a count of the flights
+// without SQL.
 
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
 import { AirportTally } from "./airports.ts";
 import { readFlights } from "./flights.ts";
-import { sqlDemo } from "./sql.ts";
+import { runSql } from "./sql.ts";
 
 test("the queries answer for all flights, and end", { timeout: 60_000 }, async () => {
   let printed = "";
@@ -12,7 +13,7 @@ test("the queries answer for all flights, and end", { timeout: 60_000 }, async (
     printed += text;
   };
   const io: CliIo = { ...processIo, isTerminal: false, out };
-  await sqlDemo(io);
+  await runSql(io);
 
   const tally = new AirportTally();
   for (const flight of readFlights()) tally.add(flight);

@@ -1,10 +1,11 @@
-// `npm run demo -- streams`: a streams application counts twenty thousand real flights by airport while they come in. Its broker runs in this process.
+// `npx tsx examples/flights/main.ts streams`: a streams application counts twenty thousand real flights by airport
+// while they come in. Its broker runs in this process.
 import { json } from "@blumfeld/client";
 import { KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
 import { type Airport, sendAndShowFlights, withFlightsBroker } from "./airport-board.ts";
 import { flightsTopic } from "./flights.ts";
 
-export async function streamsDemo(): Promise<void> {
+export async function runStreams(): Promise<void> {
   const builder = new StreamsBuilder();
   builder
     .stream(flightsTopic)

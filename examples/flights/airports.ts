@@ -1,4 +1,4 @@
-// Computes the statistics about flights that `npm run demo` prints. Takes the flights one by one, as the consumer reads them.
+// Computes the statistics about flights that main.ts prints. Takes the flights one by one, as the consumer reads them.
 import type { Flight } from "./flights.ts";
 
 export interface Airport {

@@ -1,4 +1,5 @@
-// What the streams demo needs around its application: a broker with a topic for flights, their producer, and a table of airports on the terminal.
+// What the streams application needs around it: a broker with a topic for flights, their producer, and a table of
+// airports on the terminal.
 
 import { Admin, Producer } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";

@@ -1,4 +1,5 @@
-// The data of `npm run demo`: 20,000 real flights within the United States in the first quarter of 2001, from the npm package vega-datasets.
+// The data of this example: 20,000 real flights within the United States in the first quarter of 2001, from the npm
+// package vega-datasets.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
@@ -6,7 +7,7 @@ import { json, topic } from "@blumfeld/client";
 import Papa from "papaparse";
 
 export interface Flight {
-  /** The departure, for example `2001/01/14 09:30`. This is the airport's local time, but the demo treats it as UTC. */
+  /** The departure, for example `2001/01/14 09:30`. This is the airport's local time, but the example treats it as UTC. */
   readonly date: string;
   /** The delay in minutes. Negative if the flight was early. */
   readonly delay: number;

@@ -1,4 +1,4 @@
-// Tests the check that `npm run demo` makes: it must fail for every way in which consumed records can be wrong.
+// Tests the check that main.ts makes: it must fail for every way in which consumed records can be wrong.
 import { Message, MessageOrigin } from "@blumfeld/client";
 import { RecordBatchBuilder, RecordBatchView, RecordCursor } from "@blumfeld/core/model";
 import { describe, expect, test } from "vitest";

@@ -1,5 +1,6 @@
-// `npm run demo`: produces and consumes twenty thousand real flights with a broker in this process and prints statistics about them. With --bootstrap it uses
-// any Kafka cluster. Exits with 1 if a record is lost, repeated, changed or out of order. The demos `streams`, `sql` and `ksql` are in files of their own.
+// `npx tsx examples/flights/main.ts`: produces and consumes twenty thousand real flights with a broker in this process
+// and prints statistics about them. With --bootstrap it uses any Kafka cluster. Exits with 1 if a record is lost,
+// repeated, changed or out of order. The variants `streams`, `sql` and `ksql` are in files of their own.
 import { Admin, Consumer, Producer, type ProducerRecord } from "@blumfeld/client";
 import { colors, errorColors } from "@blumfeld/terminal/colors";
 import { printFailure } from "@blumfeld/terminal/failure";
@@ -9,10 +10,10 @@ import { Command, CommanderError } from "commander";
 import { AirportTally } from "./airports.ts";
 import { departureMs, type Flight, readFlights } from "./flights.ts";
 import { Proof, type Sent } from "./proof.ts";
-import { sqlDemo } from "./sql.ts";
-import { streamsDemo } from "./streams.ts";
+import { runSql } from "./sql.ts";
+import { runStreams } from "./streams.ts";
 
-interface DemoFlags {
+interface Flags {
   readonly bootstrap?: string;
   readonly keep?: boolean;
   readonly json?: boolean;
@@ -60,29 +61,30 @@ function rate(records: number, elapsedMs: number): Rate {
 
 async function main(): Promise<number> {
   let code: number = exitCode.ok;
-  const program = new Command("demo")
+  const program = new Command("flights")
     .description("Twenty thousand real flights through a broker and back.")
     .option("-b, --bootstrap <host:port,…>", "use this cluster instead of a broker in this process")
     .option("--keep", "leave the topic in the cluster")
     .option("--json", "the result as JSON")
     .exitOverride()
-    .action(async (flags: DemoFlags) => {
-      const outcome = flags.bootstrap === undefined ? await onOwnBroker(flags) : await runDemo(flags.bootstrap, flags);
+    .action(async (flags: Flags) => {
+      const outcome =
+        flags.bootstrap === undefined ? await onOwnBroker(flags) : await roundTrip(flags.bootstrap, flags);
       processIo.out(flags.json === true ? `${JSON.stringify(outcome, null, 2)}\n` : `\n${describe(outcome)}`);
       if (!outcome.isEverythingThere) code = exitCode.failed;
     });
   program
     .command("streams")
     .description("A streams application counts the flights while they come in.")
-    .action(() => streamsDemo());
+    .action(() => runStreams());
   program
     .command("sql")
     .description("SQL queries on the flights, answered while they come in.")
-    .action(() => sqlDemo());
+    .action(() => runSql());
   program
     .command("ksql")
     .description("ksqlDB's streams, tables and queries on the flights, while they come in.")
-    .action(async () => (await import("./ksql.ts")).ksqlDemo());
+    .action(async () => (await import("./ksql.ts")).runKsql());
   try {
     await program.parseAsync(process.argv);
     return code;
@@ -90,13 +92,13 @@ async function main(): Promise<number> {
     if (error instanceof CommanderError) return error.exitCode === 0 ? exitCode.ok : exitCode.usage;
     const reported = printFailure(error);
     processIo.error(
-      `${errorColors.red("demo:")} ${reported.message}\n${reported.nextStep === null ? "" : `      ${reported.nextStep}\n`}`,
+      `${errorColors.red("flights:")} ${reported.message}\n${reported.nextStep === null ? "" : `         ${reported.nextStep}\n`}`,
     );
     return reported.exitCode;
   }
 }
 
-async function onOwnBroker(flags: DemoFlags): Promise<Outcome> {
+async function onOwnBroker(flags: Flags): Promise<Outcome> {
   const { startBroker } = await import("blumfeld");
   const began = performance.now();
   const broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0 });
@@ -105,16 +107,16 @@ async function onOwnBroker(flags: DemoFlags): Promise<Outcome> {
       flags,
       `started a broker in this process on ${broker.bootstrap} in ${Math.round(performance.now() - began)} ms`,
     );
-    return await runDemo(broker.bootstrap, flags);
+    return await roundTrip(broker.bootstrap, flags);
   } finally {
     await broker.close();
   }
 }
 
-async function runDemo(bootstrap: string, flags: DemoFlags): Promise<Outcome> {
-  const options = { bootstrapServers: bootstrap, clientId: "blumfeld-demo" };
+async function roundTrip(bootstrap: string, flags: Flags): Promise<Outcome> {
+  const options = { bootstrapServers: bootstrap, clientId: "flights-example" };
   const admin = new Admin(options);
-  const topic = `blumfeld-demo-flights-${Date.now().toString(36)}`;
+  const topic = `example-flights-${Date.now().toString(36)}`;
   try {
     const cluster = await admin.describeCluster();
     // The records are from 2001, so retention by time would delete them at once.
@@ -164,7 +166,7 @@ async function readBack(
   options: { readonly bootstrapServers: string },
   topic: string,
   sent: readonly Sent[],
-  flags: DemoFlags,
+  flags: Flags,
 ): Promise<Pick<Outcome, "consumed" | "keys" | "isEverythingThere" | "problems" | "day" | "busiest" | "worst">> {
   const consumer = new Consumer({ ...options, autoOffsetReset: "earliest" });
   const proof = new Proof(sent);
@@ -234,8 +236,8 @@ function describeRate({ records, elapsedMs, recordsPerSecond }: Rate): string {
   return `${records.toLocaleString("en")} flights in ${elapsedMs} ms (${recordsPerSecond.toLocaleString("en")} a second)`;
 }
 
-/** Prints that a step of the demo is finished, to standard error. Prints nothing with --json. */
-function step(flags: DemoFlags, text: string): void {
+/** Prints that a step of the example is finished, to standard error. Prints nothing with --json. */
+function step(flags: Flags, text: string): void {
   if (flags.json !== true) processIo.error(`${errorColors.green("✓")} ${text}\n`);
 }
 

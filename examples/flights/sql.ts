@@ -1,9 +1,9 @@
-// `npm run demo -- sql`: SQL queries on twenty thousand real flights. The results change on the screen while the flights are being sent to a broker in this
-// process.
+// `npx tsx examples/flights/main.ts sql`: SQL queries on twenty thousand real flights. The results change on the screen
+// while the flights are being sent to a broker in this process.
 
+import { openLocalSession } from "@blumfeld/cli/sql/local-session.ts";
+import type { ShellSession, ShownColumn, ShownRow } from "@blumfeld/cli/sql/shell-session.ts";
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
-import { openLocalSession } from "../sql/local-session.ts";
-import type { ShellSession, ShownColumn, ShownRow } from "../sql/shell-session.ts";
 import { withFlightsBroker } from "./airport-board.ts";
 import { showWhileFlightsComeIn } from "./result-board.ts";
 
@@ -42,7 +42,7 @@ interface Answer {
   readonly rows: Map<string, ShownRow>;
 }
 
-export async function sqlDemo(io: CliIo = processIo): Promise<void> {
+export async function runSql(io: CliIo = processIo): Promise<void> {
   await withFlightsBroker(1, async (bootstrapServers) => {
     const session = openLocalSession(io, { settings: new Map(), cluster: {} });
     const table = tableOn(bootstrapServers);
@@ -67,8 +67,8 @@ export async function sqlDemo(io: CliIo = processIo): Promise<void> {
 const byFirstCell = (one: ShownRow, other: ShownRow): number => (one.cells[0]! < other.cells[0]! ? -1 : 1);
 
 /**
- * Runs the query until it ends, and applies each change of its results to `answer`. A row is found there by its values, because no query of this demo has two
- * equal rows.
+ * Runs the query until it ends, and applies each change of its results to `answer`. A row is found there by its values,
+ * because no query of this example has two equal rows.
  */
 async function follow(session: ShellSession, query: string, answer: Answer): Promise<void> {
   for await (const { columns, rows } of session.run(query)) {

@@ -1,13 +1,14 @@
-// `npm run demo -- ksql`: ksqlDB's statements on twenty thousand real flights. Their results change on the screen while
-// the flights are being sent. The broker and the ksqlDB server run in this process.
+// `npx tsx examples/flights/main.ts ksql`: ksqlDB's statements on twenty thousand real flights. Their results change on
+// the screen while the flights are being sent. The broker and the ksqlDB server run in this process.
+
+import { pagesOf } from "@blumfeld/cli/ksql/query-output.ts";
+import { shownColumn } from "@blumfeld/cli/sql/shell-session.ts";
 import { Admin, Producer } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { startKsql } from "@blumfeld/ksql";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
-import { pagesOf } from "../ksql/query-output.ts";
-import { shownColumn } from "../sql/shell-session.ts";
 import { withFlightsBroker } from "./airport-board.ts";
 import { flightsTopic, readAirports, readFlights } from "./flights.ts";
 import { type Result, redrawMs, showWhileFlightsComeIn } from "./result-board.ts";
@@ -34,13 +35,13 @@ FROM flights WINDOW TUMBLING (SIZE 28 DAYS) WHERE origin = 'ORD' GROUP BY origin
 const busiest = `-- A pull query, asked again and again: the busiest airports
 SELECT origin, flights, late FROM totals ORDER BY flights DESC, origin LIMIT 4`;
 
-const skipped = `-- What the query of totals has skipped: the demo has sent one flight whose delay is "unknown"
+const skipped = `-- What the query of totals has skipped: the example has sent one flight whose delay is "unknown"
 SHOW QUERIES`;
 
 /** The result of each query so far. */
 type Board = Map<string, Omit<Result, "query">>;
 
-export async function ksqlDemo(io: CliIo = processIo): Promise<void> {
+export async function runKsql(io: CliIo = processIo): Promise<void> {
   await withFlightsBroker(1, async (bootstrapServers) => {
     await sendFirstRecords(bootstrapServers);
     const properties = { "ksql.streams.commit.interval.ms": `${redrawMs}`, "blumfeld.ksql.emit.final.idle.ms": "1000" };
