@@ -191,7 +191,9 @@ describe("fetch", () => {
     await produce(other, 0, Buffer.from(one));
     await produce(other, 1, Buffer.from(one));
     await expect.poll(() => fixture!.broker.parts.requestWheel.size).toBe(1);
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    // A response to the fetch would arrive before that to a later request.
+    await other.ask(ApiKey.ApiVersions, 0, {});
+    expect(fixture!.broker.parts.requestWheel.size).toBe(1);
     expect(client.answerCount).toBe(0);
     await produce(other, 0, Buffer.from(one));
     const woken = await client.receive(ApiKey.Fetch, version);

@@ -1,7 +1,9 @@
 // Tests a produce request whose batch must be decompressed, and verified by the transaction coordinator, before it is written.
+
 import { codecByName } from "@blumfeld/core/compression";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, describe, expect, it } from "vitest";
 import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { decompressedAtOnceBytesMax } from "./compressed-records.ts";
@@ -16,7 +18,7 @@ describe("produce", () => {
   it("answers for a packed batch of a transaction once it is unpacked, verified and written", async () => {
     const verdicts = [ErrorCode.NONE, ErrorCode.INVALID_TXN_STATE];
     const verify = async (): Promise<number> => {
-      await new Promise((wake) => setTimeout(wake, 20));
+      await letTimePass(20, "the coordinator is slow to verify the transaction");
       return verdicts.shift()!;
     };
     fixture = await BrokerFixture.start({

@@ -3,7 +3,7 @@ import { seededRandom, type Uuid } from "@blumfeld/core/base";
 import { supportedFeatures } from "@blumfeld/core/controller";
 import { ApiKey, type BrokerHeartbeatRequest, ErrorCode } from "@blumfeld/core/protocol";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { RequestError } from "../base/request-context.ts";
 import { silentLogger } from "../test-support/broker-fixture.ts";
 import { BrokerLifecycle, type BrokerLifecycleOptions } from "./broker-lifecycle.ts";
@@ -83,6 +83,8 @@ const until = async (isSo: () => boolean): Promise<void> => {
 
 test("registers again while its earlier life is thought alive, is fenced, enters, leaves when it may", async () => {
   const { DUPLICATE_BROKER_REGISTRATION, NONE } = ErrorCode;
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"], shouldAdvanceTime: true, advanceTimeDelta: 5 });
+  onTestFinished(() => void vi.useRealTimers());
   begin({
     registrations: [DUPLICATE_BROKER_REGISTRATION, NONE],
     onHeartbeat: ({ wantFence, wantShutDown }, count) => ({
@@ -105,7 +107,7 @@ test("registers again while its earlier life is thought alive, is fenced, enters
   expect(await lifecycle.leave()).toBe(true);
   const count = asked.length;
   expect(asked.at(-1)).toBe("out 50 offline 0");
-  await new Promise((resolve) => setTimeout(resolve, 60));
+  await vi.advanceTimersByTimeAsync(10_000);
   expect(asked).toHaveLength(count);
 });
 

@@ -1,9 +1,11 @@
 // Tests how the records that were appended in one round of the event loop are written at its end (see `write-turn.ts`), with disks that fail and disks that are
 // slow, through the broker's own sockets.
+
 import { type Clock, type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { BrokerFixture, type FixtureClient } from "../test-support/broker-fixture.ts";
 import { calmMs, slowWriteMs, WritePace } from "./write-pace.ts";
@@ -36,7 +38,7 @@ function weatherDisk(weather: Weather): Disk {
         if (name === "writeLater" && target.path.endsWith(".log"))
           return async (chunks: readonly Uint8Array[], position: number) => {
             weather.beforeWrite("later");
-            await new Promise((resolve) => setTimeout(resolve, weather.laterMs));
+            await letTimePass(weather.laterMs, "the disk is slow");
             await target.writeLater(chunks, position);
           };
         return value.bind(target) as unknown;

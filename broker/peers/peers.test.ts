@@ -1,4 +1,5 @@
 // Tests requests to other nodes over real sockets: what is sent, in which order, and what happens if the other node is slow, gone or answers wrongly.
+
 import type { Connection, ConnectionHandler, NetworkListener } from "@blumfeld/core/base";
 import {
   ApiKey,
@@ -10,6 +11,7 @@ import {
 } from "@blumfeld/core/protocol";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLogger } from "../test-support/broker-fixture.ts";
 import { type PeerAddress, PeerConnections, PeerFailure, peerRequestCountMax, peerTimesDefault } from "./index.ts";
@@ -174,7 +176,7 @@ describe("requests to a node", () => {
 
   test("wait for no answer longer than all requests may, but where a setting speaks of this one", async () => {
     const to = await node((head, connection) => {
-      setTimeout(() => answer(head, connection, {}), 250);
+      void letTimePass(250, "the node is slower than requestMsMax").then(() => answer(head, connection, {}));
     });
     const ports = { network, clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger };
     const hasty = new PeerConnections({

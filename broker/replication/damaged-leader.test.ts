@@ -1,10 +1,12 @@
 // Tests a leader with a damaged batch in a closed segment: consumers and followers get an error, and no replica without those records becomes in sync.
+
 import { alterPartitionReassignments } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import type { FixtureClient } from "../test-support/broker-fixture.ts";
 import { DataCluster, until } from "../test-support/data-cluster.ts";
+import { FetchEntry } from "./fetch-entry.ts";
 
 const timestampMs = 1_700_000_000_000;
 let cluster: DataCluster | null = null;
@@ -62,8 +64,9 @@ it.each([0, -1])("a batch length of %i: CORRUPT_MESSAGE, and the new replica sta
     alterPartitionReassignments(context, { topics, timeoutMs: 1_000, allowReplicationFactorChange: true }),
   );
   await until("2 has what lies before the damage", () => cluster!.log(2, "t").writtenEndOffset === 3);
-  // The follower fetches every 50 ms, so it tries several times during this pause.
-  await new Promise((resolve) => setTimeout(resolve, 400));
+  const onFetched = vi.spyOn(FetchEntry.prototype, "onFetched");
+  onTestFinished(() => onFetched.mockRestore());
+  await until("2 has tried several times to fetch the rest", () => onFetched.mock.calls.length >= 6);
   expect(cluster.log(2, "t").writtenEndOffset).toBe(3);
   expect(cluster.image.topics.partition("t", 0)!.isr).toEqual([1]);
 });

@@ -84,7 +84,9 @@ describe("session", () => {
     client.send(ApiKey.Fetch, 11, fetchRequest(0, { maxWaitMs: 3_600_000 }));
     client.send(ApiKey.Produce, 9, produceRequest(batch("behind")));
     client.send(ApiKey.ApiVersions, 0, {});
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await expect.poll(() => fixture!.broker.parts.requestWheel.size).toBe(1);
+    // The broker would have taken up the two requests behind the fetch before this later one.
+    await other.ask(ApiKey.ApiVersions, 0, {});
     expect(client.answerCount).toBe(0);
     expect(fixture!.broker.parts.partitions.get("t", 0)!.log!.logEndOffset).toBe(0);
     await other.ask(ApiKey.Produce, 9, produceRequest(batch("wakes")));
@@ -190,7 +192,10 @@ describe("session", () => {
         maxBytes: 8 << 20,
         topics: [{ topic: "t", partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 8 << 20 }] }],
       });
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await expect.poll(() => fixture!.broker.parts.responseBuffers.givenBytes).toBeGreaterThan(0);
+    // Each round trip of another client gives the broker a turn in which it could answer one more fetch.
+    const other = await fixture!.client();
+    for (let index = 0; index < 40; index++) await other.ask(ApiKey.ApiVersions, 0, {});
     // The client has asked for 40 answers of 7 MB. Apart from the bytes in the sockets' buffers, the broker may have only about one of these answers in memory.
     expect(fixture!.broker.parts.responseBuffers.givenBytes).toBeLessThan(40_000_000);
     client.connection.resume();

@@ -1,12 +1,18 @@
 // Tests brokers with a directory as remote storage, over real sockets. Segments are copied and deleted, copies are interrupted, and partitions get new leaders.
 // A consumer must still get every record that retention has not deleted, once and in order.
+
 import { seededRandom } from "@blumfeld/core/base";
 import { readBatchRecords } from "@blumfeld/core/compression";
 import { alterPartitionReassignments, deleteTopics } from "@blumfeld/core/controller";
 import type { LogConfig } from "@blumfeld/core/log";
 import { iterateBatches, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
-import { type RemoteStorage, RemoteStorageError, remoteLogMetadataTopic } from "@blumfeld/core/tiering";
+import {
+  type RemoteSegment,
+  type RemoteStorage,
+  RemoteStorageError,
+  remoteLogMetadataTopic,
+} from "@blumfeld/core/tiering";
 import { MemoryDisk } from "@blumfeld/host/disk";
 import { DirectoryStorage } from "@blumfeld/host/remote";
 import { afterEach, expect, test, vi } from "vitest";
@@ -26,9 +32,6 @@ const properties = {
   "remote.log.manager.task.retry.backoff.max.ms": 40,
   "rlmm.config.remote.log.metadata.topic.num.partitions": 2,
 };
-
-/** How long the tests wait before they check that something has not changed: long enough for many attempts to copy and to delete segments. */
-const restMs = 300;
 
 let cluster: DataCluster | undefined;
 afterEach(async () => {
@@ -250,10 +253,14 @@ test("whatever of the storage's answers are errors, a reader gets what retention
   // retention.bytes applies to the whole log, remote and local segments together.
   log.updateConfig({ ...log.config, retentionBytes: 4_000 });
   await until("the oldest segments expire", () => log.logStartOffset > log.logEndOffset - 60);
-  for (let start = -1; start !== log.logStartOffset; ) {
-    start = log.logStartOffset;
-    await new Promise((wake) => setTimeout(wake, restMs));
-  }
+  // A segment expires if the records after it fill retention.bytes. All records have the same size.
+  const isDue = ({ endOffset, sizeBytes, startOffset }: RemoteSegment): boolean =>
+    endOffset > log.logStartOffset && ((log.logEndOffset - endOffset) * sizeBytes) / (endOffset - startOffset) >= 4_000;
+  const { store } = on.node(1).broker.parts.tieredStorage!.metadata;
+  await until(
+    "no more segments are due",
+    () => ![...store.all()].some(({ segments }) => [...segments.all()].some(isDue)),
+  );
   expect(await readAll(on, client, log.logStartOffset)).toEqual(range(log.logStartOffset, log.logEndOffset));
 }, 30_000);
 

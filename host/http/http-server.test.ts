@@ -1,8 +1,10 @@
 // Tests the HTTP server with small limits: slow and silent clients are disconnected, connections beyond the limits are refused, and a stop ends in time.
+
 import { once } from "node:events";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { text as textOf } from "node:stream/consumers";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, describe, expect, test } from "vitest";
 import { type HttpHandler, HttpServer, type HttpServerLimits } from "./http-server.ts";
 
@@ -48,7 +50,7 @@ test("a peer that does not read its answer is disconnected, and one that waits f
   await serve((request, response) => {
     response.on("close", () => ended.push(request.url!));
     if (request.url === "/large") response.end(Buffer.alloc(50_000_000));
-    else setTimeout(() => response.end("late"), 1_000);
+    else void letTimePass(1_000, "the handler outlasts all timeouts").then(() => response.end("late"));
   });
   const unread = talk("GET /large HTTP/1.1\r\nhost: a\r\n\r\n", (socket) => socket.pause());
   expect(await talk(get)).toContain("late");

@@ -149,12 +149,14 @@ describe("TCP network", () => {
   });
 
   it("allocates nothing for a size that is only declared", async () => {
-    const { port } = await serve({});
+    const { frames, port } = await serve({});
     const size = Buffer.alloc(4);
     size.writeInt32BE(100 * 1024 * 1024, 0);
     for (let count = 0; count < 50; count++) (await open(port)).write(Buffer.concat([size, Buffer.alloc(10)]));
     await until(() => network!.memory.givenBytes === 50 * 64 * 1024);
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    // This frame is read after everything that the others have sent.
+    (await open(port)).write(frameOf(1, 10));
+    await until(() => frames.length === 1);
     expect(network!.memory.givenBytes).toBe(50 * 64 * 1024);
   });
 

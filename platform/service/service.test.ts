@@ -1,10 +1,12 @@
 // Tests a small service through real sockets: clients get what its author declared, and bad input gets quick and clear responses.
+
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2, type OutgoingHttpHeaders } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { text as textOf } from "node:stream/consumers";
 import { Consumer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import {
   duplexSignals,
   echoService,
@@ -157,7 +159,8 @@ describe("refusals", () => {
 
   test("a client that breaks off in its body leaves nothing behind", async () => {
     await raw("POST /echo HTTP/1.1\r\nhost: localhost\r\ncontent-length: 30\r\n\r\n{", (socket) =>
-      setTimeout(() => socket.resetAndDestroy(), 50),
+      // When a later request has been answered, the service has read the beginning of this one.
+      socket.once("connect", () => json("/who").finally(() => socket.resetAndDestroy())),
     );
     expect((await json("/who"))[0]).toBe(200);
   });
@@ -168,7 +171,7 @@ describe("refusals", () => {
     await response.body!.getReader().read();
     const sent = async (): Promise<number> => {
       const before = endlessStreams.bytes;
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      await letTimePass(200, "a stream that has not stopped sends more");
       return endlessStreams.bytes - before;
     };
     await expect.poll(sent).toBe(0);

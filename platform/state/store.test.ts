@@ -1,9 +1,11 @@
 // Tests that both state stores give the same results as a plain map that is sorted for each query.
+
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
 import type { StateReader, StateStore } from "./base/store.ts";
@@ -154,7 +156,7 @@ test("after kill -9 in the middle of writes, the entries are those of the offset
       stdio: ["ignore", "pipe", "inherit"],
     });
     await new Promise((resolve) => writer.stdout.once("data", resolve));
-    await new Promise((resolve) => setTimeout(resolve, 50 + 37 * round));
+    await letTimePass(50 + 37 * round, "the program writes until it is killed");
     writer.kill("SIGKILL");
     await new Promise((resolve) => writer.once("exit", resolve));
     const store = openDiskStore(path);

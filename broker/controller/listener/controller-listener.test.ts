@@ -1,5 +1,6 @@
 // Tests the controller's listener as other nodes use it: replication of the metadata log, a single voter's answers to nodes that want to lead the quorum,
 // brokers that register, stop sending heartbeats and leave, and forwarded requests. Apache Kafka's own answers are in cluster.golden.test.ts.
+
 import type { Uuid } from "@blumfeld/core/base";
 import { createTopics, supportedFeatures } from "@blumfeld/core/controller";
 import { iterateBatches } from "@blumfeld/core/model";
@@ -12,7 +13,8 @@ import {
   writePrincipal,
 } from "@blumfeld/core/protocol";
 import { listSnapshots } from "@blumfeld/core/quorum";
-import { afterEach, describe, expect, test } from "vitest";
+import { systemTimers } from "@blumfeld/host/process";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { allowAll } from "../../base/security-interfaces.ts";
 import type { FixtureClient } from "../../test-support/broker-fixture.ts";
 import { ControllerFixture, metadataFetch, onlyPartitionOf } from "../../test-support/controller-fixture.ts";
@@ -115,8 +117,13 @@ describe("the metadata log", () => {
   test("holds a fetch until there is something new", async () => {
     const client = await started();
     const offset = fixture.metadata.node.quorum.nextOffset;
-    client.send(ApiKey.Fetch, 18, metadataFetch(fixture, offset, { maxWaitMs: 30_000, highWatermark: BigInt(offset) }));
-    await new Promise((resolve) => setTimeout(resolve, 30));
+    const after = vi.spyOn(systemTimers, "after");
+    onTestFinished(() => after.mockRestore());
+    // No other timer has this length, so it shows that the fetch is being held.
+    const maxWaitMs = 59_000;
+    client.send(ApiKey.Fetch, 18, metadataFetch(fixture, offset, { maxWaitMs, highWatermark: BigInt(offset) }));
+    await expect.poll(() => after.mock.calls.map(([delayMs]) => delayMs)).toContain(maxWaitMs);
+    await (await fixture.client()).ask(ApiKey.ApiVersions, 0, {});
     expect(client.answerCount).toBe(0);
     await createTopic("new");
     const partition = onlyPartitionOf(await client.receive(ApiKey.Fetch, 18));

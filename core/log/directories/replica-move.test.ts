@@ -3,9 +3,11 @@
 import { FaultyDisk } from "@blumfeld/host/simulated";
 import { servedRecords } from "@blumfeld/testing/support/log/crash-run.ts";
 import { manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../base/index.ts";
 import { type Offset, partitionIndexOf } from "../../model/index.ts";
+import { throttleLookMs } from "../cleaner/pace.ts";
 import { LogManager, type LogManagerOptions, logConfigDefaults, type PartitionLog } from "../index.ts";
 
 const nowMs = 1_700_000_000_000;
@@ -52,6 +54,8 @@ async function untilCopying(disk: FaultyDisk): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
 }
 
+const slowDisk = () => new FaultyDisk({ later: () => letTimePass(1, "the disk is slow") });
+
 async function settled(manager: LogManager): Promise<void> {
   while ([...manager.replicaMoves()].length > 0) await new Promise((resolve) => setTimeout(resolve, 2));
 }
@@ -77,7 +81,7 @@ describe("a replica that moves", () => {
   });
 
   test("takes everything along, while it is written to", async () => {
-    const disk = new FaultyDisk({ later: () => new Promise((resolve) => setTimeout(resolve, 1)) });
+    const disk = slowDisk();
     const moved: PartitionLog[] = [];
     const manager = await open(disk, { onMoved: (_previous, next) => moved.push(next) });
     const first = manager.getOrCreate(place, { topicId: "AAAAAAAAAAAAAAAAAAAAAg" as never, directory: "/one" });
@@ -87,7 +91,7 @@ describe("a replica that moves", () => {
     expect([...manager.replicaMoves()].map(({ lag }) => lag)).toEqual([600]);
     for (let round = 0; round < 5; round++) {
       append(first, 3, true);
-      await new Promise((resolve) => setTimeout(resolve, 1));
+      await letTimePass(1, "the move copies between the appends");
     }
     const expected = servedRecords(first);
     await settled(manager);
@@ -109,7 +113,7 @@ describe("a replica that moves", () => {
   });
 
   test("starts over when the log is cut meanwhile", async () => {
-    const disk = new FaultyDisk({ later: () => new Promise((resolve) => setTimeout(resolve, 1)) });
+    const disk = slowDisk();
     const manager = await open(disk);
     const log = manager.getOrCreate(place, { topicId: null, directory: "/one" });
     append(log, 100);
@@ -138,7 +142,7 @@ describe("a replica that moves", () => {
   });
 
   test("goes on after a restart, stays where it was when the other device fails, and can be called back", async () => {
-    const disk = new FaultyDisk({ later: () => new Promise((resolve) => setTimeout(resolve, 1)) });
+    const disk = slowDisk();
     const manager = await open(disk, { moveBytesPerSecond: () => 10 });
     append(manager.getOrCreate(place, { topicId: null, directory: "/one" }), 100);
     manager.moveReplica(place, "/two");
@@ -168,9 +172,11 @@ describe("a replica that moves", () => {
 
   test("hears of another bound at once, and keeps no stop waiting", async () => {
     let bytesPerSecond = 1;
+    let throttledCount = 0;
     const timers = {
       ...manualTimers(),
       after: (ms: number, callback: () => void) => {
+        if (ms === throttleLookMs) throttledCount++;
         const timer = setTimeout(callback, ms);
         return { cancel: () => clearTimeout(timer) };
       },
@@ -178,14 +184,15 @@ describe("a replica that moves", () => {
     const manager = await open(new FaultyDisk(), { timers, moveBytesPerSecond: () => bytesPerSecond });
     append(manager.getOrCreate(place, { topicId: null, directory: "/one" }), 100);
     manager.moveReplica(place, "/two");
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await expect.poll(() => throttledCount).toBeGreaterThan(0);
     expect([...manager.replicaMoves()]).toHaveLength(1);
     bytesPerSecond = Number.POSITIVE_INFINITY;
     await settled(manager);
     expect(manager.log(place)!.directory).toBe("/two");
     bytesPerSecond = 1;
+    throttledCount = 0;
     manager.moveReplica(place, "/one");
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await expect.poll(() => throttledCount).toBeGreaterThan(0);
     // At one byte per second the move would take hours, so `close` must end it.
     await manager.close({ brokerEpoch: 1 });
   });

@@ -1,6 +1,7 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Config } from "../api/connector.ts";
 import { changeConnector, deleteConnector } from "../herder/changes.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
@@ -48,7 +49,7 @@ test("tasks that start together fence their predecessors once, so that none fenc
   let isStartedMeanwhile = false;
   runtime.fenceTasks = async () => {
     count++;
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    await nextTurn();
     isStartedMeanwhile ||= runtime.running.has("lines-0");
   };
   await worker.change(() => changeConnector("lines", { ...config, topic: "other" }));
@@ -72,7 +73,7 @@ test("a worker that closes also waits for the tasks of a connector that was dele
   const { runtime, worker } = await startWorker(false);
   const stopTasks = runtime.stopTasks.bind(runtime);
   runtime.stopTasks = async (ids) => {
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await nextTurn();
     await stopTasks(ids);
   };
   await worker.change((state) => deleteConnector(state, "lines"));
@@ -112,13 +113,15 @@ test("a connector whose tasks cannot be made is asked again, once for all that w
   let calls = 0;
   runtime.taskConfigs = async () => {
     calls++;
-    await new Promise((resolve) => setTimeout(resolve, 5));
     throw new Error("the database is away");
   };
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
   for (let count = 0; count < 20; count++) worker.listener.onTaskReconfiguration("lines");
-  await new Promise((resolve) => setTimeout(resolve, 150));
+  await vi.advanceTimersByTimeAsync(150);
+  vi.useRealTimers();
   // The first of the 20 calls makes the worker ask the connector for its tasks. The others come while the worker waits for the answer, so asking once more is
   // enough for all of them.
-  expect(calls).toBeLessThanOrEqual(2);
+  expect(calls).toBe(2);
   await worker.close();
 });

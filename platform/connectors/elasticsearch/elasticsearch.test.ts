@@ -1,9 +1,9 @@
 import { type SinkRecord, schemaOf, struct } from "@blumfeld/connect";
 import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
-import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { recordMaker, silentLogger, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { fateOf } from "./answer.ts";
 import { BulkQueue } from "./bulk-queue.ts";
 import { elasticsearchSink, openSearchSink } from "./index.ts";
@@ -183,11 +183,13 @@ test("records of a partition that went to another task are not sent again", asyn
   const make = recordMaker("t");
   const own = { ...config, "connection.url": double.url, "write.method": "UPSERT", "retry.backoff.ms": "60000" };
   double.faults.push({ items: { 0: 429 } });
+  const warn = vi.spyOn(silentLogger, "warn");
+  onTestFinished(() => warn.mockRestore());
   await using lab = await startSink(elasticsearchSink, own);
   await lab.task.put([make({ n: 1n }, { key: "a" })]);
   await expect.poll(() => double.requests.length).toBe(1);
   // Wait until the task is in the pause before its next attempt to write the document.
-  await new Promise((done) => setTimeout(done, 50));
+  await expect.poll(() => warn.mock.calls.flat()).toContain("documents are sent again");
   await lab.task.close!([{ topic: "t", partition: 0 }]);
   await lab.task.flush!();
   expect([double.requests.length, double.documents.size]).toEqual([1, 0]);

@@ -1,7 +1,9 @@
 // Tests `TopicTable` on a running broker: each instance ends with what the records of the topic say, whatever else is in the topic and whoever writes.
+
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { Admin, Producer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { DamagedRecord } from "./topic-reader.ts";
 import { TopicTable, type TopicTableOptions } from "./topic-table.ts";
@@ -70,7 +72,7 @@ test("reading to the end includes what others wrote before, also while the topic
   await Promise.all(
     Array.from({ length: 300 }, async (_, index) => {
       const key = `key-${index}`;
-      await new Promise((resolve) => setTimeout(resolve, index));
+      await letTimePass(index, "the writers begin one after another");
       await producer.send({ topic, key, value: key });
       await table.readToEnd();
       if (!rows.has(key)) missed.push(key);

@@ -1,12 +1,13 @@
 // Tests the routes of the gateway with which programs watch jobs and take savepoints.
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { startService } from "@blumfeld/service";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GatewayClient, sqlServiceOf } from "./index.ts";
 
-const sleep = (ms: number) => new Promise<void>((resolve) => void setTimeout(resolve, ms));
 let folder: string;
 let service: Awaited<ReturnType<typeof startService>>;
 
@@ -78,8 +79,9 @@ test("a savepoint needs a folder and a job that runs", async () => {
   });
   await call("PATCH", `/jobs/${job}`);
   const begun = await call("POST", `/jobs/${job}/stop`, { targetDirectory: folder });
-  await sleep(5);
-  const { answer } = await call("GET", `/jobs/${job}/savepoints/${begun.answer["request-id"]}`);
+  const savepointStatus = () => call("GET", `/jobs/${job}/savepoints/${begun.answer["request-id"]}`);
+  await expect.poll(async () => (await savepointStatus()).answer.status.id).toBe("COMPLETED");
+  const { answer } = await savepointStatus();
   expect(answer.operation["failure-cause"]["stack-trace"]).toMatch(`The job ${job} is CANCELED`);
 });
 

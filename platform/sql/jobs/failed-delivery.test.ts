@@ -1,4 +1,4 @@
-import { setTimeout as delay } from "node:timers/promises";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { expect, test } from "vitest";
 import { type Connector, insertsOnly } from "../connectors/connector.ts";
 import { rowKinds } from "../operators/index.ts";
@@ -21,8 +21,7 @@ test("no checkpoint stores half of a failed delivery while its source is still c
             input.onRow(rowKinds.insert, [10]);
           });
         } finally {
-          // Closing takes several checkpoint intervals.
-          await delay(20);
+          await letTimePass(20, "closing takes several checkpoint intervals");
         }
       },
     }),

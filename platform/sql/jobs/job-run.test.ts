@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { seededRandom } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { MemoryStore } from "@blumfeld/state";
@@ -270,7 +271,7 @@ test("a split that ends during a checkpoint ends after it", async () => {
       ...plainSink,
       async prepare() {
         isPreparing();
-        await new Promise((resolve) => setTimeout(resolve, 5));
+        await nextTurn();
         events.push("prepared");
         return null;
       },

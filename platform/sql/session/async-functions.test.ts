@@ -1,9 +1,8 @@
 // Tests how the calls of asynchronous functions run: how many at a time, how long, and how often a failed one is tried again.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { asyncScalarFunction, asyncTableFunction, sql } from "../functions/user/index.ts";
 import { SqlEngine } from "./engine.ts";
-
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 class Service {
   /** How many calls run now, and how many have run at the same time at most. */
@@ -18,7 +17,7 @@ class Service {
     this.calls++;
     this.most = Math.max(this.most, ++this.running);
     // The larger the number, the sooner its answer comes. So the answers do not come in the order of the calls.
-    await pause(10 - number);
+    for (let turn = number; turn < 10; turn++) await nextTurn();
     this.running--;
     const tries = (this.#tries.get(number) ?? 0) + 1;
     this.#tries.set(number, tries);

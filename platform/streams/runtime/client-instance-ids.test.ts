@@ -9,7 +9,7 @@ test("the ids of clients are waited for, and a client that gets none is named", 
       clientInstanceId: null as string | null,
       partitionsFor: async (topic: string) => {
         looked.push(topic);
-        setTimeout(() => {
+        setImmediate(() => {
           each.clientInstanceId = id;
         });
       },

@@ -1,4 +1,5 @@
 // Tests how the page reads a list of records, with prepared answers of the service.
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, expect, test, vi } from "vitest";
 import type { RecordsLine, RecordsRequest } from "../../contract/index.ts";
 import { RecordReader } from "./reader.ts";
@@ -96,7 +97,7 @@ test("a repeated answer may end sooner than the one that broke off", async () =>
     const stream = new ReadableStream({
       async start(controller) {
         for (const line of given) {
-          await new Promise((resolve) => setTimeout(resolve));
+          await letTimePass(0, "each line arrives in a turn of its own");
           if (line === broken) return controller.error(broken);
           controller.enqueue(new TextEncoder().encode(`${JSON.stringify(line)}\n`));
         }

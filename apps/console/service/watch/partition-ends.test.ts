@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Admin } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { partitionEnds } from "./partition-ends.ts";
@@ -7,7 +8,7 @@ test("records that are written meanwhile do not look like an open transaction", 
   const admin = {
     findOffsets: async (asked: readonly { spec: string }[], { isReadCommitted }: { isReadCommitted: boolean }) => {
       // The request for the ends takes longer than the one for the last stable offsets.
-      if (!isReadCommitted) await new Promise((resolve) => setTimeout(resolve, 5));
+      if (!isReadCommitted) await nextTurn();
       end += 10;
       return asked.map(({ spec }) => ({ offset: spec === "earliest" ? 0 : end, error: null }));
     },

@@ -1,7 +1,9 @@
 // Tests that the results of a program with data streams are the same after failures and after a restart as without them.
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { expect, test } from "vitest";
 import { customSource, fileSink, mapState, StreamExecutionEnvironment, valueState } from "./index.ts";
 
@@ -16,7 +18,6 @@ test("a program that fails and is started again writes each result once, with th
   const folder = mkdtempSync(join(tmpdir(), "stream-restart-"));
   const output = join(folder, "out");
   let failures = 0;
-  const pause = () => new Promise((resolve) => setTimeout(resolve, 1));
   const run = async (until: number): Promise<string> => {
     await using env = StreamExecutionEnvironment.create({
       directory: join(folder, "state"),
@@ -30,7 +31,7 @@ test("a program that fails and is started again writes each result once, with th
     const numbers = customSource("numbers", async function* (position) {
       for (let next = position; next < length; next++) {
         if (next >= until) await new Promise(() => {});
-        if (next % 10 === 0) await pause();
+        if (next % 10 === 0) await letTimePass(1, "checkpoints are taken between the rows");
         yield [next, next + 1];
       }
     });
@@ -56,7 +57,7 @@ test("a program that fails and is started again writes each result once, with th
     if (until >= length) await job.done;
     else
       while ((job.status.sources[0]?.rows ?? 0) < 1 || job.status.checkpoint.checkpoint === 0 || failures < 3)
-        await pause();
+        await new Promise((resolve) => setTimeout(resolve, 1));
     return job.status.state;
   };
   try {

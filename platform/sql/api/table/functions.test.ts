@@ -107,7 +107,7 @@ test("asynchronous functions are called for many rows at the same time", async (
     returns: sql.string,
     async call(item) {
       runningMax = Math.max(runningMax, ++running);
-      await new Promise((resolve) => setTimeout(resolve, 2));
+      await expect.poll(() => runningMax).toBeGreaterThanOrEqual(3);
       running--;
       return `${item}!`;
     },
