@@ -1,8 +1,10 @@
 // Tests delayed delivery with an ordinary producer, an ordinary consumer and a broker that runs with the machine's clock.
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type RunningBroker, startBroker } from "./index.ts";
 
@@ -61,7 +63,7 @@ function stopClock(): number {
 /** Like `see`, but sets the clock to `dueMs`: only after a pause, in which a record that comes too early would be seen. */
 async function seeAt(dueMs: number, topic: string, count: number): Promise<Seen[]> {
   const seeing = see(topic, count);
-  await new Promise((resolve) => setTimeout(resolve, 2 * delayMs));
+  await letTimePass(2 * delayMs, "the broker's timer fires while the wall clock is stopped");
   vi.setSystemTime(dueMs);
   return seeing;
 }

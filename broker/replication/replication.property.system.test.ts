@@ -5,6 +5,7 @@ import { seededRandom } from "@blumfeld/core/base";
 import { fenceBroker, unfenceBroker } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { testSeeds } from "@blumfeld/testing/support/test-seeds.ts";
 import { afterEach, expect, it } from "vitest";
 import type { FixtureClient } from "../test-support/broker-fixture.ts";
@@ -86,7 +87,7 @@ it.each(seeds)(
         default:
           for (let some = random.below(4); some >= 0; some--) inFlight.push(send());
       }
-      await new Promise((wake) => setTimeout(wake, random.below(60)));
+      await letTimePass(random.below(60), "the cluster runs between two faults");
     }
     made.isControllerUp = true;
     for (const id of [1, 2, 3]) {

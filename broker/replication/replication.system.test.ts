@@ -1,8 +1,10 @@
 // Tests brokers that replicate over real sockets: acknowledged records are on all in-sync replicas and survive the leader, and in the end every replica has the
 // same bytes. The test itself acts as the controller, with the functions of core/controller, so each metadata change happens exactly when the test wants it.
+
 import { alterPartitionReassignments, deleteTopics, fenceBroker, unfenceBroker } from "@blumfeld/core/controller";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import type { FixtureClient } from "../test-support/broker-fixture.ts";
 import { DataCluster, directoryOf, until } from "../test-support/data-cluster.ts";
@@ -213,8 +215,11 @@ describe("replication", () => {
     // `looks` counts how often the leader records a follower's fetch for this partition: at first twice a second for each follower. When nothing changes any
     // more, the leader stops recording them, and the count stays the same.
     const untilStill = async (): Promise<void> => {
-      for (let count = -1; count !== looks.mock.calls.length; await new Promise((wake) => setTimeout(wake, 1_200)))
+      let count: number;
+      do {
         count = looks.mock.calls.length;
+        await letTimePass(1_200, "each follower fetches twice");
+      } while (count !== looks.mock.calls.length);
     };
     await untilStill();
     const answer = await client.ask(ApiKey.DeleteRecords, 2, {

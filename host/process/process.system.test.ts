@@ -1,5 +1,7 @@
 // Tests the timer wheel against a simple model, the callbacks at the end of a turn of the event loop, and the random numbers, which must not repeat.
+
 import { type Clock, seededRandom, type Timers } from "@blumfeld/core/base";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { describe, expect, it, vi } from "vitest";
 import { systemRandom } from "./system-random.ts";
 import { systemTimers } from "./system-timers.ts";
@@ -145,7 +147,7 @@ describe("system timers", () => {
     let calls = 0;
     systemTimers.after(5, () => calls++);
     systemTimers.after(5, () => calls++).cancel();
-    await new Promise<void>((resolve) => systemTimers.after(40, resolve));
+    await letTimePass(40, "the cancelled timer must not fire, nor the other one again");
     expect(calls).toBe(1);
   });
 });

@@ -1,5 +1,6 @@
 // Tests clients and brokers with an identity provider on loopback: which grant the settings choose, which answers are accepted, and what still works while the
 // provider is down.
+
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import http from "node:http";
@@ -9,6 +10,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { authority } from "@blumfeld/testing/suites/security/certificates.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { exportJWK, SignJWT } from "jose";
 import { afterAll, afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { credentialsFrom } from "./credentials.ts";
@@ -204,7 +206,6 @@ describe("the keys that a broker checks tokens by", () => {
       scopeClaim: "scope",
     });
   const alice = expect.objectContaining({ user: "alice" });
-  const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
   test.each([
     ["hangs up", null],
@@ -216,13 +217,13 @@ describe("the keys that a broker checks tokens by", () => {
     expect(await check(await signed("one"))).toEqual(alice);
     answer = failure;
     for (let count = 0; count < 3; count++) {
-      await pause(refreshMs);
+      await letTimePass(refreshMs, "the keys are due for a refresh");
       expect(await check(await signed("one"))).toEqual(alice);
     }
     expect(asked.length).toBeGreaterThan(1);
     expect(await check(await signed("two"))).toMatch(/the token is not valid/);
     answer = await page("two");
-    await pause(refreshMs);
+    await letTimePass(refreshMs, "the keys are due for a refresh");
     expect(await check(await signed("two"))).toEqual(alice);
     expect(await check(await signed("one"))).toMatch(/the token is not valid/);
   });

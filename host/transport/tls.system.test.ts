@@ -1,5 +1,6 @@
 // Tests TLS connections: with the tests that every implementation of the Network interface has to pass, and with further ones for handshakes that do not end
 // and certificates that change.
+
 import { once } from "node:events";
 import net from "node:net";
 import { Duplex } from "node:stream";
@@ -7,6 +8,7 @@ import { connect as connectSecurely, createServer, type TLSSocket } from "node:t
 import type { Connection, ConnectionHandler, Network, TlsIdentity, TlsMaterial } from "@blumfeld/core/base";
 import { authority, materialDefaults } from "@blumfeld/testing/suites/security/certificates.ts";
 import { frameOf, networkCompliance } from "@blumfeld/testing/support/compliance/network.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { decryptInto, readInto } from "./accepted.ts";
 import { addressHandshakesAtFirst } from "./tcp-limits.ts";
@@ -112,7 +114,7 @@ describe("TLS handshakes", () => {
     (await open(port)).write(Buffer.from("1603010200010001fc0303", "hex"));
     (await open(port)).destroy();
     await until(() => seen.unsecured.length === 3);
-    await new Promise((resolve) => setTimeout(resolve, 150));
+    await letTimePass(150, "the handshake timeout of the peer that left must not fire");
     expect(seen.dismissed).toBe(3);
     expect(seen.accepted).toHaveLength(0);
     expect(seen.unsecured.filter((reason) => reason === "the TLS handshake did not finish within 100 ms")).toHaveLength(

@@ -1,9 +1,11 @@
 // Runs `blum produce` and `blum consume` against a broker in this process.
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runBlum } from "../main.ts";
@@ -41,8 +43,7 @@ async function blum(args: readonly string[], input?: string, stopAt?: string): P
   const io: CliIo = {
     out(text) {
       out += text;
-      // The pause gives a command that would end by itself the time to do so.
-      if (out === stopAt) setTimeout(stop, 100);
+      if (out === stopAt) void letTimePass(100, "a command that ends by itself would do so").then(stop);
     },
     error(text) {
       error += text;

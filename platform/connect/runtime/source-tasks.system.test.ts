@@ -1,6 +1,8 @@
 // Tests source tasks on a running broker, by what is in their topics afterwards.
+
 import { Admin, Consumer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { RetriableError } from "../api/connector.ts";
 import { TaskSuperseded } from "./base/task-control.ts";
@@ -150,7 +152,7 @@ test("exactly once: a task that ends in the middle of a transaction repeats and 
   for (const hangsAt of [130, 290]) {
     let hasHung = false;
     source.beforePoll = async (next) => {
-      await new Promise((resolve) => setTimeout(resolve, 2));
+      await letTimePass(2, "the polls spread over several transactions");
       if (next !== hangsAt) return;
       hasHung = true;
       await new Promise(() => {});
@@ -197,27 +199,26 @@ test("exactly once: a paused task leaves no transaction open, which readers woul
 
 test("a source that returns at once when it has no records is not asked all the time", async () => {
   const source = new ListSource([]);
-  let polls = 0;
+  const pollTimesMs: number[] = [];
   const startTask = () => ({
     poll: () => {
-      polls++;
+      pollTimesMs.push(performance.now());
       return [];
     },
   });
   const connector = { ...source.connector, startTask };
   await using worker = await TestWorker.start(broker.bootstrap, [connector]);
   await worker.run("idle", { "connector.class": "ListSource", topic: nextTopic() });
-  await vi.waitFor(() => expect(polls).toBeGreaterThan(2), soon);
-  const before = polls;
-  await new Promise((resolve) => setTimeout(resolve, 500));
-  expect(polls - before).toBeLessThan(20);
+  await vi.waitFor(() => expect(pollTimesMs.length).toBeGreaterThan(12), soon);
+  // Ten polls take half a second, and a busy machine only makes that longer.
+  expect(pollTimesMs[12]! - pollTimesMs[2]!).toBeGreaterThan(250);
 });
 
 test("exactly once: a newer task fences the older one, which ends without a failure", async () => {
   const topic = nextTopic();
   const source = new ListSource(numbers(200), 1);
   const properties = { "exactly.once.source.support": "enabled" };
-  source.beforePoll = () => new Promise((resolve) => setTimeout(resolve, 5));
+  source.beforePoll = () => letTimePass(5, "the source is slow, so that the newer task finds records left");
   const config = { "connector.class": "ListSource", topic };
   await using older = await TestWorker.start(broker.bootstrap, [source.connector], properties);
   let isNewest = true;

@@ -1,6 +1,7 @@
 import { createProcessLogger } from "@blumfeld/host/logging";
 import { type ServiceOptions, startService } from "@blumfeld/service";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { PretendedRuntime, pretendedPlugins } from "../test-support/pretended-runtime.ts";
 import { connectServiceWith } from "./connect-service.ts";
@@ -101,7 +102,7 @@ test("a worker that ends leaves its tasks to the others only when they have ende
   });
   runtime.stopTasks = (ids) => held.then(() => stopTasks(ids));
   const closed = leaving.running.close();
-  await new Promise((resolve) => setTimeout(resolve, 1_000));
+  await letTimePass(1_000, "the tasks are slow to stop, and the other worker sends heartbeats");
   expect(tasksOf(staying)).toHaveLength(2);
   end();
   await closed;

@@ -1,7 +1,9 @@
 // Tests groups of kafkajs consumers against a broker in this process. When members join and leave, no message is lost and none that was handled is delivered
 // again.
+
 import { Producer } from "@blumfeld/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Kafka, logLevel } from "../index.ts";
 import type { Consumer, ConsumerRunConfig } from "../types/consumer.ts";
@@ -44,10 +46,8 @@ async function join(groupId: string, topic: string, config: ConsumerRunConfig, m
   return consumer;
 }
 
-const soon = (ms = 1): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await soon(5);
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 test("members come and go: each message is handled once, in order", { timeout: 90_000 }, async () => {
@@ -57,7 +57,7 @@ test("members come and go: each message is handled once, in order", { timeout: 9
   const config: ConsumerRunConfig = {
     partitionsConsumedConcurrently: 3,
     eachMessage: async ({ message, partition }) => {
-      await soon();
+      await letTimePass(1, "members come and go while handlers run");
       handled.push({ partition, offset: Number(message.offset) });
     },
   };
@@ -86,7 +86,7 @@ test("as many partitions at once as was asked for, each by one handler", { timeo
       expect(busy.has(partition)).toBe(false);
       busy.add(partition);
       most = Math.max(most, busy.size);
-      await soon(2);
+      await letTimePass(2, "the handlers overlap");
       busy.delete(partition);
       done++;
     },
@@ -113,7 +113,7 @@ test("a handler that takes longer than the session and the rebalance may keeps i
   await consumer.subscribe({ topic, fromBeginning: true });
   await consumer.run({
     eachMessage: async ({ message }) => {
-      await soon(700);
+      await letTimePass(700, "the handler outlasts the rebalance timeout");
       seen.push(message.offset);
     },
   });
@@ -132,7 +132,7 @@ test("a handler that takes longer than the session ends its work while another m
     partitionsConsumedConcurrently: 2,
     eachMessage: async ({ message }) => {
       seen.push(`${message.value}`);
-      await soon(5000);
+      await letTimePass(5000, "the handler outlasts the session");
     },
   };
   const first = await join("joined", topic, config, times);
@@ -171,7 +171,7 @@ test("topics that begin at different ends wait for an open transaction that has 
   await consumer.subscribe({ topic: recent, fromBeginning: false });
   const seen: string[] = [];
   await consumer.run({ eachMessage: async ({ message, topic }) => void seen.push(`${topic} ${message.offset}`) });
-  await soon(1000);
+  await letTimePass(1000, "the consumer must not give up waiting for the transaction");
   expect(seen).toEqual([]);
   await transaction.commit();
   await until(() => seen.length > 0);

@@ -1,4 +1,5 @@
 // Tests the PostgreSQL connector while a standby or the network does not answer.
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -8,6 +9,7 @@ import { RetriableError } from "@blumfeld/connect";
 import { postgresCdc } from "@blumfeld/connectors/postgres-cdc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Fields, PostgresRuns, run, shown } from "../../commands/compat/cdc/postgres-runs.ts";
+import { letTimePass } from "../../support/real-time.ts";
 
 describe("PostgresCdc during outages", { timeout: 120_000 }, () => {
   let runs: PostgresRuns;
@@ -49,7 +51,7 @@ describe("PostgresCdc during outages", { timeout: 120_000 }, () => {
     writeFileSync(file, JSON.stringify({ type: "execute-snapshot", data: { "data-collections": ["public.late"] } }));
     while (readFileSync(file, "utf8") !== "") await delay(50);
     // Give the connector time to make a mistake: if it did not wait for the commit, it would now read the row as it was before.
-    await delay(1000);
+    await letTimePass(1000, "the commit stays invisible while the snapshot is due");
     await client.query("ALTER SYSTEM RESET synchronous_standby_names");
     await client.query("SELECT pg_reload_conf()");
     await writing;

@@ -1,5 +1,6 @@
 // Tests the consumer against a broker on real sockets: both group protocols, concurrent runs, and random schedules of pauses, seeks, members that come and go,
 // and broker restarts. Every record must be handled, in the requested order, and only once unless a member died.
+import { setImmediate as nextTurn } from "node:timers/promises";
 import {
   Admin,
   type AnyAssignor,
@@ -11,6 +12,7 @@ import {
 import { seededRandom } from "@blumfeld/core/base";
 import { startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 let broker: Subject;
@@ -36,8 +38,6 @@ afterAll(async () => {
   await admin.close();
   await broker.close();
 });
-
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function filled(topic: string, partitions: number, count: number, keys = 10): Promise<void> {
   await admin.createTopic({ name: topic, partitions });
@@ -146,7 +146,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
           expect(active.has(key), "one of a key at a time").toBe(false);
           active.add(key);
           activeMax.count = Math.max(activeMax.count, active.size);
-          await sleep(random.below(4));
+          await letTimePass(random.below(4), "the handlers overlap, and end in any order");
           active.delete(key);
           done.set(key, [...(done.get(key) ?? []), Number(message.valueText())]);
           count++;
@@ -178,7 +178,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
       concurrency: 4,
       orderBy: "none",
       eachMessage: async (message) => {
-        await sleep(1);
+        await nextTurn();
         if (message.offset === 7) throw new Error("number seven");
         handled.push(message.offset);
       },
@@ -219,7 +219,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
       eachBatch: async (batch) => {
         expect(active.has(batch.partition)).toBe(false);
         active.add(batch.partition);
-        await sleep(2);
+        await letTimePass(2, "the handlers overlap");
         active.delete(batch.partition);
         count += [...batch].length;
         if (count === 400) stop.abort();
@@ -242,7 +242,7 @@ describe.each(protocols)("the %s protocol", (groupProtocol) => {
         concurrency: 3,
         orderBy: "key",
         eachMessage: async (message) => {
-          await sleep(random.below(6));
+          await letTimePass(random.below(6), "members come and go while handlers run");
           const [key, value] = [message.keyText()!, Number(message.valueText())];
           expect(value, "order within a key, over all members").toBeGreaterThan(lastOf.get(key) ?? -1);
           lastOf.set(key, value);
@@ -305,7 +305,7 @@ test("an assignor of one's own divides, by a promise too", async () => {
     name: "one-takes-all",
     protocol: "eager",
     assign: async (members, partitionCounts) => {
-      await sleep(1);
+      await nextTurn();
       const all = [...partitionCounts].flatMap(([name, count]) =>
         Array.from({ length: count }, (_, partition) => ({ topic: name, partition })),
       );

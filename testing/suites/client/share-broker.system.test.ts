@@ -1,5 +1,6 @@
 // Tests share consumers with a broker on real sockets: each record is held by one member at a time and is finished once, whatever happens to the members.
 import { once } from "node:events";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AcknowledgementOutcome,
   Admin,
@@ -11,6 +12,7 @@ import {
 } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
 import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
@@ -40,8 +42,6 @@ afterAll(async () => {
   await admin.close();
   await broker.close();
 });
-
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
 async function filled(topic: string, count: number, partitions = 1): Promise<void> {
   await admin.createTopic({ name: topic, partitions });
@@ -120,7 +120,7 @@ test("a lock that runs out gives the record to another; renewed, it stays", { ti
     await other.commit();
   })();
   for (let round = 0; round < 5; round++) {
-    await sleep(lockMs / 2.5);
+    await letTimePass(lockMs / 2.5, "the lock would expire if it were not renewed");
     await held[0]!.renew();
   }
   await reading;
@@ -163,7 +163,7 @@ test("members that come and go: every record is done, none by two", { timeout: 6
           taken.set(where, message.valueText()!);
           message.accept();
         }
-        if (random.below(50) === 0) await sleep(1);
+        if (random.below(50) === 0) await letTimePass(1, "some records take longer");
       }
     })();
     return { consumer, run };
@@ -202,6 +202,14 @@ test("run: each is done once, also where it takes longer than its lock; what fai
   const calls = new Map<string, number>();
   const done: string[] = [];
   const stop = new AbortController();
+  const deadLetters = async (): Promise<unknown[]> => {
+    await using reader = new Consumer({ bootstrapServers });
+    await reader.assignTopics(["run.dead"], "beginning");
+    const letters: unknown[] = [];
+    for await (const letter of reader.messages({ until: "end" }))
+      letters.push([letter.valueText(), failureOrigin(letter)]);
+    return letters;
+  };
   const members = [1, 2].map(() => memberOf("run", { pollRecordsMax: 5 }));
   await Promise.all(
     members
@@ -213,7 +221,7 @@ test("run: each is done once, also where it takes longer than its lock; what fai
           eachMessage: async (message) => {
             const value = message.valueText()!;
             calls.set(value, (calls.get(value) ?? 0) + 1);
-            if (value === "3") await sleep(1.5 * lockMs);
+            if (value === "3") await letTimePass(1.5 * lockMs, "the handler outlasts its lock");
             if (value === "7" || (value === "5" && calls.get(value)! < 2)) throw new Error("not now");
             done.push(value);
           },
@@ -222,7 +230,7 @@ test("run: each is done once, also where it takes longer than its lock; what fai
       .concat(
         (async () => {
           while (done.length < 19 || calls.get("7") !== 3) await sleep(20);
-          await sleep(100);
+          await expect.poll(deadLetters).not.toEqual([]);
           stop.abort();
         })(),
       ),
@@ -232,11 +240,7 @@ test("run: each is done once, also where it takes longer than its lock; what fai
     Array.from({ length: 20 }, (_, at) => at).filter((at) => at !== 7),
   );
   expect([calls.get("5"), calls.get("7"), calls.get("3")]).toEqual([2, 3, 1]);
-  await using reader = new Consumer({ bootstrapServers });
-  await reader.assignTopics(["run.dead"], "beginning");
-  for await (const letter of reader.messages({ until: "end" })) {
-    expect([letter.valueText(), failureOrigin(letter)]).toMatchObject(["7", { topic: "run", offset: 7, attempts: 3 }]);
-  }
+  expect(await deadLetters()).toMatchObject([["7", { topic: "run", offset: 7, attempts: 3 }]]);
 });
 
 /** The offset and the delivery count of the next message that this member gets. */

@@ -1,9 +1,11 @@
 // Tests members of a streams group with a broker: tasks are divided among members and handed over when a member leaves. Each task belongs to one member at a
 // time.
+
 import { Admin, ClassicStreamsMember, StreamsMember, type StreamsStatus, type StreamsTasks } from "@blumfeld/client";
 import { ClusterClient } from "@blumfeld/client/connection/cluster-client.ts";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, test as anyTest, beforeAll, expect } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
 const test = anyTest.skipIf(isOlderKafka);
@@ -46,8 +48,8 @@ test("tasks are divided and handed over", { timeout: 30_000 }, async () => {
     await one.member.start({
       onTasks: async ({ active }: StreamsTasks) => {
         const wanted = new Set(active.map(({ partition }) => partition));
-        // Closing a task takes time, and no other member may have the task until it is closed.
-        await new Promise((resolve) => setTimeout(resolve, 30));
+        // No other member may have a task until it is closed.
+        await letTimePass(30, "closing a task is slow");
         for (const partition of one.owned) if (!wanted.has(partition)) one.owned.delete(partition);
         for (const partition of wanted) {
           if (members.some((other) => other !== one && other.owned.has(partition))) sharedTwice++;
@@ -108,8 +110,7 @@ test("a member that was removed closes its tasks before it joins again, and cann
       if (!isLost) return void events.push(`${active.length} tasks`);
       events.push("lost");
       refusal = await member.commit([{ topic: "removed-lines", partition: 0, offset: 0 }]).catch((error) => error);
-      // Wait for several heartbeats.
-      await new Promise((resolve) => setTimeout(resolve, 1000));
+      await letTimePass(1000, "closing the tasks takes several heartbeat intervals");
       events.push("closed");
     },
   });

@@ -1,5 +1,6 @@
 // Checks every page of the console, light and dark, wide and narrow: it must look like its stored screenshot, axe-core must find nothing, it must not have to
 // be scrolled sideways, no link or button may be too small, and the content security policy must have nothing to report.
+
 import { mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { fillAll, type ShownPage, show } from "../../commands/compat/console/eve
 import { differingPixelsMax, makeSteady, Screenshots } from "../../commands/compat/console/screenshots.ts";
 import { labFor, patiently, testMsMax } from "../../commands/compat/console/suite.ts";
 import { accessibilityFindings, stepMsMax } from "../../support/console/browser.ts";
+import { letTimePass } from "../../support/real-time.ts";
 
 const stored = fileURLToPath(new URL("../../commands/compat/console/screenshots", import.meta.url));
 const isStoring = process.env.BLUMFELD_SCREENSHOTS === "1";
@@ -91,7 +93,7 @@ describe("every page of the console", { timeout: 2 * testMsMax }, () => {
       await show(page, shown);
       if (isStoring) {
         await expect.poll(() => page.locator(".waiting, .wait").count(), patiently).toBe(0);
-        await page.waitForTimeout(1000);
+        await letTimePass(1000, "the page comes to rest before its picture is stored");
         mkdirSync(stored, { recursive: true });
         await screenshots.store(page, join(stored, `${name}.webp`));
       }

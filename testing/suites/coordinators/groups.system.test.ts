@@ -1,10 +1,12 @@
 // Tests group requests that name something that does not exist: partitions, groups, or the coordinators' topic. A new broker must answer them over the protocol
 // as Apache Kafka 4.3 does.
+
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { consumerOffsetsTopic } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { makeBatch } from "../../support/wire/index.ts";
 import { Asker, groupKeyType, noIdentity } from "./asker.ts";
 
@@ -225,7 +227,8 @@ test("ShareFetch waits until there is its minimum of bytes, at most as long as i
   expect(offsetsIn(await fetch(5_000, 3_000))).toEqual([[0n, 0n]]);
   await write(100);
   const waiting = fetch(5_000, 50_000);
-  const first = await Promise.race([waiting, new Promise((wake) => setTimeout(wake, 300, "too little"))]);
+  const held = letTimePass(300, "the fetch must go on waiting").then(() => "too little");
+  const first = await Promise.race([waiting, held]);
   expect(first).toBe("too little");
   await write(10_000);
   expect(offsetsIn(await waiting).flat()).toEqual([1n, 2n]);

@@ -1,9 +1,11 @@
 // Tests connections that request too much, read nothing, or end abruptly: section 1 of docs/design/hostile-inputs.md. Each test has the name of its row in that
 // document.
+
 import { ApiKey, decodeCorrelationId, decodeResponseFrame, encodeRequestFrame } from "@blumfeld/core/protocol";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { freePort } from "../../commands/compat/runner/process.ts";
+import { letTimePass } from "../../support/real-time.ts";
 import { makeBatch, WireConnection } from "../../support/wire/index.ts";
 import { framed, header, int32 } from "./bytes.ts";
 import {
@@ -11,7 +13,6 @@ import {
   fetch,
   fetchRequest,
   offsets,
-  pause,
   produce,
   StallWatch,
   stallMsMax,
@@ -99,8 +100,7 @@ describe("10,000 pipelined requests, nothing read back: one in work per connecti
         );
     }
     connection.write(Buffer.concat(frames));
-    await pause(200);
-    await victim.control.check();
+    await victim.control.check(20);
     watch.stop();
     connection.socket.resume();
     for (let id = 0; id < 10_000; id++) {
@@ -127,8 +127,7 @@ describe("peer that never reads 50 MiB fetches: per-connection and global output
     greedy.socket.pause();
     for (let i = 0; i < 40; i++)
       greedy.send(ApiKey.Fetch, 11, fetchRequest("large", 0, 0, { maxBytes: 50 * 1024 * 1024 }));
-    await pause(1000);
-    await victim.control.check();
+    await victim.control.check(100);
     // The broker prepares only one response of 50 MiB for this connection, and does not read its other requests meanwhile. So memory must not grow by much
     // more.
     expect(process.memoryUsage().rss - before).toBeLessThan(300 * 1024 * 1024);
@@ -226,7 +225,7 @@ describe("RST or FIN in any state, duplicate correlation ids, replayed frames: s
     for (let length = 0; length <= bytes.length; length++) {
       const connection = await victim.open();
       if (length > 0) connection.write(bytes.subarray(0, length));
-      if (length % 3 === 0) await pause(1);
+      if (length % 3 === 0) await letTimePass(1, "the broker reads the bytes before the connection ends");
       if (how === "RST") connection.reset();
       else connection.finish();
     }
@@ -243,7 +242,7 @@ describe("RST or FIN in any state, duplicate correlation ids, replayed frames: s
         const topicData = [{ name: topic, partitionData: [{ index: 0, records: makeBatch([`${i}`]) }] }];
         connection.send(ApiKey.Produce, 9, { acks: -1, timeoutMs: 5000, topicData });
       }
-      if (i % 4 < 2) await pause(2);
+      if (i % 4 < 2) await letTimePass(2, "the broker takes up the request before the connection ends");
       if (how === "RST") connection.reset();
       else connection.finish();
     }

@@ -1,11 +1,13 @@
 // Tests connections to a controller's listener that request too much, read nothing, or end abruptly: section 1 of docs/design/hostile-inputs.md. The cluster
 // must keep working meanwhile. Each test has the name of its row in that document.
+
 import type { Uuid } from "@blumfeld/core/base";
 import { ApiKey, decodeCorrelationId, encodeRequestFrame } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { WireConnection } from "../../support/wire/index.ts";
 import { framed, header } from "./bytes.ts";
-import { pause, StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
+import { StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
 
 const metadataTopicId = "AAAAAAAAAAAAAAAAAAAAAQ" as Uuid;
 
@@ -57,8 +59,7 @@ test("10,000 pipelined requests, nothing read back: reading paused; order kept",
   const connection = await open();
   connection.socket.pause();
   connection.write(Buffer.concat(Array.from({ length: 10_000 }, (_, id) => describeCluster(id))));
-  await pause(200);
-  await victim.control.check();
+  await victim.control.check(20);
   await expectServed(victim);
   watch.stop();
   connection.socket.resume();
@@ -72,7 +73,7 @@ test("1,000 connects at once", async () => {
   const connections = await Promise.all(Array.from({ length: 1000 }, () => open().catch(() => null)));
   await victim.control.check();
   for (const each of connections) each?.destroy();
-  await pause(200);
+  await victim.control.check(20);
   watch = new StallWatch();
 });
 
@@ -101,7 +102,7 @@ describe("RST or FIN in any state, duplicate correlation ids: state freed; ids a
     for (let length = 0; length <= bytes.length; length++) {
       const connection = await open();
       if (length > 0) connection.write(bytes.subarray(0, length));
-      if (length % 3 === 0) await pause(1);
+      if (length % 3 === 0) await letTimePass(1, "the broker reads the bytes before the connection ends");
       if (how === "RST") connection.reset();
       else connection.finish();
     }
@@ -123,7 +124,7 @@ describe("RST or FIN in any state, duplicate correlation ids: state freed; ids a
         replicaState: { replicaId: -1, replicaEpoch: -1 },
         topics: [{ topicId: metadataTopicId, partitions: [{ ...position, partitionMaxBytes: 1024 }] }],
       });
-      if (at % 2 === 0) await pause(2);
+      if (at % 2 === 0) await letTimePass(2, "the broker takes up the request before the connection ends");
       if (how === "RST") connection.reset();
       else connection.finish();
     }

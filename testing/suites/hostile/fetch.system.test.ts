@@ -7,7 +7,6 @@ import {
   fetch,
   fetchRequest,
   offsets,
-  pause,
   produce,
   StallWatch,
   stallMsMax,
@@ -71,7 +70,8 @@ describe("fetch max bytes 2^31-1 over 10,000 partitions; min bytes 2^31-1, wait 
     watch.stop();
     watch = new StallWatch();
     const frame = await connection.frame();
-    await pause(50);
+    // The watch takes its last sample meanwhile.
+    await victim.control.check();
     expect(watch.stop()).toBeLessThan(stallMsMax);
     const answer = decodeResponseFrame(ApiKey.Fetch, 11, frame!);
     const codes = answer.responses[0]!.partitions.map((each) => each.errorCode);
@@ -83,17 +83,19 @@ describe("fetch max bytes 2^31-1 over 10,000 partitions; min bytes 2^31-1, wait 
 
   test("1,000 parked fetches that wait forever cost little, and go with their connections", async () => {
     const before = process.memoryUsage();
-    const connections = await Promise.all(Array.from({ length: 1000 }, () => victim.open()));
+    // Opened all at once, some would overflow the listener's backlog and never reach the broker.
+    const connections: WireConnection[] = [];
+    while (connections.length < 1000) connections.push(await victim.open());
     const request = fetchRequest(topic, 0, recordCount, { maxWaitMs: 2 ** 31 - 1, minBytes: 2 ** 31 - 1 });
     for (const each of connections) each.send(ApiKey.Fetch, 11, request);
-    await pause(300);
-    await victim.control.check();
+    await expect.poll(victim.connectionCount).toBeGreaterThan(1000);
+    await victim.control.check(30);
     expect(connections.filter((each) => each.framesWaiting > 0 || each.isEnded)).toEqual([]);
     const grown = process.memoryUsage().rss - before.rss;
     // The measured memory includes both ends of a thousand connections, because the clients run in the broker's process.
     expect(grown).toBeLessThan(200 * 1024 * 1024);
     for (const each of connections) each.destroy();
-    await pause(100);
+    await expect.poll(victim.connectionCount).toBeLessThan(10);
     const one = await fetch(connection, topic, 0, 0);
     expect(one.errorCode).toBe(0);
     watch.stop();

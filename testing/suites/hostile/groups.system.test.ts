@@ -1,11 +1,12 @@
 // Tests group members with invalid requests, thousands of member ids, regular expressions that block other engines, and megabytes of metadata: section 3 of
 // docs/design/hostile-inputs.md.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { pendingMemberCountMax } from "@blumfeld/core/coordinator";
 import { ApiKey, ErrorCode, type JoinGroupRequestInit } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from "vitest";
 import type { WireConnection } from "../../support/wire/index.ts";
-import { createTopic, pause, StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
+import { createTopic, StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
 
 let victim: Victim;
 let connection: WireConnection;
@@ -28,7 +29,7 @@ beforeAll(async () => {
     const found = await connection.ask(ApiKey.FindCoordinator, 6, find);
     const isFound = found.coordinators[0]!.errorCode === ErrorCode.NONE;
     if (isFound && (await join({ groupId: "first" })).errorCode === ErrorCode.MEMBER_ID_REQUIRED) break;
-    await pause(20);
+    await sleep(20);
   }
 }, 30_000);
 beforeEach(() => {
@@ -238,5 +239,5 @@ test("patterns: (a+)+$ and its kin in linear time, a syntax error and one of 10 
   const long = await pattern("(a|b)".repeat(2048));
   expect([ErrorCode.NONE, ErrorCode.INVALID_REGULAR_EXPRESSION]).toContain(long.errorCode);
   // The broker resolves the regular expression right after the request. That must not block the event loop either.
-  await pause(50);
+  await victim.control.check(5);
 }, 60_000);

@@ -10,9 +10,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { residentMegabytes } from "../../commands/bench/process-figures.ts";
 import { makeBatch, WireConnection } from "../../support/wire/index.ts";
 import { framed, header, int32, unsignedVarint } from "./bytes.ts";
-import { Control, createTopic, fetchRequest, pause, produce } from "./victim.ts";
+import { Control, createTopic, fetchRequest, produce } from "./victim.ts";
 
-const startMsMax = 30_000;
+const startMsMax = 120_000;
 const stopMsMax = 15_000;
 
 describe.skipIf(process.platform !== "linux")("a broker in a process of its own", () => {
@@ -27,7 +27,7 @@ describe.skipIf(process.platform !== "linux")("a broker in a process of its own"
     port = Number(line.toString().trim());
     control = await Control.start(port);
     // Let the broker do some work first. The tests measure growth from the memory that it uses after that.
-    await pause(1000);
+    await control.check(100);
   }, startMsMax);
 
   afterAll(async () => {
@@ -59,7 +59,7 @@ describe.skipIf(process.platform !== "linux")("a broker in a process of its own"
         connection.write(int32(100 * 1024 * 1024), Buffer.alloc(1024));
         connections.push(connection);
       }
-      await pause(300);
+      await control.check(30);
     });
     for (const each of connections) each.destroy();
     expect(grown).toBeLessThan(100);
@@ -115,7 +115,7 @@ describe.skipIf(process.platform !== "linux")("a broker in a process of its own"
         for (let i = 0; i < 40; i++)
           each.send(ApiKey.Fetch, 11, fetchRequest("large", 0, 0, { maxBytes: 50 * 1024 * 1024 }));
       }
-      await pause(1500);
+      await control.check(150);
     });
     for (const each of [setup, ...connections]) each.destroy();
     // Each of the five connections has requested 50 MiB forty times and reads none of it. The broker keeps only one of these responses for each connection in

@@ -10,7 +10,6 @@ import {
   createTopic,
   fetch,
   fetchRequest,
-  pause,
   produce,
   StallWatch,
   stallMsMax,
@@ -56,7 +55,7 @@ async function openGreedy(count: number): Promise<WireConnection[]> {
     each.socket.pause();
     each.send(ApiKey.Fetch, 11, fetchRequest(topic, 0, 0, { maxBytes: 50 * megabyte }));
   }
-  await pause(300);
+  await victim.control.check(30);
   return connections;
 }
 

@@ -1,10 +1,11 @@
 // Sends invalid requests as members of streams groups. The broker must refuse them before they change a group. Also tests that the broker creates the internal
 // topics that a valid request needs.
+import { setTimeout as sleep } from "node:timers/promises";
 import { uuidZero } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type StreamsGroupHeartbeatRequestInit } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { WireConnection } from "../../support/wire/index.ts";
-import { createTopic, pause, startVictim, type Victim } from "./victim.ts";
+import { createTopic, startVictim, type Victim } from "./victim.ts";
 
 let victim: Victim;
 let connection: WireConnection;
@@ -22,7 +23,7 @@ beforeAll(async () => {
       (await beat({ memberEpoch: 9 })).errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     )
       break;
-    await pause(20);
+    await sleep(20);
   }
 });
 afterAll(async () => {
@@ -127,7 +128,7 @@ test("the broker makes the topics, and tells why it cannot", async () => {
   expect(fits.status).toMatchObject([{ statusCode: 3, statusDetail: "Internal topics are missing: c" }]);
   let { status, memberEpoch } = fits;
   for (let tries = 0; tries < 100 && status!.length > 0; tries++) {
-    await pause(20);
+    await sleep(20);
     ({ status, memberEpoch } = await beat({ groupId: "fits", memberEpoch, ...noTasks }));
   }
   expect(status).toEqual([]);
@@ -142,7 +143,7 @@ test("the broker makes the topics, and tells why it cannot", async () => {
   const cannot = await beat({ ...joining, groupId: "cannot", topology: topology({ stateChangelogTopics: [wide] }) });
   let detail = "";
   for (let tries = 0; tries < 100 && !detail.includes("Creation failed: wide ("); tries++) {
-    await pause(20);
+    await sleep(20);
     const answer = await beat({ groupId: "cannot", memberEpoch: cannot.memberEpoch });
     detail = answer.status?.map(({ statusDetail }) => statusDetail).join() ?? "";
   }

@@ -1,18 +1,9 @@
 // Tests hostile requests to transactions: section 2 of docs/design/hostile-inputs.md. Each test has the name of its row in that document.
+import { setTimeout as sleep } from "node:timers/promises";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch, readBatches, type WireConnection } from "../../support/wire/index.ts";
-import {
-  createTopic,
-  fetch,
-  offsets,
-  pause,
-  produce,
-  StallWatch,
-  stallMsMax,
-  startVictim,
-  type Victim,
-} from "./victim.ts";
+import { createTopic, fetch, offsets, produce, StallWatch, stallMsMax, startVictim, type Victim } from "./victim.ts";
 
 let victim: Victim;
 let connection: WireConnection;
@@ -33,7 +24,7 @@ async function settled(ask: () => Promise<number>): Promise<number> {
   for (let tries = 0; tries < 200; tries++) {
     const code = await ask();
     if (!passing.has(code)) return code;
-    await pause(20);
+    await sleep(20);
   }
   throw new Error("the coordinator does not come to rest");
 }
@@ -199,7 +190,7 @@ describe("stale producer epoch; sequence reused after an aborted txn: 47 / 90; m
       records = batches
         .filter(({ batch }) => !batch.isControl)
         .flatMap((each) => each.records.map((one) => String(one.offset)));
-      await pause(20);
+      await sleep(20);
     }
     // The fetch returns the aborted record and the new one. It does not return the marker between them as a record.
     expect(records.length).toBe(2);

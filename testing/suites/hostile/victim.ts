@@ -79,8 +79,17 @@ export class Control {
     return new Control(connection);
   }
 
-  /** Checks that the broker still works. Throws an error if earlier records could not be written and read back, or if new ones cannot. */
-  async check(): Promise<void> {
+  /**
+   * Checks that the broker still works. Throws an error if earlier records could not be written and read back, or if
+   * new ones cannot. Each round gives the broker turns for its other connections too, so a test that waits for many
+   * rounds leaves it as much room for a mistake on a busy machine as on an idle one.
+   */
+  async check(roundCount = 2): Promise<void> {
+    const lastRound = this.rounds + roundCount;
+    while (this.rounds < lastRound) await this.twoRounds();
+  }
+
+  private async twoRounds(): Promise<void> {
     const { rounds } = this;
     const untilMs = performance.now() + 10_000;
     while (this.rounds < rounds + 2 && this.failure === null && performance.now() < untilMs) await pause(pauseMs);
@@ -110,7 +119,7 @@ export class Control {
   }
 }
 
-export function pause(ms: number): Promise<void> {
+function pause(ms: number): Promise<void> {
   return new Promise((wake) => setTimeout(wake, ms));
 }
 
@@ -119,6 +128,8 @@ export interface Victim {
   readonly control: Control;
   readonly port: number;
   open(): Promise<WireConnection>;
+  /** How many connections of clients the broker has. */
+  connectionCount(): Promise<number>;
   stop(): Promise<void>;
 }
 
@@ -136,6 +147,7 @@ export async function startVictim(
     control,
     port: broker.port,
     open: () => WireConnection.open(broker.port),
+    connectionCount: async () => Number(/^blumfeld_connections (\d+)/m.exec(await broker.metrics())?.[1]),
     async stop() {
       await control.stop();
       await broker.close();

@@ -1,8 +1,10 @@
 // Tests nodes that must authenticate each other: a cluster must form on encrypted listeners and on listeners that require a login, and a node that cannot
 // authenticate must not join.
+
 import { Admin, Consumer, Producer, type SaslOptions, type TlsOptions } from "@blumfeld/client";
 import { type RunningCluster, startCluster } from "blumfeld";
 import { afterEach, expect, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { authority } from "./certificates.ts";
 
 const plain = "org.apache.kafka.common.security.plain.PlainLoginModule";
@@ -88,7 +90,7 @@ test.each(variants)("three nodes form a cluster by $what and replicate", async (
   await using producer = new Producer({ ...options, acks: "all" });
   const sent = Array.from({ length: 30 }, (_, index) => ({ topic: "orders", key: String(index), value: `v${index}` }));
   await producer.send(sent.slice(0, 15));
-  if (properties["connections.max.reauth.ms"] !== undefined) await new Promise((wake) => setTimeout(wake, 2_500));
+  if (properties["connections.max.reauth.ms"] !== undefined) await letTimePass(2_500, "the logins expire");
   await producer.send(sent.slice(15));
   await using consumer = new Consumer({ ...options, autoOffsetReset: "earliest", groupId: "readers" });
   await consumer.subscribe(["orders"]);

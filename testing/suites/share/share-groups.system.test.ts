@@ -1,4 +1,5 @@
 // Tests share groups with single requests and no client library: which member gets which record, how often, and what happens to it.
+import { setTimeout as sleep } from "node:timers/promises";
 import { Admin, Producer } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type RunningBroker, startBroker } from "blumfeld";
@@ -68,7 +69,6 @@ async function member(topic: string, groupId = topic): Promise<ShareMember> {
   return joined;
 }
 
-const pause = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 const counts = (acquired: readonly Acquired[]) => acquired.map(({ deliveryCount, offset }) => [offset, deliveryCount]);
 
 test("two members share a partition: each record is one member's, and each gets its part", async () => {
@@ -108,7 +108,7 @@ test("partitions are divided among members; with fewer partitions than members o
   for (let tries = 0; tries < 1000; tries++) {
     await Promise.all([one!.beat(), other!.beat()]);
     if ((await assignments("divided")).every(({ length }) => length === 2)) break;
-    await pause(30);
+    await sleep(30);
   }
   const divided = await assignments("divided");
   expect(divided.map(({ length }) => length)).toEqual([2, 2]);

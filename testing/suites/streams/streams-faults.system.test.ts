@@ -1,4 +1,5 @@
 // Streams applications whose requests fail: the application goes on, and no record is lost.
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { Consumer, Producer, string } from "@blumfeld/client";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsBuilder } from "@blumfeld/streams";
 import { startCluster, type TestCluster } from "@blumfeld/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { until } from "./world.ts";
 
 const text = { key: string(), value: string() };
@@ -117,7 +119,7 @@ test("with exactly_once_v2, an application outlives an outage while its producer
   });
   await add();
   await until(() => fenced.struckCount === 1 && outage.struckCount > 0);
-  await new Promise((resolve) => setTimeout(resolve, 3500));
+  await letTimePass(3500, "the outage outlasts apiTimeoutMs");
   outage.remove();
   await countIs("2");
   await close();

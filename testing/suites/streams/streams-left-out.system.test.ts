@@ -1,7 +1,9 @@
 // Records that a running application leaves out where no ordinary task sees them: in global tables, and on the way to a topic.
+
 import { json, Producer, type Serde, string } from "@blumfeld/client";
 import { StreamsBuilder } from "@blumfeld/streams";
 import { expect, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
@@ -42,9 +44,7 @@ test("a global table whose serde fetches schemas is complete when the applicatio
   await world.createTopics({ rivers: 1, idle: 1 });
   const fetched = new Set<string>();
   const fetch = (schema: string) =>
-    fetched.has(schema)
-      ? null
-      : new Promise<void>((resolve) => setTimeout(() => resolve(void fetched.add(schema)), 20));
+    fetched.has(schema) ? null : letTimePass(20, "the registry is slow").then(() => void fetched.add(schema));
   const fetching: Serde<string> = {
     name: "fetching",
     prepareWrite: (_value, { topic }) => fetch(`write ${topic}`),

@@ -1,4 +1,5 @@
 // How the tasks of an application get their state and their inputs: restores beside running tasks, standby tasks, new partitions, old state.
+
 import { Producer, type Serde, string } from "@blumfeld/client";
 import {
   type FixedKeyProcessorContext,
@@ -11,6 +12,7 @@ import {
   type Topology,
 } from "@blumfeld/streams";
 import { expect, test } from "vitest";
+import { letTimePass } from "../../support/real-time.ts";
 import { until, World } from "./world.ts";
 
 const text = { key: string(), value: string() };
@@ -141,7 +143,7 @@ test("state that is older than the deletions in its changelog is built again", {
   // Delete the first record of the changelog. The topic is then as after a compaction that has removed both the key's value and its tombstone.
   const deletion = { topic: "old-state-seen-changelog", partition: 0, beforeOffset: 1 };
   expect(await world.admin.deleteRecords([deletion])).toMatchObject([{ error: null }]);
-  await new Promise((resolve) => setTimeout(resolve, 1100));
+  await letTimePass(1100, "the state becomes older than delete.retention.ms");
   const second = newApp();
   await second.start();
   await until(() => second.state === "running");
@@ -341,7 +343,7 @@ test("serdes may fetch schemas, and the records of a partition stay in their ord
    */
   const fetch = (schema: string) => {
     if (fetched.has(schema)) return null;
-    return new Promise<void>((resolve) => setTimeout(() => resolve(void fetched.add(schema)), 20));
+    return letTimePass(20, "the registry is slow").then(() => void fetched.add(schema));
   };
   const fetching: Serde<string> = {
     name: "fetching",
