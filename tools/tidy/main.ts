@@ -16,6 +16,7 @@ import { parserFindings } from "./parsers.ts";
 import { patternFindings } from "./patterns.ts";
 import { projectFindings } from "./project.ts";
 import { referenceFindings } from "./reference.ts";
+import { sleepFindings } from "./sleeps.ts";
 import { waitFindings } from "./waits.ts";
 import { wordFindings } from "./words.ts";
 import { workspaceFindings } from "./workspaces.ts";
@@ -40,6 +41,7 @@ const findings: Finding[] = [
   ...files.flatMap(wordFindings),
   ...files.flatMap(patternFindings),
   ...files.flatMap(waitFindings),
+  ...files.flatMap(sleepFindings),
   ...files.flatMap(parserFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),
   ...projectFindings(files, {
