@@ -3,7 +3,8 @@ import { ApiKey, ErrorCode, type ListOffsetsRequest, type MetadataRequest } from
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ConsumerFixture, type Options, orders0, orders1, range } from "../test-support/consumer-fixture.ts";
 import { Outcome } from "../test-support/outcome.ts";
-import type { Consumer, ReadOptions } from "./consumer.ts";
+import type { Consumer } from "./consumer.ts";
+import type { ReadOptions } from "./reading.ts";
 
 let fixture: ConsumerFixture;
 
