@@ -287,6 +287,13 @@ describe.each(Object.entries(protocols))("a listener, with the protocol %s", (_,
 });
 
 describe("what is committed", () => {
+  test("includes what is done before a slow handler, also when run takes no more messages", async () => {
+    fixture.fill(0, 100);
+    new Outcome(fixture.member({ autoCommitIntervalMs: 1000 }).run(fixture.handler("0:3")));
+    await fixture.advance(3000);
+    expect(fixture.committed()).toBe(3);
+  });
+
   test("includes what is done while a commit is in flight", async () => {
     fixture.fill(0, 10);
     const consumer = fixture.member();

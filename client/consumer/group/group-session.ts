@@ -35,6 +35,7 @@ export class GroupSession {
   readonly #partitions: PartitionSet;
   readonly #membership: NegotiatedMembership;
   readonly #rebalancer: Rebalancer;
+  readonly #isRunning: () => boolean;
   #subscription: Subscription | null = null;
   #topics: readonly string[] = [];
   #partitionCounts = "";
@@ -45,11 +46,12 @@ export class GroupSession {
   #stopListening: () => void = () => {};
 
   constructor(cluster: ClusterClient, options: ResolvedGroupOptions, host: GroupSessionContext) {
-    const { onCommitted, partitions, settle } = host;
+    const { isRunning, onCommitted, partitions, settle } = host;
     const isSubscribed = (): boolean => this.isSubscribed;
     this.#cluster = cluster;
     this.#options = options;
     this.#partitions = partitions;
+    this.#isRunning = isRunning;
     this.#isAutoCommitted = options.autoCommit;
     const membership = new NegotiatedMembership(cluster, options, {
       topics: () => this.#currentTopics(),
@@ -71,7 +73,7 @@ export class GroupSession {
       listenerMsMax: options.pollIntervalMsMax,
       isAutoCommitted: () => this.#isAutoCommitted,
       isMemberLost: () => membership.isLost,
-      isReading: () => membership.isAsking || host.isRunning(),
+      isReading: () => membership.isAsking || isRunning(),
       markUnsubscribed: () => this.#markUnsubscribed(),
       settle,
     });
@@ -179,12 +181,7 @@ export class GroupSession {
 
   /** Does what is due before messages are handed out: joins the group if needed, and starts an automatic commit. */
   async prepare(): Promise<void> {
-    if (this.#isCommitDue) {
-      this.#isCommitDue = false;
-      this.#armCommit();
-      // If another commit is still in flight, the next automatic commit is soon enough.
-      if (!this.committer.isBusy) void this.committer.commitDone(this.#partitions.all);
-    }
+    if (this.#isCommitDue) this.#autoCommit();
     if (this.#subscription !== null && this.#membership.needsWork) await this.#membership.ensureStable();
     if (this.#rebalancer.isRetryDue) await this.#rebalancer.retryAssigned();
   }
@@ -248,8 +245,17 @@ export class GroupSession {
     if (!this.#isAutoCommitted) return;
     this.#commitTimer = this.#cluster.context.deadlines.after(this.#options.autoCommitIntervalMs, () => {
       this.#isCommitDue = true;
-      this.#partitions.wake();
+      // Behind a slow handler `run` asks for no messages, but what is done by then should not wait for that handler.
+      if (this.#isRunning() && !(this.isSubscribed && this.#membership.needsWork)) this.#autoCommit();
+      else this.#partitions.wake();
     });
+  }
+
+  #autoCommit(): void {
+    this.#isCommitDue = false;
+    this.#armCommit();
+    // If another commit is still in flight, the next automatic commit is soon enough.
+    if (!this.committer.isBusy) void this.committer.commitDone(this.#partitions.all);
   }
 
   #armTopics(): void {
