@@ -15,6 +15,7 @@ export * from "./prng.ts";
 export * from "./rare-branch.ts";
 export * from "./recent-map.ts";
 export { uuidAt } from "./recent-uuids.ts";
+export * from "./resender.ts";
 export * from "./roster.ts";
 export * from "./secrets.ts";
 export * from "./text.ts";
