@@ -1,10 +1,11 @@
 // Delivers a source's records at least once: offsets are stored every `offset.flush.interval.ms`, and only those whose records Kafka has. After a crash the
 // records since the last flush come again.
-import { KafkaError, type Producer, SendListError } from "@blumfeld/client";
-import { type TimerHandle, within } from "@blumfeld/core/base";
+import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
+import { isCollateral, Resender, type TimerHandle, within } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
 import type { TaskControl } from "../base/task-control.ts";
+import type { ErrorCounts } from "../base/task-counts.ts";
 import type { ConnectorOffsets } from "./connector-offsets.ts";
 import {
   activeBytesMax,
@@ -16,6 +17,7 @@ import {
   placesOf,
   type SourceDelivery,
 } from "./delivery.ts";
+import { taskFailureOf } from "./refusals.ts";
 import { type SentBatch, SentRecords } from "./sent-records.ts";
 
 export interface AtLeastOnceOptions {
@@ -29,6 +31,7 @@ export interface AtLeastOnceOptions {
   readonly flushTimeoutMs: number;
   /** `errors.tolerance=all`: a record that Kafka refuses is skipped, as in Kafka Connect, unless a right is missing. */
   readonly isTolerant: boolean;
+  readonly errorCounts: ErrorCounts;
 }
 
 /** Records that were sent to Kafka together and are not acknowledged yet. */
@@ -42,6 +45,8 @@ interface Sending {
 export class AtLeastOnce implements SourceDelivery {
   readonly #options: AtLeastOnceOptions;
   readonly #sent = new SentRecords();
+  /** Null unless refused records are skipped, because it keeps records in memory until Kafka has answered. */
+  readonly #resender: Resender<ProducerRecord, RecordMetadata> | null;
   #activeBytes = 0;
   #failure: { readonly error: unknown } | null = null;
   #stored: readonly SourceOffset[] = noOffsets;
@@ -53,6 +58,7 @@ export class AtLeastOnce implements SourceDelivery {
 
   constructor(options: AtLeastOnceOptions) {
     this.#options = options;
+    this.#resender = options.isTolerant ? new Resender((records) => options.producer.send(records)) : null;
   }
 
   get activeCount(): number {
@@ -72,7 +78,7 @@ export class AtLeastOnce implements SourceDelivery {
     };
     this.#activeBytes += sending.bytes;
     if (batch.converted.length === 0) this.#acknowledge(sending, []);
-    else this.#follow(sending, producer.send(batch.converted));
+    else this.#follow(sending, (this.#resender ?? producer).send(batch.converted));
     if (batch.polled.some(({ isMilestone }) => isMilestone === true)) return this.#flushAll();
     return this.#isAbove(1) ? this.#untilBelow(0.5) : null;
   }
@@ -123,8 +129,8 @@ export class AtLeastOnce implements SourceDelivery {
    */
   #follow(sending: Sending, results: Promise<readonly (WrittenPlace | Error)[]>): void {
     results.then(
-      (places) => this.#acknowledge(sending, places),
-      (error: unknown) => this.#onRefused(sending, error),
+      (places) => this.#onResults(sending, places),
+      (error: unknown) => this.#fail(taskFailureOf(error, "Set errors.tolerance=all to skip such records.")),
     );
   }
 
@@ -141,16 +147,29 @@ export class AtLeastOnce implements SourceDelivery {
     this.#onProgress?.();
   }
 
-  #onRefused(sending: Sending, error: unknown): void {
+  /** The results have errors only with `errors.tolerance=all`. */
+  #onResults(sending: Sending, results: readonly (WrittenPlace | Error)[]): void {
     if (this.#isClosed) return;
-    const { control, isTolerant } = this.#options;
-    if (isTolerant && error instanceof SendListError && !error.results.some(isAboutRights)) {
-      const refused = error.results.filter((result) => result instanceof Error).length;
-      const fields = { ...control.id, records: refused, err: error };
-      control.logger.error(fields, "Kafka has refused records, which are skipped (errors.tolerance=all)");
-      this.#acknowledge(sending, error.results);
-      return;
-    }
+    const errors = results.filter((result) => result instanceof Error);
+    const failure = errors.find((error) => isAboutRights(error) || isCollateral(error));
+    if (failure !== undefined) return this.#fail(failure);
+    if (errors.length > 0) this.#skip(errors);
+    this.#acknowledge(sending, results);
+  }
+
+  #skip(errors: readonly Error[]): void {
+    const { control, errorCounts } = this.#options;
+    errorCounts.recordFailures += errors.length;
+    errorCounts.recordErrors += errors.length;
+    errorCounts.recordsSkipped += errors.length;
+    errorCounts.errorsLogged++;
+    errorCounts.lastErrorMs = control.clock.wallMs();
+    const fields = { ...control.id, records: errors.length, err: errors[0] };
+    control.logger.error(fields, "Kafka has refused records, which are skipped (errors.tolerance=all)");
+  }
+
+  #fail(error: unknown): void {
+    if (this.#isClosed) return;
     this.#failure ??= { error };
     this.#onProgress?.();
   }

@@ -1,5 +1,6 @@
 // Delivers a source's records exactly once: records and offsets are in one transaction, and a new task fences the producer of the one before it.
 import type { Producer, RecordMetadata, Transaction } from "@blumfeld/client";
+import { within } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { ConnectorOffsets } from "./connector-offsets.ts";
@@ -13,6 +14,7 @@ import {
   placesOf,
   type SourceDelivery,
 } from "./delivery.ts";
+import { taskFailureOf } from "./refusals.ts";
 import { SentRecords } from "./sent-records.ts";
 import type { TransactionBoundary } from "./transaction-boundary.ts";
 
@@ -27,6 +29,10 @@ export interface ExactlyOnceOptions {
 }
 
 const nothingWritten: Promise<readonly RecordMetadata[]> = Promise.resolve([]);
+/** How long a failed task tries to abort its transaction. It is short, because Kafka may be why it has failed. */
+const abortMsMax = 5000;
+const refusalStep =
+  "With exactly once, errors.tolerance does not skip it: raise the limit, or drop it with a transform.";
 
 export class ExactlyOnce implements SourceDelivery {
   readonly #options: ExactlyOnceOptions;
@@ -40,6 +46,8 @@ export class ExactlyOnce implements SourceDelivery {
   /** The number of records that were sent since the last call of the producer's `flush`. */
   #unflushedCount = 0;
   #unflushedBytes = 0;
+  /** Why a record of the open transaction has failed. */
+  #failure: { readonly error: unknown } | null = null;
 
   constructor(options: ExactlyOnceOptions) {
     this.#options = options;
@@ -66,7 +74,12 @@ export class ExactlyOnce implements SourceDelivery {
     const { listener, producer } = this.#options;
     const sent = this.#sent.add(polled);
     this.#transaction ??= producer.beginTransaction();
-    const results = converted.length > 0 ? this.#transaction.send(converted) : nothingWritten;
+    const transaction = this.#transaction;
+    const results = converted.length > 0 ? transaction.send(converted) : nothingWritten;
+    results.catch((error: unknown) => {
+      // The records of a transaction that the connector has aborted fail too, which is no failure of the task.
+      if (this.#transaction === transaction) this.#failure ??= { error };
+    });
     if (listener.wantsRecords) this.#reported.push({ batch, results });
     // The records count as acknowledged as soon as they are sent: their offsets are committed with the transaction, and the transaction cannot be committed if
     // one of its records has failed.
@@ -83,6 +96,8 @@ export class ExactlyOnce implements SourceDelivery {
   afterPoll(): Promise<readonly SourceOffset[]> | readonly SourceOffset[] {
     const { boundary, control } = this.#options;
     const end = boundary.afterPoll(this.#transaction !== null, control.clock.monotonicMs());
+    // The transaction cannot be committed any more, and its end may be far away.
+    if (end === null && this.#failure !== null) return this.#superseded(Promise.reject(this.#failure.error));
     if (end === null) return noOffsets;
     return this.#superseded(end === "commit" ? this.#commit() : this.#abortAndStore());
   }
@@ -100,8 +115,15 @@ export class ExactlyOnce implements SourceDelivery {
     return noOffsets;
   }
 
-  /** Stores nothing: the next run reads the records of the open transaction again, and the offsets of earlier records were committed together with them. */
-  async afterFailure(): Promise<void> {}
+  /**
+   * Stores nothing: the next run reads the records of the open transaction again, and the offsets of earlier records
+   * were committed together with them. Aborts the transaction, because a next run may not come, and readers of its
+   * topics would wait until it times out.
+   */
+  async afterFailure(): Promise<void> {
+    if (this.#transaction?.isOpen !== true) return;
+    await within(this.#options.control.timers, abortMsMax, this.#transaction.abort()).catch(() => {});
+  }
 
   /** Closes the producer without ending its transaction. A transaction that is still open is aborted by the next task. */
   async close(): Promise<void> {
@@ -137,8 +159,10 @@ export class ExactlyOnce implements SourceDelivery {
    * send these records again.
    */
   async #abortAndStore(): Promise<readonly SourceOffset[]> {
-    await this.#transaction?.abort();
+    const transaction = this.#transaction;
     this.#transaction = null;
+    this.#failure = null;
+    await transaction?.abort();
     this.#reported = this.#reported.map(({ batch }) => ({ batch, results: nothingWritten }));
     return this.#commit();
   }
@@ -152,7 +176,7 @@ export class ExactlyOnce implements SourceDelivery {
       return await work;
     } catch (error) {
       await this.#options.checkIsNewest();
-      throw error;
+      throw taskFailureOf(error, refusalStep);
     }
   }
 }

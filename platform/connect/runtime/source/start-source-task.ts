@@ -105,7 +105,7 @@ interface DeliveryParts {
 }
 
 function deliveryOf(
-  { checkIsNewest, parts }: SourceTaskStart,
+  { checkIsNewest, counts, parts }: SourceTaskStart,
   control: TaskControl,
   { boundary, listener, offsets, producer, settings }: DeliveryParts,
 ): SourceDelivery {
@@ -118,6 +118,7 @@ function deliveryOf(
     flushIntervalMs: parts.settings.get("offset.flush.interval.ms"),
     flushTimeoutMs: parts.settings.get("offset.flush.timeout.ms"),
     isTolerant: settings.get("errors.tolerance") === "all",
+    errorCounts: counts.errors,
   });
 }
 
