@@ -1,6 +1,16 @@
 // The two ways to commit the work of a streams program: at least once, with the offsets committed after the results, or exactly once, with both in one
 // transaction.
-import { type CommittedOffset, Producer, type ProducerOptions, type Transaction } from "@blumfeld/client";
+import {
+  type CommittedOffset,
+  KafkaError,
+  Producer,
+  type ProducerOptions,
+  type ProducerRecord,
+  type RecordMetadata,
+  SendListError,
+  type Transaction,
+} from "@blumfeld/client";
+import { Resender } from "@blumfeld/core/base";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { leasedNetwork } from "./leased-network.ts";
 import type { MissingTopics } from "./missing-topics.ts";
@@ -58,7 +68,11 @@ export class AtLeastOnce implements Commits {
       new Producer({ lingerMs, ...client, ports, partitioner: taskPartitioner, allowAutoTopicCreation: false });
     this.#producer = this.#newProducer();
     const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
-    const send: SendRecords = (records) => missingTopics.watch(records, this.#producer.send(records));
+    // The program may skip a refused record, which must not take the other records of its batch with it.
+    const resender = new Resender<ProducerRecord, RecordMetadata>((records) =>
+      missingTopics.watch(records, this.#producer.send(records)),
+    );
+    const send: SendRecords = (records) => resender.send(records).then(allWritten);
     this.output = new TaskOutput(send, { countOf, onNone: onNoPartition }, onRefused);
   }
 
@@ -200,6 +214,14 @@ export class ExactlyOnce implements Commits {
     this.#transaction ??= this.#producer.beginTransaction();
     return this.#transaction;
   }
+}
+
+/** Throws what a producer throws for a list, if one of the records has failed. */
+function allWritten(results: readonly (RecordMetadata | Error)[]): readonly RecordMetadata[] {
+  const error = results.find((result) => result instanceof Error);
+  if (error === undefined) return results as readonly RecordMetadata[];
+  if (!(error instanceof KafkaError)) throw error;
+  throw new SendListError(error, results as readonly (RecordMetadata | KafkaError)[]);
 }
 
 const partitionCount = async (producer: Producer, topic: string): Promise<number> =>

@@ -1,5 +1,6 @@
 // Counts the results that are not written: those that brokers have refused, for example as too large, if the program's handler chooses to go on without them,
 // and those for which the program's partitioner has chosen no partition. Makes the records that are written instead.
+import type { Logger } from "@blumfeld/core/base";
 import type { Headers } from "../operators/index.ts";
 import type { StreamsOptions } from "../options.ts";
 import { DropCounter, type DroppedRecords, sampleOf } from "./dropped-records.ts";
@@ -19,9 +20,13 @@ const unknownPlace = { topic: null, partition: -1, offset: -1 };
 export class UnwrittenRecords {
   readonly #streams: StreamsOptions;
   readonly #counter = new DropCounter();
+  readonly #logger: Logger | undefined;
+  /** How many refused records were skipped, by their topic. */
+  readonly #skippedCounts = new Map<string, number>();
 
-  constructor(streams: StreamsOptions) {
+  constructor(streams: StreamsOptions, logger?: Logger) {
     this.#streams = streams;
+    this.#logger = logger;
   }
 
   /** Returns the records to write instead, for the topics of dead letters and of dropped records. Null if the application must stop. */
@@ -29,6 +34,7 @@ export class UnwrittenRecords {
     const { deadLetterTopic, productionErrorHandler } = this.#streams;
     const { headers = [], key, timestamp, topic, value } = record;
     if (productionErrorHandler?.({ ...unknownPlace, processor: topic, error, key, value }) !== "continue") return null;
+    this.#logSkipped(topic, error);
     const dropped = this.#drop(record, "refused");
     if (deadLetterTopic === undefined || deadLetterTopic === topic) return dropped;
     const all = [...headers, ...headersOf(errorHeader, errorFields(error))];
@@ -42,6 +48,15 @@ export class UnwrittenRecords {
 
   list(): DroppedRecords[] {
     return this.#counter.list();
+  }
+
+  /** Logs a topic's 1st, 10th, 100th skipped record and so on, because a topic may refuse every record. */
+  #logSkipped(topic: string, error: unknown): void {
+    const count = (this.#skippedCounts.get(topic) ?? 0) + 1;
+    this.#skippedCounts.set(topic, count);
+    if (!Number.isInteger(Math.log10(count))) return;
+    const message = "a record was refused, and is skipped as productionErrorHandler has decided";
+    this.#logger?.warn({ topic, count, error: String(error) }, message);
   }
 
   #drop(record: SentRecord, reason: "refused" | "noPartition"): readonly SentRecord[] {

@@ -123,7 +123,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const consumer = newConsumer("mainConsumer");
   const [reader, standbyReader] = [newConsumer("restoreConsumer"), newConsumer("restoreConsumer")];
   const ends = new Consumer({ ...client, ...consumerSettings(streams, "restoreConsumer"), isolationLevel: undefined });
-  const unwritten = new UnwrittenRecords(streams);
+  const unwritten = new UnwrittenRecords(streams, logger);
   const onNoPartition = (record: SentRecord) => unwritten.onNoPartition(record);
   const { taskTimeoutMs } = options;
   const missingTopics = new MissingTopics({ admin, clock, logger, taskTimeoutMs });
