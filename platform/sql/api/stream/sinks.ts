@@ -68,7 +68,6 @@ class TopicSink implements Sink {
       () =>
         new KafkaWriter({
           properties: new Map(Object.entries({ ...properties, "bootstrap.servers": bootstrapServers })),
-          delivery: deliveryGuarantee,
           transactionalId,
           topic: topic.name,
           host,

@@ -71,7 +71,6 @@ export class KafkaSink implements Sink {
       () =>
         new KafkaWriter({
           properties,
-          delivery,
           transactionalId,
           topic: topic ?? "",
           host,

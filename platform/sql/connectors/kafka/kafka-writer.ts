@@ -5,11 +5,9 @@ import { Admin, Producer, type ProducerRecord, type Transaction } from "@blumfel
 import type { ConnectorHost, SinkTransaction } from "../connector.ts";
 import { adminOptionsOf, producerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
-import type { Delivery } from "./kafka-options.ts";
 
 export interface KafkaWriterOptions {
   readonly properties: ReadonlyMap<string, string>;
-  readonly delivery: Delivery;
   /** The transactional id. The consumer group that stores the checkpoint's number has the same name. Null: no transactions are used. */
   readonly transactionalId: string | null;
   /** The checkpoint's number is stored as the committed offset of a consumer group, for partition 0 of this topic. */
@@ -48,10 +46,9 @@ export class KafkaWriter implements SinkTransaction {
     this.#options = options;
     this.#watch = new ClusterWatch(options.properties, options.host);
     const client = producerOptionsOf(options.properties, options.host.login);
-    const acks = options.delivery === "none" ? 0 : client.acks;
     this.#producer = new Producer(
       options.transactionalId === null
-        ? { ...client, ...(acks === undefined ? {} : { acks }), ...(acks === 0 ? { idempotent: false } : {}) }
+        ? { ...client, ...(client.acks === 0 ? { idempotent: false } : {}) }
         : {
             ...client,
             transactionalId: options.transactionalId,
