@@ -171,7 +171,6 @@ export class Publishing {
     const writer = isReceiptStored
       ? gateway.ports.ledger.commit.bind(gateway.ports.ledger)
       : gateway.ports.log.write.bind(gateway.ports.log);
-    // The callback does not refer to `records`, so the message is not kept in memory once the producer has copied it.
     const retained = retain ? records[1]! : null;
     writer(records, (failure, placed) => {
       if (failure === null && retained !== null) gateway.retained.note(retained, placed[1]!.offset);

@@ -1,6 +1,13 @@
 // Writes messages of QoS 0 and 1 with one producer for all clients, so that its batches grow with the load.
-import { type ClientOptions, Producer, type ProducerRecord } from "@blumfeld/client";
-import type { Logger, Timers } from "@blumfeld/core/base";
+import {
+  type ClientOptions,
+  Producer,
+  type ProducerOptions,
+  type ProducerRecord,
+  type RecordMetadata,
+  SendListError,
+} from "@blumfeld/client";
+import { isCollateral, type Logger, resultsOfList, type Timers } from "@blumfeld/core/base";
 import type { MessageLog, Written } from "../gateway/ports.ts";
 import { writeFailureOf } from "./write-failure.ts";
 
@@ -15,10 +22,18 @@ const requestTimeoutMs = 15_000;
 /** The time between two log lines about lost messages of QoS 0. */
 const lossLoggedMs = 10_000;
 
+type Result = RecordMetadata | Error;
+
 export class MessageWriter implements MessageLog {
   /** How many messages of QoS 0 Kafka did not take. */
   lostCount = 0;
+  readonly #options: ProducerOptions;
   readonly #producer: Producer;
+  /**
+   * Sends the valid messages of refused batches again. In the first producer they could share a batch with the next
+   * invalid message of some client. Null until it is needed.
+   */
+  #secondProducer: Producer | null = null;
   readonly #timers: Timers;
   readonly #logger: Logger;
   #unacknowledged: ProducerRecord[] = [];
@@ -26,24 +41,29 @@ export class MessageWriter implements MessageLog {
   #isLossLogged = false;
 
   constructor(client: ClientOptions, ports: { readonly timers: Timers; readonly logger: Logger }) {
-    const options = { ...client, allowAutoTopicCreation: false, bufferBytes, deliveryTimeoutMs, requestTimeoutMs };
-    this.#producer = new Producer(options);
+    this.#options = { ...client, allowAutoTopicCreation: false, bufferBytes, deliveryTimeoutMs, requestTimeoutMs };
+    this.#producer = new Producer(this.#options);
     this.#timers = ports.timers;
     this.#logger = ports.logger;
   }
 
   get isFull(): boolean {
-    return this.#producer.bufferedBytes > fullBytes;
+    return this.bufferedBytes > fullBytes;
   }
 
   get bufferedBytes(): number {
-    return this.#producer.bufferedBytes;
+    return this.#producer.bufferedBytes + (this.#secondProducer?.bufferedBytes ?? 0);
   }
 
   write(records: readonly ProducerRecord[], done: Written): void {
     // Send the waiting messages of QoS 0 first, so that the messages of each client keep their order.
     this.#sendUnacknowledged();
-    const failed = (error: unknown): void => done(writeFailureOf(error), []);
+    const failed = async (error: unknown): Promise<void> => {
+      const results = await this.#finalResults(records, error);
+      const errors = results.filter((result) => result instanceof Error);
+      if (errors.length === 0) done(null, results as RecordMetadata[]);
+      else done(writeFailureOf(errors.find((each) => !isCollateral(each)) ?? errors[0]), []);
+    };
     if (records.length === 1) this.#producer.send(records[0]!).then((placed) => done(null, [placed]), failed);
     else this.#producer.send(records).then((placed) => done(null, placed), failed);
   }
@@ -61,6 +81,18 @@ export class MessageWriter implements MessageLog {
   async close(): Promise<void> {
     this.#sendUnacknowledged();
     await this.#producer.close({ timeoutMs: deliveryTimeoutMs });
+    await this.#secondProducer?.close({ timeoutMs: deliveryTimeoutMs });
+  }
+
+  /** The result of each record of a failed `send`, after a second attempt for those that failed because of others. */
+  async #finalResults(records: readonly ProducerRecord[], error: unknown): Promise<readonly Result[]> {
+    const results = error instanceof SendListError ? error.results : records.map(() => error as Error);
+    const again = records.filter((_, index) => isCollateral(results[index]));
+    if (again.length === 0) return results;
+    this.#secondProducer ??= new Producer(this.#options);
+    const resent = await resultsOfList(this.#secondProducer.send(again), again.length);
+    let next = 0;
+    return results.map((result) => (isCollateral(result) ? resent[next++]! : result));
   }
 
   #checkRoom(): void {
@@ -76,7 +108,11 @@ export class MessageWriter implements MessageLog {
     const records = this.#unacknowledged;
     if (records.length === 0) return;
     this.#unacknowledged = [];
-    this.#producer.send(records).catch((error: unknown) => this.#noteLoss(records.length, error));
+    this.#producer.send(records).catch(async (error: unknown) => {
+      const results = await this.#finalResults(records, error);
+      const errors = results.filter((result) => result instanceof Error);
+      if (errors.length > 0) this.#noteLoss(errors.length, errors[0]);
+    });
   }
 
   #noteLoss(count: number, error: unknown): void {

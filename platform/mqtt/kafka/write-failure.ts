@@ -1,5 +1,6 @@
 // What an error of Kafka means for a client that has sent a message.
 import { KafkaError } from "@blumfeld/client";
+import { isCollateral } from "@blumfeld/core/base";
 import type { WriteFailure } from "../gateway/ports.ts";
 import { reason } from "../packets/reason-codes.ts";
 
@@ -11,13 +12,14 @@ const finalCodes: Readonly<Record<string, number>> = {
   MESSAGE_TOO_LARGE: reason.quotaExceeded,
   RECORD_LIST_TOO_LARGE: reason.quotaExceeded,
   INVALID_RECORD: reason.implementationError,
+  INVALID_TIMESTAMP: reason.implementationError,
   POLICY_VIOLATION: reason.implementationError,
   CLIENT_INVALID_ARGUMENT: reason.implementationError,
 };
 
 export function writeFailureOf(error: unknown): WriteFailure {
   const cause = error instanceof AggregateError ? error.errors[0] : error;
-  const code = cause instanceof KafkaError ? finalCodes[cause.code] : undefined;
+  const code = cause instanceof KafkaError && !isCollateral(cause) ? finalCodes[cause.code] : undefined;
   const message = cause instanceof Error ? cause.message : String(cause);
   return { code: code ?? reason.serverBusy, isFinal: code !== undefined, message };
 }
