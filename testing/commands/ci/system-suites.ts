@@ -22,6 +22,12 @@ export const foldersBySuite: Readonly<Record<string, readonly string[]>> = {
   hostile: broker,
   lake: ["platform/iceberg", "platform/catalog", "platform/connectors/iceberg", "platform/file-formats"],
   pipeline: ["platform/connect", "platform/connectors/postgres-cdc", "platform/sql", "platform/registry", "apps/cli"],
+  "refused-records": [
+    ...["connect", "connectors/mirror", "streams", "sql", "ksql", "rest-proxy", "mqtt"].map(
+      (name) => `platform/${name}`,
+    ),
+    "client/producer",
+  ],
   released: [...services, "platform/streams", "platform/state"],
   rights: [...services, "apps/console/service"],
   security: ["core/security", "host/security", "broker/security"],
