@@ -6,6 +6,7 @@
 //   any → closed: the broker closes the connection, a deadline passes, an answer is malformed, idle, close()
 //
 // The Buffers of an answer are views of its frame, which is never reused. Keeping one of them keeps the whole frame in memory.
+
 import {
   ByteWriter,
   type Connection,
@@ -29,6 +30,7 @@ import {
 } from "@blumfeld/core/protocol";
 import { connectionChannel, loggerOfClient, requestChannel } from "../base/diagnostics.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
+import { thrownMessage } from "../base/thrown.ts";
 import type { BrokerAddress } from "./addresses.ts";
 import type { ClientContext } from "./context.ts";
 import { answerFromVersion, requestInVersion, versionMaxOf } from "./older-versions.ts";
@@ -524,14 +526,14 @@ function abandonOnAbort(entry: InFlight, signal: AbortSignal): void {
 
 /** Whether connecting failed because of a certificate or the TLS handshake, by the error codes of Node.js and OpenSSL. Retrying does not help then. */
 function isTlsFailure(error: unknown): boolean {
-  const { code, message } = error as { readonly code?: unknown; readonly message?: unknown };
+  const { code, message } = (error ?? {}) as { readonly code?: unknown; readonly message?: unknown };
   // Node.js reports this error if the server closes the connection during the TLS handshake, as a listener without TLS does.
   if (typeof message === "string" && message.includes("before secure TLS connection was established")) return true;
   return typeof code === "string" && /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_)/.test(code);
 }
 
 function causeText(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const code = (error as { code?: unknown }).code;
-  return typeof code === "string" && !error.message.includes(code) ? `${code} ${error.message}` : error.message;
+  const message = thrownMessage(error);
+  const code = error instanceof Error ? (error as { code?: unknown }).code : undefined;
+  return typeof code === "string" && !message.includes(code) ? `${code} ${message}` : message;
 }

@@ -100,6 +100,37 @@ describe("a handler", () => {
     expect(handler.offsets(0)).toEqual(range(0, 30));
   });
 
+  test("that a pause has held back begins before later ones", async () => {
+    fixture.fill(0, 6);
+    const consumer = fixture.member();
+    const handler = fixture.handler("0:0", "0:1");
+    void consumer.run({ eachMessage: handler.eachMessage, concurrency: 2, orderBy: "none" });
+    await fixture.advance(1000);
+    consumer.pause([orders0]);
+    handler.finish("0:0");
+    await fixture.advance(100);
+    fixture.fill(0, 2);
+    consumer.resume([orders0]);
+    handler.finish("0:1");
+    await fixture.advance(1000);
+    expect(handler.offsets()).toEqual(range(0, 8));
+  });
+
+  test("whose retry is due but has found no free place does not begin after a stop", async () => {
+    fixture.fill(0, ["a", "a", "b"]);
+    const stop = new AbortController();
+    const handler = fixture.handler("0:0", "0:2");
+    const { eachMessage } = handler;
+    void fixture.member().run({ eachMessage, orderBy: "key", signal: stop.signal, onError: () => "retry" });
+    await fixture.advance(1000);
+    handler.fail("0:0");
+    await fixture.advance(1000);
+    stop.abort();
+    handler.finish("0:2");
+    await fixture.advance(1000);
+    expect(handler.offsets()).toEqual([0, 2]);
+  });
+
   test.each([0, 100])("can await close after %i ms, and run ends when the consumer is closed", async (delayMs) => {
     fixture.fill(0, 3);
     const consumer = fixture.member();

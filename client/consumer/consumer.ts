@@ -44,9 +44,9 @@ import {
 } from "./partition-set.ts";
 import { Reading, type ReadOptions } from "./reading.ts";
 import { Runner } from "./run.ts";
-import type { RunMessages, RunOptions, TransactionalRunOptions } from "./run-options.ts";
+import { checkRunOptions, type RunMessages, type RunOptions, type TransactionalRunOptions } from "./run-options.ts";
 import { RunRetries } from "./run-retries.ts";
-import { inTransactions } from "./run-transactions.ts";
+import { TransactionalRun } from "./run-transactions.ts";
 import { checkOffset, checkStartAt } from "./start-at.ts";
 
 /** A partition to read, and where to start. */
@@ -410,8 +410,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   async run(options: RunOptions | TransactionalRunOptions): Promise<void> {
     this.#checkOpen();
     this.#reading.checkFree("run");
-    if ((options.eachMessage === undefined) === (options.eachBatch === undefined))
-      throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
+    checkRunOptions(options);
     if (options.transaction !== undefined) await this.#runInTransactions(options);
     else await this.#run(options, async () => {});
     // A handler's own call of `close` has not waited, so the program learns here that the consumer is closed.
@@ -450,13 +449,12 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #runInTransactions(options: TransactionalRunOptions): Promise<void> {
     const group = this.#needGroup("run with the option transaction");
-    const ordinary = inTransactions(options, {
-      isReadCommitted: this.#options.isReadCommitted,
+    const { options: ordinary } = new TransactionalRun(options, {
+      consumerOptions: this.#options,
+      partitions: this.#set,
       groupMetadata: () => group.committer.metadata,
-      offsetAfter: (item) => {
-        const offset = "recordCount" in item ? item.nextOffset : item.offset + 1;
-        return this.#set.offsetsOf([this.#set.get(item)], () => offset)[0]!;
-      },
+      position: (where, signal) => this.position(where, { signal }),
+      fail: (error) => this.#runner?.fail(error),
     });
     try {
       await this.#run(ordinary, () => group.stopAutoCommit());

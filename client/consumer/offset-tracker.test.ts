@@ -14,7 +14,7 @@ function lend(tracker: OffsetTracker, count: number): void {
 }
 
 function deliver(tracker: OffsetTracker, onVoid = () => {}): Delivery {
-  const delivery = { offset: tracker.position, isDone: false, onVoid };
+  const delivery = { offset: tracker.position, hasBegun: false, isDone: false, onVoid };
   lend(tracker, 1);
   expect(tracker.track(delivery)).toBe(true);
   return delivery;
@@ -71,7 +71,7 @@ test("a seek makes void all that was handed out, the last first, and keeps the s
   lend(tracker, 1);
   tracker.moveTo(0);
   expect(voided).toEqual(["second", "first"]);
-  expect(tracker.track({ offset: 5, isDone: false, onVoid() {} })).toBe(false);
+  expect(tracker.track({ offset: 5, hasBegun: false, isDone: false, onVoid() {} })).toBe(false);
   tracker.finish(first);
   expect(tracker).toMatchObject({ committable: 0, startOffset: 3 });
 });

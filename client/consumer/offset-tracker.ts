@@ -11,7 +11,7 @@
 //                 lent      → tracked     `run` has taken it as a Delivery
 //                 tracked   → done        its handler has succeeded, `onError` has skipped it, or a transaction has committed it
 //                 tracked   → fetched     `run` ends: the position moves back
-//                 any       → void        the position moves for another reason, such as a seek
+//                 any       → void        a seek passes over it or goes back to it, or the partition is removed
 //
 // The offset to commit is that of the first message that is lent, abandoned or tracked. If there is none, it is the
 // position, which includes transaction markers and aborted records that the program never sees.
@@ -21,6 +21,8 @@ export type Ownership = "assigning" | "owned" | "revoking" | "revoked";
 /** A message or batch whose end `run` reports by itself. */
 export interface Delivery {
   readonly offset: number;
+  /** Whether its handler has been called. */
+  readonly hasBegun: boolean;
   isDone: boolean;
   /** Is called when the position has moved. What becomes of the delivery then says nothing about the partition. */
   onVoid(): void;
@@ -52,6 +54,11 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
   /** Every message below this offset is done. It is -1 while the position is not known. */
   get committable(): number {
     return this.#deliveries[0]?.offset ?? (this.#lentFrom === none ? this.position : this.#lentFrom);
+  }
+
+  /** Whether the coordinator is known to have an offset for this partition. */
+  get isStored(): boolean {
+    return this.#stored !== none;
   }
 
   /** Whether an automatic commit has something new to store. */
@@ -100,7 +107,8 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
 
   /** A transaction has committed this offset. The messages below it must not come again, whatever their handlers do next. */
   onTransactionCommitted(offset: number): void {
-    for (const delivery of this.#deliveries.filter((each) => each.offset < offset)) this.finish(delivery);
+    for (const delivery of this.#deliveries.filter((each) => each.hasBegun && each.offset < offset))
+      this.finish(delivery);
     this.onCommitStored(this.beginCommit(offset));
   }
 
@@ -110,10 +118,13 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
     return next?.offset ?? (this.#lentFrom === none ? this.position : this.#lentFrom);
   }
 
-  /** Sets the position, or makes it unknown with -1. All that was handed out becomes void. */
+  /**
+   * Sets the position, or makes it unknown with -1. What was handed out becomes void. The exception is a move back to a
+   * message whose handler has begun: it asks for a repetition, and does not give up the unfinished messages before it.
+   */
   moveTo(offset: number): void {
-    const voided = this.#deliveries;
-    this.#deliveries = [];
+    const isBack = this.#deliveries.some((each) => each.hasBegun && each.offset >= offset);
+    const voided = this.#deliveries.splice(isBack ? this.#deliveries.findIndex((each) => each.offset >= offset) : 0);
     this.finishLent();
     this.#moveCount++;
     this.position = offset;

@@ -1,5 +1,6 @@
 // The options of `consumer.run`.
-import type { FailureDecision, RunContext } from "../handlers/handler-run.ts";
+import { clientError } from "../base/errors.ts";
+import { checkHandlers, type FailureDecision, type RunContext } from "../handlers/handler-run.ts";
 import type { Producer } from "../producer/producer.ts";
 import type { Transaction } from "../producer/transaction.ts";
 import type { RetryOptions } from "../retry/options.ts";
@@ -51,7 +52,7 @@ export type RunOptions = RunMessages | RunBatches;
 /** What a handler gets in a run with the option `transaction`. */
 export interface TransactionContext extends RunContext {
   /** Send the results with this. The run adds the offsets and commits when the handler has returned. */
-  readonly transaction: Transaction;
+  readonly transaction: Pick<Transaction, "send" | "sendOffsets">;
 }
 
 type InTransaction<Options extends RunOptions> = Pick<Options, "signal" | "onError"> & {
@@ -69,3 +70,13 @@ export type TransactionalRunOptions =
       readonly eachBatch: (batch: MessageBatch, context: TransactionContext) => unknown;
       readonly eachMessage?: undefined;
     });
+
+/** Refuses what the types forbid, for programs in JavaScript. */
+export function checkRunOptions(options: RunOptions | TransactionalRunOptions): void {
+  const { eachBatch, eachMessage, onError, retry } = options as RunOptions;
+  if ((eachMessage === undefined) === (eachBatch === undefined))
+    throw clientError("CLIENT_INVALID_ARGUMENT", "run needs either the option eachMessage or eachBatch");
+  if (eachBatch !== undefined && retry !== undefined && options.transaction === undefined)
+    throw clientError("CLIENT_INVALID_OPTION", "the option retry of run needs eachMessage instead of eachBatch");
+  checkHandlers({ eachBatch, eachMessage, onError });
+}

@@ -1,8 +1,10 @@
 // Exactly once between a consumer and a producer: `run` with the option `transaction`, and the program's own transactions.
+
 import { ApiKey, ErrorCode, type TxnOffsetCommitRequest } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { clientError } from "../base/errors.ts";
 import { Producer } from "../producer/producer.ts";
-import { ConsumerFixture, type Options, protocols } from "../test-support/consumer-fixture.ts";
+import { ConsumerFixture, type Options, orders0, protocols } from "../test-support/consumer-fixture.ts";
 import { ModelTransactions } from "../test-support/model-transactions.ts";
 import { Outcome } from "../test-support/outcome.ts";
 import type { Consumer } from "./consumer.ts";
@@ -146,3 +148,84 @@ test.each(["stop", "retry"] as const)(
     expect([callCount, consumer.positions()[0]?.offset]).toEqual([1, 2]);
   },
 );
+
+describe("onError", () => {
+  const skip = (): "skip" => "skip";
+
+  test('"skip" commits the offset without the results', async () => {
+    const eachBatch = (batch: MessageBatch, context: TransactionContext): void => {
+      copy(batch, context);
+      throw new Error("a bad batch");
+    };
+    void member().run({ transaction: producer, eachBatch, onError: skip });
+    await fixture.advance(1000);
+    expect(visible()).toEqual({ values: [], offset: 2 });
+  });
+
+  test("is not asked if the producer is in another transaction", async () => {
+    await fixture.until(producer.initTransactions());
+    producer.beginTransaction();
+    const running = member().run({ transaction: producer, eachBatch: copy, onError: skip });
+    await expect(fixture.until(running)).rejects.toMatchObject({ code: "INVALID_TXN_STATE" });
+    expect(callCount).toBe(0);
+  });
+
+  test("is not asked if the producer has no transactional id", async () => {
+    const { bootstrapServers, ports } = fixture.cluster;
+    await using plain = new Producer({ bootstrapServers, ports });
+    const running = member().run({ transaction: plain, eachBatch: copy, onError: skip });
+    await expect(fixture.until(running)).rejects.toThrow("transactionalId");
+  });
+
+  test("cannot skip messages whose offsets the group may not commit", async () => {
+    for (const _ of ["the batch", "the skip"])
+      fixture.faults.refuse(ApiKey.TxnOffsetCommit, ErrorCode.GROUP_AUTHORIZATION_FAILED);
+    const running = member().run({ transaction: producer, eachBatch: copy, onError: skip });
+    await expect(fixture.until(running)).rejects.toMatchObject({ code: "GROUP_AUTHORIZATION_FAILED" });
+  });
+
+  test("is asked about a retriable error that the handler itself has thrown", async () => {
+    const timeout = clientError("CLIENT_TIMEOUT", "of another client");
+    const running = member().run({ transaction: producer, eachBatch: () => Promise.reject(timeout) });
+    await expect(fixture.until(running)).rejects.toBe(timeout);
+  });
+});
+
+test.each([
+  ["its first offset", 0, (consumer: Consumer) => consumer.seek(orders0, 0)],
+  ["its second offset", 1, (consumer: Consumer) => consumer.seek(orders0, 1)],
+  ["the beginning", 0, (consumer: Consumer) => consumer.seekToBeginning([orders0])],
+])("a handler that seeks to %s commits that position", async (_, offset, seek) => {
+  const consumer = member();
+  const eachBatch = (): void => {
+    consumer.pause([orders0]);
+    seek(consumer);
+  };
+  void consumer.run({ transaction: producer, eachBatch });
+  await fixture.advance(1000);
+  expect(visible().offset).toBe(offset);
+});
+
+test("a new group that starts at the end keeps the offset of a first message that fails", async () => {
+  const eachBatch = (): Promise<void> => Promise.reject(new Error("the database is down"));
+  const running = new Outcome(member({ autoOffsetReset: "latest" }).run({ transaction: producer, eachBatch }));
+  await fixture.advance(1000);
+  fixture.fill(0, 1);
+  await fixture.advance(1000);
+  expect([running.state, visible().offset]).toEqual(["rejected", 2]);
+});
+
+test("a record that is sent after its transaction has been committed ends the run", async () => {
+  const eachBatch = (batch: MessageBatch, context: TransactionContext): void => {
+    fixture.cluster.time.after(500, () => copy(batch, context));
+  };
+  const running = member().run({ transaction: producer, eachBatch });
+  await expect(fixture.until(running)).rejects.toThrow("after its handler had returned");
+});
+
+test("a record in the form of kafkajs is refused", async () => {
+  const eachBatch = (_: MessageBatch, { transaction }: TransactionContext): void =>
+    void transaction.send({ topic: "copies", messages: [{ value: "v" }] } as never);
+  await expect(fixture.until(member().run({ transaction: producer, eachBatch }))).rejects.toThrow('has "messages"');
+  expect(visible()).toEqual({ values: [], offset: undefined });
+});

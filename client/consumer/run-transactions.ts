@@ -2,19 +2,36 @@
 // offset after its message or batch. A message is done only when that transaction is committed.
 import { rareBranch } from "@blumfeld/core/base";
 import { clientError, KafkaError } from "../base/errors.ts";
+import type { ProducerRecord, RecordMetadata, TopicPartitionInput } from "../base/records.ts";
 import type { RunContext } from "../handlers/handler-run.ts";
+import type { Transaction } from "../producer/transaction.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
-import type { CommittedOffset, GroupMetadata } from "./group/group-offsets.ts";
+import type { AssignedPartition } from "./assigned-partition.ts";
+import type { GroupMetadata } from "./group/group-offsets.ts";
 import type { Message, MessageBatch } from "./message.ts";
+import type { ResolvedConsumerOptions } from "./options.ts";
+import type { PartitionSet } from "./partition-set.ts";
 import type { RunOptions, TransactionalRunOptions, TransactionContext } from "./run-options.ts";
 
 type Item = Message | MessageBatch;
 
+/** The context that `run` gives to a handler also tells where the message belongs, and whether a seek has made it void. */
+type Delivered = RunContext & { readonly partition: AssignedPartition; readonly isVoid: boolean };
+
+interface Call {
+  readonly context: Delivered;
+  /** "preparing" lasts until the program's handler has ended. */
+  state: "preparing" | "returned" | { readonly thrown: unknown };
+}
+
 export interface TransactionalRunHost {
-  readonly isReadCommitted: boolean;
-  /** The offset to commit when this item is done. */
-  offsetAfter(item: Item): CommittedOffset;
+  readonly consumerOptions: ResolvedConsumerOptions;
+  readonly partitions: PartitionSet;
   groupMetadata(): GroupMetadata;
+  /** Waits until the position is known. */
+  position(where: TopicPartitionInput, signal: AbortSignal): Promise<number>;
+  /** Ends the run with this error. */
+  fail(error: unknown): void;
 }
 
 /** The errors by which the group's coordinator says that the member is not, or not yet, in the current generation. */
@@ -31,7 +48,9 @@ const producerCodes: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the transaction has failed for a reason that has nothing to do with the message. */
-function isPassing(error: TransactionError): boolean {
+function isPassing(error: unknown): boolean {
+  if (!(error instanceof TransactionError)) return error instanceof KafkaError && error.retriable;
+  if (error.fate !== "abort") return false;
   const isRetriable = error.cause instanceof KafkaError && error.cause.retriable;
   return isRetriable || membershipCodes.has(error.code) || producerCodes.has(error.code);
 }
@@ -50,20 +69,52 @@ function checkOptions(options: TransactionalRunOptions, host: TransactionalRunHo
   if (orderBy !== "partition") refuse(`cannot have orderBy=${orderBy}: each transaction commits all earlier offsets`);
   if (retry !== undefined)
     refuse("cannot have the option retry; send a failed message on in the handler's transaction");
-  if (!host.isReadCommitted)
+  if (!host.consumerOptions.isReadCommitted)
     refuse('needs a consumer with isolationLevel: "read_committed", or it would process aborted records');
 }
 
-/** Returns the options of an ordinary run whose handler and `onError` do what the option `transaction` promises. */
-export function inTransactions(options: TransactionalRunOptions, host: TransactionalRunHost): RunOptions {
-  checkOptions(options, host);
-  const { signal, transaction: producer } = options;
-  const handler = (options.eachMessage ?? options.eachBatch) as (item: Item, context: TransactionContext) => unknown;
-  const ownOnError = options.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
+export class TransactionalRun {
+  /** The options of an ordinary run whose handler and `onError` do what the option `transaction` promises. */
+  readonly options: RunOptions;
+  readonly #given: TransactionalRunOptions;
+  readonly #host: TransactionalRunHost;
+  /** The current call. There is only one at a time, and `onError` belongs to it. */
+  #call: Call | null = null;
 
-  const handle = async (item: Item, context: RunContext): Promise<void> => {
-    await producer.transaction(async (transaction) => {
-      const offset = host.offsetAfter(item);
+  constructor(options: TransactionalRunOptions, host: TransactionalRunHost) {
+    checkOptions(options, host);
+    this.#given = options;
+    this.#host = host;
+    const handle = (item: Item, context: RunContext): Promise<void> => this.#handle(item, context as Delivered);
+    const onError = (error: unknown, item: Item, attempts: number) => this.#decide(error, item, attempts);
+    const handlers = options.eachMessage === undefined ? { eachBatch: handle } : { eachMessage: handle };
+    this.options = { ...handlers, onError, signal: options.signal } as RunOptions;
+  }
+
+  async #handle(item: Item, context: Delivered): Promise<void> {
+    const call: Call = { context, state: "preparing" };
+    this.#call = call;
+    await this.#storeStart(context.partition);
+    const committed: Promise<void> = this.#given.transaction.transaction(async (transaction) => {
+      const send = (record: ProducerRecord): Promise<RecordMetadata> => {
+        const sent = transaction.send(record);
+        if (call.state === "returned") void this.#failIfLeftOut(sent, committed);
+        return sent;
+      };
+      await this.#callHandler(call, item, {
+        send: send as Transaction["send"],
+        sendOffsets: (offsets, group, options) => transaction.sendOffsets(offsets, group, options),
+      });
+      await this.#sendOffset(transaction, item, context);
+    });
+    await committed;
+  }
+
+  async #callHandler(call: Call, item: Item, transaction: TransactionContext["transaction"]): Promise<void> {
+    const { context } = call;
+    const { eachBatch, eachMessage } = this.#given;
+    const handler = (eachMessage ?? eachBatch) as (item: Item, context: TransactionContext) => unknown;
+    try {
       await handler(item, {
         transaction,
         client: context.client,
@@ -71,19 +122,71 @@ export function inTransactions(options: TransactionalRunOptions, host: Transacti
           return context.signal;
         },
       });
-      // If the partition was lost, this member may have joined again and own it once more. The coordinator would then
-      // accept the offset, although another member has handled the message in between.
-      context.signal.throwIfAborted();
-      await transaction.sendOffsets([offset], host.groupMetadata());
-    });
-  };
-  const onError = (error: unknown, item: Item, attempts: number): unknown => {
-    if (!(error instanceof TransactionError)) return ownOnError?.(error, item, attempts);
-    if (error.fate !== "abort") return "stop";
-    if (!isPassing(error)) return ownOnError?.(error, item, attempts);
-    rareBranch("sim-client", "run repeats a transaction that the cluster has refused");
-    return "retry";
-  };
-  const handlers = options.eachMessage === undefined ? { eachBatch: handle } : { eachMessage: handle };
-  return { ...handlers, onError, signal } as RunOptions;
+      call.state = "returned";
+    } catch (error) {
+      call.state = { thrown: error };
+      throw error;
+    }
+  }
+
+  /**
+   * A group without a committed offset starts where `autoOffsetReset` says. If the first message fails, "latest" would lie
+   * behind it after a restart, so its own offset is committed first.
+   */
+  async #storeStart(partition: AssignedPartition): Promise<void> {
+    const { consumerOptions, groupMetadata, partitions } = this.#host;
+    if (partition.tracker.isStored || consumerOptions.autoOffsetReset === "earliest") return;
+    const offsets = partitions.offsetsOf([partition], ({ tracker }) => tracker.committable);
+    await this.#given.transaction.transaction((transaction) => transaction.sendOffsets(offsets, groupMetadata()));
+  }
+
+  /** Adds the offset after the item to the transaction or, if the program has called `seek` meanwhile, the new position. */
+  async #sendOffset(transaction: Transaction, item: Item, context: Delivered): Promise<void> {
+    const { groupMetadata, partitions, position } = this.#host;
+    const { partition, signal } = context;
+    if (context.isVoid && !signal.aborted) await position(partition, signal);
+    // If the partition was lost, this member may have joined again and own it once more. The coordinator would then
+    // accept the offset, although another member has handled the message in between.
+    signal.throwIfAborted();
+    const after = "recordCount" in item ? item.nextOffset : item.offset + 1;
+    const offset = context.isVoid ? partition.tracker.committable : after;
+    await transaction.sendOffsets(
+      partitions.offsetsOf([partition], () => offset),
+      groupMetadata(),
+    );
+  }
+
+  /** Ends the run if a record fails although its transaction is committed, because its message then counts as done. */
+  async #failIfLeftOut(sent: Promise<unknown>, committed: Promise<void>): Promise<void> {
+    const [record, commit] = await Promise.allSettled([sent, committed]);
+    if (record.status === "fulfilled" || commit.status === "rejected") return;
+    const message = "a record was sent after its handler had returned, and is missing from the committed transaction";
+    this.#host.fail(clientError("CLIENT_INVALID_ARGUMENT", `${message}; await the handler's work`, record.reason));
+  }
+
+  /** The program's `onError` is asked only about failures of its message, because it may answer "skip". */
+  async #decide(error: unknown, item: Item, attempts: number): Promise<unknown> {
+    const { context, state } = this.#call!;
+    const isOfTransaction = error instanceof TransactionError;
+    if (isOfTransaction && error.fate !== "abort") return "stop";
+    const isThrown = !isOfTransaction && typeof state === "object" && Object.is(state.thrown, error);
+    if (!isThrown && isPassing(error)) {
+      rareBranch("sim-client", "run repeats a transaction that the cluster has refused");
+      return "retry";
+    }
+    if (state === "preparing" || !(isThrown || isOfTransaction)) return "stop";
+    const onError = this.#given.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
+    const decision = await onError?.(error, item, attempts);
+    if (decision === "skip") await this.#commitSkipped(item, context);
+    return decision;
+  }
+
+  async #commitSkipped(item: Item, context: Delivered): Promise<void> {
+    try {
+      await this.#given.transaction.transaction((transaction) => this.#sendOffset(transaction, item, context));
+    } catch (error) {
+      // The next message's transaction then includes this offset, or the partition's next owner gets the message again.
+      if (!context.signal.aborted && !isPassing(error)) throw error;
+    }
+  }
 }

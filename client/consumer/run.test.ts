@@ -185,16 +185,20 @@ describe("seek", () => {
     expect([handler.offsets(), fixture.committed()]).toEqual([[...range(0, 5), ...range(offset, 10)], 10]);
   });
 
-  test("a handler from before it that still runs does not hold back later commits", async () => {
+  test.each([
+    ["forward gives up", 10, 10],
+    ["back keeps", 9, 1],
+    ["back to it gives up", 1, 10],
+  ])("%s an earlier message whose handler still runs", async (_, offset, committed) => {
     fixture.fill(0, 10);
     const handler = fixture.handler("0:1");
     await start({ eachMessage: handler.eachMessage, concurrency: 2, orderBy: "none" });
-    consumer.seek(orders0, 7);
+    consumer.seek(orders0, offset);
     await settle();
-    expect(fixture.committed()).toBe(10);
+    expect(fixture.committed()).toBe(committed);
     handler.finish("0:1");
     await settle();
-    expect(fixture.committed()).toBe(10);
+    expect([handler.offsets().slice(10), fixture.committed()]).toEqual([range(offset, 10), 10]);
   });
 
   test("a failed message from before it is not tried again", async () => {

@@ -64,6 +64,10 @@ class Job extends HandlerContext implements Delivery, RunningCall {
     this.#drop = drop;
   }
 
+  get hasBegun(): boolean {
+    return this.attempts > 0;
+  }
+
   get client(): ClientFacts {
     return this.partition.client;
   }
@@ -135,9 +139,14 @@ export class Runner extends HandlerRun<Job> {
 
   /** Call this when the program has resumed partitions. */
   onResume(): void {
-    const resumed = this.#paused.filter(({ partition }) => !partition.isPaused);
+    const resumed = this.#paused.filter(({ partition, state }) => !partition.isPaused && state === "waiting");
     this.#paused = this.#paused.filter(({ partition }) => partition.isPaused);
-    for (const job of resumed) if (job.state === "waiting") this.#delay(job, 0);
+    if (resumed.length === 0) return;
+    for (const job of resumed.flatMap((first) => this.#laneFrom(first))) this.#setDelayed(job, false);
+    // They go first. If a later message began before them, a stop during the next pause would have it handled twice.
+    this.#startable.unshift(...resumed);
+    // No handler is called inside the program's call of `resume`.
+    queueMicrotask(this.#start);
   }
 
   /** Call this when these partitions move to another member. Waits for running handlers (unless `isLost`) and drops waiting messages. */
@@ -161,12 +170,15 @@ export class Runner extends HandlerRun<Job> {
   /**
    * Drops the waiting messages that the partition's next reader can handle without repeating any. If the handler of a
    * later message has already begun, that message would be handled twice, so the messages before it stay. Those that wait
-   * for a delay go in any case, because the whole group would have to wait for them.
+   * for a delay or a retry go in any case, because the whole group would have to wait for them.
    */
   #dropUnneeded(partition: AssignedPartition): void {
     const jobs = [...jobsOf(partition)];
     const lastBegun = jobs.findLastIndex(({ isDone, state }) => isDone || state === "running");
-    const unneeded = jobs.filter((job, index) => index > lastBegun || job.isDelayed || this.failure !== null);
+    const isRetried = ({ hasBegun, state }: Job): boolean => hasBegun && state === "waiting";
+    const isHeldUp = (job: Job): boolean =>
+      job.state === "waiting" && (job.isDelayed || isRetried(this.#laneFrom(job)[0]!));
+    const unneeded = jobs.filter((job, index) => index > lastBegun || isHeldUp(job) || this.failure !== null);
     for (const job of unneeded.reverse()) this.#drop(job);
   }
 

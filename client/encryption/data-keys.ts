@@ -1,9 +1,11 @@
 // A data key encrypts the values of records; a key of the key provider encrypts ("wraps") the data key. This module keeps the data keys of one program: one per
 // topic for writing, which is replaced after a time, and those of the records that the program has read. Calls the key provider once per data key, not per
 // record.
+
 import type { Clock, Random } from "@blumfeld/core/base";
 import { keyBytes, nonceBytes, seal } from "@blumfeld/host/security";
 import { clientError, KafkaError } from "../base/errors.ts";
+import { thrownMessage } from "../base/thrown.ts";
 import type { KeyProvider } from "./key-provider.ts";
 
 /** How many unwrapped data keys are kept for reading. Beyond this, the one that was not used for the longest time is dropped. */
@@ -129,7 +131,7 @@ export class DataKeys {
       return await ask();
     } catch (error) {
       if (error instanceof KafkaError) throw error;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = thrownMessage(error);
       throw clientError("CLIENT_SERDE_FAILED", `the key provider failed: ${reason}`, error);
     }
   }

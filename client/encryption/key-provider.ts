@@ -1,8 +1,10 @@
 // The keys that wrap data keys: from a file, an environment variable, or a key management service behind the same interface. Only with a service do the keys
 // stay outside this process. The other two are for development, or for files that are protected in another way.
+
 import { systemRandom } from "@blumfeld/host/process";
 import { keyBytes, nonceBytes, open, readSecretFile, seal } from "@blumfeld/host/security";
 import { clientError } from "../base/errors.ts";
+import { thrownMessage } from "../base/thrown.ts";
 
 /** Encrypts ("wraps") and decrypts ("unwraps") data keys. Key ids are written into record headers, so they must not be secret. */
 export interface KeyProvider {
@@ -59,7 +61,7 @@ class LocalKeys implements KeyProvider {
     try {
       text = this.#read();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = thrownMessage(error);
       throw clientError("CLIENT_KEY_UNAVAILABLE", `${this.#where} cannot be read: ${reason}`, error);
     }
     const keys = new Map<string, Buffer>();

@@ -9,7 +9,9 @@
 //     onRevoked: () => finishPages(),
 //   });
 
+import { callObserver } from "../base/callbacks.ts";
 import { clientError } from "../base/errors.ts";
+import { thrownText } from "../base/thrown.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import type { GroupMetadata } from "../consumer/group/group-offsets.ts";
 import {
@@ -173,10 +175,10 @@ export class ClassicGroupMember implements AsyncDisposable {
     if (this.#failure !== null || this.#closing !== null) return;
     this.#failure = { error };
     const { groupId } = this.#session.metadata;
-    this.#cluster.context.logger.error({ groupId, error: String(error) }, "the member is no longer in the group");
+    this.#cluster.context.logger.error({ groupId, error: thrownText(error) }, "the member is no longer in the group");
     await this.#leave("the member failed");
     this.#cluster.close();
-    if (this.#isStarted) this.#listener!.onError?.(error);
+    if (this.#isStarted) callObserver("onError", this.#cluster.context.logger, () => this.#listener!.onError?.(error));
   }
 
   #endWork(reason: string): void {

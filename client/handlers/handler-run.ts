@@ -1,10 +1,12 @@
 // What `run` of a consumer and `run` of a share consumer have in common: they limit the number of concurrent handlers,
 // end at a signal or a failure, and then wait for running handlers. The subclasses decide which messages are handled, in
 // which order, and what the broker is told.
+
 import { backoffMs, type Logger, type TimerHandle } from "@blumfeld/core/base";
 import { CallbackScope } from "../base/callbacks.ts";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { clientError } from "../base/errors.ts";
+import { thrownText } from "../base/thrown.ts";
 
 /** What a handler gets with its message. */
 export interface RunContext {
@@ -180,7 +182,7 @@ export abstract class HandlerRun<Call extends RunningCall> {
   );
 
   /** Ends the run. `run` rejects with the first failure. */
-  protected fail(error: unknown): void {
+  fail(error: unknown): void {
     this.failure ??= { error };
     for (const call of [...this.running]) call.abort(error);
     this.stop();
@@ -199,6 +201,14 @@ export abstract class HandlerRun<Call extends RunningCall> {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const resolve of waiters) resolve();
+  }
+}
+
+/** Refuses options that are not functions. Otherwise the mistake would count as the failure of each message. */
+export function checkHandlers(handlers: Readonly<Record<string, unknown>>): void {
+  for (const [name, handler] of Object.entries(handlers)) {
+    if (handler == null || typeof handler === "function") continue;
+    throw clientError("CLIENT_INVALID_OPTION", `${name}=${thrownText(handler)} is not a function`);
   }
 }
 

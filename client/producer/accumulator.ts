@@ -3,11 +3,14 @@
 // If the records of a `send` call cannot be put into a batch yet, the call waits. Calls that need a topic's metadata wait in a queue of that topic. Calls that
 // need buffer space wait in one queue for all topics. While a record of a topic waits, later records of that topic wait behind it. So a later record never
 // overtakes an earlier one of its partition.
+
 import { RecordBatchBuilder, recordBytesMax, recordInputBytes } from "@blumfeld/core/model";
+import { synchronous } from "../base/callbacks.ts";
 import { packingError } from "../base/compression.ts";
 import { produceChannel } from "../base/diagnostics.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { headerInputs, isBytes, type ProducerRecord } from "../base/records.ts";
+import { thrownText } from "../base/thrown.ts";
 import type { ClientContext } from "../connection/context.ts";
 import { type Metadata, missingTopic, type TopicInfo } from "../connection/metadata.ts";
 import { ProducerBatch } from "./batch.ts";
@@ -16,7 +19,7 @@ import { type BatchOutcome, Failed, type SendCall } from "./calls.ts";
 import type { ResolvedProducerOptions } from "./options.ts";
 import { PartitionQueue } from "./partition-queue.ts";
 import { hasKey, type PartitionLoad, partitionOf, StickyPartition } from "./partitioner.ts";
-import { badPartition, badTimestamp, malformed, tooLarge, topicless } from "./record-errors.ts";
+import { badPartition, badTimestamp, malformed, tooLarge, topicless, withMessages } from "./record-errors.ts";
 import { appendSeries, continuesSeries } from "./series.ts";
 import { type AddRecords, type Waiting, WaitingCalls } from "./waiting-calls.ts";
 
@@ -292,6 +295,10 @@ export class Accumulator {
       call.failRecord(index, malformed(topic.name, !isBytes(key) ? "key" : !isBytes(value) ? "value" : "headers"));
       return 1;
     }
+    if (record.value === undefined && "messages" in record) {
+      call.failRecord(index, withMessages(topic.name));
+      return 1;
+    }
     // Measuring a string reads all of it, so it is done only once.
     const keyBytes = recordInputBytes(key);
     const valueBytes = recordInputBytes(value);
@@ -306,7 +313,7 @@ export class Accumulator {
     try {
       partition = this.#partitionOf(topic, record);
     } catch (error) {
-      const message = `the partitioner failed for a record of topic ${topic.name}: ${String(error)}`;
+      const message = `the partitioner failed for a record of topic ${topic.name}: ${thrownText(error)}`;
       call.failRecord(index, clientError("CLIENT_INVALID_ARGUMENT", message, error));
       return 1;
     }
@@ -430,7 +437,7 @@ export class Accumulator {
     }
     const { partitioner } = this.#options;
     if (typeof partitioner === "function") {
-      const chosen = partitioner(record, count);
+      const chosen = synchronous("the partitioner", partitioner(record, count));
       if (chosen !== null) return Number.isInteger(chosen) && chosen >= 0 && chosen < count ? chosen : null;
     } else if (partitioner === "round-robin") return topic.roundRobin++ % count;
     if (hasKey(record.key)) return partitionOf(record.key, count);
@@ -485,7 +492,7 @@ export class Accumulator {
     try {
       topic.info = await this.#metadata.waitForTopic(topic.name, deadlineMs, this.#abort.signal);
     } catch (error) {
-      const refusal = error instanceof KafkaError ? error : clientError("CLIENT_TIMEOUT", String(error), error);
+      const refusal = error instanceof KafkaError ? error : clientError("CLIENT_TIMEOUT", thrownText(error), error);
       for (const entry of topic.waiting.splice(0)) this.#calls.refuse(entry, refusal);
     }
     topic.isLoading = false;

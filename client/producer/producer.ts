@@ -235,6 +235,9 @@ export class Producer implements AsyncDisposable {
         error instanceof KafkaError && !(error instanceof TransactionError && error.fate === "unknown");
       const failure = isOfRecord ? (transactions.failure ?? error) : error;
       if (tx.isOpen) await tx.abort();
+      // `close` has ended the transaction, which is why a call of `work` found none.
+      if (this.#closing !== null && failure instanceof KafkaError && failure.code === "INVALID_TXN_STATE")
+        throw closedError();
       throw failure;
     }
   }

@@ -17,6 +17,15 @@ export function malformed(topic: string, part: "key" | "value" | "headers"): Kaf
   return clientError("CLIENT_INVALID_ARGUMENT", `the ${part} of a record for topic ${topic}: not ${wanted}`);
 }
 
+/** A call in the form of kafkajs would otherwise write one record without a key and a value. */
+export function withMessages(topic: string): KafkaError {
+  const wanted = "send({ topic, key, value }), or a list of such records";
+  return clientError(
+    "CLIENT_INVALID_ARGUMENT",
+    `a record for topic ${topic} has "messages" and no value; call ${wanted}`,
+  );
+}
+
 export function tooLarge(topic: string, bytes: number, options: ResolvedProducerOptions): KafkaError {
   const { requestBytesMax, bufferBytes } = options;
   const [name, bound] = bytes > requestBytesMax ? ["requestBytesMax", requestBytesMax] : ["bufferBytes", bufferBytes];

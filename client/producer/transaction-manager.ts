@@ -15,6 +15,7 @@
 import { clientBackoffMs } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError, KafkaError } from "../base/errors.ts";
+import { thrownText } from "../base/thrown.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
 import { memberLinks } from "../consumer/group/member-link.ts";
@@ -565,5 +566,5 @@ const hintOf: Readonly<Record<Exclude<State, "ready" | "fatal">, string>> = {
 };
 
 function asKafkaError(error: unknown): KafkaError {
-  return error instanceof KafkaError ? error : clientError("CLIENT_INVALID_ARGUMENT", String(error), error);
+  return error instanceof KafkaError ? error : clientError("CLIENT_INVALID_ARGUMENT", thrownText(error), error);
 }

@@ -1,7 +1,9 @@
 // Turns the keys and values of typed topics into bytes, in the order of the calls. While a serde fetches something it needs, such as a schema, every later
 // call waits, so that a later record never overtakes an earlier one.
+import { synchronous } from "../base/callbacks.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { type Bytes, joinHeaders, type ProducerRecord } from "../base/records.ts";
+import { thrownMessage, thrownText } from "../base/thrown.ts";
 import type { Serde, SerdeContext } from "../serde/serde.ts";
 import type { Topic } from "../serde/topic.ts";
 import type { SendCall } from "./calls.ts";
@@ -52,9 +54,9 @@ function encode(serde: Serde<unknown>, value: unknown, context: SerdeContext): B
   if (value === null && serde.isNullable === true) return null;
   try {
     if (value == null) throw new TypeError(`${value}; to write tombstones, wrap the topic's serde in nullable(…)`);
-    return serde.serialize(value, context);
+    return synchronous("serialize", serde.serialize(value, context));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = thrownMessage(error);
     const what = `the ${context.part} of a record for topic ${context.topic} is not a valid ${serde.name}`;
     throw clientError("CLIENT_INVALID_ARGUMENT", `${what}: ${reason}`, error);
   }
@@ -68,7 +70,7 @@ function encodeAll(records: readonly AnyRecord[]): ProducerRecord[] {
       return encodeTyped(record);
     } catch (error) {
       const refusal =
-        error instanceof KafkaError ? error : clientError("CLIENT_INVALID_ARGUMENT", String(error), error);
+        error instanceof KafkaError ? error : clientError("CLIENT_INVALID_ARGUMENT", thrownText(error), error);
       return refusal as unknown as ProducerRecord;
     }
   });
@@ -130,7 +132,7 @@ export class TypedSends {
       await this.#host.bounded(prepared);
       problem = this.#host.problem(call);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = thrownMessage(error);
       problem = error instanceof KafkaError ? error : clientError("CLIENT_SERDE_FAILED", reason, error);
     }
     if (problem === null) this.#host.add(encodeAll(records), call);

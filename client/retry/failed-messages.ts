@@ -87,7 +87,7 @@ export class FailedMessages {
     const before = this.#failureOf(message);
     const from = before ?? message;
     const attempts = (before?.attempts ?? 0) + attemptsHere;
-    if (attempts < retry.attempts && retry.isRetriable(error)) {
+    if (attempts < retry.attempts && (await retry.isRetriable(error))) {
       const delayMs = delayAfter(retry, attempts);
       if (!retry.hasTopics) return { retryAfterMs: delayMs };
       const names = this.#retryTopicsOf(from.topic);
@@ -95,7 +95,8 @@ export class FailedMessages {
       await this.#send(name, message, { from, attempts, error, dueMs: this.#wallMs() + delayMs });
       return "done";
     }
-    if (retry.deadLetter === null) return "exhausted";
+    // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
+    if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
     await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null });
     return "done";
   }

@@ -2,6 +2,7 @@
 // use the same names, so one tool can read both.
 
 import type { Bytes } from "../base/records.ts";
+import { thrownMessage, thrownText } from "../base/thrown.ts";
 import type { Message } from "../consumer/message.ts";
 
 const prefix = "__dlq.errors.";
@@ -74,10 +75,10 @@ export function failureHeaders(message: Message, failure: Failure): (readonly [s
     [names.offset, String(from.offset)],
     [names.group, groupId],
     [names.attempts, String(attempts)],
-    [names.message, cut(isError ? error.message : String(error))],
-    [names.className, isError ? error.name : typeof error],
+    [names.message, cut(thrownMessage(error))],
+    [names.className, isError ? thrownText(error.name) : typeof error],
   ];
-  if (isError && error.stack !== undefined) headers.push([names.stack, cut(error.stack)]);
+  if (isError && typeof error.stack === "string") headers.push([names.stack, cut(error.stack)]);
   if (dueMs !== null) headers.push([names.dueMs, String(dueMs)]);
   return headers;
 }

@@ -21,7 +21,7 @@ export interface ShareRetryOptions {
    */
   readonly deadLetter?: string;
   /** Whether retrying may help. False: the message goes to the dead-letter topic at once. Default: always true. */
-  readonly isRetriable?: (error: unknown) => boolean;
+  readonly isRetriable?: (error: unknown) => boolean | Promise<boolean>;
 }
 
 /** How often and when a failed message is retried, and where it goes after the last attempt. */
@@ -38,7 +38,7 @@ export interface ResolvedRetry {
   readonly attempts: number;
   readonly delays: readonly number[];
   readonly deadLetter: string | null;
-  readonly isRetriable: (error: unknown) => boolean;
+  readonly isRetriable: (error: unknown) => boolean | Promise<boolean>;
   readonly hasTopics: boolean;
 }
 

@@ -27,6 +27,7 @@ import { ClusterClient } from "../connection/cluster-client.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { pollIntervalMsDefault } from "../consumer/group/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
+import { checkHandlers } from "../handlers/handler-run.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { resolveRetry } from "../retry/options.ts";
 import { acquiredOffsets, deliveryCountOf } from "./acquired-records.ts";
@@ -156,6 +157,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   async run(options: ShareRunOptions): Promise<void> {
     this.#checkOpen();
     if (this.#runner !== null) throw clientError("CLIENT_INVALID_ARGUMENT", "the consumer is already running");
+    checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const { clock, deadlines, logger } = this.#cluster.context;
     const retry = options.retry === undefined ? null : resolveRetry(options.retry);

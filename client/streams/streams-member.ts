@@ -5,10 +5,13 @@
 //   await member.start({ onTasks: async ({ active, standby }) => { … close removed tasks, open new ones … } });
 //
 // Heartbeats run in the background. A new assignment takes effect when `onTasks` resolves: only then may other members get the tasks that this one gave up.
+
 import { clientBackoffMs, randomUuid, type TimerHandle, within } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { callObserver } from "../base/callbacks.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
+import { thrownText } from "../base/thrown.ts";
 import { ClusterClient } from "../connection/cluster-client.ts";
 import {
   type CommittedOffset,
@@ -361,9 +364,9 @@ export class StreamsMember implements AsyncDisposable {
     this.#lease.end();
     this.#timer?.cancel();
     this.#cluster.context.logger.error(
-      { groupId: this.#options.groupId, error: String(error) },
+      { groupId: this.#options.groupId, error: thrownText(error) },
       "the member is no longer in the streams group",
     );
-    this.#listener!.onError?.(error);
+    callObserver("onError", this.#cluster.context.logger, () => this.#listener!.onError?.(error));
   }
 }

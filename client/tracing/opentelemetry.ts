@@ -13,6 +13,7 @@ import { version } from "@blumfeld/core/base";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { KafkaError } from "../base/errors.ts";
 import { type Bytes, joinHeaders, type ProducerRecord, type TopicPartitionInput } from "../base/records.ts";
+import { thrownText } from "../base/thrown.ts";
 import type { Message, MessageBatch } from "../consumer/message.ts";
 import type { ProducerInterceptor } from "../producer/interceptors.ts";
 
@@ -96,7 +97,7 @@ const getter = {
 };
 
 function fail(span: Span, error: unknown): void {
-  const cause = error instanceof Error ? error : new Error(String(error));
+  const cause = error instanceof Error ? error : new Error(thrownText(error));
   span.setAttribute("error.type", error instanceof KafkaError ? error.code : cause.name);
   span.recordException(cause);
   span.setStatus({ code: statusError, message: cause.message });

@@ -5,11 +5,13 @@
 //
 // If onAssigned fails, its partitions are not read, and it is called again. If onRevoked fails, nothing is committed,
 // because the program may not have saved its results. The program's next read throws either error.
+
 import { rareBranch } from "@blumfeld/core/base";
 import { CallbackScope, callObserver } from "../../base/callbacks.ts";
 import { rebalanceChannel } from "../../base/diagnostics.ts";
 import { clientError } from "../../base/errors.ts";
 import type { TopicPartitionInput } from "../../base/records.ts";
+import { thrownText } from "../../base/thrown.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
@@ -186,7 +188,7 @@ export class Rebalancer {
       await cluster.context.deadlines.within(call(), listenerMsMax, late);
       return null;
     } catch (error) {
-      cluster.context.logger.warn({ error: String(error) }, `${name} threw`);
+      cluster.context.logger.warn({ error: thrownText(error) }, `${name} threw`);
       return { error: error ?? new Error(`${name} threw ${error}`) };
     } finally {
       this.#isListenerRunning = false;

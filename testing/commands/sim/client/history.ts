@@ -66,8 +66,11 @@ export class History {
     for (const value of this.#processedValues) check(values.has(value), `the aborted record "${value}" was handed out`);
     this.#judgeCommits(records);
     this.#judgeOrder(records);
+    const { habits, isOrderly, isTransactional, way } = this.#plan;
+    // A paused message that waits for its key is given up at a stop, although a later one with another key may be done.
+    const mayLeaveGaps = way === "run by key" && habits.has("pauses");
     // A loop that is left has not finished its message in hand, so only `run` can promise this.
-    if (this.#plan.isOrderly && this.#plan.way.startsWith("run") && !this.#plan.isTransactional)
+    if (isOrderly && way.startsWith("run") && !isTransactional && !mayLeaveGaps)
       for (const [name, { count }] of this.#processed) check(count === 1, `${name} was processed ${count} times`);
   }
 

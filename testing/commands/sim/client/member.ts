@@ -33,6 +33,7 @@ export class Member {
   readonly #stop = new AbortController();
   /** The partitions between their onAssigned and their onRevoked or onLost. */
   readonly #owned = new Set<number>();
+  readonly #soughtPartitions = new Set<number>();
   #isStopped = false;
 
   constructor(parts: MemberParts, options: SimClientOptions, process: ClientProcess) {
@@ -121,7 +122,7 @@ export class Member {
   }
 
   /** The program's work on one message. Returns false if it has given up because of its signal. */
-  async process(message: Message, context?: RunContext, transaction?: Transaction): Promise<boolean> {
+  async process(message: Message, context?: RunContext, transaction?: Pick<Transaction, "send">): Promise<boolean> {
     const { clients, history } = this.parts;
     if (this.shows("stalls", 0.01)) {
       this.#note("stalls");
@@ -142,9 +143,11 @@ export class Member {
     if (this.shows("re-enters", 0.01) && this.parts.plan.way.startsWith("run")) await this.#closeFromCallback();
     if (!this.#isAssigned(where)) return;
     if (this.shows("seeks", 0.03)) {
-      // A seek forward would skip messages, and handlers of earlier ones may still be running.
-      this.#note(`seeks to the beginning of ${where.partition}`);
-      consumer.seek(where, 0);
+      // A seek forward would skip messages. After an earlier seek, even this message's offset may lie ahead.
+      const offset = this.#soughtPartitions.has(where.partition) ? 0 : message.offset;
+      this.#soughtPartitions.add(where.partition);
+      this.#note(`seeks back to ${where.partition}@${offset}`);
+      consumer.seek(where, offset);
     } else if (this.shows("pauses", 0.05)) {
       consumer.pause([where]);
       void this.sleep(400).then(() => this.#isAssigned(where) && consumer.resume([where]));

@@ -15,7 +15,7 @@ async function processAll(
   member: Member,
   messages: readonly Message[],
   context?: RunContext,
-  transaction?: Transaction,
+  transaction?: Pick<Transaction, "send">,
 ): Promise<boolean> {
   if (messages.length === 0) return true;
   for (const message of messages) if (!(await member.process(message, context, transaction))) return false;
