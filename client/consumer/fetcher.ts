@@ -62,7 +62,7 @@ export class Fetcher {
     this.#options = options;
     this.#onData = onData;
     this.#positions = new PositionCheck(cluster, {
-      resetTarget: () => this.resetTarget(),
+      resetTarget: (topic) => this.resetTarget(topic),
       freed: (bytes) => this.freed(bytes),
       fail: (error) => this.#fail(error),
     });
@@ -164,7 +164,7 @@ export class Fetcher {
     if (!wasRead) return false;
     const message = `the topic of ${key} was deleted and created again`;
     this.#cluster.context.logger.warn({ topic, partition: partition.partition, offset: partition.position }, message);
-    if (this.#options.autoOffsetReset === "none") {
+    if (this.resetTarget(topic) === null) {
       this.freed(partition.seek(-1));
       this.#fail(clientError("CLIENT_NO_POSITION", `${message}, and autoOffsetReset is none`));
     } else this.freed(partition.requireReset("earliest"));
@@ -420,7 +420,7 @@ export class Fetcher {
       partition.notBeforeMs = 0;
       return;
     }
-    const target = this.resetTarget();
+    const target = this.resetTarget(partition.topic);
     if (target === null) return this.#fail(error);
     this.#cluster.context.logger.info(
       { topic: partition.topic, partition: partition.partition, offset: partition.fetchOffset },
@@ -430,8 +430,8 @@ export class Fetcher {
   }
 
   /** Where reading starts according to `autoOffsetReset`. Null for "none": the program has to decide. */
-  resetTarget(): ResetTarget | null {
-    const { autoOffsetReset } = this.#options;
+  resetTarget(topic: string): ResetTarget | null {
+    const autoOffsetReset = this.#options.autoOffsetResetByTopic.get(topic) ?? this.#options.autoOffsetReset;
     if (autoOffsetReset === "none") return null;
     if (typeof autoOffsetReset === "string") return autoOffsetReset;
     if ("timestamp" in autoOffsetReset) return { timestamp: autoOffsetReset.timestamp };

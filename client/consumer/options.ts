@@ -22,6 +22,8 @@ export type AutoOffsetReset =
 export interface ConsumerOptions extends ClientOptions, GroupOptions {
   /** Where to start without a committed offset. Default "latest". */
   readonly autoOffsetReset?: AutoOffsetReset;
+  /** Replaces `autoOffsetReset` for the topics with these names. */
+  readonly autoOffsetResetByTopic?: Readonly<Record<string, "earliest" | "latest">>;
   /** Whether to read messages of open and aborted transactions. Default "read_uncommitted", which reads them. */
   readonly isolationLevel?: IsolationLevel;
   /** The broker answers a fetch when it has this many bytes, or after fetchWaitMsMax. Default 1. */
@@ -55,6 +57,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
 
 const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof ClientOptions>, true>> = {
   autoOffsetReset: true,
+  autoOffsetResetByTopic: true,
   isolationLevel: true,
   fetchBytesMin: true,
   fetchWaitMsMax: true,
@@ -82,6 +85,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
 
 export interface ResolvedConsumerOptions {
   readonly autoOffsetReset: AutoOffsetReset;
+  readonly autoOffsetResetByTopic: ReadonlyMap<string, "earliest" | "latest">;
   readonly isReadCommitted: boolean;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
@@ -99,6 +103,14 @@ export interface ResolvedConsumerOptions {
 
 const int32Max = 0x7fff_ffff;
 const mebibyte = 1024 * 1024;
+
+function resolveResetsByTopic(options: ConsumerOptions): ResolvedConsumerOptions["autoOffsetResetByTopic"] {
+  const resets = new Map(Object.entries(options.autoOffsetResetByTopic ?? {}));
+  for (const [topic, reset] of resets)
+    if (reset !== "earliest" && reset !== "latest")
+      throw clientError("CLIENT_INVALID_OPTION", `autoOffsetResetByTopic.${topic}=${reset} is not earliest or latest`);
+  return resets;
+}
 
 export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsumerOptions {
   checkOptionNames(options, consumerOptionNames);
@@ -124,6 +136,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   const fetchBytesMax = checkedNumber("fetchBytesMax", options.fetchBytesMax, 50 * mebibyte, 1, int32Max);
   return {
     autoOffsetReset,
+    autoOffsetResetByTopic: resolveResetsByTopic(options),
     isReadCommitted: isolation === "read_committed",
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),

@@ -227,7 +227,7 @@ export class PartitionSet {
 
   startByPolicy(partition: AssignedPartition): void {
     partition.isStarting = false;
-    const target = this.fetcher.resetTarget();
+    const target = this.fetcher.resetTarget(partition.topic);
     // `target` is null if `autoOffsetReset` is "none". The program then has to call `seek`; otherwise its next read throws an error.
     if (target !== null) partition.requireReset(target);
   }

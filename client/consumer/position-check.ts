@@ -16,7 +16,7 @@ export interface PositionCheckContext {
    * Returns where to continue if the leader's log no longer has the records that were read, and the leader cannot tell where its log begins to differ. Null:
    * the program has to decide, so it gets an error.
    */
-  resetTarget(): ResetTarget | null;
+  resetTarget(topic: string): ResetTarget | null;
   /** Called with the number of buffered bytes that were dropped. */
   freed(bytes: number): void;
   fail(error: KafkaError): void;
@@ -146,7 +146,7 @@ export class PositionCheck {
     const sameUntil = isKnown ? epochs.sameUntil(fetchOffset, end.leaderEpoch, endOffset) : -1;
     partition.leaderEpochChecked = leaderEpoch;
     if (sameUntil >= fetchOffset) return [];
-    const target = this.#host.resetTarget();
+    const target = this.#host.resetTarget(topic);
     if (sameUntil < position) {
       if (target === null) return [this.#refuse(partition, isKnown ? sameUntil : null, end.leaderEpoch)];
       this.#cluster.context.logger.warn(

@@ -18,6 +18,11 @@ export interface ProducerOptions extends ClientOptions {
   /** If true, retries neither duplicate nor reorder records. Default true, unless acks is 0 or 1. */
   readonly idempotent?: boolean;
   /**
+   * If true, a producer to which the cluster refuses a producer id continues without idempotence, and logs that. It
+   * then has one request in flight to each broker, so that retries keep the order. Default false: its sends reject.
+   */
+  readonly idempotenceOptional?: boolean;
+  /**
    * The size at which a batch is closed. Default 16,384. If you leave this out, a batch that queues behind others may grow to sixteen times that size: under
    * load, a few large batches cost a third as much as many small ones.
    */
@@ -67,6 +72,7 @@ export interface ProducerOptions extends ClientOptions {
 const producerOptionNames: Readonly<Record<Exclude<keyof ProducerOptions, keyof ClientOptions>, true>> = {
   acks: true,
   idempotent: true,
+  idempotenceOptional: true,
   batchBytes: true,
   lingerMs: true,
   bufferBytes: true,
@@ -92,6 +98,7 @@ const producerOptionNames: Readonly<Record<Exclude<keyof ProducerOptions, keyof 
 export interface ResolvedProducerOptions {
   readonly acks: number;
   readonly idempotent: boolean;
+  readonly idempotenceOptional: boolean;
   readonly batchBytes: number;
   /**
    * The size at which a batch is closed if another batch of its partition is still waiting to be sent. It may be larger than `batchBytes`, because a few large
@@ -203,6 +210,7 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
   return {
     acks,
     idempotent,
+    idempotenceOptional: options.idempotenceOptional ?? false,
     batchBytes: Math.min(
       checkedNumber("batchBytes", options.batchBytes, batchBytesDefault, 0, int32Max),
       requestBytesMax,

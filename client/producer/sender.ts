@@ -49,7 +49,8 @@ export class Sender implements AccumulatorListener {
   readonly #leaderless = new Set<PartitionQueue>();
   /** Partitions whose open batch still waits for more records, with the time at which this wait (`lingerMs`) ends. The earliest time comes first. */
   readonly #lingering = new Map<PartitionQueue, number>();
-  readonly #identity: IdentityKeeper | null;
+  #identity: IdentityKeeper | null;
+  #inFlightRequestsMax: number;
   /** The transactions of a producer with a transactional id. They also hold its producer id and epoch. Null without a transactional id. */
   readonly transactions: TransactionManager | null;
   readonly #stopListening: () => void;
@@ -61,6 +62,7 @@ export class Sender implements AccumulatorListener {
   constructor(cluster: ClusterClient, options: ResolvedProducerOptions) {
     this.#cluster = cluster;
     this.#options = options;
+    this.#inFlightRequestsMax = options.inFlightRequestsMax;
     this.accumulator = new Accumulator(cluster.context, options, cluster.metadata, this);
     const { transaction } = options;
     this.transactions = transaction === null ? null : new TransactionManager(cluster, transaction, this);
@@ -69,7 +71,7 @@ export class Sender implements AccumulatorListener {
         ? new IdentityKeeper(
             cluster,
             () => this.#schedule(),
-            (error) => this.#failEverything(error),
+            (error) => this.#onIdentityRefused(error),
           )
         : null;
     this.#stopListening = cluster.metadata.onUpdate(() => this.#onMetadata());
@@ -255,13 +257,26 @@ export class Sender implements AccumulatorListener {
     }
   }
 
+  #onIdentityRefused(error: KafkaError): void {
+    if (!this.#options.idempotenceOptional || this.#closed) {
+      this.#failEverything(error);
+      return;
+    }
+    const message =
+      "the producer got no producer id and continues without idempotence, so a retry may duplicate records";
+    this.#cluster.context.logger.warn({ error: error.message }, message);
+    this.#identity = null;
+    this.#inFlightRequestsMax = 1;
+    this.#schedule();
+  }
+
   #drain(node: Node): void {
     const connection = this.#cluster.readyConnection(node.nodeId);
     if (connection === null) return this.#connect(node);
     const keeper = this.transactions ?? this.#identity;
     const identity = keeper?.identity ?? null;
     if (keeper !== null && identity === null) return;
-    while (node.inFlight < this.#options.inFlightRequestsMax && node.ready.size > 0) {
+    while (node.inFlight < this.#inFlightRequestsMax && node.ready.size > 0) {
       const shipments = this.#gather(node, identity);
       if (shipments.length === 0) return;
       this.#ship(node, connection, shipments);

@@ -4,6 +4,7 @@ export * from "./binary-heap.ts";
 export * from "./brand.ts";
 export * from "./byte-cursor.ts";
 export * from "./bytes.ts";
+export { CallbackScope } from "./callback-scope.ts";
 export * from "./group-by.ts";
 export { ownFile, requireInstalled } from "./installed.ts";
 export * from "./ip-address.ts";
