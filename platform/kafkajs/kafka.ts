@@ -6,6 +6,7 @@ import { createLogger } from "./base/logger.ts";
 import { resolveRetry } from "./base/retry.ts";
 import { createConsumer } from "./consumer/consumer.ts";
 import { consumerEvents } from "./consumer/events.ts";
+import { LocalMembers } from "./consumer/local-members.ts";
 import { createProducer, producerEvents } from "./producer/producer.ts";
 import type { Admin } from "./types/admin.ts";
 import type { AdminConfig, ConsumerConfig, KafkaConfig, ProducerConfig, RetryOptions } from "./types/config.ts";
@@ -19,6 +20,7 @@ const namespaces = { admin: "Admin", producer: "Producer", consumer: "Consumer" 
 export class Kafka {
   readonly #config: KafkaConfig;
   readonly #logger: Logger;
+  readonly #members = new LocalMembers();
 
   constructor(config: KafkaConfig) {
     this.#config = config;
@@ -26,12 +28,12 @@ export class Kafka {
   }
 
   producer(config: ProducerConfig = {}): Producer {
-    const retry = config.idempotent === true ? { retries: Number.MAX_SAFE_INTEGER, ...config.retry } : config.retry;
-    return createProducer(this.#parts("producer", retry, config.metadataMaxAge), config);
+    const retry = config.idempotent ? { retries: Number.MAX_SAFE_INTEGER, ...config.retry } : config.retry;
+    return createProducer(this.#parts("producer", retry, config.metadataMaxAge), config, this.#members);
   }
 
   consumer(config: ConsumerConfig): Consumer {
-    return createConsumer(this.#parts("consumer", config.retry, config.metadataMaxAge), config);
+    return createConsumer(this.#parts("consumer", config.retry, config.metadataMaxAge), config, this.#members);
   }
 
   admin(config: AdminConfig = {}): Admin {

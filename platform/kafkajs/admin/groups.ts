@@ -114,7 +114,8 @@ export async function setOffsets(
     throw new KafkaJSNonRetriableError(`Stop the members of group ${groupId} first: its state is ${group!.state}`);
   const isEdge = partitions.some(({ offset }) => Number(offset) < 0);
   const known = isEdge ? await topicOffsets(connection, topic) : [];
-  const offsets = partitions.map(({ offset, partition }) => {
+  const offsets = partitions.map(({ offset, partition: given }) => {
+    const partition = Number(given);
     const place = known.find((one) => one.partition === partition);
     const wanted = Number(offset) === -2 ? place?.low : Number(offset) === -1 ? place?.high : offset;
     if (wanted === undefined || !Number.isSafeInteger(Number(wanted)))

@@ -10,6 +10,7 @@ import {
   type KafkaJSError,
   KafkaJSNonRetriableError,
 } from "../base/errors.ts";
+import { integerOf, numberOf } from "../base/numbers.ts";
 import type { Admin, ITopicConfig } from "../types/admin.ts";
 import type { SeekEntry } from "../types/metadata.ts";
 import { checkList, checkText, checkTopic, checkTopicList } from "./checks.ts";
@@ -22,7 +23,10 @@ export async function createTopics(
 ): Promise<boolean> {
   checkTopicList(topics, "topics");
   const results = await connection.call((admin) =>
-    admin.createTopics(topics.map(newTopicOf), { validateOnly, timeoutMs: timeout }),
+    admin.createTopics(topics.map(newTopicOf), {
+      validateOnly: Boolean(validateOnly),
+      timeoutMs: integerOf("timeout", timeout),
+    }),
   );
   const failed = results.flatMap(({ error, name }) =>
     error === null ? [] : [new KafkaJSCreateTopicError(singleError(error), name)],
@@ -33,7 +37,7 @@ export async function createTopics(
   }
   if (waitForLeaders && !validateOnly) {
     const names = topics.map(({ topic }) => topic);
-    await connection.waitForTopics(names, false, timeout);
+    await connection.waitForTopics(names, false, integerOf("timeout", timeout));
   }
   return true;
 }
@@ -53,13 +57,21 @@ function newTopicOf({
       return [entry.name, entry.value];
     }),
   );
-  if (replicaAssignment !== undefined && replicaAssignment.length > 0) {
+  if (replicaAssignment != null && replicaAssignment.length > 0) {
     const inOrder = [...replicaAssignment].sort((one, other) => one.partition - other.partition);
-    return { name: topic, configs, assignments: inOrder.map(({ replicas }) => replicas) };
+    return { name: topic, configs, assignments: inOrder.map(({ replicas }) => replicas.map(Number)) };
   }
   // In kafkajs, a count of -1 means the broker's default. This project's client expects undefined for that.
-  const given = (count: number | undefined) => (count === undefined || count === -1 ? undefined : count);
-  return { name: topic, configs, partitions: given(numPartitions), replicationFactor: given(replicationFactor) };
+  const given = (name: string, setting: unknown): number | undefined => {
+    const count = numberOf(name, setting);
+    return count === undefined || count === -1 ? undefined : Math.trunc(count);
+  };
+  return {
+    name: topic,
+    configs,
+    partitions: given("numPartitions", numPartitions),
+    replicationFactor: given("replicationFactor", replicationFactor),
+  };
 }
 
 export async function deleteTopics(
@@ -68,7 +80,9 @@ export async function deleteTopics(
 ): Promise<void> {
   checkList(topics, "topics");
   for (const topic of topics) checkText(topic, "topic");
-  const results = await connection.call((admin) => admin.deleteTopics(topics, { timeoutMs: timeout }));
+  const results = await connection.call((admin) =>
+    admin.deleteTopics(topics, { timeoutMs: integerOf("timeout", timeout) }),
+  );
   throwFirst(connection, results);
 }
 
@@ -78,9 +92,13 @@ export async function createPartitions(
 ): Promise<boolean> {
   checkTopicList(topicPartitions, "topicPartitions");
   if (topicPartitions.length === 0) throw new KafkaJSNonRetriableError("Invalid topicPartitions: the array is empty");
-  const wanted = topicPartitions.map(({ assignments, count, topic }) => ({ name: topic, count, assignments }));
+  const wanted = topicPartitions.map(({ assignments, count, topic }) => ({
+    name: topic,
+    count: Math.trunc(Number(count)),
+    assignments: assignments?.length ? assignments.map((replicas) => replicas.map(Number)) : undefined,
+  }));
   const results = await connection.call((admin) =>
-    admin.createPartitions(wanted, { validateOnly, timeoutMs: timeout }),
+    admin.createPartitions(wanted, { validateOnly: Boolean(validateOnly), timeoutMs: integerOf("timeout", timeout) }),
   );
   const failure = results.find(({ error }) => error !== null)?.error;
   if (failure != null) throw singleError(failure);
@@ -94,8 +112,9 @@ function throwFirst(connection: ClusterConnection, results: readonly { readonly 
 
 export async function fetchTopicMetadata(
   connection: ClusterConnection,
-  { topics = [] }: Partial<Options<"fetchTopicMetadata">> = {},
+  { topics: given }: Partial<Options<"fetchTopicMetadata">> = {},
 ): ReturnType<Admin["fetchTopicMetadata"]> {
+  const topics = given ?? [];
   for (const topic of topics) checkTopic(topic);
   const { topicMetadata } = await connection.metadata(topics.length === 0 ? null : topics);
   for (const { topicErrorCode } of topicMetadata) {
@@ -146,7 +165,8 @@ export async function topicOffsetsByTimestamp(
   topic: string,
   timestamp?: number,
 ): Promise<SeekEntry[]> {
-  const spec = timestamp === undefined ? "latest" : { timestamp };
+  const timeMs = numberOf("timestamp", timestamp);
+  const spec = timeMs === undefined ? "latest" : { timestamp: Math.trunc(timeMs) };
   const found = await offsetsAt(connection, topic, [spec, "latest"]);
   return found.map(({ offsets, partition }) => {
     const [wanted, end] = offsets as [number, number];
@@ -162,7 +182,11 @@ export async function deleteTopicRecords(
   if (!Array.isArray(partitions) || partitions.length === 0)
     throw new KafkaJSNonRetriableError(`Invalid partitions ${String(partitions)}: name at least one partition`);
   await partitionsOf(connection, topic);
-  const deletions = partitions.map(({ offset, partition }) => ({ topic, partition, beforeOffset: Number(offset) }));
+  const deletions = partitions.map(({ offset, partition }) => ({
+    topic,
+    partition: Number(partition),
+    beforeOffset: Number(offset),
+  }));
   const results = await connection.call((admin) => admin.deleteRecords(deletions));
   const failed = results.flatMap(({ error, partition }, index) =>
     error === null ? [] : [{ partition, offset: partitions[index]!.offset, error: singleError(error) as KafkaJSError }],
@@ -181,10 +205,12 @@ export async function alterPartitionReassignments(
     checkList(partitionAssignment, `partitionAssignment of ${topic}`);
     return partitionAssignment.map(({ partition, replicas }) => {
       checkList(replicas, `replicas of ${topic}-${partition}`);
-      return { topic, partition, replicas };
+      return { topic, partition: Number(partition), replicas: replicas.map(Number) };
     });
   });
-  const results = await connection.call((admin) => admin.alterReassignments(wanted, { timeoutMs: timeout }));
+  const results = await connection.call((admin) =>
+    admin.alterReassignments(wanted, { timeoutMs: integerOf("timeout", timeout) }),
+  );
   const failed = results.flatMap(({ error, partition, topic }) =>
     error === null ? [] : [new KafkaJSAlterPartitionReassignmentsError(singleError(error), topic, partition)],
   );
@@ -195,9 +221,11 @@ export async function listPartitionReassignments(
   connection: ClusterConnection,
   { timeout, topics }: Options<"listPartitionReassignments"> = {},
 ): ReturnType<Admin["listPartitionReassignments"]> {
-  const ongoing = await connection.call((admin) => admin.listReassignments({ timeoutMs: timeout }));
+  const ongoing = await connection.call((admin) =>
+    admin.listReassignments({ timeoutMs: integerOf("timeout", timeout) }),
+  );
   const isWanted = (topic: string, partition: number): boolean =>
-    topics == null || topics.some((one) => one.topic === topic && one.partitions.includes(partition));
+    topics == null || topics.some((one) => one.topic === topic && one.partitions.map(Number).includes(partition));
   const byTopic = new Map<string, Awaited<ReturnType<Admin["listPartitionReassignments"]>>["topics"][number]>();
   for (const { addingReplicas, partition, removingReplicas, replicas, topic } of ongoing) {
     if (!isWanted(topic, partition)) continue;

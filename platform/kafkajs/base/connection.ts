@@ -1,7 +1,8 @@
 // What the producers, consumers and admin clients of this package share: settings, log, events, and an admin client for questions about the cluster. Converts
-// kafkajs's connection settings to those of Blumfeld's client. Connects only in `connect`, because `brokers` may be a function.
+// kafkajs's connection settings to those of Blumfeld's client. Connects only when it is used, because `brokers` may be a function.
 
 import { Admin, type ClientOptions, type TlsOptions } from "@blumfeld/client";
+import { timedOut, within } from "@blumfeld/core/base";
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { KafkaConfig, SslOptions } from "../types/config.ts";
 import type { Logger } from "../types/logger.ts";
@@ -10,12 +11,15 @@ import { errorFromAnswer, finalError } from "./client-errors.ts";
 import { KafkaJSNonRetriableError } from "./errors.ts";
 import type { Instrumentation } from "./instrumentation.ts";
 import { clientLogger } from "./logger.ts";
+import { integerOf } from "./numbers.ts";
 import { type ResolvedRetry, retryBudgetMs } from "./retry.ts";
 import { saslOf } from "./sasl.ts";
+import { timers } from "./timers.ts";
 
 /** The client id that kafkajs sends if the program sets none. */
 const clientIdDefault = "kafkajs";
 const leaderWaitMs = 100;
+const requestTimeoutMsDefault = 30_000;
 
 export interface ConnectionParts {
   readonly config: KafkaConfig;
@@ -32,6 +36,7 @@ export interface ConnectionParts {
 
 export class ClusterConnection {
   readonly parts: ConnectionParts;
+  readonly requestTimeoutMs: number;
   /**
    * The options of Blumfeld's client, except the brokers, because the setting `brokers` may be a function. Creating them throws if one of kafkajs's settings is
    * not supported.
@@ -45,7 +50,8 @@ export class ClusterConnection {
 
   constructor(parts: ConnectionParts) {
     this.parts = parts;
-    this.#options = optionsOf(parts);
+    this.requestTimeoutMs = integerOf("requestTimeout", parts.config.requestTimeout) ?? requestTimeoutMsDefault;
+    this.#options = { ...optionsOf(parts), requestTimeoutMs: this.requestTimeoutMs };
   }
 
   get isConnected(): boolean {
@@ -86,8 +92,9 @@ export class ClusterConnection {
     await admin?.close();
   }
 
-  /** Calls the admin client and converts its errors to those of kafkajs. */
+  /** Calls the admin client and converts its errors to those of kafkajs. Connects first if the program has not. */
   async call<Result>(work: (admin: Admin) => Promise<Result>): Promise<Result> {
+    if (!this.isConnected) await this.connect();
     try {
       return await work(this.admin);
     } catch (error) {
@@ -137,12 +144,14 @@ export class ClusterConnection {
       if (failure === null) return;
       if (!failure.retriable || Date.now() + leaderWaitMs > deadlineMs) throw failure;
       await new Promise((resolve) => setTimeout(resolve, leaderWaitMs));
+      // Another request would connect again, and that connection would keep the process alive.
+      if (!this.isConnected) throw failure;
     }
   }
 
   async #connect(): Promise<void> {
     const { connectRetry: retry, events } = this.parts;
-    this.#bootstrapServers = await brokersOf(this.parts.config);
+    this.#bootstrapServers = await brokersOf(this.parts.config, this.requestTimeoutMs);
     const admin = new Admin(this.clientOptions({}));
     try {
       const { nodes } = await admin.describeCluster({ timeoutMs: retryBudgetMs(retry) });
@@ -159,8 +168,10 @@ export class ClusterConnection {
 /** Kafka's error code REPLICA_NOT_AVAILABLE: a replica of the partition is offline. It is ignored, because clients can still use the partition. */
 const replicaNotAvailable = 9;
 
-async function brokersOf({ brokers }: KafkaConfig): Promise<readonly string[]> {
-  const list = typeof brokers === "function" ? await brokers() : brokers;
+async function brokersOf({ brokers }: KafkaConfig, waitMs: number): Promise<readonly string[]> {
+  const list = typeof brokers === "function" ? await within(timers, waitMs, Promise.resolve(brokers())) : brokers;
+  if (list === timedOut)
+    throw new KafkaJSNonRetriableError(`The function brokers has not returned within requestTimeout=${waitMs}`);
   if (!Array.isArray(list) || list.length === 0)
     throw new KafkaJSNonRetriableError(
       `brokers=${JSON.stringify(list)} contains no broker: set it to a list of "host:port"`,
@@ -174,20 +185,19 @@ function optionsOf({
   metadataMaxAge,
   retry,
 }: ConnectionParts): Omit<ClientOptions, "bootstrapServers"> {
-  if (config.socketFactory !== undefined)
+  if (config.socketFactory != null)
     throw new KafkaJSNonRetriableError("socketFactory is not supported: the client opens its own sockets");
-  const { clientId, connectionTimeout, requestTimeout, sasl, ssl } = config;
+  const { clientId, connectionTimeout, sasl, ssl } = config;
   return {
-    clientId: clientId ?? clientIdDefault,
+    clientId: String(clientId ?? clientIdDefault),
     logger: clientLogger(logger.namespace("Client")),
     apiTimeoutMs: retryBudgetMs(retry),
     retryBackoffMs: Math.round(retry.initialRetryTime),
     retryBackoffMsMax: Math.round(Math.max(retry.initialRetryTime, retry.maxRetryTime)),
-    ...(connectionTimeout === undefined ? {} : { connectTimeoutMs: connectionTimeout }),
-    ...(requestTimeout === undefined ? {} : { requestTimeoutMs: requestTimeout }),
-    ...(metadataMaxAge === undefined ? {} : { metadataAgeMsMax: metadataMaxAge }),
-    ...(sasl === undefined ? {} : saslOf(sasl, logger)),
-    ...(ssl === undefined || ssl === false ? {} : { tls: tlsOf(ssl) }),
+    connectTimeoutMs: integerOf("connectionTimeout", connectionTimeout),
+    metadataAgeMsMax: integerOf("metadataMaxAge", metadataMaxAge),
+    ...(sasl ? saslOf(sasl, logger) : {}),
+    ...(ssl ? { tls: tlsOf(ssl) } : {}),
   };
 }
 
@@ -196,9 +206,9 @@ function optionsOf({
  * certificate check might be missing unnoticed.
  */
 function tlsOf(ssl: true | SslOptions): TlsOptions | true {
-  if (ssl === true) return true;
+  if (typeof ssl !== "object") return true;
   const { ca, cert, key, passphrase, rejectUnauthorized, ...others } = ssl;
-  const unknown = Object.entries(others).find(([, value]) => value !== undefined);
+  const unknown = Object.entries(others).find(([, value]) => value != null);
   if (unknown !== undefined)
     throw new KafkaJSNonRetriableError(
       `ssl.${unknown[0]} is not supported; the supported options are ca, cert, key, passphrase and rejectUnauthorized`,
@@ -207,13 +217,13 @@ function tlsOf(ssl: true | SslOptions): TlsOptions | true {
     ca: pemOf("ca", ca),
     cert: pemOf("cert", cert),
     key: pemOf("key", key),
-    passphrase,
+    passphrase: passphrase ?? undefined,
     ...(rejectUnauthorized === false ? { checkCertificate: false, checkHost: false } : {}),
   };
 }
 
 function pemOf(name: string, given: unknown): string | undefined {
-  if (given === undefined || given === null) return undefined;
+  if (given == null || given === "") return undefined;
   const parts = (Array.isArray(given) ? given : [given]) as unknown[];
   const text = parts.map((part) => (typeof part === "string" || Buffer.isBuffer(part) ? part.toString() : null));
   if (text.includes(null) || !text.every((part) => part!.includes("-----BEGIN")))

@@ -22,9 +22,9 @@ function levelOf(given: logLevel): logLevel {
   return named in logLevel ? logLevel[named as keyof typeof logLevel] : given;
 }
 
-export function createLogger(level: logLevel = logLevel.INFO, creator: logCreator = consoleLogCreator): Logger {
+export function createLogger(level: logLevel = logLevel.INFO, creator?: logCreator | null): Logger {
   const shared = { level: levelOf(level) };
-  const write = creator(shared.level);
+  const write = (creator ?? consoleLogCreator)(shared.level);
   const named = (namespace: string, own: logLevel | null): Logger => {
     const at = (name: keyof typeof labels) => {
       const label = labels[name];
@@ -32,7 +32,8 @@ export function createLogger(level: logLevel = logLevel.INFO, creator: logCreato
       return (message: string, extra: object = {}): void => {
         if (entryLevel > (own ?? shared.level)) return;
         const log = { timestamp: new Date().toISOString(), logger: "kafkajs", message, ...extra };
-        write({ namespace, level: entryLevel, label, log });
+        // A log that fails must not stop the work that it reports, and there is nowhere left to report its failure.
+        new Promise((resolve) => resolve(write({ namespace, level: entryLevel, label, log }))).catch(() => {});
       };
     };
     return {

@@ -1,5 +1,6 @@
 // kafkajs's retry settings. They count retries, but Blumfeld's client has a timeout, so this file computes how long the retries take.
 import type { RetryOptions } from "../types/config.ts";
+import { int32Max, numberOf } from "./numbers.ts";
 
 export interface ResolvedRetry {
   readonly initialRetryTime: number;
@@ -20,10 +21,15 @@ const defaults: ResolvedRetry = {
 
 /** Merges retry settings with the defaults. If several arguments contain the same setting, the last one counts. */
 export function resolveRetry(...given: readonly (RetryOptions | undefined)[]): ResolvedRetry {
-  const resolved: Record<string, unknown> = { ...defaults };
-  for (const options of given)
-    for (const [name, value] of Object.entries(options ?? {})) if (value != null) resolved[name] = value;
-  return resolved as unknown as ResolvedRetry;
+  const resolved = { ...defaults };
+  for (const options of given) {
+    for (const name of ["initialRetryTime", "maxRetryTime", "factor", "multiplier", "retries"] as const) {
+      const value = numberOf(`retry.${name}`, options?.[name]) ?? resolved[name];
+      resolved[name] = Math.min(Math.max(value, 0), name === "retries" ? Number.MAX_SAFE_INTEGER : int32Max);
+    }
+    if (typeof options?.restartOnFailure === "function") resolved.restartOnFailure = options.restartOnFailure;
+  }
+  return resolved;
 }
 
 /**
@@ -47,7 +53,7 @@ export function retryBudgetMs(retry: ResolvedRetry): number {
   for (let count = 0; count < retry.retries && totalMs < budgetMsMax; count++) {
     totalMs += waitMs;
     const next = nextRetryTime(retry, waitMs, 0.5);
-    if (next === waitMs) {
+    if (Math.abs(next - waitMs) < 1e-9) {
       totalMs += (retry.retries - count - 1) * waitMs;
       break;
     }

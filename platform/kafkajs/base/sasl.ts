@@ -26,8 +26,9 @@ export function saslOf(
   sasl: NonNullable<KafkaConfig["sasl"]>,
   logger: Logger,
 ): { readonly sasl: SaslOptions } | { readonly authenticator: Authenticator } {
-  if ("authenticationProvider" in sasl) return { authenticator: ownMechanism(sasl, logger) };
-  const mechanism = sasl.mechanism.toLowerCase() as typeof sasl.mechanism;
+  if ("authenticationProvider" in sasl && sasl.authenticationProvider != null)
+    return { authenticator: ownMechanism(sasl, logger) };
+  const mechanism = String(sasl.mechanism).toLowerCase();
   if (mechanism in passwordMechanisms) {
     const { password, username } = sasl as { username: string; password: string };
     const name = passwordMechanisms[mechanism as keyof typeof passwordMechanisms];

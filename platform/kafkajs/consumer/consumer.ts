@@ -1,9 +1,12 @@
 // kafkajs's consumer. Keeps subscriptions, pauses and seeks, and starts a ConsumerRun for each `run()`. Restarts after a crash, unless the program's
 // restartOnFailure forbids it.
 import { Consumer as Client, KafkaError } from "@blumfeld/client";
+import { sleep, timedOut, unlessAborted, within } from "@blumfeld/core/base";
 import { describeGroups } from "../admin/groups.ts";
+import { singleError } from "../base/client-errors.ts";
 import { ClusterConnection, type ConnectionParts } from "../base/connection.ts";
 import { KafkaJSNonRetriableError } from "../base/errors.ts";
+import { timers } from "../base/timers.ts";
 import type { ConsumerConfig } from "../types/config.ts";
 import type {
   Consumer,
@@ -14,45 +17,47 @@ import type {
 } from "../types/consumer.ts";
 import type { TopicPartitionOffset, TopicPartitionOffsetAndMetadata } from "../types/metadata.ts";
 import { assignorsOf, PartitionAssigners } from "./assigners.ts";
+import { checkedPlace, checkPartitions, notRunning, type PartitionsGiven, topicsOf } from "./checks.ts";
 import { consumerEvents } from "./events.ts";
+import type { LocalMembers } from "./local-members.ts";
 import { Pauses } from "./pauses.ts";
 import { ConsumerRun } from "./run.ts";
 import { earliestOffset, latestOffset, Seeks } from "./seeks.ts";
+import { type ConsumerSettings, consumerSettingsOf, runSettingsOf } from "./settings.ts";
 
-type PartitionsGiven = ReadonlyArray<{ topic: string; partitions?: number[] }>;
-
-const defaults = {
-  sessionTimeout: 30_000,
-  rebalanceTimeout: 60_000,
-  heartbeatInterval: 3000,
-  maxBytesPerPartition: 1_048_576,
-  minBytes: 1,
-  maxBytes: 10_485_760,
-  maxWaitTimeInMs: 5000,
-};
 /** The most messages that one poll returns, and so the most in one batch. */
 const pollRecordsMax = 10_000;
+/** How often a wait for the end of a run looks whether one of its handlers is waiting for that wait. */
+const handlerCheckMs = 20;
+
+/** What one call of `run` has asked for. It outlives crashes and restarts, until the program stops the consumer. */
+interface Plan {
+  readonly config: ConsumerRunConfig;
+  readonly pauses: Pauses;
+  readonly seeks: Seeks;
+  /** Aborts when the plan is over. After that, no run is started for it. */
+  readonly over: AbortController;
+  started: Promise<void>;
+  /** True from a crash until the restart. */
+  isCrashed: boolean;
+}
 
 export class ConsumerCore {
   readonly #connection: ClusterConnection;
-  readonly #config: ConsumerConfig & typeof defaults;
+  readonly #config: ConsumerSettings;
+  readonly #members: LocalMembers;
   readonly #topics = new Map<string, { readonly fromBeginning: boolean }>();
-  #pauses = new Pauses();
-  #seeks = new Seeks();
+  #startOffsets = new Map<string, number>();
+  #plan: Plan | null = null;
   #client: Client | null = null;
   #run: ConsumerRun | null = null;
-  #stopping: Promise<void> | null = null;
-  #restartTimer: NodeJS.Timeout | null = null;
+  /** Resolves when the stops and disconnects so far are done. Whatever starts something waits for it. */
+  #ended: Promise<void> = Promise.resolve();
+  #endingCount = 0;
 
-  constructor(parts: ConnectionParts, config: ConsumerConfig) {
-    const given = Object.fromEntries(Object.entries(config).filter(([, value]) => value !== undefined));
-    this.#config = { ...defaults, ...(given as unknown as ConsumerConfig) };
-    const { groupId, heartbeatInterval, sessionTimeout } = this.#config;
-    if (!groupId) throw new KafkaJSNonRetriableError(`groupId=${String(groupId)} is not a valid name of a group`);
-    if (heartbeatInterval >= sessionTimeout)
-      throw new KafkaJSNonRetriableError(
-        `heartbeatInterval=${heartbeatInterval} is not below sessionTimeout=${sessionTimeout}; a third of sessionTimeout is usual`,
-      );
+  constructor(parts: ConnectionParts, config: ConsumerConfig, members: LocalMembers) {
+    this.#config = consumerSettingsOf(config);
+    this.#members = members;
     this.#connection = new ClusterConnection(parts);
     parts.events.addRequestListener(({ api, broker, durationMs }) => {
       if (api !== "Fetch") return;
@@ -62,33 +67,34 @@ export class ConsumerCore {
     });
   }
 
-  async connect(): Promise<void> {
-    await this.#connection.connect();
-    this.#emit(consumerEvents.CONNECT);
+  connect(): Promise<void> {
+    const connect = async (): Promise<void> => {
+      await this.#connection.connect();
+      this.#emit(consumerEvents.CONNECT);
+    };
+    return this.#endingCount === 0 ? connect() : this.#unlessInHandler(this.#ended.then(connect));
   }
 
-  async disconnect(): Promise<void> {
-    await this.stop();
-    await this.#connection.disconnect();
-    this.#emit(consumerEvents.DISCONNECT);
+  disconnect(): Promise<void> {
+    this.#endPlan();
+    return this.#unlessInHandler(this.#end(true));
   }
 
-  /** Stops the consumer. If it is being stopped already, returns the promise of that stop. */
   stop(): Promise<void> {
-    this.#stopping ??= this.#stop().finally(() => {
-      this.#stopping = null;
-    });
-    return this.#stopping;
+    this.#endPlan();
+    return this.#unlessInHandler(this.#end(false));
   }
 
   /** Subscribes to topics. A pattern is looked up once, as kafkajs does: the subscription does not include topics that are created later. */
   async subscribe(subscription: ConsumerSubscribeTopics | ConsumerSubscribeTopic): Promise<void> {
-    if (this.#run !== null)
+    if (this.#isRunning)
       throw new KafkaJSNonRetriableError(
         "Cannot subscribe while the consumer is running: stop it first, or subscribe before run()",
       );
-    const { fromBeginning = false } = subscription;
+    const fromBeginning = Boolean(subscription.fromBeginning);
     const wanted = topicsOf(subscription);
+    // A disconnect in progress would close the connection that the look-ups below use.
+    if (this.#endingCount > 0) await this.#unlessInHandler(this.#ended);
     const names = wanted.filter((topic) => typeof topic === "string");
     const patterns = wanted.filter((topic) => topic instanceof RegExp);
     if (patterns.length > 0) {
@@ -97,16 +103,30 @@ export class ConsumerCore {
         if (!isInternal && patterns.some((pattern) => new RegExp(pattern).test(name))) names.push(name);
     }
     for (const name of names) this.#topics.set(name, { fromBeginning });
-    if (names.length > 0) await this.#connection.waitForTopics(names, this.#config.allowAutoTopicCreation ?? true);
+    if (names.length > 0) await this.#connection.waitForTopics(names, this.#config.allowAutoTopicCreation);
   }
 
   async run(config: ConsumerRunConfig = {}): Promise<void> {
     const { logger } = this.#connection.parts;
-    if (this.#run !== null) {
+    if (this.#isRunning) {
       logger.warn("run() was called, but the consumer is already running", { groupId: this.#config.groupId });
       return;
     }
-    await this.#start(config);
+    const plan: Plan = {
+      config: runSettingsOf(config),
+      pauses: new Pauses(),
+      seeks: new Seeks(),
+      over: new AbortController(),
+      started: Promise.resolve(),
+      isCrashed: false,
+    };
+    this.#plan?.over.abort();
+    this.#plan = plan;
+    plan.started = this.#start(plan).catch((error: unknown) => {
+      plan.over.abort();
+      throw error;
+    });
+    await this.#unlessInHandler(plan.started);
   }
 
   async commitOffsets(given: readonly TopicPartitionOffsetAndMetadata[] = []): Promise<void> {
@@ -116,32 +136,32 @@ export class ConsumerCore {
         throw new KafkaJSNonRetriableError(`metadata=${String(metadata)} of ${topic}-${partition} is not a string`);
       return { topic, partitions: [{ partition, offset: String(offset), metadata }] };
     });
-    await this.#running("commitOffsets").commit({ topics });
+    const { started } = this.#planFor("commitOffsets");
+    if (this.#run === null) await started;
+    if (this.#run === null) throw notRunning("commitOffsets");
+    await this.#run.commit({ topics });
   }
 
   seek(where: TopicPartitionOffset): void {
     const place = checkedPlace(where, Math.min(earliestOffset, latestOffset));
-    const run = this.#running("seek");
-    this.#seeks.set(place);
-    run.applySeeks();
+    this.#planFor("seek").seeks.set(place);
+    this.#run?.applySeeks();
   }
 
   pause(given: PartitionsGiven = []): void {
     checkPartitions(given);
-    const run = this.#running("pause");
-    this.#pauses.pause(given);
-    run.hold();
+    this.#planFor("pause").pauses.pause(given);
+    this.#run?.hold();
   }
 
   resume(given: PartitionsGiven = []): void {
     checkPartitions(given);
-    const run = this.#running("resume");
-    this.#pauses.resume(given, this.#client!.assignment());
-    run.hold();
+    this.#planFor("resume").pauses.resume(given, this.#client?.assignment() ?? []);
+    this.#run?.hold();
   }
 
   paused() {
-    return this.#run === null ? [] : this.#pauses.among(this.#client!.assignment());
+    return this.#plan?.pauses.among(this.#client?.assignment() ?? []) ?? [];
   }
 
   async describeGroup(): Promise<GroupDescription> {
@@ -149,37 +169,48 @@ export class ConsumerCore {
     return group!;
   }
 
+  get #isRunning(): boolean {
+    return this.#plan !== null && !this.#plan.over.signal.aborted && !this.#plan.isCrashed;
+  }
+
   /** Starts a run. Resolves when the member has its partitions, and also if the run crashed, because the consumer then restarts by itself. */
-  async #start(config: ConsumerRunConfig): Promise<void> {
+  async #start(plan: Plan): Promise<void> {
+    const { signal } = plan.over;
+    if (this.#endingCount > 0) await this.#ended;
+    if (!signal.aborted && !this.#connection.isConnected) await this.#connection.connect();
+    if (signal.aborted) return;
     const { events, logger, retry } = this.#connection.parts;
-    const { groupId, heartbeatInterval } = this.#config;
-    const isFromBeginning = this.#topics.size > 0 && [...this.#topics.values()].every((topic) => topic.fromBeginning);
-    const client = new Client(this.#connection.clientOptions(this.#clientOptions(isFromBeginning)));
+    const { groupId, heartbeatInterval, rebalanceTimeout } = this.#config;
+    const client = new Client(this.#connection.clientOptions(this.#clientOptions()));
     this.#client = client;
     const run = new ConsumerRun({
       client,
-      config,
       groupId,
       heartbeatInterval,
-      isFromBeginning,
+      rebalanceTimeout,
       events,
       logger,
       retry,
+      config: plan.config,
+      pauses: plan.pauses,
+      seeks: plan.seeks,
       topics: new Map(this.#topics),
-      pauses: this.#pauses,
-      seeks: this.#seeks,
-      onCrash: (error) => void this.#crashed(error, config),
+      startOffsets: this.#startOffsets,
+      members: this.#members,
+      onCrash: (error) => void this.#crashed(error, plan),
     });
     this.#run = run;
+    const joined = run.start();
     this.#emit(consumerEvents.CONNECT);
-    await run.start();
+    await joined;
   }
 
-  #clientOptions(isFromBeginning: boolean) {
+  #clientOptions() {
     const config = this.#config;
     const { groupId } = config;
     const { logger } = this.#connection.parts;
     const assigners = config.partitionAssigners ?? [PartitionAssigners.roundRobin];
+    const fromBeginning = [...this.#topics].filter(([, topic]) => topic.fromBeginning);
     return {
       groupId,
       autoCommit: false,
@@ -192,59 +223,92 @@ export class ConsumerCore {
       fetchBytesMin: config.minBytes,
       fetchBytesMax: config.maxBytes,
       fetchWaitMsMax: config.maxWaitTimeInMs,
-      isolationLevel: config.readUncommitted === true ? "read_uncommitted" : "read_committed",
-      autoOffsetReset: isFromBeginning ? "earliest" : "latest",
-      allowAutoTopicCreation: config.allowAutoTopicCreation ?? true,
-      ...(config.rackId ? { rack: config.rackId } : {}),
+      isolationLevel: config.readUncommitted ? "read_uncommitted" : "read_committed",
+      autoOffsetResetByTopic: Object.fromEntries(fromBeginning.map(([name]) => [name, "earliest"] as const)),
+      allowAutoTopicCreation: config.allowAutoTopicCreation,
+      rack: config.rackId,
     } as const;
   }
 
-  async #stop(): Promise<void> {
-    if (this.#restartTimer !== null) clearTimeout(this.#restartTimer);
-    this.#restartTimer = null;
-    const run = this.#run;
-    if (run === null) return;
-    await run.stop();
-    this.#run = null;
-    this.#client = null;
-    this.#seeks = new Seeks();
-    this.#pauses = new Pauses();
-    this.#emit(consumerEvents.STOP);
+  #endPlan(): void {
+    // After a crash, programs restart the consumer themselves, and the message that has failed must come again.
+    if (this.#isRunning) this.#startOffsets = new Map();
+    this.#plan?.over.abort();
   }
 
-  async #crashed(error: Error, config: ConsumerRunConfig): Promise<void> {
+  /** Ends the current run, if there is one. No handler begins after this call. */
+  #end(isDisconnect: boolean): Promise<void> {
+    const run = this.#run;
+    const stopped = run?.stop();
+    this.#endingCount++;
+    this.#ended = this.#ended.then(async () => {
+      await stopped;
+      const wasRunning = run !== null && this.#run === run;
+      if (wasRunning) {
+        this.#run = null;
+        this.#client = null;
+        this.#emit(consumerEvents.STOP);
+      }
+      if (isDisconnect) await this.#connection.disconnect();
+      this.#endingCount--;
+      if (isDisconnect) this.#emit(consumerEvents.DISCONNECT);
+    });
+    return this.#ended;
+  }
+
+  /**
+   * Waits for something that needs the running handlers to return. If one of them awaits the result, that would never
+   * happen, so the wait ends and `work` continues by itself. After an `await`, `isInHandler` sees only those who wait for
+   * this function, so a handler that calls `stop().then(…)` still learns of the real end.
+   */
+  async #unlessInHandler(work: Promise<void>): Promise<void> {
+    while (this.#endingCount > 0) {
+      const outcome = await within(timers, handlerCheckMs, work);
+      if (outcome !== timedOut || this.#run?.isInHandler === true) return;
+    }
+    await work;
+  }
+
+  async #crashed(error: Error, plan: Plan): Promise<void> {
     const { events, logger, retry } = this.#connection.parts;
     const { groupId } = this.#config;
+    const { signal } = plan.over;
+    // The program has stopped the consumer. Many programs would answer the event CRASH by starting it again.
+    if (signal.aborted) return;
+    plan.isCrashed = true;
     logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack });
-    await this.disconnect();
-    const restart = isWorthARestart(error) && (await this.#mayRestart(error));
+    await this.#end(true);
+    const restart = isWorthARestart(error) && (await this.#mayRestart(error, signal)) && !signal.aborted;
+    if (!restart) plan.over.abort();
     events.emit(consumerEvents.CRASH, { error, groupId, restart });
-    if (!restart) return;
+    if (signal.aborted) return;
     const retryTime = (error as { retryTime?: number }).retryTime ?? retry.initialRetryTime;
     logger.error(`The consumer restarts in ${Math.round(retryTime)} ms`, { groupId });
-    this.#restartTimer = setTimeout(() => {
-      this.#restartTimer = null;
-      this.#connection
-        .connect()
-        .then(() => this.#start(config))
-        .catch((failure: Error) => this.#crashed(failure, config));
-    }, retryTime);
+    await sleep(timers, retryTime, signal);
+    if (signal.aborted) return;
+    plan.isCrashed = false;
+    plan.started = this.#start(plan).catch((failure: unknown) => void this.#crashed(singleError(failure), plan));
   }
 
-  async #mayRestart(error: Error): Promise<boolean> {
+  async #mayRestart(error: Error, signal: AbortSignal): Promise<boolean> {
     const { logger, retry } = this.#connection.parts;
+    const { rebalanceTimeout } = this.#config;
     if (retry.restartOnFailure === undefined) return true;
     try {
-      return await retry.restartOnFailure(error);
+      const asked = unlessAborted(Promise.resolve(retry.restartOnFailure(error)), signal);
+      const answer = await within(timers, rebalanceTimeout, asked);
+      if (answer !== timedOut) return Boolean(answer);
+      logger.error(`restartOnFailure has not returned within ${rebalanceTimeout} ms, so the consumer restarts`);
     } catch (failure) {
-      logger.error(`restartOnFailure failed, so the consumer restarts: ${String(failure)}`);
-      return true;
+      if (!signal.aborted) logger.error(`restartOnFailure failed, so the consumer restarts: ${String(failure)}`);
     }
+    return true;
   }
 
-  #running(what: string): ConsumerRun {
-    if (this.#run === null) throw new KafkaJSNonRetriableError(`${what}() needs a running consumer: call run() first`);
-    return this.#run;
+  /** The handlers of a run that is being stopped may still commit, seek and pause. */
+  #planFor(what: string): Plan {
+    if (this.#plan === null || (this.#plan.over.signal.aborted && this.#run === null)) throw notRunning(what);
+    return this.#plan;
   }
 
   #emit(name: string): void {
@@ -260,45 +324,9 @@ function isWorthARestart(error: Error): boolean {
   return (first as { retriable?: boolean }).retriable === true;
 }
 
-function topicsOf(subscription: ConsumerSubscribeTopics | ConsumerSubscribeTopic): (string | RegExp)[] {
-  const { topic, topics } = subscription as Partial<ConsumerSubscribeTopics & ConsumerSubscribeTopic>;
-  if (topics == null && !topic) throw new KafkaJSNonRetriableError("subscribe() needs topics");
-  if (topics != null && !Array.isArray(topics)) throw new KafkaJSNonRetriableError("topics is not an array");
-  const wanted = topics ?? [topic!];
-  const wrong = wanted.find((one) => typeof one !== "string" && !(one instanceof RegExp));
-  if (wrong !== undefined || wanted.includes(""))
-    throw new KafkaJSNonRetriableError(`Invalid topic ${String(wrong ?? '""')}: it is neither a name nor a RegExp`);
-  return wanted;
-}
-
-function checkedPlace({ offset, partition, topic }: TopicPartitionOffset, offsetMin: number) {
-  if (!topic) throw new KafkaJSNonRetriableError(`Invalid topic ${String(topic)}`);
-  if (partition === null || Number.isNaN(Number(partition)))
-    throw new KafkaJSNonRetriableError(`Invalid partition ${String(partition)} of ${topic}: it is not a number`);
-  const next = offset === "" || offset === null ? Number.NaN : Number(offset);
-  if (!Number.isSafeInteger(next))
-    throw new KafkaJSNonRetriableError(
-      `Invalid offset ${String(offset)} of ${topic}-${partition}: it is not an integer`,
-    );
-  if (next < offsetMin)
-    throw new KafkaJSNonRetriableError(`Invalid offset ${offset} of ${topic}-${partition}: it is negative`);
-  return { topic, partition: Number(partition), offset: next };
-}
-
-function checkPartitions(given: PartitionsGiven): void {
-  for (const one of given) {
-    if (!one?.topic) throw new KafkaJSNonRetriableError(`Invalid topic ${String(one?.topic ?? one)}`);
-    const { partitions, topic } = one;
-    if (partitions !== undefined && (!Array.isArray(partitions) || partitions.some((id) => Number.isNaN(Number(id)))))
-      throw new KafkaJSNonRetriableError(
-        `Invalid partitions ${String(partitions)} of ${topic}: it must be a list of numbers`,
-      );
-  }
-}
-
 /** Creates the consumer that programs get from `kafka.consumer()`. */
-export function createConsumer(parts: ConnectionParts, config: ConsumerConfig): Consumer {
-  const core = new ConsumerCore(parts, config);
+export function createConsumer(parts: ConnectionParts, config: ConsumerConfig, members: LocalMembers): Consumer {
+  const core = new ConsumerCore(parts, config, members);
   return {
     connect: () => core.connect(),
     disconnect: () => core.disconnect(),

@@ -19,6 +19,8 @@ export interface Work {
   isLost: boolean;
   /** True if the handler was told to stop early. Then only the offsets that it has resolved itself count as processed, and not the whole batch. */
   isCutShort: boolean;
+  /** When the handler was last called, or last reported as slow. */
+  calledAtMs: number;
 }
 
 /** What the class `ConsumerRun` provides to the functions in this file, which call the program's handlers. */
@@ -52,14 +54,14 @@ export async function handleMessages(
   const last = batch.messages.at(-1);
   const calls = { heartbeat: () => heartbeat(work), pause: () => host.pause(batch) };
   for (const message of batch.messages) {
-    if (!host.isRunning || work.isSought || work.isRevoked) return;
+    if (!host.isRunning || work.isSought || work.isRevoked || host.isPaused(batch)) return;
+    work.calledAtMs = Date.now();
     await eachMessage({ topic, partition, message, heartbeat: calls.heartbeat, pause: calls.pause });
     // If the handler has called seek, keep the offset that it has chosen, and do not overwrite it with that of the next message.
     if (work.isSought || work.isLost) return;
     host.resolve({ topic, partition, offset: message === last ? batch.nextOffset : Number(message.offset) + 1 });
     const commit = host.commitIfDue();
     if (commit !== null) await commit;
-    if (host.isPaused(batch)) return;
   }
 }
 
@@ -70,6 +72,8 @@ export async function handleBatch(
 ): Promise<void> {
   const { batch } = work;
   const { partition, topic } = batch;
+  // A listener of START_BATCH_PROCESS may have stopped or paused the consumer.
+  if (!host.isRunning || host.isPaused(batch)) return;
   const lastOffset = batch.messages.at(-1)?.offset;
   const payload: EachBatchPayload = {
     batch,

@@ -18,13 +18,24 @@ export interface NextOffset extends TopicPartition {
 
 export class ResolvedOffsets {
   readonly #places = new Map<string, Place>();
+  /** The committed offsets of partitions that have no place yet, if they may differ from where reading starts. */
+  readonly #committedBefore = new Map<string, number>();
   #lastCommitMs = Date.now();
   #resolvedCount = 0;
 
-  /** Records the offset at which this member starts to read. It counts as committed, so that it is not committed again. */
+  /** Records the offset at which this member starts to read. It counts as committed, unless `expect` has said otherwise. */
   begin({ offset, partition, topic }: NextOffset): void {
     const key = topicPartitionKey(topic, partition);
-    if (!this.#places.has(key)) this.#places.set(key, { topic, partition, next: offset, committed: offset });
+    if (this.#places.has(key)) return;
+    this.#places.set(key, { topic, partition, next: offset, committed: this.#committedBefore.get(key) ?? offset });
+  }
+
+  /**
+   * Records the group's offset, or -1 if it is unknown. If reading then starts elsewhere, as after a seek or a reset,
+   * that start is committed, so that a message that fails there comes again.
+   */
+  expect({ offset, partition, topic }: NextOffset): void {
+    this.#committedBefore.set(topicPartitionKey(topic, partition), offset);
   }
 
   resolve({ offset, partition, topic }: NextOffset): void {
@@ -41,7 +52,10 @@ export class ResolvedOffsets {
   }
 
   forget(partitions: readonly TopicPartition[]): void {
-    for (const { partition, topic } of partitions) this.#places.delete(topicPartitionKey(topic, partition));
+    for (const { partition, topic } of partitions) {
+      this.#places.delete(topicPartitionKey(topic, partition));
+      this.#committedBefore.delete(topicPartitionKey(topic, partition));
+    }
   }
 
   uncommitted(): NextOffset[] {
@@ -67,6 +81,14 @@ export class ResolvedOffsets {
     if (intervalMs !== null && Date.now() >= this.#lastCommitMs + intervalMs) return true;
     return threshold !== null && this.#resolvedCount >= threshold;
   }
+}
+
+export function keyOf({ partition, topic }: TopicPartition): string {
+  return topicPartitionKey(topic, partition);
+}
+
+export function whereOf({ partition, topic }: TopicPartition): TopicPartition {
+  return { topic, partition };
 }
 
 /** Groups the offsets by topic, in kafkajs's form. */

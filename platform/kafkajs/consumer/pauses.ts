@@ -10,7 +10,7 @@ export class Pauses {
   pause(given: Given): void {
     for (const { partitions, topic } of given) {
       if (partitions === undefined) this.#topics.add(topic);
-      else this.#partitions.set(topic, new Set([...(this.#partitions.get(topic) ?? []), ...partitions]));
+      else this.#partitions.set(topic, new Set([...(this.#partitions.get(topic) ?? []), ...partitions.map(Number)]));
     }
   }
 
@@ -25,7 +25,7 @@ export class Pauses {
       // requested ones.
       if (this.#topics.delete(topic))
         this.pause([{ topic, partitions: assigned.filter((one) => one.topic === topic).map((one) => one.partition) }]);
-      for (const partition of partitions) this.#partitions.get(topic)?.delete(partition);
+      for (const partition of partitions) this.#partitions.get(topic)?.delete(Number(partition));
     }
   }
 

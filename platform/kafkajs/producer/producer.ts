@@ -1,25 +1,31 @@
 // kafkajs's producer. In kafkajs, acks and compression are set for each send, but a client of this project has them from its creation. So this class creates
-// one client for each combination, when it is first needed. Order is guaranteed only among messages with the same combination.
+// one client for each combination, when it is first needed. `SendOrder` keeps the order among them.
 import {
   Producer as Client,
   type RecordMetadata as ClientMetadata,
   type ProducerRecord as ClientRecord,
+  type Transaction as ClientTransaction,
   KafkaError,
   SendListError,
 } from "@blumfeld/client";
+import { unlessAborted, within } from "@blumfeld/core/base";
 import type { CodecName } from "@blumfeld/core/compression";
 import { finalError, singleError } from "../base/client-errors.ts";
 import { ClusterConnection, type ConnectionParts } from "../base/connection.ts";
 import { CompressionTypes } from "../base/constants.ts";
 import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNotImplemented, KafkaJSProtocolError } from "../base/errors.ts";
+import { int32Max, integerOf, numberOf } from "../base/numbers.ts";
 import { retryBudgetMs } from "../base/retry.ts";
+import { timers } from "../base/timers.ts";
+import type { LocalMembers } from "../consumer/local-members.ts";
 import type { ProducerConfig } from "../types/config.ts";
 import type { ProducerEvents } from "../types/events.ts";
 import type { ProducerBatch, ProducerRecord, RecordMetadata, TopicMessages } from "../types/messages.ts";
 import type { PartitionMetadata } from "../types/metadata.ts";
 import type { Producer, Transaction } from "../types/producer.ts";
 import { Partitioners } from "./partitioners.ts";
-import { checkedMessages, metadataOf, type Partitioner, recordsOf } from "./sends.ts";
+import { SendOrder, type Turn } from "./send-order.ts";
+import { acksOf, checkedMessages, metadataOf, type Partitioner, recordsOf } from "./sends.ts";
 import { TransactionalProducer } from "./transactions.ts";
 
 export const producerEvents: ProducerEvents = {
@@ -49,20 +55,29 @@ const bufferBytes = 128 * 1024 * 1024;
 /** The most produce requests that may wait for a response at the same time. With more, the client could not keep the messages in order. */
 const inFlightMax = 5;
 
+/** Where the messages of a call go. */
+interface Route {
+  readonly client: Client;
+  readonly transaction?: ClientTransaction;
+  /** Aborts when the transaction is aborted. Messages that the client does not have by then are never sent. */
+  readonly signal?: AbortSignal;
+}
+
 export class ProducerCore {
   readonly connection: ClusterConnection;
   readonly config: ProducerConfig;
   readonly #partitioner: Partitioner;
   readonly #clients = new Map<string, Client>();
+  readonly #order = new SendOrder();
   readonly #transactional: TransactionalProducer | null;
   #status: "connected" | "disconnecting" | "disconnected" = "disconnected";
 
-  constructor(parts: ConnectionParts, config: ProducerConfig) {
+  constructor(parts: ConnectionParts, config: ProducerConfig, members: LocalMembers) {
     this.connection = new ClusterConnection(parts);
     this.config = config;
     this.#partitioner = (config.createPartitioner ?? Partitioners.DefaultPartitioner)();
     const { transactionalId } = config;
-    this.#transactional = transactionalId === undefined ? null : new TransactionalProducer(this, transactionalId);
+    this.#transactional = transactionalId ? new TransactionalProducer(this, String(transactionalId), members) : null;
   }
 
   async connect(): Promise<void> {
@@ -76,6 +91,9 @@ export class ProducerCore {
     this.#status = "disconnecting";
     const clients = [...this.#clients.values()];
     this.#clients.clear();
+    // A call that waits for its topic's partitions is not with a client yet. The topic may never exist, so the wait is
+    // limited.
+    await within(timers, this.connection.requestTimeoutMs, this.#order.idle());
     await Promise.all([...clients.map((client) => client.close()), this.#transactional?.close()]);
     await this.connection.disconnect();
     this.#status = "disconnected";
@@ -83,21 +101,24 @@ export class ProducerCore {
   }
 
   async sendBatch(batch: ProducerBatch): Promise<RecordMetadata[]> {
-    const isIdempotent = this.config.idempotent ?? false;
-    const topics = checkedMessages(batch, isIdempotent);
+    const topics = checkedMessages(batch, Boolean(this.config.idempotent));
     this.checkConnected();
-    const { acks = -1, compression = CompressionTypes.None } = batch;
-    const results = await this.sendThrough(this.#clientFor(acks, compression), topics);
+    const acks = acksOf(batch);
+    const compression = (numberOf("compression", batch.compression) ?? CompressionTypes.None) as CompressionTypes;
+    const results = await this.sendThrough({ client: this.#clientFor(acks, compression) }, topics);
     return acks === 0 ? [] : results;
   }
 
   /** Assigns partitions, sends the messages as one list and converts the results. */
-  async sendThrough(client: Client, topics: readonly TopicMessages[]): Promise<RecordMetadata[]> {
+  async sendThrough(route: Route, topics: readonly TopicMessages[]): Promise<RecordMetadata[]> {
     const { retry } = this.connection.parts;
+    const names = topics.map(({ topic }) => topic);
     try {
-      const { records, results } = await this.#sendAll(client, topics, retry.retries);
+      const send = (turn: Turn): Promise<Sent> => this.#sendAll(route, turn, topics, retry.retries);
+      const { records, results } = await this.#order.run(names, route.client, send);
       return metadataOf(records, results);
     } catch (error) {
+      if (error instanceof KafkaError && error.code === "CLUSTER_AUTHORIZATION_FAILED") this.#discard(route.client);
       const single = singleError(error);
       // In kafkajs, this error comes from a metadata request, and kafkajs wraps the errors of such requests in a KafkaJSNonRetriableError. So it is wrapped
       // here too.
@@ -108,14 +129,18 @@ export class ProducerCore {
   }
 
   /** Sends the messages. If a topic was recreated with fewer partitions, messages for the missing ones are assigned to partitions again and resent. */
-  async #sendAll(client: Client, topics: readonly TopicMessages[], triesLeft: number): Promise<Sent> {
-    const records: ClientRecord[] = [];
-    for (const topic of topics)
-      records.push(...recordsOf(topic, await partitionsOf(client, topic.topic), this.#partitioner));
+  async #sendAll(route: Route, turn: Turn, topics: readonly TopicMessages[], triesLeft: number): Promise<Sent> {
+    const { client, signal, transaction } = route;
+    const partitions = await Promise.all(topics.map(({ topic }) => partitionsOf(route, topic)));
+    await unlessAborted(turn.ready, signal);
+    signal?.throwIfAborted();
+    const records = topics.flatMap((topic, index) => recordsOf(topic, partitions[index]!, this.#partitioner));
+    const sent = transaction === undefined ? client.send(records) : transaction.send(records);
+    turn.pass();
     try {
-      return { records, results: await client.send(records) };
+      return { records, results: await sent };
     } catch (error) {
-      if (!(error instanceof SendListError) || triesLeft === 0 || this.#transactional !== null) throw error;
+      if (!(error instanceof SendListError) || triesLeft === 0 || transaction !== undefined) throw error;
       const isOpen = error.results.map((result) => result instanceof KafkaError && isUnknownPartition(result));
       if (error.results.some((result, index) => result instanceof KafkaError && !isOpen[index])) throw error;
       const names = new Set(records.filter((_record, index) => isOpen[index]).map(({ topic }) => topic as string));
@@ -124,7 +149,8 @@ export class ProducerCore {
       const open = topics.map(({ messages, topic }) => ({ topic, messages: messages.filter(() => isOpen[index++]) }));
       const isDone = (_one: unknown, at: number): boolean => !isOpen[at];
       const rest = await this.#sendAll(
-        client,
+        route,
+        turn,
         open.filter(({ messages }) => messages.length > 0),
         triesLeft - 1,
       );
@@ -150,22 +176,28 @@ export class ProducerCore {
 
   /** Returns the options for a producer of Blumfeld's client. They are the same with and without transactions. */
   clientOptions(compression: CodecName) {
-    const { allowAutoTopicCreation = true, maxInFlightRequests } = this.config;
-    const { config, retry } = this.connection.parts;
-    const requestTimeoutMs = config.requestTimeout ?? 30_000;
-    const timeoutMs = retryBudgetMs(retry);
+    const { allowAutoTopicCreation, maxInFlightRequests } = this.config;
+    const { parts, requestTimeoutMs } = this.connection;
+    const timeoutMs = retryBudgetMs(parts.retry);
     return {
       compression,
       requestTimeoutMs,
       requestBytesMax,
       bufferBytes,
-      allowAutoTopicCreation,
+      allowAutoTopicCreation: Boolean(allowAutoTopicCreation ?? true),
       blockMsMax: timeoutMs,
-      deliveryTimeoutMs: requestTimeoutMs + timeoutMs,
-      ...(maxInFlightRequests == null
-        ? {}
-        : { inFlightRequestsMax: Math.min(Math.max(maxInFlightRequests, 1), inFlightMax) }),
+      deliveryTimeoutMs: Math.min(requestTimeoutMs + timeoutMs, int32Max),
+      inFlightRequestsMax: Math.min(integerOf("maxInFlightRequests", maxInFlightRequests) ?? inFlightMax, inFlightMax),
     };
+  }
+
+  /** A client that was refused a producer id fails every later send. The permission may be granted, so a new one asks. */
+  #discard(client: Client): void {
+    for (const [key, one] of this.#clients) {
+      if (one !== client) continue;
+      this.#clients.delete(key);
+      void client.close();
+    }
   }
 
   #clientFor(acks: number, compression: CompressionTypes): Client {
@@ -176,7 +208,9 @@ export class ProducerCore {
       if (codec === undefined)
         throw new KafkaJSNotImplemented(`compression=${compression} is not one of CompressionTypes`);
       if (acks !== -1 && acks !== 0 && acks !== 1) throw new KafkaJSNonRetriableError(`acks=${acks} is not -1, 0 or 1`);
-      client = new Client(this.connection.clientOptions({ acks, ...this.clientOptions(codec) }));
+      const options = { ...this.clientOptions(codec), acks, idempotenceOptional: !this.config.idempotent } as const;
+      // With acks=1 there are no sequence numbers, so a second request could overtake one that has to be retried.
+      client = new Client(this.connection.clientOptions(acks === 1 ? { ...options, inFlightRequestsMax: 1 } : options));
       this.#clients.set(key, client);
     }
     return client;
@@ -192,8 +226,8 @@ function isUnknownPartition({ code }: KafkaError): boolean {
   return code === "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
-async function partitionsOf(client: Client, topic: string): Promise<PartitionMetadata[]> {
-  const partitions = await client.partitionsFor(topic);
+async function partitionsOf({ client, signal }: Route, topic: string): Promise<PartitionMetadata[]> {
+  const partitions = await client.partitionsFor(topic, { signal });
   return partitions.map(({ isr, leaderId, offlineReplicas, partition, replicas }) => ({
     partitionErrorCode: 0,
     partitionId: partition,
@@ -213,13 +247,13 @@ function isKnown(client: Client, topic: string): Promise<boolean> {
 }
 
 /** Creates the producer that programs get from `kafka.producer()`. Its methods work without `this`, as kafkajs's do. */
-export function createProducer(parts: ConnectionParts, config: ProducerConfig): Producer {
-  const { idempotent = false } = config;
+export function createProducer(parts: ConnectionParts, config: ProducerConfig, members: LocalMembers): Producer {
+  const idempotent = Boolean(config.idempotent);
   if (idempotent && parts.retry.retries < 1)
     throw new KafkaJSNonRetriableError(
       `retries=${parts.retry.retries}: an idempotent producer must be allowed to retry`,
     );
-  const core = new ProducerCore(parts, config);
+  const core = new ProducerCore(parts, config, members);
   return {
     connect: () => core.connect(),
     disconnect: () => core.disconnect(),

@@ -1,7 +1,9 @@
 // Checks the arguments of kafkajs's `send` and `sendBatch` and converts them to records of Blumfeld's client. Converts the results of this client to those of
 // kafkajs. Sends nothing itself.
 import type { RecordMetadata as ClientMetadata, ProducerRecord as ClientRecord, HeadersInput } from "@blumfeld/client";
+import { isPromise } from "@blumfeld/core/base";
 import { KafkaJSNonRetriableError } from "../base/errors.ts";
+import { numberOf } from "../base/numbers.ts";
 import type {
   ICustomPartitioner,
   IHeaders,
@@ -16,7 +18,8 @@ export type Partitioner = ReturnType<ICustomPartitioner>;
 
 /** Checks the arguments, and throws the same errors as kafkajs. If the program gives several lists of messages for one topic, they are merged. */
 export function checkedMessages(batch: ProducerBatch, isIdempotent: boolean): TopicMessages[] {
-  const { acks = -1, topicMessages = [] } = batch;
+  const acks = acksOf(batch);
+  const topicMessages = batch.topicMessages ?? [];
   if (isIdempotent && acks !== -1)
     throw new KafkaJSNonRetriableError(
       `acks=${acks} is not possible with an idempotent producer: remove acks, so that all in-sync replicas confirm`,
@@ -36,6 +39,10 @@ export function checkedMessages(batch: ProducerBatch, isIdempotent: boolean): To
   return [...merged].map(([topic, messages]) => ({ topic, messages }));
 }
 
+export function acksOf({ acks }: { readonly acks?: unknown }): number {
+  return acks === "all" ? -1 : (numberOf("acks", acks) ?? -1);
+}
+
 export function recordsOf(
   { messages, topic }: TopicMessages,
   partitionMetadata: PartitionMetadata[],
@@ -43,7 +50,7 @@ export function recordsOf(
 ): ClientRecord[] {
   const now = Date.now();
   return messages.map((message) => {
-    const partition = Number(partitioner({ topic, partitionMetadata, message }));
+    const partition = partitionOf(topic, partitioner({ topic, partitionMetadata, message }));
     const { headers, key, timestamp, value } = message;
     return {
       topic,
@@ -51,13 +58,22 @@ export function recordsOf(
       key,
       value,
       headers: headersOf(headers),
-      timestamp: timestamp === undefined ? now : Number(timestamp),
+      timestamp: Math.trunc(numberOf("timestamp", timestamp) ?? now),
     };
   });
 }
 
+function partitionOf(topic: string, chosen: unknown): number {
+  if (!isPromise(chosen)) return Number(chosen);
+  // Nobody else holds this promise, so its rejection would end the process.
+  chosen.then(undefined, () => {});
+  throw new KafkaJSNonRetriableError(
+    `The partitioner returned a promise for topic "${topic}": it must return a number`,
+  );
+}
+
 function headersOf(headers: IHeaders | undefined): HeadersInput | undefined {
-  if (headers === undefined) return undefined;
+  if (headers == null) return undefined;
   return Object.entries(headers).flatMap(([name, value]) =>
     (Array.isArray(value) ? value : [value]).map((one) => [name, one ?? null] as const),
   );
