@@ -229,3 +229,43 @@ test("a record in the form of kafkajs is refused", async () => {
   await expect(fixture.until(member().run({ transaction: producer, eachBatch }))).rejects.toThrow('has "messages"');
   expect(visible()).toEqual({ values: [], offset: undefined });
 });
+
+test("a handler that returns after its partition was lost and assigned again commits nothing", async () => {
+  const consumer = member({ ...protocols.eager, pollIntervalMsMax: 60_000 });
+  const eachBatch = async (batch: MessageBatch, context: TransactionContext): Promise<void> => {
+    copy(batch, context);
+    if (callCount > 1) return;
+    fixture.group.expel(consumer.groupMetadata().memberId);
+    await new Promise<void>((resolve) => fixture.cluster.time.after(2000, resolve));
+    model.generation = consumer.groupMetadata().generation;
+  };
+  void consumer.run({ transaction: producer, eachBatch });
+  await fixture.advance(5000);
+  expect({ ...visible(), callCount }).toEqual({ values: ["v0", "v1"], offset: 2, callCount: 2 });
+});
+
+test("a record that has timed out is sent again in a new transaction, without onError", async () => {
+  const { bootstrapServers, ports } = fixture.cluster;
+  const options = { transactionalId: "tx", requestTimeoutMs: 500, deliveryTimeoutMs: 1000 };
+  producer = new Producer({ bootstrapServers, ports, ...options });
+  fixture.faults.refuse(ApiKey.Produce, ErrorCode.NOT_ENOUGH_REPLICAS, 1000);
+  void member().run({ transaction: producer, eachBatch: copy, onError: () => "skip" });
+  await fixture.advance(1500);
+  fixture.faults.clear();
+  await fixture.advance(3000);
+  expect(visible()).toEqual({ values: ["v0", "v1"], offset: 2 });
+});
+
+test("a consumer makes no automatic commit after a run with transactions", async () => {
+  const consumer = member({ autoCommitIntervalMs: 100 });
+  const stop = new AbortController();
+  void consumer.run({ transaction: producer, eachBatch: copy, signal: stop.signal });
+  await fixture.advance(500);
+  stop.abort();
+  await fixture.advance(100);
+  fixture.fill(0, 1);
+  fixture.read(consumer);
+  await fixture.advance(1000);
+  await fixture.until(consumer.close());
+  expect(fixture.commitsSent()).toEqual([]);
+});

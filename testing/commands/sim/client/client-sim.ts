@@ -27,7 +27,10 @@ class Programs implements Load {
   constructor(clients: SimClients) {
     this.#clients = clients;
     this.plan = drawPlan(clients.world);
-    this.rewindsOffsets = this.plan.habits.has("seeks");
+    const { habits, isTransactional } = this.plan;
+    // An OffsetCommit on a connection that the client has given up may still arrive, after a later one. Kafka's protocol
+    // has no sequence number against that. Transactions are protected by their epoch.
+    this.rewindsOffsets = habits.has("seeks") || (habits.has("faults") && !isTransactional);
     this.#history = new History(clients.world, this.plan);
     this.#feeder = new Feeder(clients, this.#history);
   }

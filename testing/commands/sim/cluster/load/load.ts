@@ -7,7 +7,7 @@ import { brokerPort, ClusterProcess } from "../cluster-node.ts";
 
 export interface Load {
   readonly topics: readonly { readonly name: string; readonly partitions: number }[];
-  /** Whether its programs seek backwards, so that their committed offsets may fall. */
+  /** Whether its committed offsets may fall, for example because its programs seek backwards. */
   readonly rewindsOffsets?: boolean;
   /** Prepares the cluster for this load. Called after the topics have been created and before `start`. */
   prepare?(admin: Admin): Promise<unknown>;
