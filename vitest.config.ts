@@ -81,7 +81,8 @@ process.once("exit", () => rmSync(modulesFolder, { recursive: true, force: true 
 
 // This process transforms every module, and the workers wait for it.
 for (const flag of optimizerFlags) setFlagsFromString(flag);
-const execArgv = [...briefRunFlags];
+// Many tests make the mistakes about which a client without a logger warns.
+const execArgv = [...briefRunFlags, "--disable-warning=KafkaClientWarning"];
 
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
 const quickTier = { maxWorkers, execArgv, sequence: { groupOrder: 0 } };

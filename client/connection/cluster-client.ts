@@ -5,6 +5,7 @@ import { ApiKey, type MetadataResponse, type RequestInitOf, type ResponseOf } fr
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
+import { processWarnings } from "../base/process-warnings.ts";
 import { saslAuthenticator } from "../security/sasl.ts";
 import { tlsOf } from "../security/tls.ts";
 import type { ClientMetrics } from "../telemetry/client-metrics.ts";
@@ -62,6 +63,7 @@ export class ClusterClient {
       options: resolveClientOptions(options),
       deadlines: new Deadlines(clock, timers),
       logger,
+      programLogger: options.logger ?? processWarnings(),
       tls: options.tls === undefined ? null : tlsOf(options.tls, clock, logger),
       authenticator:
         options.authenticator ?? (options.sasl === undefined ? null : saslAuthenticator(options.sasl, random)),

@@ -17,6 +17,8 @@ export interface ClientContext extends ClientPorts {
   readonly options: ResolvedClientOptions;
   readonly deadlines: Deadlines;
   readonly logger: Logger;
+  /** For what the program's own code does wrong. It is `logger` if the program has given one. */
+  readonly programLogger: Logger;
   readonly authenticator: Authenticator | null;
   /**
    * Returns the certificates and keys for a new connection. Called for each one, so that changed certificates take effect. Null: connections are not encrypted.

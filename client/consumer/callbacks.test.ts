@@ -1,6 +1,6 @@
 // The contract of docs/client/callbacks.md for a consumer: programs that throw, never return, stop, or call back.
 import { ApiKey } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { ConsumerFixture, orders0, orders1, protocols, range } from "../test-support/consumer-fixture.ts";
 import { Outcome } from "../test-support/outcome.ts";
 import type { Consumer } from "./consumer.ts";
@@ -178,8 +178,21 @@ describe("a handler", () => {
     await fixture.advance(1600);
     expect(fixture.warnings).toEqual(["a handler has been running for more than 1000 ms"]);
     await fixture.until(consumer.close());
-    expect(running.error).toMatchObject({ code: "CLIENT_TIMEOUT" });
-    expect(fixture.committed()).toBe(0);
+    expect(fixture.warnings.at(-1)).toBe("a handler has not returned within 1000 ms, so run ends without its message");
+    expect([running.state, fixture.committed()]).toEqual(["resolved", 0]);
+  });
+
+  test("that never returns causes one process warning if the program has no logger", async () => {
+    const emitWarning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => emitWarning.mockRestore());
+    fixture.fill(0, 1);
+    const handler = fixture.handler("0:0");
+    void fixture.member({ pollIntervalMsMax: 1000, logger: undefined }).run(handler);
+    await fixture.advance(5000);
+    const detail = '{"topic":"orders","partition":0,"offset":0}';
+    expect(emitWarning.mock.calls).toEqual([
+      ["a handler has been running for more than 1000 ms", { type: "KafkaClientWarning", detail }],
+    ]);
   });
 
   test("that never returns loses its partition after pollIntervalMsMax of a rebalance", async () => {

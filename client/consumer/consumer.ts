@@ -96,7 +96,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       { allowAutoTopicCreation, topicIdleMsMax: Number.MAX_SAFE_INTEGER },
       metrics,
     );
-    const interceptors = new ConsumerInterceptors(options.interceptors ?? [], this.#cluster.context.logger);
+    const interceptors = new ConsumerInterceptors(options.interceptors ?? [], this.#cluster.context.programLogger);
     const set = new PartitionSet(this.#cluster, this.#options);
     const isRunning = (): boolean => this.#runner !== null;
     const { group, pollRecordsMax } = this.#options;
@@ -158,14 +158,15 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   commitAsync(
     offsets: readonly CommittedOffset[] | null = null,
     callback: Callback<readonly CommittedOffset[]> = (error) => {
-      if (error !== null) this.#cluster.context.logger.warn({ error: String(error) }, "the offsets were not committed");
+      if (error !== null)
+        this.#cluster.context.programLogger.warn({ error: String(error) }, "the offsets were not committed");
     },
   ): void {
     const given = offsets ?? this.#processed();
     callBack(
       this.commit(given).then(() => given),
       callback,
-      this.#cluster.context.logger,
+      this.#cluster.context.programLogger,
     );
   }
 
@@ -422,7 +423,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     const take: Take<Message | MessageBatch> = options.eachMessage === undefined ? takeBatch : takeMessage;
     const items = this.#reading.reader(take, {});
     const retries = options.retry === undefined ? null : this.#retries(options);
-    const { clock, deadlines, logger } = this.#cluster.context;
+    const { clock, deadlines, programLogger: logger } = this.#cluster.context;
     this.#set.onAsk();
     this.#runner = new Runner(retries?.options ?? options, concurrency, {
       handlerMsMax: this.#options.group?.pollIntervalMsMax ?? pollIntervalMsDefault,

@@ -151,7 +151,7 @@ export class Runner extends HandlerRun<Job> {
 
   /** Call this when these partitions move to another member. Waits for running handlers (unless `isLost`) and drops waiting messages. */
   async settle(partitions: readonly AssignedPartition[], isLost: boolean): Promise<void> {
-    const running = (): Job[] => this.running.filter(({ partition }) => partitions.includes(partition));
+    const running = (): Job[] => this.running.filter((job) => !job.isAborted && partitions.includes(job.partition));
     const isSettled = (): boolean =>
       running().length === 0 && partitions.flatMap(jobsOf).every(({ state }) => state !== "waiting");
     if (!isLost) {

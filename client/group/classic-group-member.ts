@@ -178,7 +178,8 @@ export class ClassicGroupMember implements AsyncDisposable {
     this.#cluster.context.logger.error({ groupId, error: thrownText(error) }, "the member is no longer in the group");
     await this.#leave("the member failed");
     this.#cluster.close();
-    if (this.#isStarted) callObserver("onError", this.#cluster.context.logger, () => this.#listener!.onError?.(error));
+    if (this.#isStarted)
+      callObserver("onError", this.#cluster.context.programLogger, () => this.#listener!.onError?.(error));
   }
 
   #endWork(reason: string): void {

@@ -357,10 +357,10 @@ export class ClassicSession {
 
   async #heartbeat(): Promise<void> {
     const { groupId, groupInstanceId, sessionTimeoutMs } = this.#options;
-    const { clock, logger, options: settings } = this.#cluster.context;
+    const { clock, options: settings, programLogger } = this.#cluster.context;
     const idleReason = this.#role.idleReason();
     if (idleReason !== null) {
-      logger.warn({ groupId }, `${idleReason}: leaving the group`);
+      programLogger.warn({ groupId }, `${idleReason}: leaving the group`);
       return this.#leaveForNow(idleReason);
     }
     const { generation: generationId, memberId } = this;

@@ -122,7 +122,7 @@ export abstract class HandlerRun<Call extends RunningCall> {
     this.notify();
   }
 
-  /** Stops the run, and resolves when its handlers have ended. If one does not end in time, the run fails. */
+  /** Stops the run, and resolves when its handlers have ended. One that takes too long is given up, as in a rebalance. */
   drained(): Promise<void> {
     this.stop();
     this.#draining ??= this.#drain();
@@ -131,8 +131,12 @@ export abstract class HandlerRun<Call extends RunningCall> {
 
   async #drain(): Promise<void> {
     if (!(await this.waitForHandlers(() => this.isDrained()))) {
-      const message = `run was stopped, and a handler has not returned within ${this.#host.handlerMsMax} ms`;
-      this.fail(clientError("CLIENT_TIMEOUT", `${message}; its message is not committed`));
+      const { handlerMsMax, logger } = this.#host;
+      const message = `a handler has not returned within ${handlerMsMax} ms, so run ends without its message`;
+      for (const call of [...this.running]) {
+        logger.warn(call.place, message);
+        call.abort(clientError("CLIENT_TIMEOUT", message));
+      }
     }
     this.onDrained();
   }

@@ -88,7 +88,7 @@ export class Producer implements AsyncDisposable {
     const { blockMsMax } = resolved;
     this.#interceptors = new Interceptors(
       options.interceptors ?? [],
-      this.#cluster.context.logger,
+      this.#cluster.context.programLogger,
       clientFacts(this.#cluster, null),
     );
     this.#typed = new TypedSends({
@@ -123,7 +123,7 @@ export class Producer implements AsyncDisposable {
   ): Promise<RecordMetadata | RecordMetadata[]> {
     if (typeof wait !== "function") return this.#send(input, wait?.signal);
     const sent = this.#send(input, undefined);
-    callBack(sent, wait as Callback<unknown>, this.#cluster.context.logger);
+    callBack(sent, wait as Callback<unknown>, this.#cluster.context.programLogger);
     return sent;
   }
 

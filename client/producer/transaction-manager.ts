@@ -201,7 +201,7 @@ export class TransactionManager {
   reportLateRecord(): void {
     const { transactionalId } = this.#options;
     const message = "a record was sent after its transaction had ended, and is not written";
-    this.#cluster.context.logger.error({ transactionalId }, message);
+    this.#cluster.context.programLogger.error({ transactionalId }, message);
   }
 
   /** Why the transaction failed; null if it did not. */

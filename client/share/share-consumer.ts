@@ -159,7 +159,7 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     if (this.#runner !== null) throw clientError("CLIENT_INVALID_ARGUMENT", "the consumer is already running");
     checkHandlers({ eachMessage: options.eachMessage ?? "undefined", onError: options.onError });
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
-    const { clock, deadlines, logger } = this.#cluster.context;
+    const { clock, deadlines, programLogger: logger } = this.#cluster.context;
     const retry = options.retry === undefined ? null : resolveRetry(options.retry);
     const { groupId } = this.#options;
     const failed =

@@ -367,6 +367,6 @@ export class StreamsMember implements AsyncDisposable {
       { groupId: this.#options.groupId, error: thrownText(error) },
       "the member is no longer in the streams group",
     );
-    callObserver("onError", this.#cluster.context.logger, () => this.#listener!.onError?.(error));
+    callObserver("onError", this.#cluster.context.programLogger, () => this.#listener!.onError?.(error));
   }
 }

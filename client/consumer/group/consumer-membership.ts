@@ -334,7 +334,7 @@ export class ConsumerMembership implements GroupMembership {
   async #onTimer(): Promise<void> {
     const { groupId, pollIntervalMsMax } = this.#options;
     if (this.watch.isLate(pollIntervalMsMax)) {
-      this.#cluster.context.logger.warn({ groupId, pollIntervalMsMax }, `${tooSlowReason}: leaving the group`);
+      this.#cluster.context.programLogger.warn({ groupId, pollIntervalMsMax }, `${tooSlowReason}: leaving the group`);
       const body = { groupId, memberId: this.#memberId, memberEpoch: epochLeaving };
       this.#lose(tooSlowReason);
       await this.#send(body, leaveMsMax).catch(() => {});

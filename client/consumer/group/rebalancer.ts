@@ -122,7 +122,7 @@ export class Rebalancer {
   onRebalanced(event: RebalanceEvent): void {
     if (this.#isClosing) return;
     rebalanceChannel.publish(event);
-    callObserver("onRebalance", this.#context.cluster.context.logger, () => this.listener.onRebalance?.(event));
+    callObserver("onRebalance", this.#context.cluster.context.programLogger, () => this.listener.onRebalance?.(event));
   }
 
   /** Gives up all partitions, as in a rebalance. */
@@ -188,7 +188,7 @@ export class Rebalancer {
       await cluster.context.deadlines.within(call(), listenerMsMax, late);
       return null;
     } catch (error) {
-      cluster.context.logger.warn({ error: thrownText(error) }, `${name} threw`);
+      cluster.context.programLogger.warn({ error: thrownText(error) }, `${name} threw`);
       return { error: error ?? new Error(`${name} threw ${error}`) };
     } finally {
       this.#isListenerRunning = false;
