@@ -54,6 +54,7 @@ const packaging = [
   "tools/package/package.system.test.ts",
   "tools/package/plug-in.system.test.ts",
   "tools/package/demo.system.test.ts",
+  "tools/package/other-tools.system.test.ts",
   "tools/executable/executable.system.test.ts",
 ];
 const packagingToRun = rotated("the tests of packaging", packaging, {

@@ -81,7 +81,7 @@ function installation(hash: string): Promise<string> {
 }
 
 /** `--prefix` keeps npm from taking the folder for a part of the clone's workspaces, below which the cache lies. */
-async function npmInstall(folder: string, packages: readonly string[]): Promise<void> {
+export async function npmInstall(folder: string, packages: readonly string[]): Promise<void> {
   const flags = ["--prefix", folder, "--prefer-offline", "--no-audit", "--no-fund"];
   await mustRun("npm", ["install", ...flags, ...packages], { cwd: folder });
 }

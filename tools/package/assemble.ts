@@ -94,7 +94,7 @@ function writeManifest(
   const bin = Object.fromEntries(Object.keys(wanted.commands).map((name) => [name, `./bin/${name}.mjs`]));
   const manifest = {
     name: wanted.name,
-    version,
+    version: wanted.ownVersion ?? version,
     description: wanted.description,
     keywords: wanted.keywords,
     license: "Apache-2.0",

@@ -52,6 +52,7 @@ function commonOptions(root: string, wanted: PublishedPackage): BuildOptions {
     plugins: [
       ...(uses.length > 0 ? [internalImports(uses)] : []),
       ...bundleOptions.plugins,
+      portableCodecs,
       ...(wanted.isClient ? [clientHalf] : []),
     ],
   };
@@ -75,7 +76,7 @@ function asModules(wanted: PublishedPackage): BuildOptions {
     // The entry points of a package share chunks of code, so that all of them use the same classes.
     splitting: true,
     // Bundled CommonJS libraries load Node.js modules with `require`. ES modules have no `require`, so this banner creates one.
-    banner: isClient && !needsRequire ? {} : { js: bannerRequire },
+    banner: { js: isClient && !needsRequire ? bannerDispose : `${bannerRequire} ${bannerDispose}` },
   };
 }
 
@@ -86,7 +87,11 @@ function asModules(wanted: PublishedPackage): BuildOptions {
 function asCommonJs(root: string, wanted: PublishedPackage, outdir: string): BuildOptions {
   const { importedOnly = [], internalEntries, isCommonJsOnly = false } = wanted;
   const files = entryFiles(wanted).filter(([name]) => !importedOnly.map(entryName).includes(name));
-  const options: BuildOptions = { format: "cjs", outExtension: { ".js": ".cjs" } };
+  const options: BuildOptions = {
+    format: "cjs",
+    outExtension: { ".js": ".cjs" },
+    banner: { js: `"use strict"; ${bannerDispose}` },
+  };
   if (internalEntries === undefined)
     return { ...options, entryPoints: Object.fromEntries(files), footer: isCommonJsOnly ? { js: footerPlain } : {} };
   mkdirSync(outdir, { recursive: true });
@@ -95,6 +100,16 @@ function asCommonJs(root: string, wanted: PublishedPackage, outdir: string): Bui
   const contents = files.map(([name, file]) => `exports["${name}"] = () => require("./${file}");`).join("\n");
   return { ...options, entryNames: "entries", stdin: { contents, resolveDir: root } };
 }
+
+/** Lets the codecs fall back on TypeScript where a user's bundle has left their native packages behind. */
+const portableCodecs: Plugin = {
+  name: "portable-codecs",
+  setup(build) {
+    build.onResolve({ filter: /^\.\/native\.ts$/ }, ({ resolveDir }) =>
+      /[\\/]core[\\/]compression$/.test(resolveDir) ? { path: join(resolveDir, "portable", "native.ts") } : null,
+    );
+  },
+};
 
 /** Turns an import such as `@blumfeld/connect/avro` into one of the published package's internal entry. */
 function internalImports(uses: readonly string[]): Plugin {
@@ -133,6 +148,12 @@ function refuseUnlisted({ isComplete = false, name }: PublishedPackage, root: st
  */
 const bannerRequire =
   'import __module from "node:module"; import { isAbsolute as __isAbsolute } from "node:path"; const require = __module.createRequire(typeof __filename === "string" && __isAbsolute(__filename) ? __filename : import.meta.url);';
+/**
+ * Node.js 20 adds the symbols of `using` only to its main context, and Jest 29 runs tests in another. This adds the same
+ * symbols there, before a class names its methods by them.
+ */
+const bannerDispose =
+  'Symbol.dispose ??= Symbol.for("nodejs.dispose"); Symbol.asyncDispose ??= Symbol.for("nodejs.asyncDispose");';
 /**
  * The code at the end of a CommonJS bundle. It copies the exports without the mark of a transpiled module (`__esModule`). Then a default import, such as
  * `import kafkajs from "@blumfeld/kafkajs"`, gives all exports, whichever compiler built the program.

@@ -6,6 +6,8 @@ export interface PublishedPackage {
   readonly name: string;
   /** The workspace that has the package's README. */
   readonly folder: string;
+  /** The version in its package.json, if that is not the project's. */
+  readonly ownVersion?: string;
   readonly description: string;
   readonly keywords: readonly string[];
   /** Entry files by import path; "." is the package itself. */
@@ -63,6 +65,15 @@ export const bundledLibraries: readonly string[] = [
 /** The version of all published packages. They depend on each other in exactly this version. */
 export const version: string = server.version;
 
+/**
+ * Tools such as OpenTelemetry's instrumentation read the version of the package that is installed as `kafkajs`, and
+ * ignore one that they do not know. So it has a version of kafkajs 2 that grows with ours: 0.1.0 becomes 2.1001.0.
+ */
+function kafkajsVersion(): string {
+  const [major, minor, patch] = version.split(".");
+  return `2.${1000 * (Number(major) + 1) + Number(minor)}.${patch}`;
+}
+
 /** The entry files of all packages. */
 export const publishedEntries = (): string[] => publishedPackages.flatMap(({ entries }) => Object.values(entries));
 
@@ -99,6 +110,7 @@ export const publishedPackages: readonly PublishedPackage[] = [
   {
     name: "@blumfeld/kafkajs",
     folder: "platform/kafkajs",
+    ownVersion: kafkajsVersion(),
     description: "kafkajs's API on a client that is kept up: programs written for kafkajs run with it unchanged.",
     keywords: ["kafka", "kafkajs", "client", "nestjs"],
     entries: { ".": "platform/kafkajs/index.ts" },
