@@ -4,10 +4,11 @@
 import type { Uuid } from "@blumfeld/core/base";
 import { groupBy } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
+import { callObserver } from "../base/callbacks.ts";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { Acknowledgements } from "./acknowledgements.ts";
-import type { ResolvedShareOptions } from "./options.ts";
+import type { AcknowledgementOutcome, ResolvedShareOptions } from "./options.ts";
 
 export interface SharePartition {
   readonly topic: string;
@@ -233,14 +234,14 @@ export class ShareNode {
     if (!(error instanceof KafkaError)) return;
     this.#reset();
     for (const { offsets, partition, topic } of entries)
-      if (offsets.length > 0) this.#options.onAcknowledged({ topic, partition, offsets, error });
+      if (offsets.length > 0) this.#report({ topic, partition, offsets, error });
   }
 
   #dropAcknowledgements(code: "SHARE_SESSION_NOT_FOUND"): void {
     for (const { acks, where } of this.#pending.values()) {
       const { offsets } = acks.take();
       const error = errorFromCode(ErrorCode[code], `${where.topic}-${where.partition}`);
-      this.#options.onAcknowledged({ topic: where.topic, partition: where.partition, offsets, error });
+      this.#report({ topic: where.topic, partition: where.partition, offsets, error });
     }
     this.#pending.clear();
   }
@@ -256,9 +257,13 @@ export class ShareNode {
       const code = codeOf(topicId, partition);
       const error = code === ErrorCode.NONE ? null : errorFromCode(code, `acknowledgement of ${topic}-${partition}`);
       if (error !== null) refusal ??= new AcknowledgementRefused(error);
-      this.#options.onAcknowledged({ topic, partition, offsets, error });
+      this.#report({ topic, partition, offsets, error });
     }
     return refusal;
+  }
+
+  #report(outcome: AcknowledgementOutcome): void {
+    callObserver("onAcknowledged", this.#cluster.context.programLogger, () => this.#options.onAcknowledged(outcome));
   }
 }
 

@@ -4,6 +4,7 @@ import { groupByTopic, parseUuid, randomUuid, type TimerHandle, type Uuid, uuidZ
 import { configureTopology, streamsStatuses } from "@blumfeld/core/coordinator";
 import { readConsumerAssignment, writeConsumerSubscription } from "@blumfeld/core/protocol";
 import { Admin } from "../../admin/admin.ts";
+import { callObserver } from "../../base/callbacks.ts";
 import { clientError } from "../../base/errors.ts";
 import type { TopicPartitionInput } from "../../base/records.ts";
 import { ClusterClient } from "../../connection/cluster-client.ts";
@@ -179,7 +180,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
       onError: (error) => {
         this.#lease.end();
         this.#joining?.end();
-        listener.onError?.(error);
+        return listener.onError?.(error);
       },
     });
   }
@@ -429,7 +430,7 @@ export class ClassicStreamsMember implements AsyncDisposable {
     try {
       await this.#listener!.onTasks(tasks);
     } catch (error) {
-      this.#listener!.onError?.(error);
+      callObserver("onError", this.#cluster.context.programLogger, () => this.#listener!.onError?.(error));
       return;
     }
     if (this.#tasks !== tasks) return;

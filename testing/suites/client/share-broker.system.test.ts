@@ -260,6 +260,18 @@ describe("a program that fails or stops", { timeout: 30_000 }, () => {
     expect(await nextOf(member)).toEqual([1, 2]);
   });
 
+  test.each(["throws", "rejects"])("an onAcknowledged that %s does not fail the commit", async (how) => {
+    await filled(`listener-${how}`, 2);
+    const onAcknowledged = (): Promise<void> => {
+      if (how === "throws") throw new Error("the metrics are down");
+      return Promise.reject(new Error("the metrics are down"));
+    };
+    await using member = memberOf(`listener-${how}`, { onAcknowledged });
+    await nextOf(member);
+    await member.commit();
+    expect(await nextOf(member)).toEqual([1, 1]);
+  });
+
   test("a handler that obeys its signal has not finished its message", async () => {
     await filled("obeying", 1);
     await using member = memberOf("obeying");
