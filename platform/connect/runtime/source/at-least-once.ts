@@ -1,6 +1,6 @@
 // Delivers a source's records at least once: offsets are stored every `offset.flush.interval.ms`, and only those whose records Kafka has. After a crash the
 // records since the last flush come again.
-import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
+import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, SendListError } from "@blumfeld/client";
 import { isCollateral, Resender, type TimerHandle, within } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
@@ -152,6 +152,8 @@ export class AtLeastOnce implements SourceDelivery {
     if (this.#isClosed) return;
     const errors = results.filter((result) => result instanceof Error);
     const failure = errors.find((error) => isAboutRights(error) || isCollateral(error));
+    if (failure instanceof KafkaError)
+      return this.#fail(new SendListError(failure, results as SendListError["results"]));
     if (failure !== undefined) return this.#fail(failure);
     if (errors.length > 0) this.#skip(errors);
     this.#acknowledge(sending, results);
