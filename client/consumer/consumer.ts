@@ -116,6 +116,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       group: this.#group,
       interceptors,
       pollRecordsMax,
+      isAutoCommitted: group?.autoCommit === true,
       isClosing: () => this.#closing !== null,
       isRunning,
     });
@@ -391,13 +392,13 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
    */
   messages(options: ReadOptions = {}): AsyncIterableIterator<Message> {
     this.#reading.checkFree("a loop");
-    return this.#reading.reader(takeMessage, options);
+    return this.#reading.loop(takeMessage, options);
   }
 
   /** Iterates over batches as the producers sent them, without a promise per message. */
   batches(options: ReadOptions = {}): AsyncIterableIterator<MessageBatch> {
     this.#reading.checkFree("a loop");
-    return this.#reading.reader(takeBatch, options);
+    return this.#reading.loop(takeBatch, options);
   }
 
   /**
@@ -421,10 +422,9 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   async #run(options: RunOptions, prepare: () => Promise<void>): Promise<void> {
     const concurrency = checkedNumber("concurrency", options.concurrency, 1, 1);
     const take: Take<Message | MessageBatch> = options.eachMessage === undefined ? takeBatch : takeMessage;
-    const items = this.#reading.reader(take, {});
+    const items = this.#reading.forRun(take);
     const retries = options.retry === undefined ? null : this.#retries(options);
     const { clock, deadlines, programLogger: logger } = this.#cluster.context;
-    this.#set.onAsk();
     this.#runner = new Runner(retries?.options ?? options, concurrency, {
       handlerMsMax: this.#options.group?.pollIntervalMsMax ?? pollIntervalMsDefault,
       logger,

@@ -4,7 +4,7 @@
 // The partition:  assigning → owned → revoking → revoked.  Messages are handed out only while it is owned.
 //
 // A message:      fetched   → lent        a loop or `poll` has handed it out
-//                 lent      → done        the program asks for more, or commits it
+//                 lent      → done        the loop that has it asks for more, or the program commits it
 //                 lent      → abandoned   its loop has ended, perhaps by an error
 //                 abandoned → done        the program commits it
 //                 abandoned → fetched     the program reads on: the position moves back
@@ -88,6 +88,11 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
     this.#isAbandoned = false;
   }
 
+  finishLentBelow(offset: number): void {
+    if (offset >= this.position) this.finishLent();
+    else if (this.isLent) this.#lentFrom = Math.max(this.#lentFrom, offset);
+  }
+
   abandonLent(): void {
     this.#isAbandoned = this.isLent;
   }
@@ -140,8 +145,7 @@ export class OffsetTracker<Tracked extends Delivery = Delivery> {
 
   /** A commit of this offset begins. By that, the program declares the lent messages below the offset as done. */
   beginCommit(offset: number): CommitTicket {
-    if (this.isLent && offset >= this.position) this.finishLent();
-    else if (this.isLent) this.#lentFrom = Math.max(this.#lentFrom, offset);
+    this.finishLentBelow(offset);
     return { moveCount: this.#moveCount, offset, committable: this.committable };
   }
 

@@ -116,7 +116,7 @@ export class PartitionSet {
       try {
         const item = take(partition, this.#options);
         if (item !== null) {
-          if (!tracker.isLent) this.#lent.push(partition);
+          if (!tracker.isLent && !this.#lent.includes(partition)) this.#lent.push(partition);
           tracker.lend(position);
           return item;
         }
@@ -132,20 +132,26 @@ export class PartitionSet {
     return null;
   }
 
-  /** Call this when the program asks for more messages. Those that it has got are done, unless their loop has ended. */
-  onAsk(): void {
-    while (this.#lent.length > 0) {
-      const partition = this.#lent.pop()!;
-      if (partition.tracker.isAbandoned) this.rewind(partition);
-      else partition.tracker.finishLent();
+  /**
+   * Call this when the program asks for more messages. Those that it has got are done, unless their loop has ended.
+   * `heldFrom`: the offset from which loops are still busy with a partition's messages, or infinity.
+   */
+  onAsk(heldFrom?: (partition: AssignedPartition) => number): void {
+    const lent = this.#lent;
+    for (let index = lent.length - 1; index >= 0; index--) {
+      const partition = lent[index]!;
+      const { tracker } = partition;
+      if (tracker.isAbandoned) this.rewind(partition);
+      else if (heldFrom === undefined) tracker.finishLent();
+      else tracker.finishLentBelow(heldFrom(partition));
+      if (tracker.isLent && !tracker.isAbandoned) continue;
+      lent[index] = lent[lent.length - 1]!;
+      lent.pop();
     }
   }
 
-  /**
-   * Call this when a loop ends early. JavaScript does not tell an iterator whether `break` or an error has ended it, so
-   * the message in hand is not done. A consumer without a group has no notion of done, and continues at its position.
-   */
-  onLoopEnd(): void {
+  /** Call this when `run` ends. What it has taken, but not given to a handler, is not done. */
+  onRunEnd(): void {
     if (this.#options.group !== null) for (const { tracker } of this.#lent) tracker.abandonLent();
   }
 

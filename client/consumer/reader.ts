@@ -19,6 +19,8 @@ export interface ReaderSource<Item> {
   prepare(signal: AbortSignal | undefined): Promise<void>;
   take(): Item | null;
   isAtEnd(): boolean;
+  /** Called when the loop ends because `isAtEnd` is true. */
+  reachesEnd?(): void;
   woken(signal: AbortSignal | undefined): Promise<void>;
   wake(): void;
   /** Called when the program begins to wait for an item from this reader. When the wait is over, `rests` is called. */
@@ -49,7 +51,10 @@ export function createReader<Item>(source: ReaderSource<Item>, signal: AbortSign
       if (isDone || source.isClosed()) return done;
       const item = source.take();
       if (item !== null) return { done: false, value: item };
-      if (source.isAtEnd()) return done;
+      if (source.isAtEnd()) {
+        source.reachesEnd?.();
+        return done;
+      }
       await source.woken(signal);
     }
   };

@@ -5,6 +5,7 @@ import type { GroupSession } from "./group/group-session.ts";
 import type { ConsumerInterceptors } from "./interceptors.ts";
 import { LoopEnds } from "./loop-ends.ts";
 import type { Message, MessageBatch } from "./message.ts";
+import { isCalledByStream, Loop, OpenLoops, StreamLoop, streamHoldMs } from "./open-loops.ts";
 import { type PartitionOffset, type PartitionSet, type Take, takeMessage } from "./partition-set.ts";
 import { createReader, type Reader } from "./reader.ts";
 import { TurnWatch } from "./turn-watch.ts";
@@ -27,8 +28,18 @@ export interface ReadingContext {
   readonly group: GroupSession | null;
   readonly interceptors: ConsumerInterceptors;
   readonly pollRecordsMax: number;
+  readonly isAutoCommitted: boolean;
   isClosing(): boolean;
   isRunning(): boolean;
+}
+
+/** What a reader reports about the items that it hands out. */
+interface Lending<Item> {
+  readonly take: Take<Item>;
+  asks(): void;
+  /** The reader has reached the end that `until` gives. */
+  reachesEnd(): void;
+  abandons(): void;
 }
 
 export class Reading {
@@ -36,11 +47,14 @@ export class Reading {
   readonly #partitions: PartitionSet;
   readonly #group: GroupSession | null;
   readonly #turn: TurnWatch;
+  readonly #loops: OpenLoops;
+  #hasWarnedOfStream = false;
 
   constructor(context: ReadingContext) {
     this.#context = context;
     this.#partitions = context.partitions;
     this.#group = context.group;
+    this.#loops = new OpenLoops(context.partitions);
     this.#turn = new TurnWatch(context.cluster.context.clock, context.cluster.context.timers);
   }
 
@@ -56,7 +70,7 @@ export class Reading {
     const { clock, deadlines } = this.#context.cluster.context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const take = this.#context.interceptors.around(takeMessage);
-    this.#partitions.onAsk();
+    this.#loops.onOtherRead();
     this.#group?.asking();
     try {
       for (;;) {
@@ -95,10 +109,66 @@ export class Reading {
     return messages;
   }
 
-  reader<Item extends Message | MessageBatch>(takeAny: Take<Item>, { signal, until }: ReadOptions): Reader<Item> {
+  /** The iterator of a loop of the program. A consumer without a group has no notion of done. */
+  loop<Item extends Message | MessageBatch>(takeAny: Take<Item>, options: ReadOptions): Reader<Item> {
+    const take = this.#context.interceptors.around(takeAny);
+    return this.#reader(this.#group === null ? this.#plainLending(take) : this.#loopLending(take), options);
+  }
+
+  /** The iterator from which `run` takes its items. */
+  forRun<Item extends Message | MessageBatch>(takeAny: Take<Item>): Reader<Item> {
+    this.#loops.onOtherRead();
+    return this.#reader(this.#plainLending(this.#context.interceptors.around(takeAny)), {});
+  }
+
+  #plainLending<Item>(take: Take<Item>): Lending<Item> {
+    const partitions = this.#partitions;
+    return { take, asks: () => partitions.onAsk(), reachesEnd: () => {}, abandons: () => partitions.onRunEnd() };
+  }
+
+  /**
+   * JavaScript does not tell an iterator whether `break` or an error has ended it, so the message in hand is not done in
+   * either case. The kind of the loop shows only at its first `next`.
+   */
+  #loopLending<Item>(take: Take<Item>): Lending<Item> {
+    const loops = this.#loops;
+    let loop: Loop | null = null;
+    const end = (): void => {
+      if (loop !== null) loops.onEnd(loop);
+    };
+    return {
+      take(partition, options) {
+        const { position } = partition;
+        const item = take(partition, options);
+        if (item !== null) loops.onTaken(loop!, partition, position);
+        return item;
+      },
+      asks: () => {
+        if (loop !== null) return loops.onAsk(loop);
+        loop = this.#newLoop();
+        loops.begin(loop);
+      },
+      reachesEnd: end,
+      abandons: end,
+    };
+  }
+
+  #newLoop(): Loop {
+    if (!this.#context.isAutoCommitted || !isCalledByStream()) return new Loop();
+    const { clock, programLogger } = this.#context.cluster.context;
+    const warning =
+      `a stream reads this consumer, and it cannot tell when a message is done. Messages are committed at least ` +
+      `${streamHoldMs / 1000} s late, and the last ones come again unless you call commit() when the stream has finished. ` +
+      `Use run() to commit exactly what is done`;
+    if (!this.#hasWarnedOfStream) programLogger.warn({}, warning);
+    this.#hasWarnedOfStream = true;
+    return new StreamLoop(clock);
+  }
+
+  #reader<Item>(lending: Lending<Item>, { signal, until }: ReadOptions): Reader<Item> {
     const partitions = this.#partitions;
     const group = this.#group;
-    const takeWanted = this.#context.interceptors.around(takeAny);
+    const takeWanted = lending.take;
     const ends = until === undefined ? null : new LoopEnds(this.#context.cluster, partitions, group);
     const take: Take<Item> =
       ends === null
@@ -109,15 +179,16 @@ export class Reading {
         isClosed: () => this.#context.isClosing(),
         begin: () => (until === undefined ? null : ends!.lookUp(until)),
         asks: () => {
-          partitions.onAsk();
+          lending.asks();
           group?.touch();
         },
-        abandons: () => partitions.onLoopEnd(),
+        abandons: lending.abandons,
         takeAtOnce: () =>
           !partitions.hasReady || group?.needsWork === true || this.#turn.isLong() ? null : partitions.take(take),
         prepare: (stop) => this.#prepare(Number.POSITIVE_INFINITY, stop),
         take: () => partitions.take(take),
         isAtEnd: () => ends?.isReached === true,
+        reachesEnd: lending.reachesEnd,
         woken: (stop) => partitions.woken(stop),
         wake: () => partitions.wake(),
         waits: () => group?.asking(),

@@ -23,6 +23,8 @@ const startedRegistry = /http:\/\/(127\.0\.0\.1|localhost):8081/g;
 
 /** What the fragments of a page take for granted. */
 const contexts: Readonly<Record<string, string>> = {
+  "docs/client/consumer.md": `import type { Consumer } from "@blumfeld/client";
+    declare const consumer: Consumer, sink: import("node:stream").Writable;`,
   "docs/client/observing.md": `import type { Consumer, Message } from "@blumfeld/client";
     declare const bootstrapServers: string, consumer: Consumer, handle: (message: Message) => Promise<void>;`,
   "docs/sql/datastream.md": `import { type DataStream, valueState } from "@blumfeld/sql";
