@@ -4,6 +4,7 @@
 //   QoS 1  PUBACK when all in-sync replicas have the record
 //   QoS 2  PUBREC when they have the record and, in the same transaction, the packet identifier. So a client that sends the message again, to any gateway and
 //          after any crash, gets a PUBREC and no second record. PUBCOMP when the stored identifier is deleted: the client may then use it for another message.
+
 import type { ProducerRecord, RecordMetadata } from "@blumfeld/client";
 import type { Access } from "@blumfeld/service";
 import { limits } from "../base/limits.ts";
@@ -19,7 +20,8 @@ import type { KafkaPlace } from "../topics/topic-rules.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
 import { headersOf, nameHeader, type PublishedMessage } from "./message.ts";
-import type { WriteFailure } from "./ports.ts";
+import type { WriteFailure, Written } from "./ports.ts";
+import { RetainedWrites } from "./retained-writes.ts";
 
 const rememberedMax = 10_000;
 /** The Kafka topic and key of a longer topic name are not remembered, because 10,000 long names would take much memory. */
@@ -49,6 +51,7 @@ class MessageRecord implements ProducerRecord {
 
 export class Publishing {
   readonly #gateway: Gateway;
+  readonly #retainedWrites: RetainedWrites;
   readonly #places = new Map<string, KafkaPlace | null>();
   /** The record headers for messages without properties, by client and QoS. */
   readonly #plainHeaders = new WeakMap<Client, Headers[]>();
@@ -56,6 +59,7 @@ export class Publishing {
 
   constructor(gateway: Gateway) {
     this.#gateway = gateway;
+    this.#retainedWrites = new RetainedWrites(gateway.ports.log);
   }
 
   onPublish(client: Client, session: Session, packet: PublishPacket): void {
@@ -159,23 +163,25 @@ export class Publishing {
       return this.#refuse(client, session, packet, reason.quotaExceeded, "there are too many retained messages");
     const headers = this.#headersOf(client, session, packet);
     const records = this.recordsOf(topic, place, payload, headers, retain);
+    const { ledger, log } = gateway.ports;
+    const message = records[0]!;
+    const copy = records[1];
     if (qos === 0) {
-      for (const record of records) gateway.ports.log.writeUnacknowledged(record);
+      if (copy === undefined) log.writeUnacknowledged(message);
+      else this.#retainedWrites.writeUnacknowledged(topic, message, copy);
       return;
     }
     const pending = session.inbox.expect(ackOf(qos), packetId);
     if (qos === 2) session.inbox.storing.set(packetId, [pending]);
-    const isReceiptStored = qos === 2 && session.isPersistent;
-    if (isReceiptStored)
-      records.push({ topic: gateway.settings.sessionsTopic, key: receiptKey(session.clientId, packetId), value: "" });
-    const writer = isReceiptStored
-      ? gateway.ports.ledger.commit.bind(gateway.ports.ledger)
-      : gateway.ports.log.write.bind(gateway.ports.log);
-    const retained = retain ? records[1]! : null;
-    writer(records, (failure, placed) => {
-      if (failure === null && retained !== null) gateway.retained.note(retained, placed[1]!.offset);
+    const done: Written = (failure, placed) => {
+      if (failure === null && copy !== undefined) gateway.retained.note(copy, placed[1]!.offset);
       this.#onWritten(session, pending, failure, placed);
-    });
+    };
+    if (qos === 2 && session.isPersistent) {
+      const receipt = { topic: gateway.settings.sessionsTopic, key: receiptKey(session.clientId, packetId), value: "" };
+      ledger.commit([...records, receipt], done);
+    } else if (copy === undefined) log.write(records, done);
+    else this.#retainedWrites.write(topic, message, copy, done);
   }
 
   #onWritten(
