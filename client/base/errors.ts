@@ -95,6 +95,7 @@ export interface KafkaErrorOptions {
   readonly recovery?: Recovery;
   readonly nextStep?: string;
   readonly cause?: unknown;
+  readonly isCollateral?: boolean;
 }
 
 /** Every error of this client, whether it comes from a broker or from the client itself. */
@@ -110,6 +111,8 @@ export class KafkaError extends Error {
   readonly recovery: Recovery;
   /** What you can do about the error. */
   readonly nextStep: string;
+  /** Whether the record itself is valid, and has failed only because the broker refused another record of its batch. */
+  readonly isCollateral: boolean;
 
   constructor(options: KafkaErrorOptions) {
     super(options.message, options.cause === undefined ? undefined : { cause: options.cause });
@@ -118,6 +121,7 @@ export class KafkaError extends Error {
     this.retriable = options.retriable;
     this.recovery = options.recovery ?? (options.retriable ? "retry" : "none");
     this.nextStep = options.nextStep ?? stepFor(options.code);
+    this.isCollateral = options.isCollateral ?? false;
   }
 }
 

@@ -60,6 +60,7 @@ export class RecordsRefused extends Failed {
     const own = this.#messages.get(delta);
     if (own !== undefined) return errorFromCode(errorCode!, this.#where, own);
     return new KafkaError({
+      isCollateral: true,
       code: this.error.code,
       message: `this record was in a batch with others that the broker refused: ${message}`,
       retriable: false,

@@ -8,7 +8,7 @@ interface Row {
   readonly value: string;
 }
 
-const collateral = new Error("this record was in a batch with others that the broker refused: INVALID_RECORD");
+const collateral = Object.assign(new Error("another record is invalid"), { isCollateral: true });
 const invalid = new Error("the record has no key");
 const row = (key: string | null, value: string): Row => ({ topic: "t", key, value });
 const refusal = (results: readonly unknown[]) => Promise.reject(Object.assign(new Error("refused"), { results }));

@@ -6,12 +6,9 @@ interface Keyed {
   readonly key?: Uint8Array | string | null | undefined;
 }
 
-/** The client gives such a record the code of its batch, so only this text tells it from an invalid one. */
-const collateralText = "this record was in a batch with others that the broker refused";
-
 /** Whether this result of a record is a failure that only other records of its batch have caused. */
 export function isCollateral(result: unknown): boolean {
-  return result instanceof Error && result.message.startsWith(collateralText);
+  return result instanceof Error && "isCollateral" in result && result.isCollateral === true;
 }
 
 /** The result of each record of a list that a producer has sent: where it was written, or its error. Never rejects. */

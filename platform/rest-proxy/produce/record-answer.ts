@@ -1,5 +1,5 @@
 // Writes the answer to one record of a v3 produce request.
-import { type KafkaError, type RecordMetadata, SendListError } from "@blumfeld/client";
+import type { RecordMetadata } from "@blumfeld/client";
 import { restErrorOf, streamCodeOf } from "../base/errors.ts";
 import { timeText } from "../base/time-text.ts";
 import type { EncodedPart } from "./part-encoder.ts";
@@ -20,17 +20,4 @@ export function storedText(clusterId: string, stored: RecordMetadata, key: Encod
 export function refusedText(error: unknown): string {
   const told = restErrorOf(error);
   return `"error_code":${streamCodeOf(told)},"message":${JSON.stringify(told.message)}}`;
-}
-
-/** Returns the result of each record in a list that was sent with one call: its metadata, such as the offset, or its error. Never rejects. */
-export async function resultsOf(
-  sent: Promise<readonly RecordMetadata[]>,
-  count: number,
-): Promise<readonly (RecordMetadata | KafkaError)[]> {
-  try {
-    return await sent;
-  } catch (error) {
-    if (error instanceof SendListError) return error.results;
-    return new Array<KafkaError>(count).fill(error as KafkaError);
-  }
 }

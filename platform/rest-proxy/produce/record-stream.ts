@@ -13,8 +13,9 @@ import { ObjectSplitter } from "../json/object-splitter.ts";
 import { AnswerQueue } from "./answer-queue.ts";
 import { type EncodedPart, nothing, type PartEncoder } from "./part-encoder.ts";
 import { type RateLimit, rateExceeded } from "./rate-limit.ts";
-import { refusedText, resultsOf, storedText } from "./record-answer.ts";
+import { refusedText, storedText } from "./record-answer.ts";
 import { type RecordRequest, readRecordRequest } from "./record-request.ts";
+import { requestSender, type SendRecords } from "./request-sender.ts";
 
 export interface ProducedCounters {
   readonly stored: Counter;
@@ -83,6 +84,7 @@ async function discard(rest: AsyncIterator<readonly Buffer[]>): Promise<void> {
 class RecordStream {
   readonly #queue: AnswerQueue;
   readonly #parts: RecordStreamParts;
+  readonly #sendRecords: SendRecords;
   readonly #splitter = new ObjectSplitter();
   #stopWaiting: (() => void) | null = null;
   /** How many bytes of an incomplete record are counted towards the memory for all produce streams. */
@@ -95,6 +97,7 @@ class RecordStream {
   constructor(queue: AnswerQueue, parts: RecordStreamParts) {
     this.#queue = queue;
     this.#parts = parts;
+    this.#sendRecords = requestSender(parts.producer);
   }
 
   /** Reads the body to its end. Never rejects: what goes wrong becomes the last answer. */
@@ -240,8 +243,7 @@ class RecordStream {
 
   #send(taken: readonly Taken[], bytes: number): void {
     const records = taken.flatMap(({ record }) => (record === null ? [] : [record]));
-    const sent =
-      records.length === 0 ? Promise.resolve([]) : resultsOf(this.#parts.producer.send(records), records.length);
+    const sent = records.length === 0 ? Promise.resolve([]) : this.#sendRecords(records);
     this.#queue.push(
       sent.then((results) => Buffer.from(this.#formatResponses(taken, results))),
       taken.length,

@@ -7,7 +7,7 @@ import { numberInPath } from "../base/fields.ts";
 import { restLimits } from "../base/limits.ts";
 import { formatOfContent, v2Type } from "../base/media-types.ts";
 import { JsonReader } from "../json/json-reader.ts";
-import { resultsOf } from "../produce/record-answer.ts";
+import { requestSender } from "../produce/request-sender.ts";
 import { v2EncoderFor } from "../produce/v2-data.ts";
 import { readV2ProduceRequest, type V2Record } from "../produce/v2-produce-request.ts";
 import { V2Results } from "../produce/v2-results.ts";
@@ -108,7 +108,7 @@ async function send(producer: Producer, slices: Iterable<Slice>, results: V2Resu
   for (const { isLast, records } of slices) {
     if (outage !== null) results.add(outage, records.length);
     else {
-      const sent = await resultsOf(producer.send(records), records.length);
+      const sent = await requestSender(producer)(records);
       for (const one of sent) results.add(one, 1);
       if (sent.every(isOutage)) outage = sent[0]!;
     }

@@ -6,9 +6,10 @@ import { restLimits } from "../base/limits.ts";
 import { JsonReader } from "../json/json-reader.ts";
 import { type EncodedPart, nothing } from "../produce/part-encoder.ts";
 import { rateExceeded } from "../produce/rate-limit.ts";
-import { refusedText, resultsOf, storedText } from "../produce/record-answer.ts";
+import { refusedText, storedText } from "../produce/record-answer.ts";
 import { type RecordRequest, readRecordRequest, unknownField } from "../produce/record-request.ts";
 import { produceStream } from "../produce/record-stream.ts";
+import { requestSender } from "../produce/request-sender.ts";
 import type { RestCall, RestRoute } from "../proxy/route.ts";
 
 const records = "/v3/clusters/{cluster_id}/topics/{topic_name}/records";
@@ -101,7 +102,7 @@ async function batch(call: RestCall): Promise<unknown> {
     }
   }
   const sent = entries.flatMap(({ record }) => (record === null ? [] : [record]));
-  const results = await proxy.producers.use(user, (producer) => resultsOf(producer.send(sent), sent.length));
+  const results = await proxy.producers.use(user, (producer) => requestSender(producer)(sent));
   const [successes, failures]: string[][] = [[], []];
   let at = 0;
   for (const { error, id, key, record, value } of entries) {

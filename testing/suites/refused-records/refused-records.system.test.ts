@@ -175,8 +175,7 @@ describe.each(cases)("$service", ({ kinds, modes, run, told }) => {
     }
     expect(outcome.failure).toMatch(told ?? reason);
     expect(outcome.isPassed).toBe(false);
-    // Each row is either written or counted.
-    if (result === "answers") expect(outcome.count + values.length).toBe(trial.rows.length);
+    if (result === "answers") expect([outcome.count, values]).toEqual([1, ["before", "after"]]);
     // The first row may have had a transaction of its own.
     if (result === "fails" && trial.isExactlyOnce) expect([[], ["before"]]).toContainEqual(values);
   });
