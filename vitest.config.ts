@@ -7,7 +7,7 @@ import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { briefRunFlags, optimizerFlags } from "./testing/support/brief-runs.ts";
 import { plainExports } from "./testing/support/plain-exports.ts";
-import { rotated } from "./testing/support/rotation.ts";
+import { filesLeftOut } from "./testing/support/rotation.ts";
 import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
 
@@ -49,22 +49,6 @@ const systemApart = [
   "tools/package/command.system.test.ts",
 ];
 
-/** In CI these take turns, unless the tools or a manifest have changed. */
-const packaging = [
-  "tools/package/package.system.test.ts",
-  "tools/package/plug-in.system.test.ts",
-  "tools/package/demo.system.test.ts",
-  "tools/package/other-tools.system.test.ts",
-  "tools/executable/executable.system.test.ts",
-];
-const packagingToRun = rotated("the tests of packaging", packaging, {
-  turns: packaging.length,
-  nameOf: String,
-  isNeeded: (_, changedFiles) =>
-    changedFiles.some((file) => /^tools\/(build|package|executable)\/|package\.json$/.test(file)),
-});
-const packagingLeftOut = packaging.filter((file) => !packagingToRun.includes(file));
-
 /** Many tests wait for timers and sockets, so there are more workers than cores. With still more, some time out. */
 const usualWorkers = Math.min(availableParallelism() + 2, 12);
 /** A project's own number would override the command line's. */
@@ -96,7 +80,7 @@ const projects = [
   {
     name: "system-together",
     include: system,
-    exclude: [...excluded, ...systemApart, ...packagingLeftOut],
+    exclude: [...excluded, ...systemApart, ...filesLeftOut()],
     isolate: false,
     execArgv,
     ...systemTier,

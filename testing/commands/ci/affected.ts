@@ -1,7 +1,11 @@
 // Decides which tests a set of changed files can affect, and which of them fit into the time that is left.
+
+import { readFileSync } from "node:fs";
 import { posix } from "node:path";
+import { filesBelow } from "../../support/project-files.ts";
 import { longestFiles } from "../../support/test-order.ts";
-import { distancesFrom } from "./import-graph.ts";
+import { projectDir } from "../compat/runner/cache.ts";
+import { distancesFrom, importersByFile } from "./import-graph.ts";
 import { foldersBySuite } from "./system-suites.ts";
 
 export interface AffectedTests {
@@ -61,6 +65,14 @@ export function affectedTests(
     quick: tests.filter((test) => !systemTestFile.test(test)),
     system: tests.filter((test) => systemTestFile.test(test)),
   };
+}
+
+/** The same as `affectedTests`, for the files of this clone. */
+export function testsAffectedBy(
+  changed: readonly string[],
+  importers = importersByFile(projectDir, filesBelow(".")),
+): AffectedTests {
+  return affectedTests(changed, filesBelow("."), importers, (test, text) => readFileSync(test, "utf8").includes(text));
 }
 
 function secondsOf(test: string): number {

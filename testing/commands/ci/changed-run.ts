@@ -1,10 +1,10 @@
 // .ci/run changed: runs what the changed files can affect, the quickest and closest first, within ten minutes.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { filesBelow } from "../../support/project-files.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { seededChecks } from "../seeded/checks.ts";
 import { killTests } from "../seeded/kill-tests.ts";
-import { affectedTests, isBelow, isCode, testsWithin } from "./affected.ts";
+import { isBelow, isCode, testsAffectedBy, testsWithin } from "./affected.ts";
 import { ownChanges } from "./changes.ts";
 import { type CiRun, type PlannedStep, say } from "./ci-run.ts";
 import { distancesFrom, importersByFile } from "./import-graph.ts";
@@ -24,9 +24,8 @@ export async function runChanged(run: CiRun, { hasJudges, seed }: RunFacts): Pro
   const { base, files: changed } = await ownChanges();
   say(`${changed.length} files have changed since ${base}.`);
   if (changed.length === 0) return;
-  const files = filesBelow(".");
-  const importers = importersByFile(projectDir, files);
-  const tests = affectedTests(changed, files, importers, (test, text) => readFileSync(test, "utf8").includes(text));
+  const importers = importersByFile(projectDir, filesBelow("."));
+  const tests = testsAffectedBy(changed, importers);
   const code = changed.filter(isCode);
   const isCovered = ({ folders }: { readonly folders: readonly string[] }): boolean =>
     folders.some((folder) => code.some((file) => isBelow(file, folder)));

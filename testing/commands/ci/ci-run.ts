@@ -8,6 +8,7 @@ import type { Step } from "./steps.ts";
 export interface PlannedStep {
   readonly stage: string;
   readonly isAlone?: boolean;
+  readonly isInBackground?: boolean;
   /** Is called when the step's turn comes, so it can look at the clock. Null leaves the step out. */
   readonly decide: () => Step | null;
   readonly deadlineMs?: number;
@@ -31,7 +32,12 @@ const failureSign = /^ ?(FAIL |❯ .* failed)/m;
 export const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 export function always(stage: string, step: Step, deadlineMs?: number): PlannedStep {
-  return { stage, isAlone: step.isAlone, decide: () => step, deadlineMs };
+  return { stage, isAlone: step.isAlone, isInBackground: step.isInBackground, decide: () => step, deadlineMs };
+}
+
+function placesOf({ isAlone, isInBackground }: PlannedStep): number {
+  if (isInBackground === true) return 0;
+  return isAlone === true ? stepsAtOnce : 1;
 }
 
 export class CiRun {
@@ -51,7 +57,7 @@ export class CiRun {
   async runAll(steps: readonly PlannedStep[]): Promise<void> {
     const parts = steps.map((planned) => ({
       name: planned.stage,
-      places: planned.isAlone === true ? stepsAtOnce : 1,
+      places: placesOf(planned),
       run: (print: (line: string) => void) => this.#runOne(planned, print).then(() => []),
     }));
     for (const { client: stage, outcomes, seconds } of await runParts(parts, stepsAtOnce, say)) {

@@ -1,16 +1,19 @@
 // The program behind .ci/run. It ends with the time of each stage, what it has left out, and `N passed, N failed`.
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
-import { changedFilesName, leftOutName } from "../../support/rotation.ts";
+import { changedFilesName, leftOutName, waitingFilesName } from "../../support/rotation.ts";
 import { seedOf } from "../seeded/seeds.ts";
+import { testsAffectedBy } from "./affected.ts";
 import { runChanged } from "./changed-run.ts";
 import { committedChanges, git, rememberPassed } from "./changes.ts";
 import { type Choice, chooseLongRuns, hasTimeFor } from "./choice.ts";
 import { always, CiRun, type PlannedStep, say } from "./ci-run.ts";
+import { waitingFiles } from "./long-files.ts";
 import { allLongRuns, type LongRun, longRuns, sliceOf } from "./long-runs.ts";
-import { judges, type RunFacts, stages } from "./steps.ts";
+import { downloads, judges, type RunFacts, type Step, stages, systemTestsName } from "./steps.ts";
 
 const stageNames = [...Object.keys(stages), "long"];
 const usage = `.ci/run                  all stages, in at most 40 minutes
@@ -53,13 +56,24 @@ async function runStages(run: CiRun, names: readonly string[], facts: RunFacts, 
       return sliceOf(longRun, facts.seed);
     },
   });
+  const systemTests = (step: Step): PlannedStep => ({
+    ...always("system", step),
+    decide() {
+      const waiting = waitingFiles(facts.seed, testsAffectedBy(changed).system, run.elapsedSeconds);
+      writeFileSync(join(facts.rotationFolder, waitingFilesName), waiting.join("\n"));
+      if (waiting.length > 0)
+        run.leftOut.push(`${waiting.length} long files of system tests: npx vitest run ${waiting.join(" ")}`);
+      return step;
+    },
+  });
   const { byChange, byHash } = chooseLongRuns(longRuns, commit, changed);
   const stepsOf = (name: string): PlannedStep[] => {
     if (name === "long")
       return [ifTimeIsLeft(byHash, "byHash"), ...byChange.map((each) => ifTimeIsLeft(each, "byChange"))];
     const { leftOut = [], steps } = stages[name]!(facts);
     run.leftOut.push(...leftOut);
-    return steps.map((step) => always(name, step));
+    const planned = steps.map((step) => (step.name === systemTestsName ? systemTests(step) : always(name, step)));
+    return name === "seeded" && names.includes("system") ? [always("downloads", downloads), ...planned] : planned;
   };
   await run.runAll(names.flatMap(stepsOf));
 

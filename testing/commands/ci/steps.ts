@@ -9,6 +9,8 @@ export interface Step {
   readonly command: string;
   /** Whether the step keeps all cores busy or has tight timeouts, so that no other step may run beside it. */
   readonly isAlone?: boolean;
+  /** Whether the step mostly waits, so that the next ones start without regard to it. */
+  readonly isInBackground?: boolean;
 }
 
 /** What a stage depends on. With the same facts it has the same steps. */
@@ -83,6 +85,10 @@ function killsStage({ seed }: RunFacts): Stage {
   };
 }
 
+/** On a new machine this waits for downloads for minutes, so a run starts it long before the system tests. */
+export const downloads: Step = { ...npmRun("test:system -- --download"), isInBackground: true };
+export const systemTestsName = "npm run test:system";
+
 /** The stages in their order. The quick ones come first, so that a failure shows early. */
 export const stages: Readonly<Record<string, (facts: RunFacts) => Stage>> = {
   source: () => ({ steps: ["lint", "typecheck", "docs", "codegen -- --check", "surface -- --check"].map(npmRun) }),
@@ -100,10 +106,10 @@ export const stages: Readonly<Record<string, (facts: RunFacts) => Stage>> = {
   released: () => ({ steps: [{ name: "released", command: check("released") }] }),
   system: ({ rotationFolder, seed }) => ({
     steps: [
-      // On a new machine this step mostly waits for downloads, so it runs beside `released`.
+      // This step runs beside `released`.
       npmRun("test:system -- --install"),
       {
-        name: "npm run test:system",
+        name: systemTestsName,
         command: `BLUMFELD_SEED=${seed} BLUMFELD_ROTATION_FOLDER=${rotationFolder} npm run --silent test:system`,
         isAlone: true,
       },

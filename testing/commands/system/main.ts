@@ -1,6 +1,7 @@
 // npm run test:system [-- FILE…]: installs the servers that the system tests need, or names what is missing, and runs
 // the tests. With arguments it only passes them to Vitest; those tests then install what they need themselves.
 // `--install` runs no tests, and also packs and installs the tarballs, for which several test files would wait.
+// `--download` only fetches the servers.
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
@@ -40,8 +41,8 @@ async function provideAll(): Promise<boolean> {
 }
 
 const args = process.argv.slice(2);
-const onlyInstalls = args[0] === "--install";
-const packing = onlyInstalls ? developerInstallation() : null;
+const onlyInstalls = args[0] === "--install" || args[0] === "--download";
+const packing = args[0] === "--install" ? developerInstallation() : null;
 // The lock keeps tests from starting while another process has installed only a part of a server.
 const providing = args.length === 0 || onlyInstalls ? inTurn("system-servers", provideAll) : true;
 // A process that ended while one of the two runs would leave its lock behind.

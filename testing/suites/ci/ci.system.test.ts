@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { affectedTests, testsWithin } from "../../commands/ci/affected.ts";
 import { chooseLongRuns, hasTimeFor } from "../../commands/ci/choice.ts";
 import { importersByFile } from "../../commands/ci/import-graph.ts";
+import { waitingFiles } from "../../commands/ci/long-files.ts";
 import { allLongRuns, longRuns } from "../../commands/ci/long-runs.ts";
 import { outcomeOf } from "../../commands/ci/outcome.ts";
 import { judges, stages } from "../../commands/ci/steps.ts";
@@ -16,7 +17,7 @@ import { defaultNames, namesOnlyByName, sets } from "../../commands/compat/runs.
 import { seededChecks } from "../../commands/seeded/checks.ts";
 import { killTests } from "../../commands/seeded/kill-tests.ts";
 import { filesBelow } from "../../support/project-files.ts";
-import { longestFiles } from "../../support/test-order.ts";
+import { longestFiles, takesTurns } from "../../support/test-order.ts";
 import { unlistedSkips } from "../../support/test-reporter.ts";
 
 /** Runs the real Vitest with our reporter on one test file, as CI does. */
@@ -73,6 +74,21 @@ test.each(["byHash", "byChange"] as const)("a slice %s ends within 40 minutes ev
     expect(hasTimeFor(run, reason, 25 * 60), run.name).toBe(true);
     expect(hasTimeFor(run, reason, 40 * 60 - 1.5 * run.seconds), run.name).toBe(false);
   }
+});
+
+test("each long file of system tests has its turn, even if no time is left", () => {
+  const runs = [0, 15, 30, 45].map((seed) => waitingFiles(seed, [], 40 * 60));
+  for (const file of takesTurns)
+    expect(
+      runs.filter((waiting) => !waiting.includes(file)),
+      file,
+    ).toHaveLength(1);
+});
+
+test("the long files that a change affects come before the others, and a fast machine runs all", () => {
+  const file = waitingFiles(0, [], 18 * 60).at(-1)!;
+  expect(waitingFiles(0, [file], 18 * 60)).not.toContain(file);
+  expect(waitingFiles(0, [], 10 * 60)).toEqual([]);
 });
 
 test("the long runs and the suites name folders that exist", () => {
