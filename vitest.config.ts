@@ -1,6 +1,6 @@
 // The tiers of tests: "quick" is `npm test`, "system" is `npm run test:system`, and "long" is started by `npm run check -- compat`.
 
-import { rmSync } from "node:fs";
+import { existsSync, rmSync, statfsSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
@@ -35,7 +35,6 @@ const apart = [
   "platform/connectors/jdbc/dialect/postgresql.test.ts",
   "platform/connectors/jdbc/sink/connector.test.ts",
   "platform/connectors/mirror/maker/failed-start.test.ts",
-  "testing/commands/sim/simulation.sim.ts",
 ];
 /**
  * The same for the system tests. The hostile suite measures the CPU time and the memory of its process, so V8 keeps its
@@ -44,6 +43,7 @@ const apart = [
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
   "host/security/identity-provider.system.test.ts",
+  "testing/commands/sim/simulation.system.test.ts",
   "testing/suites/client/missing-codecs.system.test.ts",
   "testing/suites/{data-dirs,hostile}/**/*.system.test.ts",
   "tools/package/command.system.test.ts",
@@ -57,11 +57,21 @@ const maxWorkers = Number(/--max-?workers[= ](\d+)(?!\S)/i.exec(process.argv.joi
 const systemTimeouts = { testTimeout: 240_000, hookTimeout: 240_000 };
 const resultsFile = process.env.BLUMFELD_TEST_RESULTS;
 
+function hasRoom(folder: string): boolean {
+  if (!existsSync(folder)) return false;
+  const { bavail, bsize } = statfsSync(folder);
+  return bavail * bsize > 2 * 1024 ** 3;
+}
+
 /**
  * The projects of a run share the modules that Vite has transformed. The next run does not get them, because Vitest's
- * cache would not notice that an import now leads to another file.
+ * cache would not notice that an import now leads to another file. They are thousands of files, which a disk may take
+ * ten seconds to write and remove, so they lie in memory if there is room.
  */
-const modulesFolder = join(tmpdir(), `blumfeld-modules-${process.pid}-${Math.round(performance.timeOrigin)}`);
+const modulesFolder = join(
+  hasRoom("/dev/shm") ? "/dev/shm" : tmpdir(),
+  `blumfeld-modules-${process.pid}-${Math.round(performance.timeOrigin)}`,
+);
 process.once("exit", () => rmSync(modulesFolder, { recursive: true, force: true }));
 
 // This process transforms every module, and the workers wait for it.

@@ -8,9 +8,8 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
  * included. A new file belongs here if it takes more than half a minute.
  */
 export const longestFiles: Readonly<Record<string, number>> = {
-  "testing/suites/whole/all-services.test.ts": 30,
-  "testing/commands/sim/simulation.sim.ts": 20,
-  "testing/commands/sim/cluster/scenarios.sim.ts": 10,
+  "platform/streams/streams.golden.ts": 20,
+  "platform/sql/plan/plan.golden.ts": 20,
   // The first of the system tests packs the tarballs. Those that need them come late enough not to wait for it.
   "tools/package/command.system.test.ts": 40,
   "testing/suites/console/pages.system.test.ts": 230,
@@ -34,6 +33,8 @@ export const longestFiles: Readonly<Record<string, number>> = {
   "testing/suites/service/beside-broker.system.test.ts": 50,
   "testing/suites/lake/tables.system.test.ts": 50,
   "testing/suites/released/platform-sample.system.test.ts": 50,
+  "testing/suites/whole/all-services.system.test.ts": 40,
+  "platform/sql/plan/parallelism.system.test.ts": 40,
   "testing/suites/delivery/databases.system.test.ts": 40,
   "testing/suites/delivery/mongodb.system.test.ts": 40,
   "testing/suites/delivery/search.system.test.ts": 40,
@@ -53,7 +54,7 @@ export const longestFiles: Readonly<Record<string, number>> = {
 
 /** The long files that run in every CI run: their cases take turns, or they guard against the loss of records. */
 const inEveryRun = [
-  ...["foreign-clients", "rights", "pipeline", "examples", "delivery", "refused-records", "transcripts"].map(
+  ...["foreign-clients", "rights", "pipeline", "examples", "delivery", "refused-records", "transcripts", "whole"].map(
     (suite) => `testing/suites/${suite}/`,
   ),
   "tools/package/command.",

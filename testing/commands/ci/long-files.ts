@@ -7,7 +7,7 @@ const innerTurns = 15;
 /** The age of a run at which its system tests should have ended. What is left of the 40 minutes is for a slice. */
 const endSeconds = 34 * 60;
 /** How long the other system tests take on two slow cores. */
-const otherFilesSeconds = 720;
+const otherFilesSeconds = 780;
 /** The times of `longestFiles` are those of a run in which about so many files share the cores. */
 const filesAtOnce = 3.5;
 

@@ -1,4 +1,4 @@
-// A small part of `npm run check -- sim` that runs with all tests: simulated runs pass, the same seed gives the same
+// A small part of `npm run check -- sim` that runs with the system tests: simulated runs pass, the same seed gives the same
 // run, and bugs that were put into the code on purpose are found.
 import { describe, expect, test } from "vitest";
 import { runClusterSeed } from "./cluster/cluster-sim.ts";
