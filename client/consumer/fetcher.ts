@@ -300,8 +300,8 @@ export class Fetcher {
     if (this.#closed) return;
     if (!(error instanceof KafkaError)) throw error;
     lane.session.onFailure();
-    if (!error.retriable) return this.#fail(error);
-    this.#cluster.metadata.requestRefresh();
+    if (error.retriable) this.#cluster.metadata.requestRefresh();
+    else this.#fail(error);
     this.#delay(flights, (flight) => {
       flight.partition.preferredReplica = -1;
     });

@@ -2,6 +2,7 @@
 // group "g", and consumers that are closed when the test ends.
 import type { Logger } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type OffsetCommitRequest } from "@blumfeld/core/protocol";
+import { ClusterClient } from "../connection/cluster-client.ts";
 import { Consumer } from "../consumer/consumer.ts";
 import type { RebalanceListener } from "../consumer/group/rebalancer.ts";
 import type { Message } from "../consumer/message.ts";
@@ -78,6 +79,7 @@ export class ConsumerFixture {
   /** The messages of the warnings that the consumers have logged. */
   readonly warnings: string[] = [];
   readonly #consumers: Consumer[] = [];
+  readonly #clients: ClusterClient[] = [];
   readonly #handlers: Handler[] = [];
   readonly #logger: Logger = {
     debug: () => {},
@@ -112,6 +114,17 @@ export class ConsumerFixture {
     const consumer = this.consumer(options);
     consumer.subscribe(["orders"], listener);
     return consumer;
+  }
+
+  /** A connection to the cluster, for tests of a part of the consumer. */
+  client(options: Options = {}): ClusterClient {
+    const { bootstrapServers, ports } = this.cluster;
+    const client = new ClusterClient(
+      { bootstrapServers, ports, logger: this.#logger, ...options },
+      { allowAutoTopicCreation: false, topicIdleMsMax: Number.MAX_SAFE_INTEGER },
+    );
+    this.#clients.push(client);
+    return client;
   }
 
   handler(...blocked: string[]): Handler {
@@ -184,6 +197,7 @@ export class ConsumerFixture {
     this.faults.clear();
     for (const handler of this.#handlers) handler.finishAll();
     await this.until(Promise.all(this.#consumers.map((consumer) => consumer.close())));
+    for (const client of this.#clients) client.close();
     if (this.cluster.network.openCount > 0) throw new Error("a connection is open after close");
   }
 }

@@ -40,6 +40,16 @@ export class ModelFaults {
     this.plan(key, (request) => refusal(request, errorCode), count);
   }
 
+  /** Lets `change` edit the model's answers to the next `count` requests of this API. */
+  alter<Answer>(key: ApiKey, change: (answer: Answer) => unknown, count = 1): void {
+    const altered: Fault = (request) => {
+      const reaction = (this.#otherwise(request) ?? this.#cluster.answer(request)) as { answer: Answer };
+      change(reaction.answer);
+      return reaction;
+    };
+    this.plan(key, altered, count);
+  }
+
   /** Holds back the next request of this API, and so all behind it on its connection, until the result is called. */
   hold(key: ApiKey): () => void {
     let release = (): void => {};
