@@ -1,5 +1,5 @@
 // Tests the consumer's fetch sessions against a model of the broker's side: a map of partitions that requests add to, change and remove from (KIP-227).
-import { randomUuid, seededRandom } from "@blumfeld/core/base";
+import { randomUuid, seededRandom, uuidZero } from "@blumfeld/core/base";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -51,4 +51,44 @@ test("after any run of requests and failures the broker's set is what was asked 
       }
     }),
   );
+});
+
+/** A session with the id 7 that has partition 0 at offset 5. */
+function openSession(): FetchSession {
+  const session = new FetchSession();
+  session.build([target(0, 5)]);
+  session.onAnswer(ErrorCode.NONE, 7);
+  return session;
+}
+
+test("a new limit is sent, and a topic that was created again replaces the old one", () => {
+  expect(openSession().build([{ ...target(0, 5), bytesMax: 9 }]).topics).toHaveLength(1);
+  const newId = randomUuid(seededRandom(2));
+  expect(openSession().build([{ ...target(0, 5), topicId: newId }])).toMatchObject({
+    topics: [{ topicId: newId }],
+    forgottenTopicsData: [{ topicId, partitions: [0] }],
+  });
+});
+
+test.each([
+  [ErrorCode.INVALID_FETCH_SESSION_EPOCH, 7],
+  [ErrorCode.UNKNOWN_SERVER_ERROR, 0],
+  [ErrorCode.NONE, 0],
+])("after the code %i without a session, a full request closes the session %i", (errorCode, sessionId) => {
+  const session = openSession();
+  session.onAnswer(errorCode, 0);
+  expect(session.closing()?.sessionId).toBe(sessionId === 0 ? undefined : sessionId);
+  expect(session.build([target(0, 5)])).toMatchObject({ sessionId, sessionEpoch: 0 });
+});
+
+test("a partition that is new to the session needs no new session to be answered", () => {
+  const session = openSession();
+  session.requireAnswer("t-1");
+  expect(session.build([target(0, 5), target(1, 0)]).sessionEpoch).toBe(1);
+});
+
+test("topics without ids are told apart by their names", () => {
+  const session = new FetchSession();
+  const { topics } = session.build(["a", "b"].map((topic) => ({ ...target(0, 0), topic, topicId: uuidZero })));
+  expect([topics.map(({ topic }) => topic), session.hasAllTopicIds]).toEqual([["a", "b"], false]);
 });

@@ -94,3 +94,46 @@ test("the program's own offset stands until more is done, and the answer to a co
   tracker.moveTo(-1);
   expect(tracker.hasUncommitted).toBe(false);
 });
+
+/** A tracker at offset 3 whose deliveries have the offsets 0 to 2. The handlers of those in `begun` have been called. */
+function threeDeliveries(begun: readonly number[]): OffsetTracker {
+  const tracker = trackerAt(0);
+  for (const offset of [0, 1, 2]) Object.assign(deliver(tracker), { hasBegun: begun.includes(offset) });
+  return tracker;
+}
+
+test.each([
+  [[0, 1], 1, [0]],
+  [[0, 2], 1, [0]],
+  [[0, 1, 2], 2, [0, 1]],
+  [[0], 1, []],
+  [[0, 1, 2], 3, []],
+])("with the handlers of %j begun, a seek to %i still waits for %j", (begun, offset, kept) => {
+  const tracker = threeDeliveries(begun);
+  tracker.moveTo(offset);
+  expect(tracker.deliveries.map((delivery) => delivery.offset)).toEqual(kept);
+});
+
+test.each([
+  [[0, 1, 2], 2, 2],
+  [[0, 2], 3, 1],
+])("with the handlers of %j begun, a transaction that commits %i finishes all below %i", (begun, offset, done) => {
+  const tracker = threeDeliveries(begun);
+  expect([tracker.isStored, tracker.isAbandoned]).toEqual([false, false]);
+  tracker.onTransactionCommitted(offset);
+  expect(tracker).toMatchObject({ committable: done, isStored: true, hasUncommitted: false });
+});
+
+test("the end of a delivery does not finish the message that is lent behind it", () => {
+  const tracker = trackerAt(0);
+  const delivery = deliver(tracker);
+  lend(tracker, 1);
+  expect(tracker.committableAfter(delivery)).toBe(1);
+});
+
+test("the commit of an earlier offset does not make finished messages unfinished", () => {
+  const tracker = trackerAt(10);
+  expect(new OffsetTracker().isAbandoned).toBe(false);
+  tracker.beginCommit(3);
+  expect(tracker.committable).toBe(10);
+});

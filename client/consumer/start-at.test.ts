@@ -15,3 +15,14 @@ test.each(["latest-1", "5", 1.5, Number.NaN, {}, null, { timestamp: Number.NaN }
 test.each(["beginning", "end", 0, -5, { timestamp: 0 }] as const)("%j is one", (startAt) =>
   expect(() => checkStartAt(startAt)).not.toThrow(),
 );
+
+test.each([{ offset: 0 }, { offset: 3, leaderEpoch: -1 }, { offset: 3, leaderEpoch: 0 }])("%j is one too", (startAt) =>
+  expect(() => checkStartAt(startAt)).not.toThrow(),
+);
+test.each([
+  [{ offset: -1 }, "offset -1 is not"],
+  [{ offset: 0.5 }, "offset 0.5 is not"],
+  [{ offset: 0, leaderEpoch: -2 }, "leaderEpoch -2 is not"],
+  [{ offset: 0, leaderEpoch: 0.5 }, "leaderEpoch 0.5 is not"],
+  [{ timestamp: -1 }, '{"timestamp":-1} is not'],
+])("the refusal of %j names what is wrong", (startAt, message) => expect(() => checkStartAt(startAt)).toThrow(message));
