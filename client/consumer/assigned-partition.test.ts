@@ -91,6 +91,23 @@ describe("buffered records", () => {
     expect([[...taken].map(({ offset }) => offset), partition.position]).toEqual([offsets, 2]);
   });
 
+  test("of a transaction that was not aborted are handed out with isReadCommitted", () => {
+    const bytes = batch(0);
+    bytes.writeInt16BE(0b1_0000, 21);
+    bytes.writeBigInt64BE(5n, 43);
+    partition.addRecords(bytes, [{ producerId: 6, firstOffset: 0 }], progress);
+    expect(partition.takeBatch({ ...options, isReadCommitted: true })?.recordCount).toBe(2);
+  });
+
+  test("stay as they are after a response without records", () => {
+    expect([add(), partition.hasData, partition.progress, partition.client.groupId]).toEqual([
+      0,
+      false,
+      progress,
+      null,
+    ]);
+  });
+
   test("keep the leader epoch of each batch", () => {
     add(batch(0, 3), batch(2, 5));
     expect([2, 3].map((offset) => partition.epochs.before(offset))).toEqual([3, 5]);

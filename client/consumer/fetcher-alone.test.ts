@@ -7,7 +7,7 @@ import {
   type FetchResponse,
   type MetadataResponse,
 } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { clientFacts } from "../base/client-facts.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { ConsumerFixture, type Options } from "../test-support/consumer-fixture.ts";
@@ -93,9 +93,11 @@ describe("requests", () => {
 
   test("a cluster without topic ids is asked by name, in the last version that has names", async () => {
     alterTopic((topic) => Object.assign(topic, { topicId: uuidZero }));
-    const partition = await start();
-    await fixture.advance(20);
-    expect([fixture.cluster.requestsOf(ApiKey.Fetch)[0]!.version, take(partition)]).toEqual([12, [0, 1]]);
+    fixture.cluster.createTopic("other", 1);
+    fixture.fill(0, 1, "other");
+    const partitions = [await start(), add(0, 0, "other")];
+    await fixture.advance(600);
+    expect([fixture.cluster.requestsOf(ApiKey.Fetch)[0]!.version, ...partitions.map(take)]).toEqual([12, [0, 1], [0]]);
   });
 
   test("a fetch may wait at the broker for longer than requestTimeoutMs", async () => {
@@ -137,6 +139,18 @@ describe("requests", () => {
     await fixture.advance(100);
     expect(fetches().map(({ topics }) => Number(topics[0]!.partitions[0]!.fetchOffset))).toEqual([0, 1, 2]);
   });
+});
+
+test("many changes in one round cause one look at the partitions, and a throttle has one timer", async () => {
+  fixture.cluster.throttleTimeMs = () => (fetches().length === 1 ? 100 : 0);
+  await start();
+  await fixture.advance(20);
+  const { deadlines, timers } = client.context;
+  const timerCount = deadlines.pendingCount;
+  const atTurnEnd = vi.spyOn(timers, "atTurnEnd");
+  for (const _ of [1, 2, 3]) fetcher.schedule();
+  await fixture.advance(0);
+  expect([atTurnEnd.mock.calls.length, deadlines.pendingCount]).toEqual([1, timerCount]);
 });
 
 describe("responses", () => {
@@ -190,6 +204,13 @@ describe("responses", () => {
     await start();
     await fixture.advance(20);
     expect([fetcher.error?.code, wakeCount]).toEqual(["UNSUPPORTED_VERSION", 1]);
+  });
+
+  test("a closed connection is not reported to the program", async () => {
+    fixture.faults.plan(ApiKey.Fetch, () => "close");
+    const partition = await start();
+    await fixture.advance(300);
+    expect([fetcher.error, take(partition)]).toEqual([null, [0, 1]]);
   });
 
   test("an error that new metadata cannot fix causes no request for it", async () => {
@@ -266,17 +287,19 @@ describe("a position that is not known", () => {
     expect([partition.position, wakeCount, fetches().length, fetcher.bufferedBytes]).toEqual([2, 1, 1, 0]);
   });
 
-  test("is reported if the lookup is refused", async () => {
+  test("is reported if the lookup is refused, and looked up again", async () => {
     fixture.faults.refuse(ApiKey.ListOffsets, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     (await start()).requireReset("latest");
     await fixture.advance(20);
     expect([fetcher.error?.code, fetcher.bufferedBytes]).toEqual(["TOPIC_AUTHORIZATION_FAILED", 0]);
+    await fixture.advance(120);
+    expect(countOf(ApiKey.ListOffsets)).toBe(2);
   });
 
   test("and cannot be looked up is reported, and never fetched", async () => {
     await start({ autoOffsetReset: "none" }, -1);
-    await fixture.advance(20);
-    expect([fetcher.error?.code, fetches()]).toEqual(["CLIENT_NO_POSITION", []]);
+    await fixture.advance(150);
+    expect([fetcher.error?.code, fetches(), wakeCount]).toEqual(["CLIENT_NO_POSITION", [], 1]);
   });
 });
 
@@ -313,6 +336,13 @@ describe("a new leader", () => {
   test("that the metadata does not name yet has its records read at once if none were read before", async () => {
     fixture.partition(0).batches[0]!.bytes.writeInt32BE(5, 12);
     expect(take(await readTwo())).toEqual([0, 1]);
+  });
+
+  test("is not suspected because of a response without records", async () => {
+    const partition = await readTwo({ fetchWaitMsMax: 10 });
+    take(partition);
+    await fixture.advance(50);
+    expect([fetcher.error, countOf(ApiKey.Metadata)]).toEqual([null, 1]);
   });
 
   test("is not looked for if the cluster reports no leader epochs", async () => {

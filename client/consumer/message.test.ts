@@ -116,3 +116,11 @@ test("a large compressed batch is read, unless it exceeds decompressedBytesMax",
     place: { offset: 6, nextOffset: 7 },
   });
 });
+
+test("the headers of a message begin behind its value", async () => {
+  fixture.cluster.append(fixture.partition(0), (builder) => {
+    builder.append(1000, "key", "a value", [{ key: "h", value: "1" }]);
+    return builder.build();
+  });
+  expect(String([...(await batchAt(6))][0]!.header("h"))).toBe("1");
+});

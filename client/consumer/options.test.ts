@@ -2,6 +2,9 @@
 import { ApiKey, type JoinGroupRequest } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ConsumerFixture, type Options, orders0 } from "../test-support/consumer-fixture.ts";
+import { stickyAssignor } from "./group/assignors.ts";
+import { resolveConsumerOptions } from "./options.ts";
+import { checkRunOptions } from "./run-options.ts";
 
 let fixture: ConsumerFixture;
 
@@ -67,4 +70,42 @@ test.each([
   fixture.fill(0, 1);
   fixture.partition(0).batches[0]!.bytes.writeUInt32BE(1, 17);
   expect(await fixture.poll(fixture.member({ checkCrcs })).catch(({ code }) => code)).toEqual(result);
+});
+
+const resolved = (options: object) => resolveConsumerOptions({ bootstrapServers: "", ...options });
+
+test("the defaults read every record, without a group, and create no topics", () => {
+  expect(resolved({ partitionBytesMax: 100 })).toMatchObject({
+    isReadCommitted: false,
+    allowAutoTopicCreation: false,
+    partitionBufferBytes: 200,
+    group: null,
+  });
+  expect(resolved({ groupId: "g" }).group).toMatchObject({ groupProtocol: "auto", groupInstanceId: null });
+});
+
+test("the options that are given are kept", () => {
+  const group = { groupId: "g", groupInstanceId: "host-1", serverAssignor: "uniform", rack: "east" };
+  const others = { allowAutoTopicCreation: true, autoOffsetReset: { timestamp: 5 } };
+  expect(resolved({ ...group, ...others, isolationLevel: "read_committed" })).toMatchObject({
+    ...others,
+    isReadCommitted: true,
+    group,
+  });
+  expect(resolved({ groupId: "g", assignors: [stickyAssignor] }).group!.assignors).toEqual([stickyAssignor]);
+});
+
+test("a topic can start at its beginning or its end, but nowhere else", () => {
+  const autoOffsetResetByTopic = { a: "earliest", b: "latest" };
+  expect(Object.fromEntries(resolved({ autoOffsetResetByTopic }).autoOffsetResetByTopic)).toEqual(
+    autoOffsetResetByTopic,
+  );
+  expect(() => resolved({ autoOffsetResetByTopic: { a: "none" } })).toThrow("autoOffsetResetByTopic.a=none");
+});
+
+test.each([
+  [{ eachBatch: () => {}, retry: {} }, "needs eachMessage"],
+  [{ eachMessage: () => {}, onError: "skip" }, "is not a function"],
+])("the options %o of run are refused", (options, message) => {
+  expect(() => checkRunOptions(options as never)).toThrow(message);
 });

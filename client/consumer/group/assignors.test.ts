@@ -209,3 +209,51 @@ describe("sticky", () => {
     },
   );
 });
+
+test.each([
+  ["a", "z"],
+  ["z", "a"],
+])("a static member comes first, whichever of %s and %s has joined first", (...ids) => {
+  const members = ids.map((id) => member(id, ["t"], { instanceId: id === "z" ? "host" : null }));
+  expect(shown(rangeAssignor.assign(members, sizes({ t: 1 })))).toEqual({ z: ["t0"], a: [] });
+});
+
+describe("claims to partitions", () => {
+  const t0 = [{ topic: "t", partition: 0 }];
+  const assign = (members: MemberSubscription[], counts: Record<string, number>) =>
+    shown(cooperativeStickyAssignor.assign(members, sizes(counts)));
+
+  test("count for nothing if the member no longer subscribes to the topic", () => {
+    const members = [member("a", [], { owned: t0, generation: 1 }), member("b", ["t"])];
+    expect(assign(members, { t: 1 })).toEqual({ a: [], b: ["t0"] });
+  });
+
+  test.each([
+    [[1, 3, 2], "y"],
+    [[1, 2, 2], "x"],
+  ])("of x, y and z in the generations %j give the partition to %s", (generations, owner) => {
+    const members = ["x", "y", "z"].map((id, at) => member(id, ["t"], { owned: t0, generation: generations[at]! }));
+    expect(assign(members, { t: 1 })[owner]).toEqual(["t0"]);
+  });
+});
+
+test("partitions that few members can take are given out first", () => {
+  const members = [member("a", ["t", "u"]), member("b", ["t", "v"]), member("c", ["v"])];
+  expect(shown(stickyAssignor.assign(members, sizes({ t: 1, u: 1, v: 1 })))).toEqual({
+    a: ["u0"],
+    b: ["t0"],
+    c: ["v0"],
+  });
+});
+
+test("a member that has got room by a move takes from one that was looked at before it", () => {
+  const owning = (topic: string, count: number) => ({
+    userData: writeStickyState({
+      assigned: Array.from({ length: count }, (_, partition) => ({ topic, partition })),
+      generation: 1,
+    }),
+  });
+  const members = [member("a", ["t"], owning("t", 4)), member("b", ["t", "u"], owning("u", 4)), member("c", ["u"])];
+  const loads = [...stickyAssignor.assign(members, sizes({ t: 4, u: 4 })).values()].map(({ length }) => length);
+  expect(loads).toEqual([3, 3, 2]);
+});
