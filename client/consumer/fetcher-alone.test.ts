@@ -95,7 +95,11 @@ describe("requests", () => {
     alterTopic((topic) => Object.assign(topic, { topicId: uuidZero }));
     fixture.cluster.createTopic("other", 1);
     fixture.fill(0, 1, "other");
-    const partitions = [await start(), add(0, 0, "other")];
+    const partitions = [await start()];
+    partitions[0]!.isPaused = true;
+    await fixture.until(client.metadata.waitForTopic("other", Infinity));
+    partitions[0]!.isPaused = false;
+    partitions.push(add(0, 0, "other"));
     await fixture.advance(600);
     expect([fixture.cluster.requestsOf(ApiKey.Fetch)[0]!.version, ...partitions.map(take)]).toEqual([12, [0, 1], [0]]);
   });
