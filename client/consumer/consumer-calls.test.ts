@@ -73,6 +73,22 @@ describe("reads", () => {
     expect(await fixture.poll(consumer)).toEqual([1]);
   });
 
+  test("a run finishes the message of a loop that was left open, and that loop's end does not bring it back", async () => {
+    const consumer = assigned();
+    const loop = consumer.messages();
+    await next(loop);
+    const handler = fixture.handler();
+    const stop = new AbortController();
+    const running = consumer.run({ eachMessage: handler.eachMessage, signal: stop.signal });
+    await fixture.advance(20);
+    stop.abort();
+    await fixture.until(running);
+    fixture.fill(0, 2);
+    await fixture.poll(consumer);
+    await loop.return!();
+    expect([handler.offsets(), await fixture.poll(consumer, 50)]).toEqual([[1, 2, 3], []]);
+  });
+
   test("no loop begins during a run", async () => {
     const consumer = assigned();
     void consumer.run({ eachMessage: () => {} });
@@ -169,6 +185,17 @@ describe("close", () => {
     expect(sessions.byId.size).toBe(1);
     await fixture.until(consumer.close());
     expect(sessions.byId.size).toBe(0);
+  });
+
+  test("pushes the last metrics, without an instance id if there is none", async () => {
+    const subscription = { clientInstanceId: "instance0000000000000A", subscriptionId: 1, requestedMetrics: [""] };
+    const limits = { acceptedCompressionTypes: [], pushIntervalMs: 60_000, telemetryMaxBytes: 100_000 };
+    fixture.cluster.telemetry = () => ({ errorCode: 0, deltaTemporality: false, ...subscription, ...limits });
+    const consumer = assigned();
+    await fixture.advance(200);
+    await fixture.until(consumer.close());
+    const last = fixture.bodies<{ metrics: Uint8Array; terminating: boolean }>(ApiKey.PushTelemetry).at(-1)!;
+    expect([last.terminating, Buffer.from(last.metrics).includes("group_instance_id")]).toEqual([true, false]);
   });
 
   test("lists no more topics for a pattern while it waits for the listener", async () => {

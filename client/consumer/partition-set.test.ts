@@ -162,6 +162,14 @@ describe("loops", () => {
     expect([first.position, second.position]).toEqual([0, 1]);
   });
 
+  test("one that has ended holds nothing of the message that the program has then committed", () => {
+    const ended = begun();
+    loops.onEnd(ended);
+    first.tracker.beginCommit(1);
+    loops.onAsk(begun());
+    expect(committable()).toEqual([2, 0]);
+  });
+
   test("one that ends leaves the other its message", () => {
     fetched(second, 10);
     begun(new Loop(), second);

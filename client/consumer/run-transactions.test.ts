@@ -269,3 +269,10 @@ test("a consumer makes no automatic commit after a run with transactions", async
   await fixture.until(consumer.close());
   expect(fixture.commitsSent()).toEqual([]);
 });
+
+test("a run that its handler's error has ended does not ask the group where to continue", async () => {
+  const consumer = member();
+  const running = consumer.run({ transaction: producer, eachBatch: () => Promise.reject(new Error("a bad batch")) });
+  await expect(fixture.until(running)).rejects.toThrow("a bad batch");
+  expect([await fixture.poll(consumer), fixture.bodies(ApiKey.OffsetFetch).length]).toEqual([[0, 1], 1]);
+});
