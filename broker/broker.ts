@@ -31,6 +31,7 @@ import type { BrokerParts } from "./parts.ts";
 import type { Peers } from "./peers/peers.ts";
 import { connectionRateOf } from "./quotas/connection-rate.ts";
 import { NodeQuotas } from "./quotas/node-quotas.ts";
+import { CleanedOffsets } from "./replication/cleaned-offsets.ts";
 import { Replication } from "./replication/replication.ts";
 import type { ListenerSecurity } from "./security/listener-security.ts";
 import { Router } from "./session/router.ts";
@@ -97,6 +98,7 @@ export class Broker {
       schemaValidator: options.schemaValidator ?? null,
       peers: options.peers ?? null,
       replication: replicationOf(options, partitions),
+      cleanedOffsets: null,
       tieredStorage: null,
       delayedDelivery: new DelayedDelivery({ ...options, partitions }),
       fetchSessions: new FetchSessionCache(config.fetchSessionCountMax, options),
@@ -104,7 +106,11 @@ export class Broker {
       readPace: new ReadPace(timers),
       requestWheel: new TimerWheel(timers, clock, { tickMs: requestWheelTickMs, slotCount: 1024 }),
     };
-    this.parts = { ...this.parts, tieredStorage: tieredStorageOf(options, this.parts) };
+    this.parts = {
+      ...this.parts,
+      cleanedOffsets: cleanedOffsetsOf(this.parts),
+      tieredStorage: tieredStorageOf(options, this.parts),
+    };
     this.coordinators = createCoordinators(this.parts);
     this.handlers = createHandlers(this.parts, this.coordinators);
     this.router = new Router({
@@ -176,6 +182,7 @@ export class Broker {
     if (!this.isBound) await this.bind();
     this.parts.tieredStorage?.start();
     this.parts.delayedDelivery.start();
+    this.parts.cleanedOffsets?.start();
   }
 
   /** The port to which the listener with this name is bound. Without a name: the port of the first listener. */
@@ -207,6 +214,7 @@ export class Broker {
     this.forgetImage?.();
     this.parts.tieredStorage?.close();
     this.parts.delayedDelivery.close();
+    this.parts.cleanedOffsets?.close();
     this.parts.replication?.close();
     await this.parts.partitions.close();
     for (const listener of this.listeners) listener.closeSessions();
@@ -237,6 +245,20 @@ function replicationOf(options: BrokerOptions, partitions: PartitionManager): Re
   });
   partitions.replication = replication;
   return replication;
+}
+
+function cleanedOffsetsOf(parts: BrokerParts): CleanedOffsets | null {
+  const { cluster, config, logger, metadata, peers, replication } = parts;
+  if (peers === null || replication === null) return null;
+  return new CleanedOffsets({
+    ...parts,
+    peers,
+    nodeId: config.nodeId,
+    image: () => metadata.image,
+    addressOf: (brokerId) => replication.addressOf(brokerId),
+    backoffMs: () => cluster.settings.get("log.cleaner.backoff.ms"),
+    logger: named(logger, "kafka.log.LogCleaner"),
+  });
 }
 
 function tieredStorageOf(options: BrokerOptions, parts: BrokerParts): TieredStorage | null {

@@ -19,6 +19,7 @@ import type { ResponseBuffers } from "./fetch/response-buffers.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
 import type { PartitionManager } from "./partition/partition-manager.ts";
 import type { Peers } from "./peers/peers.ts";
+import type { CleanedOffsets } from "./replication/cleaned-offsets.ts";
 import type { Replication } from "./replication/replication.ts";
 import type { TieredStorage } from "./tiering/tiered-storage.ts";
 
@@ -40,6 +41,8 @@ export interface BrokerParts {
   /** Connections to other nodes. Null for a broker without peers. */
   readonly peers: Peers | null;
   readonly replication: Replication | null;
+  /** How far other replicas are compacted. Null for a broker without peers. */
+  readonly cleanedOffsets: CleanedOffsets | null;
   /** Copies segments to remote storage and reads them. Null without tiered storage. */
   readonly tieredStorage: TieredStorage | null;
   readonly delayedDelivery: DelayedDelivery;

@@ -1,5 +1,5 @@
 // DescribeLogDirs v1–5 (KIP-113): every log directory with its partitions, or with the requested ones. v3+ has an error for the whole request, v4+ the size of
-// the file system (KIP-827), v5+ whether the directory is cordoned (KIP-1066).
+// the file system (KIP-827), v5+ whether the directory is cordoned (KIP-1066). Other brokers ask with a tag of Blumfeld's own how far replicas are compacted.
 import { DiskError } from "@blumfeld/core/base";
 import { metadataVersions } from "@blumfeld/core/controller";
 import type { PartitionLog } from "@blumfeld/core/log";
@@ -9,7 +9,7 @@ import type { Handler } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 
-type Parts = Pick<BrokerParts, "replication" | "authorizer" | "logManager" | "disk" | "metadata">;
+type Parts = Pick<BrokerParts, "replication" | "cleanedOffsets" | "authorizer" | "logManager" | "disk" | "metadata">;
 type Directory = DescribeLogDirsResponseInit["results"][number];
 
 /** Kafka's value for the size of a file system if that size is unknown. */
@@ -17,6 +17,14 @@ const bytesUnknown = -1;
 
 export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKey.DescribeLogDirs> {
   return (request, context) => {
+    if (request.replicaId >= 0) {
+      const { ClusterAction } = AclOperation;
+      const isAllowed = parts.authorizer.authorize(context, ClusterAction, ResourceType.Cluster, clusterResourceName);
+      // A refusal has the list too, because a response without it would tell the other broker not to wait for this one.
+      const cleanedOffsets = (isAllowed && parts.cleanedOffsets?.reportsFor(request.replicaId)) || [];
+      const errorCode = isAllowed ? ErrorCode.NONE : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      return { throttleTimeMs: 0, errorCode, results: [], cleanedOffsets };
+    }
     if (!parts.authorizer.authorize(context, AclOperation.Describe, ResourceType.Cluster, clusterResourceName)) {
       return { throttleTimeMs: 0, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };
     }
@@ -42,7 +50,8 @@ export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKe
     );
     const bucket = parts.replication?.bucket;
     const ofBucket = bucket && { bucketProblem: bucket.problem, heldBackClientIds: bucket.heldBack.clientIds };
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, ...ofBucket };
+    const compactionWaits = parts.cleanedOffsets?.waits() ?? [];
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, compactionWaits, ...ofBucket };
   };
 }
 

@@ -1,4 +1,5 @@
 // Replication of data between brokers.
+export * from "./cleaned-offsets.ts";
 export * from "./directory-assignments.ts";
 export * from "./fetch-entry.ts";
 export * from "./follower-calls.ts";

@@ -4,6 +4,7 @@ import type { Disk, Uuid } from "../base/index.ts";
 import { batchBaseOffset, batchIsControl, batchProducerId, type Offset, type TopicPartition } from "../model/index.ts";
 import type { LogEnvironment } from "./base/environment.ts";
 import { type LogConfig, segmentMsMax } from "./base/log-config.ts";
+import type { HeldRemovals } from "./cleaner/removal-gate.ts";
 import { encodeLeaderEpochs, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import { fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
 import { replaceFileLater } from "./files/replaced-file.ts";
@@ -64,6 +65,8 @@ export class LogState {
   truncateSegment: Segment | null = null;
   /** The log is compacted below this offset; null if it was never compacted, or must be compacted again from its start. */
   cleanedOffset: Offset | null = null;
+  /** What the last compaction has kept for other replicas; null if nothing. */
+  heldRemovals: HeldRemovals | null = null;
   readonly waitingFloor = new WaitingFloor(this);
   /**
    * Rises whenever the log is truncated, moved or closed. Asynchronous work on the log's files remembers this number when it begins, and begins again if the

@@ -146,6 +146,11 @@ export class PartitionLog {
     return this.state.cleanedOffset;
   }
 
+  /** The tombstones and transaction markers that the last compaction has kept for other replicas; null if none. */
+  get heldRemovals(): LogState["heldRemovals"] {
+    return this.state.heldRemovals;
+  }
+
   /** Call this when remote storage has all records up to `offset`. Local retention may then delete these. */
   noteTiered(offset: Offset): void {
     this.state.tieredEndOffset = Math.min(offset, this.state.logEndOffset) as Offset;
@@ -527,6 +532,7 @@ export class PartitionLog {
     state.tieredEndOffset = Math.min(state.tieredEndOffset, offset) as Offset;
     state.reshapeCount++;
     state.truncateCount++;
+    state.heldRemovals = null;
     // After the truncation, the active segment gets new records, which are not compacted yet. So the log counts as compacted only up to the beginning of this
     // segment.
     if (state.cleanedOffset !== null)

@@ -1,6 +1,7 @@
 // Replication of one partition: in-sync replicas, committed records, and where logs diverge.
 
 export * from "./bucket-health.ts";
+export * from "./cleaned-offset.ts";
 export * from "./fetch-position.ts";
 export {
   type FetchedSpan,

@@ -66,6 +66,16 @@ tests:
         eval_time: 70m
         exp_samples: [{ labels: '{job="lasting"}', value: 4 }]
 
+  - name: compaction raises an alert only if it is paused for hours
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_compaction_paused_partitions{job="brief"}', values: 3x60 0x340 }
+      - { series: 'blumfeld_compaction_paused_partitions{job="lasting"}', values: 3x400 }
+    promql_expr_test:
+      - expr: count by (job, alertname) (count_over_time(ALERTS{alertstate="firing"}[7h]))
+        eval_time: 400m
+        exp_samples: [{ labels: '{job="lasting", alertname="BlumfeldCompactionPaused"}', value: 1 }]
+
   - name: a bucket raises an alert only if it keeps failing
     interval: 1m
     input_series:

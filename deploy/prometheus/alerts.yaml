@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.logDirectory }} on {{ $labels.instance }} is more than 85 % full"
           description: "Enlarge it, or shorten retention.ms or retention.bytes of large topics."
+      - alert: BlumfeldCompactionPaused
+        expr: max by (job) (blumfeld_compaction_paused_partitions) > 0
+        for: 6h
+        labels: { severity: warning }
+        annotations:
+          summary: "Compacted topics of the cluster {{ $labels.job }} keep their tombstones and transaction markers"
+          description: "A replica is absent or has not compacted. `blum doctor` names its broker: start it, or move its replicas."
       - alert: BlumfeldBucketFailing
         expr: blumfeld_bucket_failing == 1
         for: 5m

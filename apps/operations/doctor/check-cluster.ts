@@ -5,6 +5,8 @@ import { type Finding, problem } from "../base/finding.ts";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
+import { checkCompaction } from "./compaction.ts";
+import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";
@@ -18,6 +20,7 @@ export async function checkCluster(
   const cluster = await admin.describeCluster({ includeFencedBrokers: true });
   const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
   const quorum = guarded("quorum", () => askQuorum(admin));
+  const logDirs = askLogDirStates(admin, cluster);
   const lists = await Promise.all([
     guarded("listeners", () => checkListeners(admin, cluster, bootstrap)),
     quorum.then((answer) =>
@@ -26,6 +29,7 @@ export async function checkCluster(
         : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
     ),
     guarded("disks", () => checkDisks(admin)),
+    logDirs.then(checkCompaction),
     guarded("bucket", () => checkBucket(admin, cluster, options)),
     partitions.then((seen) => (Array.isArray(seen) ? seen : seen.replicas)),
     partitions.then((seen) =>

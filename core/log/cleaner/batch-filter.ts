@@ -24,6 +24,7 @@ import {
 } from "../../model/index.ts";
 import type { CleanedTransactions } from "./cleaned-transactions.ts";
 import type { OffsetMap } from "./offset-map.ts";
+import type { RemovalGate } from "./removal-gate.ts";
 
 /**
  * The offset of a producer's last data batch, and the producer's epoch. Compaction must keep that batch's header while the producer is active, because the
@@ -43,6 +44,8 @@ export interface FilterRound {
   readonly endOffset: number;
   readonly nowMs: number;
   readonly deleteRetentionMs: number;
+  /** Holds back the tombstones and markers that other replicas still need. */
+  readonly gate: RemovalGate;
   /**
    * Below this offset, the control records of delayed delivery are no longer needed, and compaction drops them. They are Blumfeld's own control records, not
    * transaction markers.
@@ -128,7 +131,7 @@ export class BatchFilter {
     // A control batch without a producer id has Blumfeld's own control records for delayed delivery. It is dropped once it is below `deliveryFloor`. All other
     // control batches have transaction markers. A marker is dropped when no records of its transaction are left in the log and its delete horizon has passed.
     const isOver = isControl && batchProducerId(bytes, at) < 0 && batchLastOffset(bytes, at) < round.deliveryFloor;
-    const isDiscarded = isOver || (canDiscard && (!isControl || (horizon !== null && horizon <= round.nowMs)));
+    const isDiscarded = isOver || (canDiscard && (!isControl || this.isMarkerOver(bytes, at, horizon)));
     const keepsHeader = batchLastOffset(bytes, at) + 1 === round.endOffset || this.isLastOfProducer(bytes, at);
     if (isDiscarded) {
       this.recordsRead += batchRecordCount(bytes, at);
@@ -142,6 +145,11 @@ export class BatchFilter {
     const needsHorizon = horizon === null && (hasTombstone || (isControl && canDiscard));
     if (count === batchRecordCount(bytes, at) && !needsHorizon) return kept;
     return this.rewritten(bytes, at, records, needsHorizon ? round.nowMs + round.deleteRetentionMs : horizon);
+  }
+
+  private isMarkerOver(bytes: Buffer, at: number, horizon: number | null): boolean {
+    const { gate, nowMs } = this.round;
+    return horizon !== null && horizon <= nowMs && gate.releasesMarker(batchLastOffset(bytes, at), horizon);
   }
 
   private isLastOfProducer(bytes: Buffer, at: number): boolean {
@@ -165,8 +173,8 @@ export class BatchFilter {
       if (cursor.offset <= map.latestOffset) {
         // As in Kafka, records without a key are dropped: no later record could ever replace them.
         if (cursor.keyLength < 0) continue;
-        if (isTombstone && !keepsTombstones) continue;
         if (cursor.offset < map.get(cursor.buffer, cursor.keyPosition, cursor.keyLength)) continue;
+        if (isTombstone && !keepsTombstones && round.gate.releasesTombstone(cursor.offset)) continue;
       }
       retained.add(cursor.recordPosition, cursor.recordEnd, cursor.timestamp);
       hasTombstone ||= isTombstone;

@@ -17,8 +17,16 @@ export interface CleanableRange {
   readonly overdueMs: number;
 }
 
-/** Finds the part of a log that may be compacted now. Returns null if there is none. */
-export function cleanableRange(state: LogState, lastStableOffset: Offset, nowMs: number): CleanableRange | null {
+/**
+ * Finds the part of a log that may be compacted now. Returns null if there is none. With `isRepeated` the range may have no dirty records, for a pass that only
+ * removes what an earlier one had to keep.
+ */
+export function cleanableRange(
+  state: LogState,
+  lastStableOffset: Offset,
+  nowMs: number,
+  isRepeated = false,
+): CleanableRange | null {
   const { active, config, segments } = state;
   const firstDirtyOffset = dirtyFrom(state);
   let limit = Math.min(lastStableOffset, active.baseOffset);
@@ -39,7 +47,8 @@ export function cleanableRange(state: LogState, lastStableOffset: Offset, nowMs:
     else if (segment.baseOffset < firstUncleanableOffset) cleanableBytes += segment.writtenBytes;
   }
   const totalBytes = cleanBytes + cleanableBytes;
-  if (totalBytes === 0 || cleanableBytes === 0) return null;
+  const hasWork = cleanableBytes > 0 || (isRepeated && firstUncleanableOffset >= firstDirtyOffset);
+  if (totalBytes === 0 || !hasWork) return null;
   return {
     firstDirtyOffset,
     firstUncleanableOffset,
@@ -53,7 +62,7 @@ export function cleanableRange(state: LogState, lastStableOffset: Offset, nowMs:
  * Returns the offset from which the log has not been compacted yet. This is the log start offset if it is unknown how far the log was compacted, or if that
  * offset is no longer in the log.
  */
-function dirtyFrom({ cleanedOffset, logStartOffset, logEndOffset }: LogState): Offset {
+export function dirtyFrom({ cleanedOffset, logStartOffset, logEndOffset }: LogState): Offset {
   const isKnown = cleanedOffset !== null && cleanedOffset >= logStartOffset && cleanedOffset <= logEndOffset;
   return isKnown ? cleanedOffset : logStartOffset;
 }

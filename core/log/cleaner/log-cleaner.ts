@@ -1,13 +1,15 @@
 // Compacts a broker's logs, one at a time, the dirtiest first, until none needs compaction. Belongs to the log manager, which calls `tick`. Keeps the metrics
 // of Kafka's cleaner, and skips logs that it could not clean.
 import { type Clock, DiskError, type Logger, type Timers } from "../../base/index.ts";
+import type { Offset } from "../../model/index.ts";
 import { noteFailure } from "../append/pending-writes.ts";
 import { isFull } from "../base/environment.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { UncleanableSegment } from "./batch-source.ts";
-import { type CleanableRange, cleanableRange, isWorthCleaning } from "./cleanable-range.ts";
+import { type CleanableRange, cleanableRange, dirtyFrom, isWorthCleaning } from "./cleanable-range.ts";
 import { CleanerPace } from "./pace.ts";
 import { CleaningAborted, type CleaningReport, cleanPartition } from "./partition-cleaner.ts";
+import { isReleased } from "./removal-gate.ts";
 
 /** Kafka's settings for the log cleaner, with their current values. */
 export interface CleanerSettings {
@@ -43,6 +45,8 @@ export interface CleanerParts {
   readonly logger: Logger;
   readonly settings: () => CleanerSettings;
   readonly logs: () => Iterable<PartitionLog>;
+  /** Whether the log is being copied to another directory. Default: none is. */
+  readonly isMoving?: (log: PartitionLog) => boolean;
   /** Writes the directory's cleaner-offset-checkpoint. Throws DiskError if the disk fails. */
   readonly saveOffsets: (directory: string) => void;
 }
@@ -81,6 +85,11 @@ export class LogCleaner {
     bytesRead: 0,
     bytesWritten: 0,
   };
+  /**
+   * Returns the offset below which all other replicas of a log are compacted. Tombstones and transaction markers are removed only below it. A broker with peers
+   * sets this function.
+   */
+  replicasCleanedOffset: (log: PartitionLog) => number = () => Number.POSITIVE_INFINITY;
   private readonly parts: CleanerParts;
   private readonly uncleanable = new Set<PartitionLog>();
   private lastRunMs: number;
@@ -108,6 +117,11 @@ export class LogCleaner {
       bytes += this.rangeOf(log)?.cleanableBytes ?? 0;
     }
     return { partitionCount, bytes };
+  }
+
+  /** The offset below which this broker's replica is compacted. A copy on its way to another directory is not compacted, and will replace the log. */
+  cleanedOffsetOf(log: PartitionLog): Offset {
+    return this.parts.isMoving?.(log) === true ? (0 as Offset) : dirtyFrom(log.forCleaner);
   }
 
   /** Compacts until no log needs it. Calls during that time return the same promise. Disk errors do not reject it. */
@@ -141,13 +155,14 @@ export class LogCleaner {
     let dirtyRatio = 0;
     for (const log of this.parts.logs()) {
       if (!log.config.cleanupPolicy.compact || log.isOffline || this.uncleanable.has(log)) continue;
-      const range = this.rangeOf(log);
+      const isRepeated = log.heldRemovals !== null && isReleased(log.heldRemovals, this.removalFloorOf(log));
+      const range = this.rangeOf(log, isRepeated);
       if (range === null) continue;
       delayMs = Math.max(delayMs, range.overdueMs);
       dirtyRatio = Math.max(dirtyRatio, range.dirtyRatio);
       // A log with unwritten batches is skipped. To write them, the log may have closed a segment and begun a new one. If the write fails, the new segment is
       // removed, and the closed one becomes the active segment again, which must not be compacted.
-      if (!isWorthCleaning(range, log.config) || log.hasPending) continue;
+      if (!(isRepeated || isWorthCleaning(range, log.config)) || log.hasPending) continue;
       if (best === null || range.dirtyRatio > best.range.dirtyRatio) best = { log, range };
     }
     this.figures.maxCompactionDelaySecs = Math.floor(delayMs / 1000);
@@ -155,9 +170,14 @@ export class LogCleaner {
     return best;
   }
 
-  private rangeOf(log: PartitionLog): CleanableRange | null {
+  /** The copy in another directory needs the tombstones and markers as a replica on another broker does. */
+  private removalFloorOf(log: PartitionLog): number {
+    return this.parts.isMoving?.(log) === true ? 0 : this.replicasCleanedOffset(log);
+  }
+
+  private rangeOf(log: PartitionLog, isRepeated = false): CleanableRange | null {
     try {
-      return cleanableRange(log.forCleaner, log.lastStableOffset, this.parts.clock.wallMs());
+      return cleanableRange(log.forCleaner, log.lastStableOffset, this.parts.clock.wallMs(), isRepeated);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       noteFailure(log.forCleaner, error);
@@ -183,6 +203,7 @@ export class LogCleaner {
         chunkBytes: Math.max(Math.floor(ioBufferBytes / 2), cleanerChunkBytesMin),
         pace: this.pace,
         nowMs: clock.wallMs(),
+        removalFloor: this.removalFloorOf(log),
         isStopping: () => this.isStopping,
       });
       this.note(report, (clock.monotonicMs() - startMs) / 1000);

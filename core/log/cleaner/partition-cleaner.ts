@@ -32,6 +32,7 @@ import { type CleanableRange, segmentGroups } from "./cleanable-range.ts";
 import { CleanedTransactions } from "./cleaned-transactions.ts";
 import { OffsetMap, offsetMapSlotBytes } from "./offset-map.ts";
 import type { CleanerPace } from "./pace.ts";
+import { RemovalGate } from "./removal-gate.ts";
 import { discardSegment, swapSegments } from "./segment-swap.ts";
 
 /** Thrown if the log was truncated, moved or closed during the compaction. Nothing is lost: the next compaction begins again. */
@@ -46,6 +47,8 @@ export interface CleaningOptions {
   readonly chunkBytes: number;
   readonly pace: CleanerPace;
   readonly nowMs: number;
+  /** All other replicas are compacted below this offset. Default: there are no other replicas. */
+  readonly removalFloor?: number;
   /** Whether the cleaner is being stopped. */
   readonly isStopping: () => boolean;
 }
@@ -87,6 +90,7 @@ class PartitionCleaner {
   private readonly source: BatchSource;
   private readonly out: ChunkOutput;
   private readonly map: OffsetMap;
+  private readonly gate: RemovalGate;
   private readonly cursor = new RecordCursor();
   private readonly reshapeCount: number;
   /**
@@ -114,6 +118,8 @@ class PartitionCleaner {
     const keysMax = Math.ceil((firstUncleanableOffset - firstDirtyOffset) / options.loadFactor) + 2;
     const slotsMax = Math.floor(options.dedupeBytes / offsetMapSlotBytes);
     this.map = new OffsetMap(Math.min(keysMax, slotsMax), options.loadFactor, state.environment.random.uint32());
+    const { nowMs, removalFloor = Number.POSITIVE_INFINITY } = options;
+    this.gate = new RemovalGate(removalFloor, { cleanedOffset: firstDirtyOffset, nowMs }, state.heldRemovals);
   }
 
   async run(): Promise<CleaningReport> {
@@ -126,7 +132,10 @@ class PartitionCleaner {
     };
     for (const group of segmentGroups(state, endOffset, range.firstUncleanableOffset))
       await this.cleanGroup(group, tools);
+    // The last swap has waited for the device. If the log was truncated meanwhile, its new records are not compacted.
+    if (state.reshapeCount !== this.reshapeCount) throw new CleaningAborted("the log was truncated, moved or closed");
     state.cleanedOffset = endOffset;
+    state.heldRemovals = this.gate.held;
     return {
       endOffset,
       recordsMapped: this.recordsMapped,
@@ -261,6 +270,7 @@ class PartitionCleaner {
       endOffset: this.range.firstUncleanableOffset,
       nowMs,
       deleteRetentionMs: config.deleteRetentionMs,
+      gate: this.gate,
       deliveryFloor: this.deliveryFloor,
     });
   }

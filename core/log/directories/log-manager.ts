@@ -107,6 +107,7 @@ export class LogManager {
       logger: logger.child({ logger: "kafka.log.LogCleaner" }),
       settings: options.cleaner ?? (() => cleanerSettingsDefault),
       logs: () => this.byKey.values(),
+      isMoving: ({ topicPartition: { partition, topic } }) => this.moves.has(topicPartitionKey(topic, partition)),
       saveOffsets: (path) => this.saveCleanedOffsets(path),
     });
   }

@@ -275,6 +275,8 @@ test("faults of processes", async () => {
 
 test("faults of disks and brokers", async () => {
   await shell(`blum topic create all-three --replication-factor 3 --set min.insync.replicas=3
+    blum topic create keyed --partitions 1 --replication-factor 3 --set cleanup.policy=compact --set segment.ms=1
+    for n in 1 2; do echo $n | blum produce keyed --key one; done
     blum topic create rolling --partitions 4 --set segment.ms=1
     blum topic create single --partitions 6 --replication-factor 1`);
   writeFileSync(join(smallDisk, "filler"), Buffer.alloc(56 * 1024 * 1024));
@@ -286,6 +288,7 @@ test("faults of disks and brokers", async () => {
   );
   await containers["kafka-3"]!.kill();
   for (const name of ["PartitionsUnderReplicated", "PartitionsUnderMinIsr", "PartitionsOffline"]) await fires(name);
+  await fires("CompactionPaused");
   await containers["kafka-2"]!.kill();
   await fires("NoActiveController");
 });

@@ -58,6 +58,8 @@ export interface ClusterPlan {
   readonly fetchBytesMax?: number;
   /** With this, topics replicate through it by default. */
   readonly bucket?: SimBucket;
+  /** Further settings of all nodes. */
+  readonly properties?: Readonly<Record<string, string | number>>;
 }
 
 export class ClusterNode {
@@ -133,6 +135,7 @@ export class ClusterNode {
       ...(plan.bucket && bucketSettings),
       ...clusterSettings,
       ...(plan.nodeCount === 1 && singleNodeSettings),
+      ...plan.properties,
     };
     return configureNode({ properties }).settings;
   }

@@ -1,4 +1,5 @@
 // Checks that all replicas of a partition have the same bytes on disk, once the nodes have nothing left to replicate.
+import { isInternalTopic } from "@blumfeld/core/model";
 import type { ClusterNode } from "./cluster-node.ts";
 
 const dataDirectory = "/data";
@@ -7,6 +8,8 @@ const dataDirectory = "/data";
 export function unequalReplica(nodes: readonly ClusterNode[]): string | null {
   const image = nodes[0]!.process!.metadata!.image;
   for (const { name, partitions } of image.topics.byName.values()) {
+    // Each replica compacts at its own times, so the load of such a topic compares its table instead.
+    if (image.configs.topic(name).get("cleanup.policy") === "compact" && !isInternalTopic(name)) continue;
     for (const [index, { replicas }] of partitions.entries()) {
       const folder = `${name}-${index}`;
       const [first, ...others] = replicas.map((id) => ({ id, bytes: logBytes(nodes[id - 1]!, folder) }));
