@@ -72,6 +72,12 @@ function showDirectory(logManager: LogManager, meter: Meter, path: string): void
     labels,
   );
   meter.gauge(
+    "blumfeld_log_directory_full",
+    "1 while the disk of a log directory is down to its reserve and producers are refused, otherwise 0.",
+    () => (logManager.isRefusingProducers(path) ? 1 : 0),
+    labels,
+  );
+  meter.gauge(
     "kafka_log_logmanager_logdirectorycordoned",
     "1 if the log directory receives no new replicas (cordoned.log.dirs), otherwise 0.",
     () => (logManager.isCordoned(path) ? 1 : 0),

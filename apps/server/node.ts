@@ -42,6 +42,7 @@ import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process"
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
+import { DiskReserves } from "./disk-reserves.ts";
 import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
 import { cleanerSettingsFrom, logConfigFrom } from "./log-config.ts";
 import { showLogMetrics, showVolumeMetrics } from "./log-metrics.ts";
@@ -141,6 +142,7 @@ interface Composition {
   readonly parts: NodeParts;
   readonly closers: Closers;
   readonly ports: Ports;
+  readonly reserves: DiskReserves;
   readonly storage: Storage;
   readonly incarnationId: Uuid;
   readonly network: Network;
@@ -150,9 +152,13 @@ interface Composition {
 async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<RunningNode, "close">> {
   const { isInMemory, logger, settings } = parts;
   const disk: Disk = parts.ports?.disk ?? (isInMemory ? new MemoryDisk() : brokerDisk());
-  const ports = { clock: systemClock, timers: systemTimers, random: systemRandom, ...parts.ports, disk, logger };
+  const machine = { clock: systemClock, timers: systemTimers, random: systemRandom, ...parts.ports, disk, logger };
+  const reserves = new DiskReserves(settings, machine, isInMemory);
+  const ports = { ...machine, disk: reserves.disk };
   const { release, storage } = openNodeStorage(settings, ports, parts.firstRecords);
   closers.push(release);
+  reserves.start();
+  closers.push(() => reserves.close());
   const incarnationId = newIncarnationId(ports.random);
   const network: Network = parts.ports?.network ?? new TcpNetwork(tcpLimitsFrom(settings));
   let metadata: MetadataNode | null = null;
@@ -161,7 +167,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
     meter: parts.registry,
     image: () => metadata?.image ?? null,
   });
-  const composition = { parts, closers, ports, storage, incarnationId, network, security };
+  const composition = { parts, closers, ports, reserves, storage, incarnationId, network, security };
   const { controllerServer, node } = await composeMetadata(composition, (made) => {
     metadata = made;
   });
@@ -280,7 +286,8 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   await node.catchUp();
   const onOffline: ((directory: string) => void)[] = [(directory) => node.onDirectoryFailure(directory)];
   const onMoved: NonNullable<LogManagerOptions["onMoved"]>[] = [];
-  const logManager = await openLogs(parts, ports, node, {
+  const { spaceOf } = composition.reserves;
+  const logManager = await openLogs(parts, { ...ports, spaceOf }, node, {
     onOffline: (directory) => {
       for (const work of onOffline) work(directory);
     },

@@ -353,7 +353,9 @@ class Produce extends WheelTimer {
     decompressed: Decompressed,
   ): void {
     if (this.shared.refused.isAhead(this.context.connection, partition, records)) {
-      part.refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      const space = this.parts.logManager.spaceOf(partition.leaderLog.directory);
+      if (space.isRefusingProducers) part.refuse(ErrorCode.KAFKA_STORAGE_ERROR, space.describeShortage());
+      else part.refuse(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return;
     }
     const isDivided = partition.leaderLog.config.delayedDelivery !== null;
@@ -361,6 +363,9 @@ class Produce extends WheelTimer {
     const { nowMs } = this.context;
     const outcome = partition.append(records, { origin: "client", nowMs, verification, decompressed, divide });
     if (outcome.kind === "refused") {
+      // The disk may have room again when the producer's next batch arrives, which must not overtake this one.
+      const sequence = outcome.errorCode === ErrorCode.KAFKA_STORAGE_ERROR ? sequenceOf(records) : null;
+      if (sequence !== null) this.shared.refused.add(this.context.connection, partition, sequence);
       this.refuseAppend(part, outcome);
       return;
     }

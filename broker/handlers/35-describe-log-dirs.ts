@@ -74,6 +74,7 @@ function describedDirectory(
   lagOf: ReadonlyMap<PartitionLog, number>,
 ): Directory {
   const isCordoningOn = parts.metadata.image.features.metadataVersion >= metadataVersions.cordonedDirectories;
+  const outlook = parts.logManager.spaceOf(logDir).outlook();
   return {
     errorCode: ErrorCode.NONE,
     logDir,
@@ -87,7 +88,10 @@ function describedDirectory(
       })),
     })),
     totalBytes: bytesOr(() => parts.disk.totalBytes(logDir)),
-    usableBytes: bytesOr(() => parts.disk.freeBytes(logDir)),
+    // The reserve is not usable, so that tools which plan or forecast by this figure stop where producers do.
+    usableBytes: outlook?.usableBytes ?? bytesOr(() => parts.disk.freeBytes(logDir)),
+    isRefusingProducers: parts.logManager.isRefusingProducers(logDir),
+    fullInMs: outlook?.fullInMs ?? -1,
     isCordoned: isCordoningOn && parts.logManager.isCordoned(logDir),
   };
 }

@@ -24,6 +24,9 @@ export const refusalRetryMsMin = 20;
 /** The pause before a replica tries again to truncate its log. A log that is being written on the thread pool cannot be truncated at the same time. */
 export const busyLogRetryMs = 20;
 
+/** The pause of a replica whose disk has no room. It is long, because each attempt transfers records in vain. */
+export const fullDiskRetryMs = 5_000;
+
 /** How long a new replica tries to start after the tiered records. Then it copies the leader's whole local log. */
 const seekingMsMax = 30_000;
 const seekingRetryMs = 100;
@@ -49,6 +52,8 @@ export class FetchEntry {
   /** How often the leader has refused to return records since its last successful response. The pause before the next fetch grows with it. */
   private refusals = 0;
   private seekingUntilMs = 0;
+  /** Whether the last records from the leader were dropped because the disk had no room for them. */
+  private isOutOfSpace = false;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -149,8 +154,9 @@ export class FetchEntry {
         position.lastFetchedEpoch = log.latestLeaderEpoch;
         return 0;
       }
-      if (!this.append(log, records)) return 0;
-      bytes = records.length;
+      // A replica without room still takes the leader's log start offset, because that may free its disk.
+      if (this.append(log, records)) bytes = records.length;
+      else if (!this.isOutOfSpace) return 0;
       position.fetchOffset = log.logEndOffset;
       position.lastFetchedEpoch = log.latestLeaderEpoch;
     }
@@ -170,9 +176,15 @@ export class FetchEntry {
       log.truncateFullyAndStartAt(batchBaseOffset(records, 0) as Offset);
       outcome = partition.appendAsFollower(records, nowMs);
     }
+    const wasOutOfSpace = this.isOutOfSpace;
+    this.isOutOfSpace = false;
     if (outcome.kind !== "refused") return true;
     const fields = { partition: partition.name, code: outcome.errorCode };
-    if (outcome.errorCode === ErrorCode.CORRUPT_MESSAGE || outcome.errorCode === ErrorCode.INVALID_RECORD) {
+    if (outcome.errorCode === ErrorCode.KAFKA_STORAGE_ERROR && !log.isOffline && !log.isClosed) {
+      if (!wasOutOfSpace) logger.warn(fields, `the replica waits for room: ${outcome.message}`);
+      this.isOutOfSpace = true;
+      this.delay(fullDiskRetryMs);
+    } else if (outcome.errorCode === ErrorCode.CORRUPT_MESSAGE || outcome.errorCode === ErrorCode.INVALID_RECORD) {
       logger.error(
         fields,
         `the replica could not append records from the leader and fetches them again: ${outcome.message}`,

@@ -37,6 +37,8 @@ export class ProducerBatch {
   recordCount = 0;
   /** How often the batch was sent. */
   attempts = 0;
+  /** What the broker said about its disk, if that is why it refused the last attempt. A timeout alone would hide a full disk. */
+  storageProblem: string | null = null;
   /** If the batch has to be retried, it is not sent before this time. */
   notBeforeMs = 0;
   /** Whether the batch accepts no more records. */

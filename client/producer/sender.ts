@@ -94,9 +94,10 @@ export class Sender implements AccumulatorListener {
   /** Call this when the batch's delivery timeout has passed. If the batch is in flight, its memory is kept until the request ends. */
   onExpired(batch: ProducerBatch, queue: PartitionQueue): void {
     const { deliveryTimeoutMs } = this.#options;
+    const reason = batch.storageProblem === null ? "" : `: ${batch.storageProblem}`;
     const error = clientError(
       "CLIENT_DELIVERY_TIMEOUT",
-      `${batch.recordCount} records for ${batch.topic}-${batch.partition} were not confirmed within ${deliveryTimeoutMs} ms`,
+      `${batch.recordCount} records for ${batch.topic}-${batch.partition} were not confirmed within ${deliveryTimeoutMs} ms${reason}`,
     );
     if (!batch.isOnWire) return this.#lost(batch, queue, error);
     batch.finish(new Failed(error));
@@ -465,6 +466,7 @@ export class Sender implements AccumulatorListener {
     const error = errorFromCode(answer.errorCode, where, answer.errorMessage);
     if (verdict.kind === "split" && this.#split(shipment)) return;
     if (verdict.kind === "retry") {
+      batch.storageProblem = error.code === "KAFKA_STORAGE_ERROR" ? answer.errorMessage : null;
       const { leaderId, leaderEpoch } = answer.currentLeader;
       const endpoint = endpoints.find(({ nodeId }) => nodeId === leaderId) ?? null;
       const hint = { leaderId, leaderEpoch, endpoint };

@@ -14,6 +14,7 @@ export {
   standaloneEnvironment,
 } from "./base/environment.ts";
 export * from "./base/log-config.ts";
+export * from "./base/log-space.ts";
 export * from "./base/outcomes.ts";
 export {
   type CleanerFigures,
@@ -29,4 +30,6 @@ export * from "./files/file-names.ts";
 export { createLog, type LoadOptions, type LoadReport, loadLog } from "./log-loader.ts";
 export { PartitionLog } from "./partition-log.ts";
 export { DamagedSegment, readErrorCode } from "./segment/damaged-segment.ts";
+export { DirectorySpace } from "./space/directory-space.ts";
+export { ReservingDisk } from "./space/reserving-disk.ts";
 export * from "./tiered-log.ts";

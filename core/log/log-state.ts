@@ -4,6 +4,7 @@ import type { Disk, Uuid } from "../base/index.ts";
 import { batchBaseOffset, batchIsControl, batchProducerId, type Offset, type TopicPartition } from "../model/index.ts";
 import type { LogEnvironment } from "./base/environment.ts";
 import { type LogConfig, segmentMsMax } from "./base/log-config.ts";
+import type { LogSpace } from "./base/log-space.ts";
 import type { HeldRemovals } from "./cleaner/removal-gate.ts";
 import { encodeLeaderEpochs, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import { fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
@@ -28,6 +29,7 @@ export class LogState {
   readonly environment: LogEnvironment;
   readonly topicPartition: TopicPartition;
   readonly directory: string;
+  readonly space: LogSpace;
   folder: string;
   topicId: Uuid | null = null;
   config: LogConfig;
@@ -95,6 +97,7 @@ export class LogState {
     this.environment = environment;
     this.topicPartition = place.topicPartition;
     this.directory = place.directory;
+    this.space = environment.spaceOf(place.directory);
     this.folder = place.folder;
     this.config = config;
     this.drawJitter();

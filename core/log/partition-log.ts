@@ -2,7 +2,7 @@
 // nobody may read or acknowledge them. The log owns the appended bytes until they are written. It decodes records only for a search by timestamp or if the
 // topic's settings demand it, and opens a file only when it needs it.
 import { assert, DiskError, type Uuid } from "../base/index.ts";
-import type { LeaderEpoch, Offset, TopicPartition } from "../model/index.ts";
+import { isBrokerStateTopic, type LeaderEpoch, type Offset, type TopicPartition } from "../model/index.ts";
 import { ErrorCode } from "../protocol/index.ts";
 import { refusal } from "./append/append-validation.ts";
 import { LogAppender } from "./append/log-append.ts";
@@ -29,7 +29,7 @@ import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import { activeProducersOf } from "./producers/producer-state.ts";
 import { abortedTransactions, isSliceCommitted, readLog, sliceEndOffset } from "./read/log-read.ts";
 import { runLater, runNow, searchMaxTimestamp, searchTimestamp } from "./read/log-search.ts";
-import { deleteOldSegments, totalBytes } from "./retention/log-retention.ts";
+import { deleteOldSegments, evictSegment, type RetentionActions, totalBytes } from "./retention/log-retention.ts";
 import type { EarlierLog } from "./tiered-log.ts";
 
 const noBytes = Buffer.alloc(0);
@@ -40,6 +40,7 @@ export class PartitionLog {
   private readonly pending: PendingWrites;
   private readonly appender: LogAppender;
   private readonly flusher: LogFlush;
+  private readonly hasBrokerState: boolean;
   /** True once the log is closed or released: none of its files is read or written any more. */
   isClosed = false;
 
@@ -51,6 +52,7 @@ export class PartitionLog {
     this.pending.flushLater = (upTo) => this.flushLater(upTo);
     this.appender = new LogAppender(state, this.pending);
     this.flusher = new LogFlush(state);
+    this.hasBrokerState = isBrokerStateTopic(state.topicPartition.topic);
   }
 
   get topicPartition(): TopicPartition {
@@ -195,6 +197,10 @@ export class PartitionLog {
    */
   append(bytes: Buffer, how: AppendOptions): AppendOutcome {
     if (this.state.isOffline || this.isClosed) return refusal(ErrorCode.KAFKA_STORAGE_ERROR, "the log is offline");
+    if (!this.hasRoomFor(bytes.length, how)) {
+      const message = this.state.space.describeShortage();
+      return refusal(ErrorCode.KAFKA_STORAGE_ERROR, message, { clientMessage: message });
+    }
     try {
       return this.appender.append(bytes, how);
     } catch (error) {
@@ -371,14 +377,12 @@ export class PartitionLog {
 
   /** Applies the retention settings. Throws DiskError if the disk fails. */
   deleteOldSegments(nowMs: number): SegmentDeletion[] {
-    return deleteOldSegments(this.state, nowMs, {
-      roll: () => {
-        this.roll();
-        this.writePending();
-      },
-      raiseLogStartOffset: (offset) => this.raiseLogStartOffset(offset),
-      isClosing: (segment) => this.pending.isClosing(segment),
-    });
+    return deleteOldSegments(this.state, nowMs, this.retentionActions());
+  }
+
+  /** Deletes the oldest local segment if it is in remote storage; otherwise returns null. Throws DiskError if the disk fails. */
+  evictSegment(): SegmentDeletion | null {
+    return evictSegment(this.state, this.retentionActions());
   }
 
   /** Writes and flushes the log. When this returns, all records below `upTo` (default: all records) are on the device. Throws DiskError if the disk fails. */
@@ -499,6 +503,25 @@ export class PartitionLog {
     state.environment.disk.rename(state.folder, folder);
     state.folder = folder;
     for (const segment of state.segments) segment.moveTo(folder);
+  }
+
+  private hasRoomFor(bytes: number, { origin }: AppendOptions): boolean {
+    const { config, space } = this.state;
+    if (this.hasBrokerState || origin === "coordinator") return space.admits("coordinator", bytes);
+    if (origin === "replication") return space.admits("replica", bytes);
+    // A larger batch is refused anyway, and must not make the directory refuse all producers.
+    return space.admits("producer", Math.min(bytes, config.messageBytesMax));
+  }
+
+  private retentionActions(): RetentionActions {
+    return {
+      roll: () => {
+        this.roll();
+        this.writePending();
+      },
+      raiseLogStartOffset: (offset) => this.raiseLogStartOffset(offset),
+      isClosing: (segment) => this.pending.isClosing(segment),
+    };
   }
 
   private attemptWrite(work: () => void): void {

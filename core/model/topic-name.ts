@@ -52,3 +52,8 @@ const internalTopics: ReadonlySet<string> = new Set([
 export function isInternalTopic(name: string): boolean {
   return internalTopics.has(name);
 }
+
+/** Whether brokers keep their own state in this topic. That of tiered storage is one of them, although Kafka does not count it as internal. */
+export function isBrokerStateTopic(name: string): boolean {
+  return internalTopics.has(name) || name === "__remote_log_metadata";
+}

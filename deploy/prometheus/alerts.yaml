@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: "The volume of {{ $labels.logDirectory }} on {{ $labels.instance }} is more than 85 % full"
           description: "Enlarge it, or shorten retention.ms or retention.bytes of large topics."
+      - alert: BlumfeldDiskFull
+        expr: blumfeld_log_directory_full == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.logDirectory }} on {{ $labels.instance }} is full, and producers are refused"
+          description: "Delete a topic or records, shorten a retention, or enlarge the volume. Writes resume without a restart."
       - alert: BlumfeldCompactionPaused
         expr: max by (job) (blumfeld_compaction_paused_partitions) > 0
         for: 6h

@@ -6,6 +6,7 @@ import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
+import { checkDiskSpace } from "./disk-space.ts";
 import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
@@ -29,6 +30,7 @@ export async function checkCluster(
         : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
     ),
     guarded("disks", () => checkDisks(admin)),
+    logDirs.then(checkDiskSpace),
     logDirs.then(checkCompaction),
     guarded("bucket", () => checkBucket(admin, cluster, options)),
     partitions.then((seen) => (Array.isArray(seen) ? seen : seen.replicas)),

@@ -63,7 +63,8 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
   const machines = new Map<number, Machine>();
   const starting = startNodes({
     brokers: options.brokers ?? 1,
-    properties: { ...throwAwayProperties, ...options.properties },
+    // Without a reserve, `disk.fill` leaves exactly the bytes that it is given, and `heal` takes effect at once.
+    properties: { ...throwAwayProperties, "blumfeld.log.reserve.bytes": 0, ...options.properties },
     ...(options.logger === undefined ? {} : { logger: options.logger }),
     portsOf: (nodeId) => {
       const machine = new Machine(nodeId, world);

@@ -2,6 +2,7 @@
 import type { Clock, Disk, DiskError, Logger, Random } from "../../base/index.ts";
 import type { Offset } from "../../model/index.ts";
 import { IndexCache } from "./index-cache.ts";
+import { type LogSpace, unlimitedSpace } from "./log-space.ts";
 
 export interface Flushable {
   flushLater(upTo?: Offset): Promise<void>;
@@ -17,6 +18,8 @@ export interface LogEnvironment {
   readonly producerIdExpirationMs: number;
   /** True with group commit (blumfeld.log.group.commit.enable): an append counts as written only once it is on the device. */
   readonly isGroupCommit: boolean;
+  /** The space of a log directory, which its logs ask before they write. */
+  spaceOf(directory: string): LogSpace;
   /**
    * Removes files (already renamed to `.deleted`) after `delayMs`, because readers may still have them open. `release` is called first, to close the log's own
    * descriptors.
@@ -52,6 +55,7 @@ export function standaloneEnvironment(
     indexCache: new IndexCache(),
     producerIdExpirationMs: producerIdExpirationMsDefault,
     isGroupCommit: false,
+    spaceOf: () => unlimitedSpace,
     removeLater: (paths, _delayMs, release) => {
       release?.();
       for (const path of paths) if (parts.disk.status(path) !== null) parts.disk.removeFile(path);

@@ -1,6 +1,7 @@
 // Compacts one log in two passes. The first finds the latest offset of each key in the dirty part. The second rewrites each group of segments, leaves out the
 // outdated records, and swaps the new segment in. Compaction takes many rounds of the event loop, with reads and writes on the thread pool, and is aborted if
 // the log is truncated, moved or closed in the meantime. Never touches the active segment, nor records of open transactions.
+import { DiskError } from "../../base/index.ts";
 import { batchRecordsBytes, batchRecordsBytesLater, codecById, DecompressionProblem } from "../../compression/index.ts";
 import {
   attributeBits,
@@ -336,6 +337,8 @@ class PartitionCleaner {
     const { chunks } = this.out;
     if (chunks.length === 0) return;
     const bytes = cleaned.sizeBytes - cleaned.writtenBytes;
+    // The copy of a large segment could take the whole reserve, and leave nothing for the metadata.
+    if (!this.state.space.admits("cleaner", bytes)) throw new DiskError("ENOSPC", this.state.folder, "compact");
     await cleaned.log.writeLater(chunks, cleaned.writtenBytes);
     cleaned.writtenBytes = cleaned.sizeBytes;
     this.bytesWritten += bytes;

@@ -1,4 +1,4 @@
-// Chooses the log directory of a new log: the requested one, else the one with the fewest logs.
+// Chooses the log directory of a new log: the requested one, else the one with the fewest logs among those that have room.
 import { assert, DiskError } from "../../base/index.ts";
 import type { TopicPartitionKey } from "../../model/index.ts";
 import type { PartitionLog } from "../partition-log.ts";
@@ -13,16 +13,19 @@ export class DirectoryChoice {
   private readonly directories: readonly LogDirectory[];
   private readonly logs: () => Iterable<PartitionLog>;
   private readonly cordoned: () => readonly string[];
+  private readonly isFull: (directory: string) => boolean;
   /** The directory that AlterReplicaLogDirs requested for a log that does not exist yet. Lost at a restart, as in Kafka. */
   private readonly preferred = new Map<TopicPartitionKey, string>();
 
   constructor(
     directories: readonly LogDirectory[],
     logs: () => Iterable<PartitionLog>,
+    isFull: (directory: string) => boolean,
     cordoned: () => readonly string[] = () => [],
   ) {
     this.directories = directories;
     this.logs = logs;
+    this.isFull = isFull;
     this.cordoned = cordoned;
   }
 
@@ -65,7 +68,9 @@ export class DirectoryChoice {
       );
     if (online.length === 1) return online[0]!.path;
     const open = online.filter(({ path }) => !this.isCordoned(path));
-    const counts = new Map<string, number>((open.length > 0 ? open : online).map(({ path }) => [path, 0]));
+    const roomy = open.filter(({ path }) => !this.isFull(path));
+    const candidates = [roomy, open].find(({ length }) => length > 0) ?? online;
+    const counts = new Map<string, number>(candidates.map(({ path }) => [path, 0]));
     for (const log of this.logs()) {
       const count = counts.get(log.directory);
       if (count !== undefined) counts.set(log.directory, count + 1);

@@ -11,7 +11,7 @@ import {
   MalformedCheckpoint,
   type OffsetCheckpointEntry,
 } from "../files/checkpoint-files.ts";
-import { directoryFile } from "../files/file-names.ts";
+import { directoryFile, isPartitionFile } from "../files/file-names.ts";
 import { replaceFileLater } from "../files/replaced-file.ts";
 import type { PartitionLog } from "../partition-log.ts";
 
@@ -171,6 +171,13 @@ export class LogDirectory {
   private file(name: string): string {
     return `${this.path}/${name}`;
   }
+}
+
+/** Removes only the partition's files from a folder that also holds other files. */
+export function removeFilesOf(disk: Disk, log: PartitionLog): void {
+  log.release();
+  for (const entry of disk.listDirectory(log.path))
+    if (isPartitionFile(entry)) disk.removeFile(`${log.path}/${entry.name}`);
 }
 
 interface Checkpoint {

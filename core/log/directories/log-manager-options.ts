@@ -2,6 +2,7 @@
 import type { Clock, Disk, DiskError, Logger, Random, Timers, Uuid } from "../../base/index.ts";
 import type { TopicPartition } from "../../model/index.ts";
 import type { LogConfig } from "../base/log-config.ts";
+import type { LogSpace } from "../base/log-space.ts";
 import type { CleanerSettings } from "../cleaner/log-cleaner.ts";
 import type { PartitionLog } from "../partition-log.ts";
 
@@ -24,6 +25,8 @@ export interface LogManagerOptions {
   readonly producerIdExpirationMs?: number | (() => number);
   /** Group commit: records count as written only once they are on the device. */
   readonly isGroupCommit?: boolean;
+  /** The space of each directory. Default: no reserve, so logs write until the disk is full. */
+  readonly spaceOf?: (directory: string) => LogSpace;
   readonly indexCacheBytesMax?: number;
   readonly intervals?: Partial<LogIntervals>;
   /** The settings for compaction, read at each use. Default: Kafka's defaults. */

@@ -4,16 +4,18 @@ import { assert, DiskError, sleep, type Uuid } from "../../base/index.ts";
 import { type TopicPartition, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import { type LogEnvironment, producerIdExpirationMsDefault } from "../base/environment.ts";
 import { IndexCache, indexCacheBytesMaxDefault } from "../base/index-cache.ts";
+import { type LogSpace, unlimitedSpace } from "../base/log-space.ts";
 import { cleanerSettingsDefault, LogCleaner } from "../cleaner/log-cleaner.ts";
-import { type FolderContent, isPartitionFile, suffixedFolderName } from "../files/file-names.ts";
+import { type FolderContent, suffixedFolderName } from "../files/file-names.ts";
 import { createLog } from "../log-loader.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { DelayedRemoval } from "../retention/delayed-removal.ts";
+import { SpaceRelief } from "../space/space-relief.ts";
 import { earlierLogOf } from "../tiered-log.ts";
 import { BackgroundTimers } from "./background-timers.ts";
 import { DirectoryChoice } from "./directory-choice.ts";
-import { FirstSegmentFiles, firstFileDelayMs, firstFilesMsMax, firstFilesPauseMs } from "./first-segment-files.ts";
-import { LogDirectory } from "./log-directory.ts";
+import { FirstSegmentFiles } from "./first-segment-files.ts";
+import { LogDirectory, removeFilesOf } from "./log-directory.ts";
 import {
   backoffLookMs,
   epochsSliceMs,
@@ -72,9 +74,13 @@ export class LogManager {
     const { disk, clock, random, logger } = options;
     this.timers = new BackgroundTimers(options.timers);
     this.removal = new DelayedRemoval(disk, logger);
-    this.firstFiles = new FirstSegmentFiles(disk, (log) => this.log(log.topicPartition) === log);
+    this.firstFiles = new FirstSegmentFiles(
+      { ...options, timers: this.timers },
+      (log) => this.log(log.topicPartition) === log,
+    );
     this.dirs = options.directories.map((path) => new LogDirectory(disk, logger, path, options.areLocksHeld));
-    this.choice = new DirectoryChoice(this.dirs, () => this.byKey.values(), options.cordonedDirectories);
+    const isFull = (path: string): boolean => this.isRefusingProducers(path);
+    this.choice = new DirectoryChoice(this.dirs, () => this.byKey.values(), isFull, options.cordonedDirectories);
     this.intervals = { ...logIntervalsDefault, ...options.intervals };
     this.environment = {
       disk,
@@ -87,6 +93,7 @@ export class LogManager {
         return typeof asked === "number" ? asked : asked();
       },
       isGroupCommit: options.isGroupCommit ?? false,
+      spaceOf: (path) => this.spaceOf(path),
       removeLater: (paths, delayMs, release) => {
         for (const [index, path] of paths.entries())
           this.removal.add(path, clock.wallMs() + delayMs, index === 0 ? release : undefined);
@@ -162,7 +169,6 @@ export class LogManager {
       throw new DiskError("EEXIST", place.folder, "a log cannot be created in a folder that contains something else:");
     const log = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
     this.byKey.set(key, log);
-    if (this.firstFiles.isEmpty) this.timers.after(firstFileDelayMs, () => this.firstFilesTick());
     this.firstFiles.add(log);
     return log;
   }
@@ -175,6 +181,15 @@ export class LogManager {
   /** Whether the directory is in cordoned.log.dirs (KIP-1066). It then gets no new logs as long as there are other directories. */
   isCordoned(directory: string): boolean {
     return this.choice.isCordoned(directory);
+  }
+
+  spaceOf(directory: string): LogSpace {
+    return this.options.spaceOf?.(directory) ?? unlimitedSpace;
+  }
+
+  /** Whether the directory's disk is down to its reserve. That lasts until clearly more than the reserve is free. */
+  isRefusingProducers(directory: string): boolean {
+    return this.spaceOf(directory).isRefusingProducers;
   }
 
   /** Replicas that are moving to another directory. */
@@ -221,17 +236,9 @@ export class LogManager {
   delete(topicPartition: TopicPartition): void {
     const log = this.take(topicPartition);
     if (log === null) return;
-    if (this.foreignFolders.get(log.path) === "mixed") return this.removeFilesOf(log);
+    if (this.foreignFolders.get(log.path) === "mixed") return removeFilesOf(this.options.disk, log);
     const folder = this.renameAside(log, "delete");
     this.removal.add(folder, this.options.clock.wallMs() + log.config.fileDeleteDelayMs);
-  }
-
-  /** Removes only the partition's files from a folder that also holds other files. */
-  private removeFilesOf(log: PartitionLog): void {
-    const { disk } = this.options;
-    log.release();
-    for (const entry of disk.listDirectory(log.path))
-      if (isPartitionFile(entry)) disk.removeFile(`${log.path}/${entry.name}`);
   }
 
   /**
@@ -258,6 +265,7 @@ export class LogManager {
     this.timers.every(intervals.highWatermarkMs, () => void this.highWatermarkTick());
     this.timers.every(intervals.producerExpirationMs, () => this.eachLog((log) => log.expireProducers(this.nowMs)));
     this.cleanAfterBackoff(this.options.clock.monotonicMs());
+    for (const { path } of this.dirs) this.startRelief(path);
     this.timers.every(
       intervals.removalMs,
       () => void this.held(() => this.removal.run(this.nowMs, removalsPerStepMax)),
@@ -303,27 +311,6 @@ export class LogManager {
     }
   }
 
-  /** Creates the empty first segment files of new partitions. Stops after `firstFilesMsMax` and continues after a pause, if partitions are left. */
-  private firstFilesTick(): void {
-    const { clock } = this.options;
-    const untilMs = clock.monotonicMs() + firstFilesMsMax;
-    this.makeFirstFiles(() => clock.monotonicMs() >= untilMs);
-    if (!this.firstFiles.isEmpty) this.timers.after(firstFilesPauseMs, () => this.firstFilesTick());
-  }
-
-  /**
-   * Creates the empty first segment files of new partitions, one after another until `isOver` returns true. A failure is only logged: the partition will report
-   * it at its first append.
-   */
-  private makeFirstFiles(isOver: () => boolean): void {
-    try {
-      this.firstFiles.make(isOver);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.options.logger.warn({ path: error.path, code: error.code }, "an empty segment could not be created");
-    }
-  }
-
   /** Removes the deleted files and folders whose file.delete.delay.ms has passed. */
   removalTick(): Promise<void> {
     return this.held(() => this.removal.run(this.nowMs));
@@ -344,7 +331,7 @@ export class LogManager {
     await this.cleaner.stop();
     await Promise.all([...this.moves.values()].map((move) => move.cancel()));
     await Promise.allSettled(this.underWay);
-    this.makeFirstFiles(() => false);
+    this.firstFiles.makeAll();
     for (const [directory, logs] of this.logsByDirectory()) {
       if (directory.isOffline) continue;
       try {
@@ -487,6 +474,19 @@ export class LogManager {
         await new DirectoryOpening(this.openingParts(), owner).runOne(topicPartition);
       }
     }
+  }
+
+  private startRelief(directory: string): void {
+    const relief = new SpaceRelief({
+      directory,
+      space: this.spaceOf(directory),
+      removal: this.removal,
+      logger: this.options.logger,
+      logs: () => this.byKey.values(),
+      retain: (log) => this.retain(log),
+      guard: (log, work) => this.guard(log, work),
+    });
+    this.timers.every(this.intervals.removalMs, () => void this.held(() => relief.run()));
   }
 
   private retain(log: PartitionLog): void {

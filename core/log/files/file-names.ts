@@ -20,6 +20,8 @@ export const directoryFile = {
   cleanedOffsets: "cleaner-offset-checkpoint",
   cleanShutdown: ".kafka_cleanshutdown",
   lock: ".lock",
+  /** Blumfeld's own. */
+  reserve: "disk-reserve",
 } as const;
 
 export const partitionFile = {

@@ -4,7 +4,7 @@
 import { type Disk, DiskError, type Logger } from "../../base/index.ts";
 
 interface Removal {
-  readonly dueMs: number;
+  dueMs: number;
   path: string;
   /** Called before the removal to close the file's descriptors: the file system frees the space only when the last one is closed. */
   readonly release?: (() => void) | undefined;
@@ -35,6 +35,18 @@ export class DelayedRemoval {
   moveFolder(from: string, to: string): void {
     for (const removal of this.removals)
       if (removal.path.startsWith(`${from}/`)) removal.path = to + removal.path.slice(from.length);
+  }
+
+  hasAnyIn(directory: string): boolean {
+    return this.removals.some(({ path }) => path.startsWith(`${directory}/`));
+  }
+
+  /** Removes what waits in a directory without its delay. Returns false if some of it is left to a later `run`. */
+  async removeAllIn(directory: string): Promise<boolean> {
+    const hastened = this.removals.filter(({ path }) => path.startsWith(`${directory}/`));
+    for (const removal of hastened) removal.dueMs = Number.NEGATIVE_INFINITY;
+    await this.run(Number.NEGATIVE_INFINITY);
+    return !this.removals.some(({ dueMs }) => dueMs === Number.NEGATIVE_INFINITY);
   }
 
   /** Removes at most `countMax` of the files and folders that are due. Does nothing while an earlier call is still removing files. */

@@ -51,6 +51,18 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   return deletions;
 }
 
+/** The oldest local segment, if it is in remote storage and may be deleted before local retention says so; otherwise null. */
+export function evictableSegment(state: LogState): Segment | null {
+  const [first, next] = state.segments;
+  if (!state.isTiered || state.config.remoteLogCopyDisable || next === undefined) return null;
+  return next.baseOffset <= state.tieredEndOffset && !state.waitingFloor.isBelow(next.baseOffset) ? first! : null;
+}
+
+export function evictSegment(state: LogState, actions: RetentionActions): SegmentDeletion | null {
+  const evictable = evictableSegment(state);
+  return deletePrefix(state, "local-retention-bytes", actions, (segment) => segment === evictable)[0] ?? null;
+}
+
 /** The retention settings for the broker's own disk. If one of them is -2, the setting for the whole log applies. */
 export function localRetention(config: LogConfig): Pick<LogConfig, "retentionBytes" | "retentionMs"> {
   const { localRetentionBytes, localRetentionMs, retentionBytes, retentionMs } = config;

@@ -241,6 +241,7 @@ const logNames: readonly string[] = [
   "blumfeld.cores.id.step",
   "blumfeld.cores.port.step",
   "blumfeld.log.group.commit.enable",
+  "blumfeld.log.reserve.bytes",
   "blumfeld.replication.bucket.bytes.per.second.min",
   "blumfeld.replication.bucket.keep.ms",
   "blumfeld.replication.bucket.wait.ms",

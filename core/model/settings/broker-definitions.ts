@@ -166,6 +166,7 @@ export const nodeDefinitions = define({
   "blumfeld.cores.id.step": blumfeldOnly(int(1000, low, atLeast(1))),
   "blumfeld.cores.port.step": blumfeldOnly(int(1, low, atLeast(1))),
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
+  "blumfeld.log.reserve.bytes": blumfeldOnly(long(-1, medium, atLeast(-1))),
   "blumfeld.replication.bucket.bytes.per.second.min": blumfeldOnly(long(1048576, low, atLeast(0))),
   "blumfeld.replication.bucket.keep.ms": blumfeldOnly(int(600000, low, atLeast(1000))),
   "blumfeld.replication.bucket.wait.ms": blumfeldOnly(int(2000, medium, atLeast(-1))),

@@ -122,6 +122,8 @@ export interface DescribeLogDirsResponseDescribeLogDirsResult {
   totalBytes: bigint; // 4+, default -1, ignorable
   usableBytes: bigint; // 4+, default -1, ignorable
   isCordoned: boolean; // 5+, default false, ignorable
+  isRefusingProducers: boolean; // 4+, tag 10011, default false, ignorable
+  fullInMs: bigint; // 4+, tag 10012, default -1, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -132,6 +134,8 @@ export interface DescribeLogDirsResponseDescribeLogDirsResultInit {
   readonly totalBytes?: bigint | number;
   readonly usableBytes?: bigint | number;
   readonly isCordoned?: boolean;
+  readonly isRefusingProducers?: boolean;
+  readonly fullInMs?: bigint | number;
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -260,8 +264,33 @@ function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, 
   const totalBytes: bigint = version >= 4 ? reader.int64() : -1n;
   const usableBytes: bigint = version >= 4 ? reader.int64() : -1n;
   const isCordoned: boolean = version >= 5 ? reader.bool() : false;
-  if (version >= 2) reader.skipTaggedFields();
-  return { errorCode, logDir, topics, totalBytes, usableBytes, isCordoned };
+  let isRefusingProducers: boolean = false;
+  let fullInMs: bigint = -1n;
+  if (version >= 2) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10011:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            isRefusingProducers = reader.bool();
+          }
+          break;
+        case 10012:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            fullInMs = reader.int64();
+          }
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { errorCode, logDir, topics, totalBytes, usableBytes, isCordoned, isRefusingProducers, fullInMs };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsTopic(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsTopic {
@@ -364,7 +393,15 @@ function encodeDescribeLogDirsResponseDescribeLogDirsResult(writer: ByteWriter, 
   if (version >= 4) writer.int64(usableBytes);
   const isCordoned = message.isCordoned ?? false;
   if (version >= 5) writer.bool(isCordoned);
-  if (version >= 2) writer.int8(0);
+  const isRefusingProducers = message.isRefusingProducers ?? false;
+  const fullInMs = message.fullInMs ?? -1n;
+  if (version >= 2) {
+    const hasIsRefusingProducers = version >= 4 && isRefusingProducers;
+    const hasFullInMs = version >= 4 && fullInMs != -1n;
+    writer.unsignedVarint((hasIsRefusingProducers ? 1 : 0) + (hasFullInMs ? 1 : 0));
+    if (hasIsRefusingProducers) { writer.unsignedVarint(10011); writer.unsignedVarint(1); writer.bool(isRefusingProducers); }
+    if (hasFullInMs) { writer.unsignedVarint(10012); writer.unsignedVarint(8); writer.int64(fullInMs); }
+  }
 }
 
 function encodeDescribeLogDirsResponseDescribeLogDirsTopic(writer: ByteWriter, message: DescribeLogDirsResponseDescribeLogDirsTopicInit, version: number): void {

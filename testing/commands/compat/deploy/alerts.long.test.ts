@@ -279,8 +279,11 @@ test("faults of disks and brokers", async () => {
     for n in 1 2; do echo $n | blum produce keyed --key one; done
     blum topic create rolling --partitions 4 --set segment.ms=1
     blum topic create single --partitions 6 --replication-factor 1`);
-  writeFileSync(join(smallDisk, "filler"), Buffer.alloc(56 * 1024 * 1024));
-  await fires("DiskAlmostFull", 'logDirectory="/mnt"');
+  const filler = join(smallDisk, "filler");
+  expect(() => writeFileSync(filler, Buffer.alloc(64 * 1024 * 1024))).toThrow("ENOSPC");
+  for (const name of ["DiskAlmostFull", "DiskFull"]) await fires(name, 'logDirectory="/mnt"');
+  writeFileSync(filler, "");
+  await until(async () => expect(await query("blumfeld_log_directory_full == 1")).toEqual([]));
   // The next segment of a log cannot be created.
   await mustRun("chmod", ["-R", "a-w", smallDisk]);
   await fires("LogDirectoryOffline", 'logDirectory="/mnt"', () =>
