@@ -89,6 +89,15 @@ test("a broker that ignores the tag is not waited for, which is logged; the othe
   expect(linesOf(1, "broker 3 is Apache Kafka or an earlier release")).toHaveLength(1);
 });
 
+test.each([
+  [ErrorCode.UNKNOWN_SERVER_ERROR, 0],
+  [ErrorCode.CLUSTER_AUTHORIZATION_FAILED, Number.POSITIVE_INFINITY],
+])("error %i without the tag gives the floor %d", async (errorCode, floor) => {
+  vi.spyOn(cluster.node(1).peers, "request").mockResolvedValue({ errorCode, cleanedOffsets: null } as never);
+  await offsetsOf(1).askAll();
+  expect(floorAt(1)).toBe(floor);
+});
+
 test("a broker that refuses the request is waited for", async () => {
   await compactAll();
   const refusing = vi.spyOn(cluster.node(3).broker.parts.authorizer, "authorize").mockReturnValue(false);

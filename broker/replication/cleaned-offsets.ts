@@ -4,7 +4,7 @@
 import type { Logger, Meter, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import type { MetadataImage, PartitionImage } from "@blumfeld/core/controller";
 import type { LogManager, PartitionLog } from "@blumfeld/core/log";
-import { ApiKey, type DescribeLogDirsResponse } from "@blumfeld/core/protocol";
+import { ApiKey, type DescribeLogDirsResponse, ErrorCode } from "@blumfeld/core/protocol";
 import { agreedCleanedOffset, type CleanedOffsetReport } from "@blumfeld/core/replication";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
 
@@ -197,7 +197,12 @@ export class CleanedOffsets {
 
 function stateFrom(response: DescribeLogDirsResponse | null, brokerEpoch: number | undefined): PeerState {
   if (response === null) return { kind: "absent", brokerEpoch };
-  if (response.cleanedOffsets === null) return { kind: "foreign", brokerEpoch };
+  if (response.cleanedOffsets === null) {
+    // Apache Kafka may refuse the request for want of a permission. Any other error says nothing about the broker's kind.
+    const { errorCode } = response;
+    const isForeign = errorCode === ErrorCode.NONE || errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    return { kind: isForeign ? "foreign" : "absent", brokerEpoch };
+  }
   const reports = new Map<string, CleanedOffsetReport>();
   for (const { cleanedOffset, leaderEpoch, partitionEpoch, partitionIndex, topicId } of response.cleanedOffsets)
     reports.set(keyOf(topicId, partitionIndex), { cleanedOffset: Number(cleanedOffset), leaderEpoch, partitionEpoch });
