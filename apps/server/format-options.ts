@@ -1,5 +1,6 @@
 // Parses the options of `blum storage format` in the form of Kafka's storage tool and checks them against the node's settings. If an option is wrong, throws
 // StartRefused, which says what to do.
+import { hostname } from "node:os";
 import { parseUuid } from "@blumfeld/core/base";
 import {
   metadataVersionFeature,
@@ -68,6 +69,37 @@ export function checkInitialControllers(settings: BrokerSettings, initial: Initi
       `does not contain node ${nodeId}, whose directories are being formatted`,
       "add the node, or use --no-initial-controllers for a controller that joins later",
     );
+}
+
+/**
+ * A controller that names others belongs to their cluster. As the only voter it would begin a second one, and nothing
+ * would tell the two apart, because they have the same id.
+ */
+export function checkNamesNoOtherController(settings: BrokerSettings): void {
+  const others = settings.shape.quorumBootstrapServers.filter((address) => !isOwnAddress(settings, address));
+  if (others.length === 0) return;
+  throw wrong(
+    "controller.quorum.bootstrap.servers",
+    `names other controllers (${others.join(", ")}), so this node does not begin a cluster of its own by default`,
+    "run `blum storage format` with the cluster's --cluster-id, and with --no-initial-controllers to join a running " +
+      "cluster, --initial-controllers on each node of a new one, or --standalone on its first node alone. " +
+      "In a container, put that option into STORAGE_FORMAT_ARGS",
+  );
+}
+
+const wildcardHosts = ["", "0.0.0.0", "::"];
+const loopbackHosts = ["localhost", "127.0.0.1", "::1"];
+
+function isOwnAddress({ shape }: BrokerSettings, text: string): boolean {
+  const address = parseHostAndPort(text);
+  // Port 0 is the default of a single node, whose port the system chooses.
+  if (address === null || address.port === 0) return true;
+  const endpoints = [...shape.listeners, ...shape.advertisedListeners];
+  const ofController = endpoints.filter(({ listenerName }) => shape.controllerListenerNames.includes(listenerName));
+  const hosts = endpoints.map(({ host }) => host);
+  if (ofController.some(({ host }) => wildcardHosts.includes(host))) hosts.push(hostname(), ...loopbackHosts);
+  if (ofController.some(({ host }) => loopbackHosts.includes(host))) hosts.push(...loopbackHosts);
+  return hosts.includes(address.host) && ofController.some(({ port }) => port === address.port);
 }
 
 /** The level of a metadata version such as "4.1-IV0", or of the newest version of a release such as "4.1". */

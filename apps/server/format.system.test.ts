@@ -123,3 +123,30 @@ test("who votes is said once, and by a controller", () => {
   const brokerAlone = { "process.roles": "broker", listeners: "PLAINTEXT://127.0.0.1:0" };
   expect(() => format(brokerAlone, "standalone")).toThrow("does not make this node a controller");
 });
+
+test.each([
+  ["CONTROLLER://127.0.1.1:9093", "127.0.1.1:9093,127.0.1.2:9093", "127.0.1.2:9093"],
+  ["CONTROLLER://127.0.0.1:9093", "127.0.0.1:9193", "127.0.0.1:9193"],
+  ["CONTROLLER://:9093", "controller-1.example:9093", "controller-1.example:9093"],
+  ["CONTROLLER://:9093", "localhost:9093", null],
+  ["CONTROLLER://:9093", "kafka.example:9093", null],
+  ["CONTROLLER://127.0.0.1:9093", "localhost:9093", null],
+])(
+  "a controller at %s that names %s is the only voter by default unless it is refused for %s",
+  (listener, bootstrap, other) => {
+    const { settings } = configureNode({
+      dataDirectory: join(root, "node"),
+      properties: {
+        listeners: `PLAINTEXT://:9092,${listener}`,
+        "advertised.listeners": "PLAINTEXT://kafka.example:9092",
+        "controller.quorum.bootstrap.servers": bootstrap,
+      },
+    });
+    const format = () => formatStorage(settings, { clusterId, ignoreFormatted: true }).clusterId;
+    if (other !== null) {
+      expect(format).toThrow(`names other controllers (${other})`);
+      formatStorage(settings, { clusterId, ignoreFormatted: false, initialControllers: { kind: "none" } });
+    }
+    expect(format()).toBe(clusterId);
+  },
+);

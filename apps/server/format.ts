@@ -6,7 +6,7 @@ import type { MetadataRecordInit } from "@blumfeld/core/protocol";
 import { metaPropertiesName, parseMetaProperties } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
-import { checkInitialControllers, type InitialControllers } from "./format-options.ts";
+import { checkInitialControllers, checkNamesNoOtherController, type InitialControllers } from "./format-options.ts";
 import { StartRefused } from "./start-refused.ts";
 
 export interface Formatted {
@@ -26,7 +26,7 @@ export interface FormatPlan {
 
 /**
  * Formats a node's directories. If controller.quorum.voters names the voters, the quorum is static. Otherwise a controller starts a dynamic quorum with itself
- * as the only voter, unless `initialControllers` says otherwise.
+ * as the only voter, unless `initialControllers` says otherwise. Without that option, throws StartRefused if the settings name other controllers.
  */
 export function formatNode(
   settings: BrokerSettings,
@@ -38,6 +38,7 @@ export function formatNode(
   const isAlone =
     initialControllers.kind === "standalone" ||
     (initialControllers.kind === "default" && isController && settings.shape.quorumVoters.length === 0);
+  if (isAlone && initialControllers.kind === "default") checkNamesNoOtherController(settings);
   const endpoints = listeners
     .filter(({ listenerName }) => controllerListenerNames.includes(listenerName))
     .map(({ listenerName: name, host, port }) => ({ name, host, port }));

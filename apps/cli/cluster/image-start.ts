@@ -1,10 +1,12 @@
 // `blum start --env`: starts a node as the container images of Apache Kafka and Confluent would with the same variables.
+
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { devNull } from "node:os";
 import { parseUuid } from "@blumfeld/core/base";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { configureNode, formatStorage, type StartOptions } from "blumfeld";
+import { formatPlanIn } from "./image-format.ts";
 import { addOwnController, deriveListeners, removeZooKeeper } from "./image-listeners.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
 import { imageVariablesIn, topicsIn } from "./image-variables.ts";
@@ -41,7 +43,11 @@ export function withImageVariables(io: CliIo, options: StartOptions): StartOptio
       "generate one with `blum storage random-uuid`",
       exitCode.usage,
     );
-  const found = formatStorage(ofNode, { clusterId, ignoreFormatted: true }).clusterId;
+  const found = formatStorage(ofNode, {
+    ...formatPlanIn(io.environment, ofNode),
+    clusterId,
+    ignoreFormatted: true,
+  }).clusterId;
   if (io.environment.CLUSTER_ID && found !== clusterId)
     throw new CliFailure(
       `CLUSTER_ID is ${id}, but the data belongs to the cluster ${found}`,

@@ -57,7 +57,7 @@ export function createStorageCommand(io: CliIo): Command {
     .option("-g, --ignore-formatted", "skip directories that are already formatted")
     .option(
       "-s, --standalone",
-      "create a dynamic quorum with only this controller (default if no voters are configured)",
+      "create a dynamic quorum with only this controller (default if the settings name no other)",
     )
     .option("-I, --initial-controllers <id@host:port:dir,…>", "create a dynamic quorum with these controllers")
     .option("-N, --no-initial-controllers", "format a controller that will join a quorum later")
