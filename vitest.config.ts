@@ -28,6 +28,7 @@ const apart = [
   "apps/server/no-native.test.ts",
   "apps/server/schema-validation/shared-records.test.ts",
   "apps/server/schema-validation/stuck-check.test.ts",
+  "broker/metadata/bootstrap-snapshot.test.ts",
   "host/disk/file-lock.test.ts",
   "host/transport/tcp-network.test.ts",
   "client/share/acquired-records.test.ts",

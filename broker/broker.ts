@@ -235,6 +235,7 @@ function replicationOf(options: BrokerOptions, partitions: PartitionManager): Re
   };
   const replication = new Replication({
     ...common,
+    disk: options.disk,
     partitions,
     peers,
     bucket: options.remoteStorage == null ? null : new BucketReplication({ ...common, storage: options.remoteStorage }),

@@ -55,6 +55,11 @@ export function showControllerMetrics(node: MetadataNode, nodeId: number, meter:
       "Partitions that are not led by their preferred replica.",
     );
     imbalance(counted.notPreferred, {});
+    const unclean = reading.counter(
+      "kafka_controller_controllerstats_uncleanleaderelections_total",
+      "Leaders that this controller has elected although they were not known to have every committed record.",
+    );
+    unclean(node.uncleanElections.count, {});
     const known = reading.gauge(
       "kafka_brokers",
       "Number of brokers in the cluster, under the name that kafka_exporter uses.",

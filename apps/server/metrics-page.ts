@@ -1,5 +1,5 @@
 // Serves the metrics over HTTP: /metrics for Prometheus and /metrics/kminion with KMinion's names. For process supervisors it serves /health, which is 503
-// until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too, and /live, which
+// until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too and while it is sick, and /live, which
 // answers as long as the event loop runs. Loads the HTTP server only when it is used.
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
@@ -19,7 +19,7 @@ const verdict = (trouble: string | null) => ({
 export async function startMetricsPage(
   address: { readonly host: string; readonly port: number },
   { kminion, registry }: { readonly registry: MetricRegistry; readonly kminion: MetricRegistry },
-  started: () => { replicasOutOfSync(): number } | null,
+  started: () => { replicasOutOfSync(): number; troubles?(): string[] } | null,
 ): Promise<MetricsPage> {
   const [{ listenHttp }, { measureProcess }] = await Promise.all([
     import("@blumfeld/host/http"),
@@ -29,10 +29,19 @@ export async function startMetricsPage(
     "/metrics": async () => ({ contentType: metricsContentType, body: await registry.parts() }),
     "/metrics/kminion": async () => ({ contentType: metricsContentType, body: await kminion.parts() }),
     "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
-    "/health": () => verdict(started() === null ? "starting" : null),
+    "/health": () => {
+      const node = started();
+      const troubles = node?.troubles?.() ?? [];
+      // Supervisors take a node out of service by this status. All brokers may have the same trouble, and still serve.
+      if (troubles.length > 0) return { contentType: "text/plain", body: `serving, but ${troubles.join("; ")}\n` };
+      return verdict(node === null ? "starting" : null);
+    },
     "/in-sync": () => {
-      const count = started()?.replicasOutOfSync();
-      return verdict(count === undefined ? "starting" : count > 0 ? `${count} replicas are not in sync` : null);
+      const node = started();
+      if (node === null) return verdict("starting");
+      const count = node.replicasOutOfSync();
+      const troubles = [...(node.troubles?.() ?? []), ...(count > 0 ? [`${count} replicas are not in sync`] : [])];
+      return verdict(troubles.length > 0 ? troubles.join("; ") : null);
     },
   }).catch((error: unknown) => {
     throw addressRefused(error, "metrics", address.host, address.port);

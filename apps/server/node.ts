@@ -8,7 +8,14 @@
 //        close the metadata log → release the locks.
 
 import { isDeepStrictEqual } from "node:util";
-import { Broker, type BrokerLoggers, followMovedReplica, named, takeDirectoryOffline } from "@blumfeld/broker";
+import {
+  Broker,
+  type BrokerLoggers,
+  followMovedReplica,
+  leaderlessLogs,
+  named,
+  takeDirectoryOffline,
+} from "@blumfeld/broker";
 import { TopicWriter, type TopicWriterParts } from "@blumfeld/broker/audit";
 import { ControllerServer } from "@blumfeld/broker/controller/listener";
 import { registerKminionMetrics } from "@blumfeld/broker/kminion";
@@ -41,6 +48,7 @@ import type { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
+import { BrokerHealth } from "./broker-health.ts";
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
 import { DiskReserves } from "./disk-reserves.ts";
 import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
@@ -99,6 +107,8 @@ export interface RunningNode {
   readonly controllerPort: number;
   readonly clusterId: string;
   replicasOutOfSync(): number;
+  /** What keeps the broker from leading, one sentence each. */
+  troubles(): string[];
   registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   close(): Promise<void>;
 }
@@ -174,6 +184,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   const { isBroker, nodeId } = settings.shape;
   showControllerMetrics(node, nodeId, parts.registry, ports.timers);
   const broker = isBroker ? await composeBroker(composition, node) : null;
+  const health = broker === null ? null : watchHealth(broker, node, storage);
   openAudit(composition, node, broker);
   if (isBroker && parts.topics !== undefined) await createFirstTopics(node, parts.topics, ports);
   const { clusterId } = storage;
@@ -185,7 +196,21 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
       nodeId: id,
       endpoints: [...endpoints.values()],
     }));
-  return { ...address, clusterId, registeredBrokers, replicasOutOfSync: () => replicasOutOfSync(node.image, nodeId) };
+  return {
+    ...address,
+    clusterId,
+    registeredBrokers,
+    replicasOutOfSync: () => replicasOutOfSync(node.image, nodeId),
+    troubles: () => health?.troubles() ?? [],
+  };
+}
+
+function watchHealth(broker: Broker, node: MetadataNode, { directories }: Storage): BrokerHealth {
+  const health = new BrokerHealth(broker, node, directories);
+  node.health = () => health.report();
+  const { replication } = broker.parts;
+  if (replication !== null) replication.unreachableLeaders.onFound = () => node.heartbeatNow();
+  return health;
 }
 
 /** Starts to write the audit log. Every node writes its own events to the audit topic. A controller without the broker role sends them to the brokers. */
@@ -337,7 +362,9 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   closers.push(() => node.leave());
   // Start the partitions only now that the broker is registered. With older metadata this broker might act as the leader that it was before a crash. Followers
   // would then truncate their logs to what the crash left in this broker's log.
+  const loadedLogs = new WeakSet(logManager.logs());
   await broker.start();
+  node.leaderlessLogs = () => leaderlessLogs(broker.parts.partitions.all(), loadedLogs);
   await node.unfence();
   logManager.startTimers();
   return broker;

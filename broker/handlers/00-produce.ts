@@ -79,7 +79,7 @@ class ProducePartition implements WaitingAppend {
   errorMessage: string | null = null;
   currentLeader: { leaderId: number; leaderEpoch: number } | undefined = undefined;
   requiredOffset = 0;
-  readonly needsCommit: boolean;
+  needsCommit: boolean;
   isWaiting = false;
   /** The partition where the append waits for its write or commit. Null before the append, and always null with acks 0. */
   waitsAt: Partition | null = null;
@@ -124,6 +124,8 @@ class Produce extends WheelTimer {
   /** How many partitions of the request have no result yet. */
   private waitingCount = 0;
   private isComplete = false;
+  /** Null until it is needed, since it reads the clock. */
+  private mayBeReplaced: boolean | null = null;
   /** True if one of the request's appends has to wait for an asynchronous step, such as decompression on the thread pool. */
   private isLater = false;
   /**
@@ -195,6 +197,7 @@ class Produce extends WheelTimer {
       part.refuse(problem);
       return;
     }
+    if (this.acks === 1 && this.mayHaveSuccessor(partition!)) part.needsCommit = true;
     const hasLine = this.shared.order.hasLine(this.context.connection, partition!);
     if (hasSchemas(partition!, records!)) this.checkAndAppend(part, partition!, records!, hasLine);
     else if (hasLine) this.waitInLine(part, partition!, records!, { isChecked: false, decompressed: "later" });
@@ -342,7 +345,24 @@ class Produce extends WheelTimer {
     if (partition === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const problem = partition.leaderProblem(-1);
     if (problem !== ErrorCode.NONE) return problem;
+    if (this.mayHaveSuccessor(partition) && partition.hasSilentFollower(this.silentMsMax))
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     return this.acks === -1 && partition.isBelowMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS : ErrorCode.NONE;
+  }
+
+  /**
+   * Whether another replica may lead by now, because this broker has lost the controller. Only its followers can then show
+   * that it still leads, by fetching. So acks=1 waits for them too, and writes are refused if they have stopped.
+   */
+  private mayHaveSuccessor(partition: Partition): boolean {
+    if (partition.isr.length <= 1) return false;
+    this.mayBeReplaced ??= this.parts.cluster.mayBeReplaced;
+    return this.mayBeReplaced;
+  }
+
+  /** A leader notes a follower's fetches of an idle partition only every five seconds. */
+  private get silentMsMax(): number {
+    return Math.max(this.parts.cluster.settings.get("broker.session.timeout.ms"), 7_000);
   }
 
   private append(

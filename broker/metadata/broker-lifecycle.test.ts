@@ -57,6 +57,8 @@ function begin({ onHeartbeat, registrations = [] }: Script, options: Partial<Bro
     metadataOffset: () => 100,
     isUnfenced: () => isUnfenced,
     offlineDirectories: () => offline,
+    leaderlessLogs: () => [],
+    health: () => ({ sickDirectories: [], unreachableBrokers: [] }),
     cordonedDirectories: () => [],
     channel: {
       request: (key, request) => {

@@ -19,7 +19,7 @@ import {
   type Uuid,
   withJitter,
 } from "@blumfeld/core/base";
-import type { RegisteredEndpoint, SupportedRange } from "@blumfeld/core/controller";
+import type { HealthReport, RegisteredEndpoint, ReportedLog, SupportedRange } from "@blumfeld/core/controller";
 import {
   ApiKey,
   type BrokerHeartbeatResponseInit,
@@ -53,6 +53,9 @@ export interface BrokerLifecycleOptions {
   /** Log directories that have failed since the start. */
   readonly offlineDirectories: () => readonly Uuid[];
   readonly cordonedDirectories: () => readonly Uuid[];
+  /** This broker's replicas of partitions without a leader. */
+  readonly leaderlessLogs: () => readonly ReportedLog[];
+  readonly health: () => HealthReport;
   /**
    * broker.heartbeat.interval.ms. The next two fields are also settings: `sessionMs` is broker.session.timeout.ms, and `registrationMs` is
    * initial.broker.registration.timeout.ms.
@@ -89,6 +92,8 @@ export const leaveSilenceMsMax = 5_000;
 type TargetState = "fence" | "in" | "out";
 
 export class BrokerLifecycle {
+  /** The brokers that cannot reach this one, according to the response to the last heartbeat. */
+  cutOffFrom: readonly number[] = [];
   private readonly options: BrokerLifecycleOptions;
   private registeredEpoch = -1;
   private targetState: TargetState = "fence";
@@ -118,6 +123,12 @@ export class BrokerLifecycle {
   /** Whether heartbeats have failed for so long that other brokers may lead this broker's partitions without this broker knowing. */
   get mayBeReplaced(): boolean {
     return this.options.clock.monotonicMs() - this.acceptedMs > this.options.leaseMs;
+  }
+
+  /** Whether no controller has accepted a heartbeat for a whole session, after which a controller would fence the broker. */
+  get isWithoutController(): boolean {
+    const { clock, sessionMs } = this.options;
+    return this.targetState === "in" && clock.monotonicMs() - this.acceptedMs > sessionMs;
   }
 
   // --- registration ------------------------------------------------------------------------------
@@ -264,6 +275,7 @@ export class BrokerLifecycle {
     const sentMs = clock.monotonicMs();
     const targetState = this.targetState;
     const offline = [...offlineDirectories()];
+    const { sickDirectories, unreachableBrokers } = this.options.health();
     try {
       const answer = await channel.request(
         ApiKey.BrokerHeartbeat,
@@ -275,6 +287,9 @@ export class BrokerLifecycle {
           wantShutDown: targetState === "out",
           offlineLogDirs: offline,
           cordonedLogDirs: [...this.options.cordonedDirectories()],
+          sickLogDirs: [...sickDirectories],
+          unreachableBrokers: [...unreachableBrokers],
+          leaderlessLogs: this.options.leaderlessLogs().map((log) => ({ ...log, endOffset: BigInt(log.endOffset) })),
         },
         ownOrigin(Math.max(1, sessionMs / 2)),
       );
@@ -283,6 +298,7 @@ export class BrokerLifecycle {
       }
       this.failureCount = 0;
       this.onReported(offline);
+      this.cutOffFrom = answer.cutOffFrom ?? [];
       if (answer.isFenced !== true) this.acceptedMs = sentMs;
       return this.onAnswer(answer, targetState);
     } catch (error) {

@@ -111,7 +111,14 @@ describe("the way to the active controller", () => {
     void router.request(ApiKey.ElectLeaders, { electionType: 0, topicPartitions: null, timeoutMs: 5_000 }, origin);
     const beat = { ...registration, currentMetadataOffset: 1n, wantFence: false, wantShutDown: false };
     const own = ownOrigin(5_000);
-    const heartbeat = { ...beat, offlineLogDirs: [], cordonedLogDirs: [] };
+    const heartbeat = {
+      ...beat,
+      offlineLogDirs: [],
+      cordonedLogDirs: [],
+      leaderlessLogs: null,
+      sickLogDirs: [],
+      unreachableBrokers: [],
+    };
     expect(await router.request(ApiKey.BrokerHeartbeat, heartbeat, own)).toMatchObject({ errorCode: 0 });
     const request = { ...registration, topics: [] };
     expect(await router.request(ApiKey.AlterPartition, request, own)).toMatchObject({ errorCode: 0 });

@@ -8,6 +8,7 @@
 //   …
 //   await node.leave();                                         // other brokers take over its partitions
 //   await node.close();
+
 import {
   type Clock,
   type Disk,
@@ -24,10 +25,15 @@ import {
   Controller,
   decisionOf,
   fenceBroker,
+  type HealthReport,
+  leaderNone,
   MetadataDelta,
   MetadataImage,
   MetadataPublisher,
   type RegisteredEndpoint,
+  ReportedHealth,
+  type ReportedLog,
+  ReportedLogs,
   readBootstrap,
   supportedFeatures,
   unsupportedFeature,
@@ -60,6 +66,7 @@ import { BrokerWatch } from "../controller/duties/broker-watch.ts";
 import { ControllerRegistrar } from "../controller/duties/controller-registrar.ts";
 import { ExpiredTokens } from "../controller/duties/expired-tokens.ts";
 import { LeaderElections } from "../controller/duties/leader-elections.ts";
+import { UncleanElections } from "../controller/duties/unclean-elections.ts";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import { LocalControllerChannel } from "../controller/requests/local-controller-channel.ts";
 import { mutationAccounts } from "../controller/requests/mutation-allowance.ts";
@@ -113,6 +120,8 @@ const catchUpRequestMs = 2_000;
 /** While the node waits at its start for the cluster's metadata, it logs the reason for the wait at most once in this many milliseconds. */
 const catchUpSilenceMs = 5_000;
 const allocationMsMax = 30_000;
+/** A broker that was sick gets no leadership back for so many times broker.session.timeout.ms. */
+const cooldownSessions = 4;
 
 /** What the metadata part of a node has in addition if the node is a controller. */
 interface ControllerSide {
@@ -135,6 +144,13 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
    */
   readonly ownControllerChannel: ControllerChannel | null;
   transactionalInit: TransactionalInit | null = null;
+  /** Returns this broker's replicas of partitions without a leader. It is set when the broker has opened them. */
+  leaderlessLogs: () => readonly ReportedLog[] = () => [];
+  /** Returns the troubles of this broker. It is set when the broker has started. */
+  health: () => HealthReport = () => ({ sickDirectories: [], unreachableBrokers: [] });
+  readonly uncleanElections: UncleanElections;
+  private readonly reportedLogs: ReportedLogs;
+  private readonly reportedHealth: ReportedHealth;
   /** This node's replica of the metadata log, which other nodes fetch from. */
   readonly quorum: QuorumReplica;
   private readonly options: MetadataNodeOptions;
@@ -161,6 +177,15 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     this.clusterId = storage.clusterId;
     this.publisher = publisher;
     this.quorum = quorum;
+    this.uncleanElections = new UncleanElections(logger);
+    this.reportedHealth = new ReportedHealth({
+      monotonicMs: () => clock.monotonicMs(),
+      cooldownMs: cooldownSessions * settings.get("broker.session.timeout.ms"),
+    });
+    this.reportedLogs = new ReportedLogs({
+      monotonicMs: () => clock.monotonicMs(),
+      waitMs: () => settings.get("blumfeld.unclean.recovery.wait.ms"),
+    });
     const features = supportedFeatures(settings.get("unstable.feature.versions.enable"));
     const controller = settings.shape.isController ? this.makeController(features) : null;
     const watch = controller === null ? null : this.makeWatch(controller);
@@ -209,6 +234,8 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       isUnfenced: () => this.isUnfenced,
       offlineDirectories: () => this.offlineDirectories,
       cordonedDirectories: () => this.cordonedDirectories,
+      leaderlessLogs: () => this.leaderlessLogs(),
+      health: () => this.health(),
       heartbeatMs: settings.get("broker.heartbeat.interval.ms"),
       sessionMs: settings.get("broker.session.timeout.ms"),
       registrationMs: settings.get("initial.broker.registration.timeout.ms"),
@@ -239,6 +266,9 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       supportedFeatures: features,
       wallMs: () => clock.wallMs(),
       idleIntervalMs: settings.get("metadata.max.idle.interval.ms"),
+      replicaReports: this.reportedLogs,
+      brokerHealth: this.reportedHealth,
+      onDecided: (context, records) => this.uncleanElections.onDecided(context, records),
       firstRecords: () => {
         const bootstrap = readBootstrap(disk, storage.metadataDirectory.path);
         return bootstrapRecords(bootstrap === null || "kind" in bootstrap ? null : bootstrap, settings);
@@ -256,6 +286,8 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       // The incarnation of the broker in this process. The controller never fences this broker for missing heartbeats. They can be missing only when the whole
       // process is held up, and this holds up the controller too.
       ownIncarnationId: incarnationId,
+      reportedLogs: this.reportedLogs,
+      reportedHealth: this.reportedHealth,
       sessionMs: settings.get("broker.session.timeout.ms"),
       network: this.options.network,
       listenerName: settings.shape.interBrokerListenerName,
@@ -315,6 +347,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       },
       listeners: [publisher],
       snapshotSource: () => publisher.snapshotRecords(),
+      needsSnapshot: () => publisher.needsSnapshot,
       onForeignCluster: () => {
         foreign.isForeign = true;
       },
@@ -357,10 +390,24 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
   private onMetadata(delta: MetadataDelta, features: ReturnType<typeof supportedFeatures>): void {
     this.lifecycle.onMetadata();
     this.lifecycle.onControllerEpoch(this.quorum.leaderAndEpoch.epoch);
+    // The heartbeat leaves when the broker's partitions have got this change too.
+    if (this.hasLostLeader(delta)) this.options.timers.after(0, () => this.lifecycle.heartbeatNow());
     void this.controllerSide?.registrar.onMetadata();
     if (delta.changedFeatures.size === 0) return;
     const refusal = unsupportedFeature(this.image, features);
     if (refusal !== null) this.options.onFailure(new Error(refusal.message));
+  }
+
+  /** Whether the change leaves a partition without a leader, for whose election this broker's log may count. */
+  private hasLostLeader({ changedTopics }: MetadataDelta): boolean {
+    const { nodeId } = this.options.storage;
+    if (!this.isUnfenced) return false;
+    for (const { partitions, topic } of changedTopics.values())
+      for (const index of partitions) {
+        const partition = topic.partitions[index];
+        if (partition?.leader === leaderNone && partition.replicas.includes(nodeId)) return true;
+      }
+    return false;
   }
 
   // --- metadata and quorum ------------------------------------------------------------------------
@@ -386,6 +433,20 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
 
   get mayBeReplaced(): boolean {
     return this.lifecycle.mayBeReplaced;
+  }
+
+  get isWithoutController(): boolean {
+    return this.lifecycle.isWithoutController;
+  }
+
+  /** The brokers that cannot reach this one. */
+  get cutOffFrom(): readonly number[] {
+    return this.lifecycle.cutOffFrom;
+  }
+
+  /** Sends a heartbeat now, because the broker has a new trouble to report. */
+  heartbeatNow(): void {
+    this.lifecycle.heartbeatNow();
   }
 
   get leader(): LeaderAndEpoch {

@@ -1,4 +1,5 @@
 export * from "./directory-failure.ts";
+export * from "./leaderless-logs.ts";
 export * from "./partition.ts";
 export * from "./partition-manager.ts";
 export * from "./partition-replication.ts";

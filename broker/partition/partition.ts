@@ -7,7 +7,13 @@ import type { PartitionImage } from "@blumfeld/core/controller";
 import type { AppendOptions, AppendOutcome, PartitionLog, ReadOptions } from "@blumfeld/core/log";
 import type { Offset } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
-import { type IsrAnswer, type IsrAnswerVerdict, type IsrChange, LeaderReplicas } from "@blumfeld/core/replication";
+import {
+  type FollowerState,
+  type IsrAnswer,
+  type IsrAnswerVerdict,
+  type IsrChange,
+  LeaderReplicas,
+} from "@blumfeld/core/replication";
 import type { PartitionRemote, RemoteEarlierLog, RemoteReadOutcome } from "./partition-remote.ts";
 import type { PartitionOffer, PartitionReplication } from "./partition-replication.ts";
 import type { TopicTraffic } from "./topic-traffic.ts";
@@ -163,6 +169,14 @@ export class Partition {
 
   get isBelowMinIsr(): boolean {
     return this.isr.length < this.minInsyncReplicas;
+  }
+
+  /** Whether a follower that counts as in sync has not fetched for this long. */
+  hasSilentFollower(silentMs: number): boolean {
+    const beforeMs = this.host.nowMs() - silentMs;
+    const isSilent = ({ brokerId, lastCaughtUpMs, lastFetchMs }: FollowerState): boolean =>
+      this.isr.includes(brokerId) && Math.max(lastFetchMs, lastCaughtUpMs) < beforeMs;
+    return this.leaderReplicas?.allFollowers().some(isSilent) === true;
   }
 
   // --- appending -------------------------------------------------------------------------------

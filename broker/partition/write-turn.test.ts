@@ -68,6 +68,25 @@ describe("write turn", () => {
     fixture = null;
   });
 
+  it("tells how long a write on the thread pool has been running", async () => {
+    let waitedMs: number[] = [];
+    const beforeWrite = (form: "now" | "later"): void => {
+      stall(10_000);
+      if (form === "later") waitedMs = [waitedFor(directory), waitedFor("/another")];
+    };
+    fixture = await BrokerFixture.start({ disk: weatherDisk({ beforeWrite, laterMs: 1 }), clock });
+    fixture.createTopic({ name: "t", partitions: 1 });
+    const { partitions } = fixture.broker.parts;
+    const { directory } = partitions.get("t", 0)!.log!;
+    const waitedFor = (path: string): number => partitions.writeTurn.waitedMs(path);
+    const client = await fixture.client();
+    for (const value of ["makes the directory slow", "goes to the thread pool"]) {
+      const topicData = [{ name: "t", partitionData: [{ index: 0, records: batch(value) }] }];
+      await client.ask(ApiKey.Produce, 9, { acks: 1, timeoutMs: 30_000, topicData });
+    }
+    expect([...waitedMs, waitedFor(directory)]).toEqual([10_000, 0, 0]);
+  });
+
   async function start(weather: Weather, more: { clock?: Clock } = {}): Promise<FixtureClient> {
     fixture = await BrokerFixture.start({ topics: [{ name: "t" }], disk: weatherDisk(weather), ...more });
     return fixture.client();

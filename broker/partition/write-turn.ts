@@ -22,7 +22,8 @@ export class WriteTurn {
   private dirty: Partition[] = [];
   private isQueued = false;
   private readonly paces = new Map<string, WritePace>();
-  private writesInFlight = 0;
+  /** The partitions whose writes or flushes run on the thread pool, and when the last step of each has begun. */
+  private readonly inFlightSince = new Map<{ readonly partition: Partition }, number>();
   /** Limits the log lines about failed writes: while a disk is full, every produce request fails, and each would log a line. */
   private readonly failures: LimitedLog;
   private idleWaiters: (() => void)[] = [];
@@ -113,8 +114,9 @@ export class WriteTurn {
    */
   private async commitLater(partition: Partition): Promise<void> {
     partition.isCommitting = true;
-    await this.inFlight(partition, async () => {
+    await this.inFlight(partition, async (beginStep) => {
       for (let log = partition.log; log?.awaitsCommit === true; log = partition.log) {
+        beginStep();
         await this.commit(log);
         this.finish([partition]);
       }
@@ -132,8 +134,9 @@ export class WriteTurn {
 
   private async writeLater(partition: Partition, pace: WritePace): Promise<void> {
     partition.isWriting = true;
-    await this.inFlight(partition, async () => {
+    await this.inFlight(partition, async (beginStep) => {
       for (let log = partition.log; log !== null && (log.hasPending || log.awaitsCommit); log = partition.log) {
+        beginStep();
         await pace.timeLater(() => log.writePendingLater());
         if (log.awaitsCommit) await this.commit(log);
         this.finish([partition]);
@@ -142,15 +145,25 @@ export class WriteTurn {
     partition.isWriting = false;
   }
 
-  private async inFlight(partition: Partition, work: () => Promise<void>): Promise<void> {
-    this.writesInFlight++;
+  private async inFlight(partition: Partition, work: (beginStep: () => void) => Promise<void>): Promise<void> {
+    const flight = { partition };
     try {
-      await work();
+      await work(() => this.inFlightSince.set(flight, this.parts.clock.monotonicMs()));
     } catch (error) {
       this.fail(partition, error);
     } finally {
-      if (--this.writesInFlight === 0) for (const waiter of this.idleWaiters.splice(0)) waiter();
+      this.inFlightSince.delete(flight);
+      if (this.inFlightSince.size === 0) for (const waiter of this.idleWaiters.splice(0)) waiter();
     }
+  }
+
+  /** How long the oldest unfinished write or flush of this log directory has been running. */
+  waitedMs(directory: string): number {
+    const nowMs = this.parts.clock.monotonicMs();
+    let waitedMs = 0;
+    for (const [{ partition }, sinceMs] of this.inFlightSince)
+      if (partition.log?.directory === directory) waitedMs = Math.max(waitedMs, nowMs - sinceMs);
+    return waitedMs;
   }
 
   private finish(written: readonly Partition[]): void {
@@ -176,6 +189,6 @@ export class WriteTurn {
   /** Writes what is queued, and waits for running writes on the thread pool. */
   async drain(): Promise<void> {
     this.runNow();
-    if (this.writesInFlight > 0) await new Promise<void>((resolve) => this.idleWaiters.push(resolve));
+    if (this.inFlightSince.size > 0) await new Promise<void>((resolve) => this.idleWaiters.push(resolve));
   }
 }

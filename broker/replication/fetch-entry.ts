@@ -14,6 +14,7 @@ import {
   type Truncation,
 } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
+import type { SavedRecords, SetAside } from "./set-aside.ts";
 
 /**
  * How long a replica waits after the leader's first error before it fetches the partition again. Each further error doubles the wait, up to
@@ -34,6 +35,9 @@ const seekingRetryMs = 100;
 export interface FetchEntryParts {
   /** Whether this replica, if it is empty, copies only what is not in remote storage (KIP-1023). */
   readonly startsAfterTiered: (partition: Partition) => boolean;
+  readonly setAside: Pick<SetAside, "save">;
+  /** Is called when a replica gives up records below its high watermark, which were committed. */
+  readonly onCommittedTruncated: () => void;
   readonly logger: Logger;
   /** replica.fetch.backoff.ms: the pause after an error, before the partition is fetched again. */
   readonly backoffMs: () => number;
@@ -54,6 +58,7 @@ export class FetchEntry {
   private seekingUntilMs = 0;
   /** Whether the last records from the leader were dropped because the disk had no room for them. */
   private isOutOfSpace = false;
+  private isSettingAside = false;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -87,7 +92,8 @@ export class FetchEntry {
 
   /** Whether a fetch may include this partition now. */
   isReady(nowMs: number): boolean {
-    return this.position.state === "fetching" && this.position.readyAtMs <= nowMs && !this.seeksTieredEnd;
+    const { readyAtMs, state } = this.position;
+    return state === "fetching" && readyAtMs <= nowMs && !this.seeksTieredEnd && !this.isSettingAside;
   }
 
   /** The log of this replica; null if the partition now has another leader or epoch. */
@@ -117,7 +123,7 @@ export class FetchEntry {
    */
   onFetched(fetched: FetchResponsePartitionData): number {
     const { log, position } = this;
-    if (log === null) return 0;
+    if (log === null || this.isSettingAside) return 0;
     const step = stepOf(position, fetched, log);
     switch (step.kind) {
       case "take":
@@ -210,13 +216,42 @@ export class FetchEntry {
   }
 
   private truncate(log: PartitionLog, { offset }: Truncation): void {
-    const { highWatermark, logEndOffset } = log;
-    const { logger } = this.parts;
     if (log.isWriting) return this.delay(busyLogRetryMs);
+    if (offset >= log.writtenEndOffset) return this.cutAt(log, offset);
+    this.isSettingAside = true;
+    this.position.readyAtMs = Number.POSITIVE_INFINITY;
+    void this.parts.setAside.save(log, offset).then((saved) => {
+      this.isSettingAside = false;
+      // With another leader the records may be valid after all.
+      if (this.log !== log || log.isClosed) return;
+      this.delay(0);
+      if (log.isWriting) this.onNoRange();
+      else {
+        this.logTruncation(log, offset, saved);
+        this.cutAt(log, offset);
+      }
+      this.onReady();
+    });
+  }
+
+  private logTruncation(
+    { highWatermark, logEndOffset }: PartitionLog,
+    offset: number,
+    saved: SavedRecords | null,
+  ): void {
+    const { logger, onCommittedTruncated } = this.parts;
     const fields = { partition: this.partition.name, offset, logEndOffset, highWatermark };
-    if (offset < highWatermark) logger.warn(fields, "the replica's log is truncated below its high watermark");
-    else if (offset < logEndOffset)
-      logger.info(fields, "the replica's log is truncated at the offset where it differs from the leader's log");
+    const copy =
+      saved === null
+        ? "there is no copy"
+        : `\`blum dump ${saved.path}\` shows the records up to offset ${saved.endOffset}`;
+    if (offset < highWatermark) {
+      onCommittedTruncated();
+      logger.warn(fields, `the replica's log is truncated below its high watermark; ${copy}`);
+    } else logger.info(fields, `the replica's log is truncated where it differs from the leader's log; ${copy}`);
+  }
+
+  private cutAt(log: PartitionLog, offset: number): void {
     this.onDisk(() => {
       rareBranch("sim-cluster", "a replica truncates its log");
       log.truncateTo(offset as Offset);
@@ -245,7 +280,7 @@ export class FetchEntry {
   /** Adjusts the log to the leader's start and end offset. For a tiered log, `startOffset` is the first offset in the leader's local log. */
   onLeaderRange(leader: { startOffset: number; endOffset: number }): void {
     const { log, parts, partition, position } = this;
-    if (log === null || position.state !== "resolving") return;
+    if (log === null || position.state !== "resolving" || this.isSettingAside) return;
     const step = rangeStepOf(log, leader);
     if (step.kind === "start-over" && log.isTiered) return this.buildOnRemote(log, step.offset);
     const fields = { partition: partition.name, logEndOffset: log.logEndOffset, leader };

@@ -59,6 +59,11 @@ export function registerReplicationMetrics(meter: Meter, partitions: PartitionMa
     () => isrChanges.failedCount,
   );
   meter.gauge(
+    "blumfeld_replica_committed_truncations_total",
+    "Truncations of a replica's log below its high watermark, which have removed committed records.",
+    () => replication.committedTruncationCount,
+  );
+  meter.gauge(
     "kafka_server_replicafetchermanager_maxlag",
     "Largest number of records that a replica on this broker is behind its leader.",
     () => {

@@ -58,6 +58,8 @@ export class ReplicaFetcher {
   readonly lane: string;
   /** Set for the partitions that go through a bucket. They have a lane of their own, so that a read delays no others. */
   readonly reads: PointerReads | null;
+  /** When the oldest request without an answer was sent; infinity if there is none. */
+  unansweredSinceMs = Number.POSITIVE_INFINITY;
   private readonly parts: ReplicaFetcherParts;
   private readonly session = new FetchSessionClient<FetchEntry>(
     ({ partition }) => `${partition.topicId}${partition.index}`,
@@ -248,7 +250,8 @@ export class ReplicaFetcher {
   }
 
   private async ask(leader: PeerAddress, request: NonNullable<ReturnType<ReplicaFetcher["nextRequest"]>>) {
-    const { logger, peers, settings } = this.parts;
+    const { clock, logger, peers, settings } = this.parts;
+    if (!this.hasFailed) this.unansweredSinceMs = clock.monotonicMs();
     try {
       const timeoutMs = settings.timeoutMs();
       const answer = await peers.request(leader, ApiKey.Fetch, request, {
@@ -258,6 +261,7 @@ export class ReplicaFetcher {
       });
       if (this.hasFailed) logger.info({ leader: this.leaderId }, "a leader responds again");
       this.hasFailed = false;
+      this.unansweredSinceMs = Number.POSITIVE_INFINITY;
       return answer;
     } catch (error) {
       if (!this.hasFailed && !this.isClosed)

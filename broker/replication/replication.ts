@@ -2,7 +2,7 @@
 // metadata, gives each partition to one of the fetchers for its leader, and passes in-sync replica changes to the controller. The rules are in
 // core/replication.
 
-import type { Clock, Logger, Meter, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
+import type { Clock, Disk, Logger, Meter, TimerHandle, Timers, Uuid } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { javaStringHash } from "@blumfeld/core/java";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -21,7 +21,9 @@ import { FollowerCalls } from "./follower-calls.ts";
 import { IsrChanges } from "./isr-changes.ts";
 import { registerReplicationMetrics } from "./metrics.ts";
 import { ReplicaFetcher, type ReplicaFetcherParts } from "./replica-fetcher.ts";
+import { SetAside } from "./set-aside.ts";
 import { Throttles } from "./throttles.ts";
+import { UnreachableLeaders } from "./unreachable-leaders.ts";
 
 export const rackAwareSelectorClass = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
@@ -40,6 +42,7 @@ export interface ReplicationParts {
   readonly channel: ControllerChannel;
   /** This broker's log directories with their ids. */
   readonly directories: readonly { readonly path: string; readonly directoryId: Uuid }[];
+  readonly disk: Disk;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -53,6 +56,9 @@ export class Replication implements PartitionReplication {
   readonly throttles: Throttles;
   readonly bucket: BucketReplication | null;
   readonly followerCalls: FollowerCalls;
+  readonly unreachableLeaders: UnreachableLeaders;
+  /** How often a replica has given up records below its high watermark. */
+  committedTruncationCount = 0;
   private readonly parts: ReplicationParts;
   private readonly entryParts: FetchEntryParts;
   private readonly fetcherParts: ReplicaFetcherParts;
@@ -83,14 +89,28 @@ export class Replication implements PartitionReplication {
     });
     this.throttles = new Throttles({ nodeId, settings, image: parts.image, clock });
     this.followerCalls = new FollowerCalls(clock);
+    this.unreachableLeaders = new UnreachableLeaders({
+      timers,
+      logger,
+      peers: parts.peers,
+      // A leader that only pauses gets as much time as the controller gives it. But the report has to arrive before the
+      // leader takes this broker out of the in-sync replicas.
+      timeoutMs: Math.min(settings.get("broker.session.timeout.ms"), settings.get("replica.lag.time.max.ms") / 2),
+      addressOf: (brokerId) => (parts.image().cluster.isActive(brokerId) ? this.addressOf(brokerId) : null),
+      silentLeaders: (silentMs) => this.silentLeaders(silentMs),
+    });
     const backoffMs = (): number => settings.get("replica.fetch.backoff.ms");
+    const wallMs = (): number => clock.wallMs();
+    const bytesMax = (): number => settings.get("blumfeld.log.set.aside.bytes");
     this.entryParts = {
+      setAside: new SetAside({ disk: parts.disk, logger, wallMs, bytesMax }),
+      onCommittedTruncated: () => this.committedTruncationCount++,
       logger,
       backoffMs,
       startsAfterTiered: ({ isr, topic }) =>
         !isr.includes(nodeId) &&
         (settings.get("follower.fetch.last.tiered.offset.enable") || this.bucket?.isUsedBy(topic) === true),
-      wallMs: () => clock.wallMs(),
+      wallMs,
       monotonicMs: () => clock.monotonicMs(),
     };
     this.fetcherParts = {
@@ -177,6 +197,15 @@ export class Replication implements PartitionReplication {
     const entry = new FetchEntry(partition, log, this.entryParts);
     this.entries.set(partition, { entry, fetcher });
     fetcher.add(entry);
+    this.unreachableLeaders.start();
+  }
+
+  /** A leader without new records keeps a fetch waiting, which does not count as silence. */
+  private silentLeaders(silentMs: number): number[] {
+    const { clock, settings } = this.parts;
+    const beforeMs = clock.monotonicMs() - silentMs - settings.get("replica.fetch.wait.max.ms");
+    const silent = [...this.fetchers.values()].filter(({ unansweredSinceMs }) => unansweredSinceMs < beforeMs);
+    return silent.map(({ leaderId }) => leaderId);
   }
 
   onRemoved(partition: Partition): void {
@@ -284,6 +313,7 @@ export class Replication implements PartitionReplication {
 
   close(): void {
     this.isClosed = true;
+    this.unreachableLeaders.close();
     this.timer?.cancel();
     this.bucket?.close();
     this.isrChanges.close();

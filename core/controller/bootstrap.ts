@@ -27,17 +27,20 @@ import {
 } from "./image/index.ts";
 
 /**
- * Reads the records that formatting wrote to bootstrap.checkpoint. Returns null if there is no such file, as in clusters that an older version of Kafka
- * formatted. Returns a refusal if the file is damaged.
+ * Reads the records that formatting wrote to bootstrap.checkpoint or, as Apache Kafka 4.4 does, to the bootstrap
+ * snapshot. Returns null if there are none, as in clusters that an older version of Kafka formatted. Returns a refusal
+ * if the file is damaged.
  */
 export function readBootstrap(
   disk: Disk,
   metadataDirectory: string,
 ): readonly MetadataRecord[] | null | StorageRefusal {
-  const path = `${metadataDirectory}/${bootstrapCheckpointName}`;
-  if (disk.status(path) === null) return null;
+  const names = [bootstrapCheckpointName, `${metadataLogFolder}/${snapshotFileName({ endOffset: 0, epoch: 0 })}`];
+  const path = names.map((name) => `${metadataDirectory}/${name}`).find((each) => disk.status(each) !== null);
+  if (path === undefined) return null;
   try {
-    return [...readSnapshot(disk, path)].flatMap((batch) => batch.records);
+    const records = [...readSnapshot(disk, path)].flatMap((batch) => batch.records);
+    return records.length === 0 ? null : records;
   } catch (error) {
     if (!(error instanceof SnapshotDamaged)) throw error;
     return storageRefusal(

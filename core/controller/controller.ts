@@ -24,7 +24,7 @@ import {
   type SnapshotId,
   type VoterChangeAnswer,
 } from "../quorum/index.ts";
-import type { DecideContext, Decision } from "./decide/index.ts";
+import type { BrokerHealth, DecideContext, Decision, ReplicaReports } from "./decide/index.ts";
 import { imageRecords, MetadataDelta, MetadataImage, MetadataReplayer, type SupportedRange } from "./image/index.ts";
 
 export type ImageListener = (delta: MetadataDelta, image: MetadataImage) => void;
@@ -36,6 +36,16 @@ export class MetadataPublisher implements QuorumListener {
   leader: LeaderAndEpoch = { leaderId: -1, epoch: 0 };
   /** The offset up to which this node had replayed the metadata when the finalized features last changed; -1 before the first metadata. */
   featuresOffset = -1;
+  /**
+   * The records of the bootstrap snapshot, into which Apache Kafka 4.4's format tool writes a cluster's first records.
+   * They do not count until the first active controller has written them to the log. Null once the log has begun.
+   */
+  private bootstrap: readonly MetadataRecord[] | null = null;
+  /**
+   * Whether the log lacks the cluster's first records, because an earlier release has taken them from the bootstrap
+   * snapshot without writing them. Other nodes, and Apache Kafka, get them only from a later snapshot.
+   */
+  needsSnapshot = false;
 
   get image(): MetadataImage {
     return this.replayer.image;
@@ -54,7 +64,8 @@ export class MetadataPublisher implements QuorumListener {
     this.replayer = new MetadataReplayer(new MetadataImage());
     const { image } = this.replayer;
     const delta = new MetadataDelta(true);
-    for (const record of records) image.replay(record, delta);
+    this.bootstrap = id.endOffset === 0 ? [...records] : null;
+    if (this.bootstrap === null) for (const record of records) image.replay(record, delta);
     image.highestOffset = id.endOffset - 1;
     image.highestEpoch = id.epoch;
     this.featuresOffset = image.highestOffset;
@@ -65,12 +76,20 @@ export class MetadataPublisher implements QuorumListener {
     const delta = new MetadataDelta();
     for (const batch of batches) {
       const { baseOffset, epoch, records } = batch;
+      if (this.bootstrap !== null && records.length > 0) this.beginLog(this.bootstrap, records[0]!, delta);
       for (let index = 0; index < records.length; index++) {
         this.replayer.replay(records[index]!, baseOffset + index, epoch, delta);
       }
     }
     if (delta.changedFeatures.size > 0) this.featuresOffset = this.image.highestOffset;
     if (!delta.isEmpty) this.publish(delta);
+  }
+
+  private beginLog(bootstrap: readonly MetadataRecord[], first: MetadataRecord, delta: MetadataDelta): void {
+    this.bootstrap = null;
+    if (first.type === "BeginTransactionRecord" || first.type === "FeatureLevelRecord") return;
+    for (const record of bootstrap) this.image.replay(record, delta);
+    this.needsSnapshot = bootstrap.length > 0;
   }
 
   onLeaderChange(leader: LeaderAndEpoch): void {
@@ -91,7 +110,9 @@ export class MetadataPublisher implements QuorumListener {
    * records are not in the metadata image yet.
    */
   snapshotRecords(): Iterable<MetadataRecordInit> | null {
-    return this.replayer.isInTransaction ? null : imageRecords(this.image.copy());
+    if (this.replayer.isInTransaction) return null;
+    this.needsSnapshot = false;
+    return imageRecords(this.image.copy());
   }
 }
 
@@ -110,6 +131,10 @@ export interface ControllerOptions {
   readonly idleIntervalMs: number;
   /** Returns the first records of a new cluster. Called by the cluster's first active controller. */
   readonly firstRecords: () => readonly MetadataRecordInit[];
+  readonly replicaReports?: ReplicaReports;
+  readonly brokerHealth?: BrokerHealth;
+  /** Is called with the records of each decision, before they change the image. */
+  readonly onDecided?: (context: DecideContext, records: readonly MetadataRecordInit[]) => void;
 }
 
 /** The methods are called in the same turn of Node's event loop in which this controller becomes active or standby. */
@@ -217,6 +242,8 @@ export class Controller implements QuorumListener {
       kraftVersion: quorum.kraftVersion,
       nowMs: wallMs(),
       nextOffset: quorum.nextOffset,
+      replicaReports: this.options.replicaReports,
+      brokerHealth: this.options.brokerHealth,
     };
   }
 
@@ -229,7 +256,9 @@ export class Controller implements QuorumListener {
     const { activation } = this;
     if (activation === null) return Promise.reject(new NotLeader(this.options.quorum.leaderAndEpoch));
     try {
-      const { answer, records } = decide(this.context());
+      const context = this.context();
+      const { answer, records } = decide(context);
+      this.options.onDecided?.(context, records);
       const committed = records.length === 0 ? activation.pending : this.append(activation, records);
       return committed === null ? Promise.resolve(answer) : committed.then(() => answer);
     } catch (error) {

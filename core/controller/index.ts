@@ -9,3 +9,5 @@ export { checkClientMetricsSettings } from "./decide/client-metrics-settings.ts"
 export * from "./decide/features-table.ts";
 export * from "./decide/index.ts";
 export * from "./image/index.ts";
+export * from "./reported-health.ts";
+export * from "./reported-logs.ts";

@@ -78,6 +78,8 @@ export interface QuorumOptions {
   readonly listeners: readonly QuorumListener[];
   /** Returns the committed metadata as records, for a snapshot. */
   readonly snapshotSource: SnapshotSource;
+  /** Whether a snapshot is due after the next commit, whatever the limits say. */
+  readonly needsSnapshot?: () => boolean;
   /** Sends requests to other nodes. Null if this node cannot reach others; it can then only be a quorum's single voter. */
   readonly send?: QuorumSend | null;
   /** Called when another node says that it belongs to a different cluster. This node continues to send requests to that node. */

@@ -36,6 +36,7 @@ interface KeeperPorts {
   readonly log: QuorumLog;
   readonly limits: SnapshotLimits;
   readonly snapshotSource: SnapshotSource;
+  readonly needsSnapshot?: () => boolean;
 }
 
 interface KeptSnapshot {
@@ -116,7 +117,7 @@ export class SnapshotKeeper {
     const isLate =
       limits.snapshotIntervalMs > 0 && clock.monotonicMs() - this.lastSnapshotMs >= limits.snapshotIntervalMs;
     const last = batches.at(-1);
-    if ((isLarge || isLate) && last !== undefined) this.begin(last);
+    if ((isLarge || isLate || this.ports.needsSnapshot?.() === true) && last !== undefined) this.begin(last);
   }
 
   /** Takes the metadata as it is right after the batch `last` was committed, and writes the snapshot over as many turns of Node's event loop as needed. */

@@ -26,7 +26,7 @@ export class FollowerState {
   lastCaughtUpMs = Number.NEGATIVE_INFINITY;
   /** In this leader epoch. */
   fetchCount = 0;
-  private lastFetchMs = Number.NEGATIVE_INFINITY;
+  lastFetchMs = Number.NEGATIVE_INFINITY;
   private lastFetchLeaderEndOffset = followerOffsetNone;
 
   constructor(brokerId: number) {

@@ -60,6 +60,33 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of the cluster {{ $labels.job }} have no leader"
           description: "Start the brokers that have their replicas. `blum doctor` names the partitions."
+      - alert: BlumfeldUncleanElection
+        # A controller that has just started has no earlier sample to rise from, so its whole count is new.
+        expr: >-
+          sum by (job) (
+            increase(kafka_controller_controllerstats_uncleanleaderelections_total{blumfeld_service="broker"}[1h]) > 0
+            or (
+              kafka_controller_controllerstats_uncleanleaderelections_total{blumfeld_service="broker"} > 0
+              unless kafka_controller_controllerstats_uncleanleaderelections_total{blumfeld_service="broker"} offset 1h
+            )
+          )
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster {{ $labels.job }} has elected leaders that may lack acknowledged records"
+          description: "The controller's log names the partitions and what each replica had. `blum dump` reads the files set-aside.* of a log directory."
+      - alert: BlumfeldCommittedRecordsTruncated
+        expr: >-
+          sum by (job) (
+            increase(blumfeld_replica_committed_truncations_total{blumfeld_service="broker"}[1h]) > 0
+            or (
+              blumfeld_replica_committed_truncations_total{blumfeld_service="broker"} > 0
+              unless blumfeld_replica_committed_truncations_total{blumfeld_service="broker"} offset 1h
+            )
+          )
+        labels: { severity: critical }
+        annotations:
+          summary: "A replica of the cluster {{ $labels.job }} has given up committed records"
+          description: "The broker's log names the file to which it has copied them. `blum dump` reads it."
       - alert: BlumfeldPartitionsUnderMinIsr
         expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount{blumfeld_service="broker"}) > 0
         for: 1m

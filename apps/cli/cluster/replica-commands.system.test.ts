@@ -175,3 +175,20 @@ test("kafka-replica-verification reads all replicas side by side", { timeout: 60
     /: verification process is started\n.*: max lag is 0 for partition compared-0 at offset 0 among 2 partitions\n$/,
   );
 });
+
+test("a demoted broker leads only what no other one can, until that is cancelled", { timeout: 60_000 }, async () => {
+  await admin.createTopic({ name: "demoted", assignments: [[3, 1]] });
+  await admin.createTopic({ name: "alone", assignments: [[3]] });
+  const leaders = async () =>
+    (await admin.describeTopics(["demoted", "alone"])).map(({ partitions }) => partitions[0]?.leader);
+  expect(await blum("demote", "3")).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("no other replica in sync"),
+  });
+  await expect.poll(leaders).toEqual([1, 3]);
+  expect((await blum("elect", "demoted")).code).toBe(1);
+  expect((await blum("demote", "3", "--cancel")).code).toBe(0);
+  expect((await blum("elect", "demoted")).code).toBe(0);
+  await expect.poll(leaders).toEqual([3, 3]);
+  expect((await blum("demote", "7")).error).toContain("broker 7 is not running");
+});

@@ -1,5 +1,6 @@
-// `blum cluster elect|reassign`: elects leaders, and moves a topic to the brokers that the operator names.
-import type { Admin, TopicPartitionInput } from "@blumfeld/client";
+// `blum cluster elect|demote|reassign`: elects leaders, and moves a topic to the brokers that the operator names.
+
+import type { Admin } from "@blumfeld/client";
 import { isSameList, type Move } from "@blumfeld/core/balance";
 import { type PlacedPartition, planReassignment } from "@blumfeld/operations/cluster/reassignment-plan";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -10,6 +11,8 @@ import { textTable } from "@blumfeld/terminal/text-table";
 import type { Command } from "commander";
 import { carryOut, throttleIn, withThrottle } from "../balance/carry-out.ts";
 import { changeColumns, outcomeText } from "../balance/plan-text.ts";
+import { type DemoteFlags, demote } from "./demote.ts";
+import { type ElectFlags, elect } from "./elect.ts";
 
 interface MoveFlags extends ConnectionFlags, PlanFlags {
   readonly throttle?: string;
@@ -17,10 +20,22 @@ interface MoveFlags extends ConnectionFlags, PlanFlags {
 
 export function addReplicaCommands(io: CliIo, cluster: Command): void {
   withConnection(
-    cluster.command("elect [topic]").description("make each partition's preferred replica the leader again"),
+    cluster
+      .command("elect [topic]")
+      .description("let preferred replicas lead, and show the partitions without a leader"),
   )
-    .option("--unclean", "if no in-sync replica is left, elect any live one; records that it lacks are lost")
-    .action((topic: string | undefined, flags: ConnectionFlags & { unclean?: boolean }) => elect(io, topic, flags));
+    .option(
+      "--unclean",
+      "for a partition without a leader, elect the best live replica; records that it lacks are lost",
+    )
+    .action((topic: string | undefined, flags: ElectFlags) => elect(io, topic, flags));
+  withConnection(
+    cluster
+      .command("demote <broker>")
+      .description("let other replicas lead a broker's partitions, without moving data"),
+  )
+    .option("--cancel", "let the broker lead again")
+    .action((broker: string, flags: DemoteFlags) => demote(io, broker, flags));
   withThrottle(withYes(withConnection(cluster.command("reassign <topic> <brokers>"))))
     .description("move a topic's replicas to these brokers, which take its partitions in turn")
     .option("--replication-factor <count>", "the number of replicas of each partition (default: unchanged)")
@@ -29,37 +44,12 @@ export function addReplicaCommands(io: CliIo, cluster: Command): void {
     );
 }
 
-async function elect(
-  io: CliIo,
-  topic: string | undefined,
-  flags: ConnectionFlags & { readonly unclean?: boolean },
-): Promise<void> {
-  if (flags.unclean === true && topic === undefined)
-    throw new CliFailure("--unclean needs a topic", "name the topic whose records may be lost", exitCode.usage);
-  const elected = await withAdmin(io, flags, async (admin) => {
-    const partitions = topic === undefined ? null : await partitionsOf(admin, [topic]);
-    return admin.electLeaders(flags.unclean === true ? "unclean" : "preferred", partitions);
-  });
-  const changed = elected.filter(({ error }) => error === null);
-  const failed = elected.filter(({ error }) => error !== null && error.code !== "ELECTION_NOT_NEEDED");
-  report(io, flags, { elected: changed.map(({ partition, topic: name }) => ({ topic: name, partition })) }, () =>
-    changed.length === 0
-      ? "every partition is already led by its preferred replica\n"
-      : `${changed.length} partitions have another leader\n`,
-  );
-  if (failed.length > 0) throw failed[0]!.error!;
-}
-
 async function placedOf(admin: Admin, topics: readonly string[]): Promise<PlacedPartition[]> {
   const described = await admin.describeTopics(topics);
   return described.flatMap(({ error, name, partitions }) => {
     if (error !== null) throw error;
     return partitions.map(({ partition, replicas }) => ({ topic: name, partition, replicas }));
   });
-}
-
-async function partitionsOf(admin: Admin, topics: readonly string[]): Promise<TopicPartitionInput[]> {
-  return (await placedOf(admin, topics)).map(({ partition, topic }) => ({ topic, partition }));
 }
 
 async function reassign(

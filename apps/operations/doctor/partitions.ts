@@ -127,7 +127,7 @@ class ReplicaCheck {
         problem(
           check,
           `${offline.count} partitions have no leader: ${offline}`,
-          "start the brokers that have them; if those are lost for good: `blum cluster elect TOPIC --unclean`, which loses the records that only they had",
+          "start the brokers that have them; `blum cluster elect` shows what each replica has. If those brokers are lost for good: `blum cluster elect TOPIC --unclean`, which loses the records that only they had",
         ),
       );
     if (tooFew.count > 0)

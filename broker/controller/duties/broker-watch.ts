@@ -6,9 +6,16 @@ import {
   BrokerSessions,
   brokerHeartbeat,
   type Controller,
+  electAfterReports,
   fenceBroker,
+  type HealthReport,
   type Heartbeat,
   type HeartbeatAnswer,
+  handOver,
+  isDemoted,
+  type ReportedHealth,
+  type ReportedLog,
+  type ReportedLogs,
 } from "@blumfeld/core/controller";
 import { type MetadataQuorum, NotLeader } from "@blumfeld/core/quorum";
 import type { ControllerOrigin } from "../../base/interfaces.ts";
@@ -22,6 +29,8 @@ const checksInSession = 8;
 
 export interface BrokerWatchOptions {
   readonly controller: Controller;
+  readonly reportedLogs: ReportedLogs;
+  readonly reportedHealth: ReportedHealth;
   /**
    * The incarnation of the broker that runs in the controller's own process. It never times out, because it ends together with the controller. An earlier
    * incarnation of the same broker can time out.
@@ -78,11 +87,21 @@ export class BrokerWatch {
     if (gone?.fenced === false) this.deaths?.onControllerGone(gone, brokers.values());
   }
 
-  /** Handles a broker's heartbeat. Rejects if the controller refuses it. */
-  async heartbeat(heartbeat: Heartbeat, origin: ControllerOrigin): Promise<HeartbeatAnswer> {
-    const { clock, committedOffset, controller } = this.options;
+  /**
+   * Handles a broker's heartbeat. Rejects if the controller refuses it. `logs`: the broker's replicas of partitions
+   * without a leader, or null if the broker does not report them.
+   */
+  async heartbeat(
+    heartbeat: Heartbeat,
+    origin: ControllerOrigin,
+    logs: readonly ReportedLog[] | null = null,
+  ): Promise<HeartbeatAnswer> {
+    const { clock, committedOffset, controller, reportedLogs } = this.options;
     const { brokerId, currentMetadataOffset } = heartbeat;
-    const answer = await controller.execute((context) => {
+    const broker = controller.image.cluster.broker(brokerId);
+    const isCurrent = controller.isActive && broker?.epoch === heartbeat.brokerEpoch;
+    const isFirst = isCurrent && reportedLogs.onHeartbeat(broker, logs);
+    const decided = controller.execute((context) => {
       const decision = brokerHeartbeat(context, heartbeat, {
         shutdownOffset: this.sessions.shutdownOffset(brokerId),
         lowestActiveOffset: this.sessions.lowestActiveOffset,
@@ -96,8 +115,53 @@ export class BrokerWatch {
       this.deaths?.onHeartbeat(context.image.cluster.broker(brokerId)!, origin);
       return decision;
     });
+    // An election may also have waited to learn that this broker sends no reports.
+    if (logs === null ? isFirst : isCurrent && logs.length > 0) this.elect(logs);
+    const answer = await decided;
     if (answer.state === "controlled shutdown") this.sessions.onControlledShutdown(brokerId, committedOffset());
     return answer;
+  }
+
+  /**
+   * Takes the troubles that a broker's accepted heartbeat reports, and moves leadership away from it if it is sick or
+   * demoted. Returns the brokers that cannot reach it.
+   */
+  onHealth(brokerId: number, report: HealthReport): number[] {
+    const { controller, logger, reportedHealth } = this.options;
+    if (!controller.isActive) return [];
+    reportedHealth.onHeartbeat(brokerId, report);
+    const isUnfit = report.sickDirectories.length > 0 || isDemoted(controller.image, brokerId);
+    for (const suspect of [...(isUnfit ? [brokerId] : []), ...report.unreachableBrokers])
+      controller
+        .execute((context) => handOver(context, suspect))
+        .then(
+          (count) => {
+            if (count === 0) return;
+            if (isDemoted(controller.image, suspect))
+              logger.info({ brokerId: suspect, count }, "a demoted broker has handed over partitions");
+            else
+              logger.warn(
+                { brokerId: suspect, count, ...report },
+                "a broker has a sick disk or cannot be reached, so other brokers lead its partitions",
+              );
+          },
+          (error: unknown) => {
+            if (error instanceof NotLeader) return;
+            logger.error({ brokerId: suspect, error: String(error) }, "cannot move leadership away from a broker");
+          },
+        );
+    return reportedHealth.cutOffFrom(brokerId);
+  }
+
+  private elect(logs: readonly ReportedLog[] | null): void {
+    const { controller, logger } = this.options;
+    controller
+      .execute((context) => electAfterReports(context, logs))
+      .catch((error: unknown) => {
+        // The next heartbeat brings the reports to the controller that is active now.
+        if (error instanceof NotLeader) return;
+        logger.error({ error: String(error) }, "cannot elect leaders for the partitions without one");
+      });
   }
 
   /** True if the registered broker is fenced but still sends heartbeats. Then no other process may register with its id. */
@@ -137,6 +201,8 @@ export class BrokerWatch {
   }
 
   private stop(): void {
+    this.options.reportedLogs.clear();
+    this.options.reportedHealth.clear();
     this.deaths?.stop();
     this.timer?.cancel();
     this.timer = null;

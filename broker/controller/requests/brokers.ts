@@ -71,8 +71,12 @@ export const onBrokerHeartbeat: ControllerHandler<typeof ApiKey.BrokerHeartbeat>
       cordonedDirectories: cordonedLogDirs,
     },
     origin,
+    request.leaderlessLogs?.map((log) => ({ ...log, endOffset: Number(log.endOffset) })) ?? null,
   );
-  return { throttleTimeMs, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown };
+  const { sickLogDirs: sickDirectories, unreachableBrokers } = request;
+  const cutOffFrom = parts.watch.onHealth(brokerId, { sickDirectories, unreachableBrokers });
+  const answer = { throttleTimeMs, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown };
+  return { ...answer, cutOffFrom };
 };
 
 export const onAlterPartition: ControllerHandler<typeof ApiKey.AlterPartition> = (request, origin, parts) => {

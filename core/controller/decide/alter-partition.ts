@@ -1,5 +1,6 @@
 // AlterPartition: a partition's leader asks for a new ISR (KIP-497). The request has the broker epoch of each ISR member (KIP-841) and the leader's recovery
 // state (KIP-704). The controller grants the request if it fits the current metadata, and answers with the partition's new state.
+
 import { type AlterPartitionResponseInit, ErrorCode, type MetadataRecordInit } from "../../protocol/index.ts";
 import {
   leaderRecovered,
@@ -10,6 +11,7 @@ import {
 } from "../image/index.ts";
 import { staleBrokerRefusal } from "./brokers.ts";
 import { type DecideContext, type Decision, DecisionRefused, decisionOf } from "./decision.ts";
+import { hasSickDirectory } from "./fitness.ts";
 import { TopicRules } from "./leaders.ts";
 
 export interface WantedIsrMember {
@@ -132,7 +134,11 @@ function problemOf(
     // reported the end of its recovery cannot report that it is recovering again.
     if (isr.length > 1 || partition.leaderRecoveryState === leaderRecovered) return ErrorCode.INVALID_REQUEST;
   }
-  return wanted.isr.every((member) => isEligible(context, member)) ? null : ErrorCode.INELIGIBLE_REPLICA;
+  // The controller has taken such a replica out. It would look caught up again as soon as the partition is idle.
+  const isReturningTooSoon = ({ brokerId: replica }: WantedIsrMember): boolean =>
+    !partition.isr.includes(replica) && hasSickDirectory(context, partition, replica, "now");
+  const areEligible = wanted.isr.every((member) => isEligible(context, member) && !isReturningTooSoon(member));
+  return areEligible ? null : ErrorCode.INELIGIBLE_REPLICA;
 }
 
 /**

@@ -1,9 +1,24 @@
 // The input and the result of the controller's decisions. A decision is made for each request, and consists of the records to write and the answer to give once
 // they are committed. The functions that decide only read the metadata image; the image changes when the records are replayed.
-import type { Random } from "../../base/index.ts";
+import type { Random, Uuid } from "../../base/index.ts";
 import type { BrokerSettings } from "../../model/settings/index.ts";
 import type { ErrorCode, MetadataRecordInit } from "../../protocol/index.ts";
-import type { MetadataImage, SupportedRange } from "../image/index.ts";
+import type { BrokerRegistration, MetadataImage, SupportedRange } from "../image/index.ts";
+import type { ReplicaReport } from "./best-replica.ts";
+
+/** What brokers have reported about their replicas of partitions without a leader. */
+export interface ReplicaReports {
+  reportOf(broker: BrokerRegistration, topicId: Uuid, partitionId: number, leaderEpoch: number): ReplicaReport;
+}
+
+/** "now": by the last heartbeat. "recently": also by earlier ones, within a cooldown. */
+export type HealthSpan = "now" | "recently";
+
+/** What brokers have reported about their disks and about each other. */
+export interface BrokerHealth {
+  isDirectorySick(brokerId: number, directory: Uuid, span: HealthSpan): boolean;
+  isUnreachable(brokerId: number, from: number, span: HealthSpan): boolean;
+}
 
 export interface DecideContext {
   /** The metadata image with every record that the controller has written so far, committed or not. */
@@ -20,6 +35,9 @@ export interface DecideContext {
   readonly nowMs: number;
   /** The offset that the first record of this decision gets in the metadata log. */
   readonly nextOffset: number;
+  /** Without reports, elections follow Kafka's rules. */
+  readonly replicaReports?: ReplicaReports | undefined;
+  readonly brokerHealth?: BrokerHealth | undefined;
 }
 
 export interface Decision<Answer> {

@@ -1,6 +1,7 @@
 export * from "./acls.ts";
 export * from "./alter-configs.ts";
 export * from "./alter-partition.ts";
+export * from "./best-replica.ts";
 export * from "./broker-heartbeat.ts";
 export * from "./brokers.ts";
 export * from "./client-metrics-settings.ts";
@@ -10,6 +11,8 @@ export * from "./decision.ts";
 export * from "./delegation-tokens.ts";
 export * from "./delete-topics.ts";
 export { featuresRefused, isrFloorRecords, quorumUpgrade, updateFeatures, upgradeType } from "./features.ts";
+export { isDemoted } from "./fitness.ts";
+export * from "./hand-over.ts";
 export * from "./leader-balance.ts";
 export * from "./leaders.ts";
 export * from "./partition-change.ts";

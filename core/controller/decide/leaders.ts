@@ -1,4 +1,6 @@
 // Changes the leaders and ISRs of partitions: when a broker becomes available or unavailable, for ElectLeaders, and for reassignments.
+
+import type { Uuid } from "../../base/index.ts";
 import {
   type AlterPartitionReassignmentsRequest,
   type AlterPartitionReassignmentsResponseInit,
@@ -8,7 +10,9 @@ import {
   type MetadataRecordInit,
 } from "../../protocol/index.ts";
 import { leaderNone, type PartitionImage, replicaDirectory, type TopicImage } from "../image/index.ts";
+import type { ReplicaReport } from "./best-replica.ts";
 import { type DecideContext, type Decision, DecisionRefused, decisionOf, type Refusal, refusal } from "./decision.ts";
+import { unfitness } from "./fitness.ts";
 import { defaultDirectory } from "./new-partition.ts";
 import { type ElectionKind, type PartitionChangeInput, partitionChange } from "./partition-change.ts";
 import { assignmentProblem } from "./replica-placement.ts";
@@ -49,6 +53,11 @@ export class TopicRules {
     this.isUncleanAllowed = settings.get("unclean.leader.election.enable");
   }
 
+  minInsyncReplicasOf(topic: TopicImage): number {
+    this.of(topic);
+    return this.minInsyncReplicas;
+  }
+
   isUncleanElectionAllowed(topic: TopicImage): boolean {
     this.of(topic);
     return this.isUncleanAllowed;
@@ -61,6 +70,9 @@ export class TopicRules {
     const mayLead = change.mayLead ?? ((replica: number) => image.cluster.isActive(replica));
     return partitionChange({
       election: this.isUncleanAllowed ? "unclean" : "online",
+      waitsForReports: change.election === undefined,
+      reportOf: replicaReports(this.context, topic, partitionId),
+      unfitnessOf: (replica) => unfitness(this.context, partition, replica),
       ...change,
       // A replica in a failed directory cannot lead, even if its broker is active.
       mayLead: (replica) =>
@@ -74,6 +86,43 @@ export class TopicRules {
       directoryOf: (replica) => defaultDirectory(image.cluster, replica),
     });
   }
+}
+
+/** Returns a function that tells what a replica's broker has reported about its log of this partition. */
+export function replicaReports(
+  { image, replicaReports: reports }: DecideContext,
+  topic: TopicImage,
+  partitionId: number,
+): (replica: number) => ReplicaReport {
+  return (replica) => {
+    if (reports === undefined) return "unsupported";
+    const broker = image.cluster.broker(replica);
+    if (broker === undefined) return "unknown";
+    return reports.reportOf(broker, topic.id, partitionId, topic.partitions[partitionId]!.leaderEpoch);
+  };
+}
+
+/** Elects leaders for those of these partitions that have only waited for reports. Null stands for all partitions. */
+export function electAfterReports(
+  context: DecideContext,
+  reported: readonly { readonly topicId: Uuid; readonly partitionId: number }[] | null,
+): Decision<void> {
+  const isLeaderless = (partition: PartitionImage | undefined): boolean => partition?.leader === leaderNone;
+  if (reported === null)
+    return decisionOf(
+      undefined,
+      changesWhere(context, isLeaderless, () => ({})),
+    );
+  const rules = new TopicRules(context);
+  // A partition that a request names twice must not get two elections.
+  const records = new Map<string, MetadataRecordInit>();
+  for (const { partitionId, topicId } of reported) {
+    const topic = context.image.topics.byId.get(topicId);
+    if (topic === undefined || !isLeaderless(topic.partitions[partitionId])) continue;
+    const record = rules.change(topic, partitionId, {});
+    if (record !== null) records.set(`${topicId} ${partitionId}`, record);
+  }
+  return decisionOf(undefined, [...records.values()]);
 }
 
 /** The records to write when `broker` becomes unavailable: the broker loses the leadership of its partitions, and leaves every ISR that has another member. */

@@ -1,6 +1,6 @@
 // Computes how one partition changes after an event (a broker becomes available, unavailable or shuts down; an election; a reassignment): the ISR, the eligible
 // leader replicas and the leader. Follows Kafka's rules with KIP-966 (eligible leader replicas) and KIP-455 (reassignment). Returns one record or none.
-import type { Uuid } from "../../base/index.ts";
+import { rareBranch, type Uuid } from "../../base/index.ts";
 import type { MetadataRecordInit, PartitionChangeRecordInit } from "../../protocol/index.ts";
 import {
   leaderNone,
@@ -10,12 +10,13 @@ import {
   type PartitionImage,
   partitionChangeVersion,
 } from "../image/index.ts";
+import { bestAvailableReplica, completeReplica, type ReplicaReport } from "./best-replica.ts";
 
 /**
  * "preferred" may replace a working leader with the preferred one. "online" elects a leader only if the current one cannot lead. "unclean" is like "online",
- * but if necessary elects a replica that is not in sync.
+ * but if necessary elects a replica that is not in sync. "fitter" replaces a leader that is sick or demoted with a replica in sync that is less so.
  */
-export type ElectionKind = "preferred" | "online" | "unclean";
+export type ElectionKind = "fitter" | "preferred" | "online" | "unclean";
 
 export interface PartitionChangeInput {
   readonly topicId: Uuid;
@@ -25,7 +26,12 @@ export interface PartitionChangeInput {
   readonly isElrEnabled: boolean;
   readonly minInsyncReplicas: number;
   readonly election: ElectionKind;
+  /** Whether an unclean election waits until the replicas that could lead have reported their logs. */
+  readonly waitsForReports?: boolean;
+  readonly reportOf: (replica: number) => ReplicaReport;
   readonly mayLead: (replica: number) => boolean;
+  /** Of the replicas that may lead, those with the lowest number are preferred. */
+  readonly unfitnessOf: (replica: number) => number;
   /** Returns the id of the log directory for a replica that is new to the partition. */
   readonly directoryOf: (replica: number) => Uuid;
   readonly targetIsr?: readonly number[];
@@ -127,27 +133,40 @@ function electedLeader(input: PartitionChangeInput, target: Targets): readonly [
   // is empty.
   const candidates = target.isr.length > 0 || !input.isElrEnabled ? target.isr : target.elr;
   const isValid = (replica: number): boolean => candidates.includes(replica) && input.mayLead(replica);
-  if (election === "preferred" && isValid(target.replicas[0] ?? leaderNone)) return [target.replicas[0]!, false];
-  if (isValid(partition.leader)) return [partition.leader, false];
-  const online = target.replicas.find(isValid);
-  if (online !== undefined) return [online, false];
-  const lastLeader = lastKnownLeader(input, target);
-  if (lastLeader !== null) return [lastLeader, true];
+  const isLeaderValid = isValid(partition.leader);
+  if (isLeaderValid && election !== "preferred" && election !== "fitter") return [partition.leader, false];
+  const valid = target.replicas.filter(isValid);
+  const lowest = Math.min(...valid.map(input.unfitnessOf));
+  const fittest = valid.filter((replica) => input.unfitnessOf(replica) === lowest);
+  if (election === "preferred" && fittest.includes(target.replicas[0]!)) return [target.replicas[0]!, false];
+  if (isLeaderValid && (election === "preferred" || fittest.includes(partition.leader)))
+    return [partition.leader, false];
+  if (fittest.length > 0) return [fittest[0]!, false];
+  const recovered = recoveredLeader(input, target);
+  if (recovered !== null) return [recovered, true];
   if (election === "unclean") {
-    const anyone = target.replicas.find(input.mayLead);
-    if (anyone !== undefined) return [anyone, true];
+    const { mayLead, reportOf, waitsForReports = false } = input;
+    const best = bestAvailableReplica({ ids: target.replicas, mayLead, reportOf }, waitsForReports);
+    if (best !== null) return [best, true];
   }
   return [leaderNone, false];
 }
 
 /**
- * Returns the last known leader if it is the best choice for the new leader: eligible leader replicas are enabled, no replica is in sync or eligible, and the
- * last known leader can lead. Returns null in all other cases.
+ * The leader of a partition that has no replica that is in sync or eligible; null if it has one, or has to wait. If a
+ * broker does not report its log, Kafka's rule applies: the last leader leads again, whatever it has lost.
  */
-function lastKnownLeader(input: PartitionChangeInput, target: Targets): number | null {
+function recoveredLeader(input: PartitionChangeInput, target: Targets): number | null {
   if (!input.isElrEnabled || target.isr.length > 0 || target.elr.length > 0) return null;
-  const [last, ...others] = input.partition.lastKnownElr;
-  return last !== undefined && others.length === 0 && input.mayLead(last) ? last : null;
+  const { mayLead, partition, reportOf } = input;
+  const ids = target.replicas;
+  const lastLeader = partition.lastKnownElr.length === 1 ? partition.lastKnownElr[0]! : null;
+  const areComparable = ids.length > 1 && ids.every((id) => reportOf(id) !== "unsupported");
+  if (!areComparable) return lastLeader !== null && mayLead(lastLeader) ? lastLeader : null;
+  const leader = completeReplica({ ids, mayLead, reportOf }, lastLeader);
+  if (leader !== null && leader !== lastLeader)
+    rareBranch("sim-cluster", "the best log is not that of the last leader");
+  return leader;
 }
 
 function changeRecord(input: PartitionChangeInput, target: Targets): PartitionChangeRecordInit | null {

@@ -4,6 +4,7 @@
 export type UpdateMode = "read-only" | "per-broker" | "cluster-wide";
 
 const perBroker: ReadonlySet<string> = new Set([
+  "blumfeld.leader.demoted",
   "cordoned.log.dirs",
   "listener.security.protocol.map",
   "listeners",

@@ -11,6 +11,9 @@ export interface BrokerHeartbeatRequest {
   wantShutDown: boolean; // 0+
   offlineLogDirs: Uuid[]; // 1+, tag 0
   cordonedLogDirs: Uuid[] | null; // 2+, tag 1, default null
+  leaderlessLogs: BrokerHeartbeatRequestLeaderlessLog[] | null; // 0+, tag 10001, default null, ignorable
+  sickLogDirs: Uuid[]; // 0+, tag 10002, ignorable
+  unreachableBrokers: number[]; // 0+, tag 10003, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -22,6 +25,29 @@ export interface BrokerHeartbeatRequestInit {
   readonly wantShutDown: boolean;
   readonly offlineLogDirs?: readonly Uuid[];
   readonly cordonedLogDirs?: readonly Uuid[] | null;
+  readonly leaderlessLogs?: readonly BrokerHeartbeatRequestLeaderlessLogInit[] | null;
+  readonly sickLogDirs?: readonly Uuid[];
+  readonly unreachableBrokers?: readonly number[];
+}
+
+/** Part of BrokerHeartbeatRequest. */
+export interface BrokerHeartbeatRequestLeaderlessLog {
+  topicId: Uuid; // 0+
+  partitionId: number; // 0+
+  leaderEpoch: number; // 0+
+  lastEpoch: number; // 0+
+  endOffset: bigint; // 0+
+  isNew: boolean; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface BrokerHeartbeatRequestLeaderlessLogInit {
+  readonly topicId: Uuid;
+  readonly partitionId: number;
+  readonly leaderEpoch: number;
+  readonly lastEpoch: number;
+  readonly endOffset: bigint | number;
+  readonly isNew: boolean;
 }
 
 export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number): BrokerHeartbeatRequest {
@@ -33,6 +59,9 @@ export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number
   const wantShutDown: boolean = reader.bool();
   let offlineLogDirs: Uuid[] = [];
   let cordonedLogDirs: Uuid[] | null = null;
+  let leaderlessLogs: BrokerHeartbeatRequestLeaderlessLog[] | null = null;
+  let sickLogDirs: Uuid[] = [];
+  let unreachableBrokers: number[] = [];
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -58,12 +87,41 @@ export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number
           }
         }
         break;
+      case 10001:
+        {
+          const count = reader.compactNullableArrayCount(38);
+          if (count < 0) leaderlessLogs = null;
+          else {
+            leaderlessLogs = [];
+            for (let left = count; left > 0; left--) leaderlessLogs.push(decodeBrokerHeartbeatRequestLeaderlessLog(reader, version));
+          }
+        }
+        break;
+      case 10002:
+        sickLogDirs = [];
+        for (let left = reader.compactArrayCount(16); left > 0; left--) sickLogDirs.push(reader.uuid());
+        break;
+      case 10003:
+        unreachableBrokers = [];
+        for (let left = reader.compactArrayCount(4); left > 0; left--) unreachableBrokers.push(reader.int32());
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs };
+  return { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs, leaderlessLogs, sickLogDirs, unreachableBrokers };
+}
+
+function decodeBrokerHeartbeatRequestLeaderlessLog(reader: ByteReader, version: number): BrokerHeartbeatRequestLeaderlessLog {
+  const topicId: Uuid = reader.uuid();
+  const partitionId: number = reader.int32();
+  const leaderEpoch: number = reader.int32();
+  const lastEpoch: number = reader.int32();
+  const endOffset: bigint = reader.int64();
+  const isNew: boolean = reader.bool();
+  reader.skipTaggedFields();
+  return { topicId, partitionId, leaderEpoch, lastEpoch, endOffset, isNew };
 }
 
 export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: BrokerHeartbeatRequestInit, version: number): void {
@@ -82,9 +140,15 @@ export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: Broker
   if (version < 1 && offlineLogDirs.length !== 0) throw new UnsupportedVersion("BrokerHeartbeatRequest", version, "offlineLogDirs");
   const cordonedLogDirs = message.cordonedLogDirs ?? null;
   if (version < 2 && cordonedLogDirs !== null) throw new UnsupportedVersion("BrokerHeartbeatRequest", version, "cordonedLogDirs");
+  const leaderlessLogs = message.leaderlessLogs ?? null;
+  const sickLogDirs = message.sickLogDirs ?? [];
+  const unreachableBrokers = message.unreachableBrokers ?? [];
   const hasOfflineLogDirs = version >= 1 && offlineLogDirs.length !== 0;
   const hasCordonedLogDirs = version >= 2 && cordonedLogDirs !== null;
-  writer.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0));
+  const hasLeaderlessLogs = leaderlessLogs !== null;
+  const hasSickLogDirs = sickLogDirs.length !== 0;
+  const hasUnreachableBrokers = unreachableBrokers.length !== 0;
+  writer.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0) + (hasLeaderlessLogs ? 1 : 0) + (hasSickLogDirs ? 1 : 0) + (hasUnreachableBrokers ? 1 : 0));
   if (hasOfflineLogDirs) {
     const begin = writer.taggedFieldBegin(0);
     writer.compactArrayCount(offlineLogDirs.length);
@@ -97,6 +161,40 @@ export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: Broker
     if (cordonedLogDirs !== null) for (const element of cordonedLogDirs) writer.uuid(element);
     writer.taggedFieldEnd(begin);
   }
+  if (hasLeaderlessLogs) {
+    const begin = writer.taggedFieldBegin(10001);
+    writer.compactArrayCount(leaderlessLogs === null ? -1 : leaderlessLogs.length);
+    if (leaderlessLogs !== null) for (const element of leaderlessLogs) encodeBrokerHeartbeatRequestLeaderlessLog(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasSickLogDirs) {
+    const begin = writer.taggedFieldBegin(10002);
+    writer.compactArrayCount(sickLogDirs.length);
+    for (const element of sickLogDirs) writer.uuid(element);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasUnreachableBrokers) {
+    const begin = writer.taggedFieldBegin(10003);
+    writer.compactArrayCount(unreachableBrokers.length);
+    for (const element of unreachableBrokers) writer.int32(element);
+    writer.taggedFieldEnd(begin);
+  }
+}
+
+function encodeBrokerHeartbeatRequestLeaderlessLog(writer: ByteWriter, message: BrokerHeartbeatRequestLeaderlessLogInit, version: number): void {
+  const topicId = message.topicId;
+  writer.uuid(topicId);
+  const partitionId = message.partitionId;
+  writer.int32(partitionId);
+  const leaderEpoch = message.leaderEpoch;
+  writer.int32(leaderEpoch);
+  const lastEpoch = message.lastEpoch;
+  writer.int32(lastEpoch);
+  const endOffset = message.endOffset;
+  writer.int64(endOffset);
+  const isNew = message.isNew;
+  writer.bool(isNew);
+  writer.int8(0);
 }
 
 /** Versions 0-2, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
@@ -106,6 +204,7 @@ export interface BrokerHeartbeatResponse {
   isCaughtUp: boolean; // 0+, default false
   isFenced: boolean; // 0+, default true
   shouldShutDown: boolean; // 0+
+  cutOffFrom: number[]; // 0+, tag 10001, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -115,6 +214,7 @@ export interface BrokerHeartbeatResponseInit {
   readonly isCaughtUp?: boolean;
   readonly isFenced?: boolean;
   readonly shouldShutDown: boolean;
+  readonly cutOffFrom?: readonly number[];
 }
 
 export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: number): BrokerHeartbeatResponse {
@@ -124,8 +224,22 @@ export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: numbe
   const isCaughtUp: boolean = reader.bool();
   const isFenced: boolean = reader.bool();
   const shouldShutDown: boolean = reader.bool();
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown };
+  let cutOffFrom: number[] = [];
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10001:
+        cutOffFrom = [];
+        for (let left = reader.compactArrayCount(4); left > 0; left--) cutOffFrom.push(reader.int32());
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown, cutOffFrom };
 }
 
 export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: BrokerHeartbeatResponseInit, version: number): void {
@@ -140,5 +254,13 @@ export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: Broke
   writer.bool(isFenced);
   const shouldShutDown = message.shouldShutDown;
   writer.bool(shouldShutDown);
-  writer.int8(0);
+  const cutOffFrom = message.cutOffFrom ?? [];
+  const hasCutOffFrom = cutOffFrom.length !== 0;
+  writer.unsignedVarint((hasCutOffFrom ? 1 : 0));
+  if (hasCutOffFrom) {
+    const begin = writer.taggedFieldBegin(10001);
+    writer.compactArrayCount(cutOffFrom.length);
+    for (const element of cutOffFrom) writer.int32(element);
+    writer.taggedFieldEnd(begin);
+  }
 }

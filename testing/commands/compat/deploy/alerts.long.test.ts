@@ -273,6 +273,23 @@ test("faults of processes", async () => {
   for (const socket of sockets) socket.destroy();
 });
 
+test("an election that loses records", async () => {
+  const [second, third] = ["kafka-2", "kafka-3"].map((name) => containers[name]!);
+  const healthy = (name: string) => containers[name]!.healthy(["curl", "-sSf", `${name}:9400/health`]);
+  await shell(`blum kafka-topics --bootstrap-server kafka-1:19092 --create --topic pair --replica-assignment 2:3 \\
+    --config min.insync.replicas=1`);
+  await third!.stop();
+  await shell("echo lost | blum produce pair");
+  await second!.stop();
+  third!.start();
+  await healthy("kafka-3");
+  await until(() => shell("blum cluster elect pair --unclean && echo new | blum produce pair"));
+  await fires("UncleanElection");
+  second!.start();
+  await healthy("kafka-2");
+  await fires("CommittedRecordsTruncated");
+});
+
 test("faults of disks and brokers", async () => {
   await shell(`blum topic create all-three --replication-factor 3 --set min.insync.replicas=3
     blum topic create keyed --partitions 1 --replication-factor 3 --set cleanup.policy=compact --set segment.ms=1

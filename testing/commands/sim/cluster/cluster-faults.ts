@@ -21,6 +21,7 @@ const faultKinds = [
     "stop",
     "roll",
     "new-disk",
+    "new-disk",
     "move",
     "move",
     "elect",
@@ -148,6 +149,9 @@ export class ClusterFaults {
         if (!plan.isDynamic || this.hasChangedVoters || !this.mayLoseData(node)) break;
         this.hasChangedVoters = true;
         world.trace.add(`${name} gets a new disk`);
+        // No replica is then known to be complete, so the controller has to compare them.
+        if (plan.fates === undefined && world.chance(0.5))
+          for (const other of nodes) if (other !== node) this.kill(other, "killed at the same moment");
         node.kill();
         node.replaceDisk();
         node.hasLostData = true;

@@ -257,6 +257,7 @@ const clusterSettings = {
   "broker.heartbeat.interval.ms": 500,
   "replica.lag.time.max.ms": 3_000,
   "log.segment.bytes": 1_048_576,
+  "blumfeld.unclean.recovery.wait.ms": 10_000,
 };
 
 const singleNodeSettings = Object.fromEntries(

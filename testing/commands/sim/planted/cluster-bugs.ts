@@ -1,7 +1,9 @@
 // Bugs that are put into the code on purpose to test the simulator. An author of brokers, coordinators or clients might well write them. The simulator of whole
 // clusters must find each of them.
+
 import { Broker, Partition } from "@blumfeld/broker";
 import { MetadataNode } from "@blumfeld/broker/metadata";
+import { ReportedLogs } from "@blumfeld/core/controller";
 import { TopicRules } from "@blumfeld/core/controller/internals";
 import {
   GroupOffsets,
@@ -16,6 +18,7 @@ import { LeaderEpochCache, LogDirectory, ProducerState } from "@blumfeld/core/lo
 import { LeaderReplicas } from "@blumfeld/core/replication";
 import type { ClusterScenario } from "../cluster/cluster-sim.ts";
 import {
+  blackoutWithNewDisk,
   coordinatorShutOut,
   crashedHeir,
   decidedAndGone,
@@ -113,6 +116,12 @@ export const clusterBugs: readonly ClusterBug[] = [
             return original.call(this, topic, partitionId, { ...(change as object), election: "unclean" });
           },
       ),
+  },
+  {
+    name: "empty-disk-leads",
+    what: "the last leader leads again without a look at the logs, even with an empty disk",
+    history: blackoutWithNewDisk(1),
+    plant: () => replaceMethod(ReportedLogs, "reportOf", () => () => "unsupported"),
   },
   {
     name: "former-life-leads",

@@ -382,3 +382,21 @@ export const workersHeldUp: ClusterScenario = {
       });
   },
 };
+
+/** All nodes are killed at once, and one of them gets an empty disk. That node starts last, after `absentMs`. */
+export function blackoutWithNewDisk(nodeIndex: number, absentMs = 5_000): ClusterScenario {
+  return {
+    nodeCount: 3,
+    isDynamic: true,
+    lengthMs: absentMs + 4_000,
+    loads: ordersAlone,
+    plan: ({ nodes, world }) => {
+      world.at(1_000, null, () => {
+        for (const node of nodes) node.kill();
+        nodes[nodeIndex]!.replaceDisk();
+        for (const [index, node] of nodes.entries())
+          world.at(index === nodeIndex ? absentMs : 100, null, () => node.start());
+      });
+    },
+  };
+}

@@ -1,0 +1,60 @@
+// `blum cluster elect`: elects leaders, and shows what the replicas of partitions without one have.
+import type { Admin, TopicPartitionInput } from "@blumfeld/client";
+import { type LeaderlessReplica, leaderlessReplicas } from "@blumfeld/operations/cluster/leaderless";
+import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { textTable } from "@blumfeld/terminal/text-table";
+
+export interface ElectFlags extends ConnectionFlags {
+  readonly unclean?: boolean;
+}
+
+export async function elect(io: CliIo, topic: string | undefined, flags: ElectFlags): Promise<void> {
+  const isUnclean = flags.unclean === true;
+  if (isUnclean && topic === undefined)
+    throw new CliFailure("--unclean needs a topic", "name the topic whose records may be lost", exitCode.usage);
+  const { leaderless, results } = await withAdmin(io, flags, async (admin) => {
+    const partitions = topic === undefined ? null : await partitionsOf(admin, topic);
+    return {
+      leaderless: await leaderlessReplicas(admin, topic ?? null),
+      results: await admin.electLeaders(isUnclean ? "unclean" : "preferred", partitions),
+    };
+  });
+  const elected = results
+    .filter(({ error }) => error === null)
+    .map(({ partition, topic: name }) => ({ topic: name, partition }));
+  const failed = results.filter(({ error }) => error !== null && error.code !== "ELECTION_NOT_NEEDED");
+  report(io, flags, { elected, leaderless }, () => {
+    const table = leaderless.length === 0 ? "" : `Partitions without a leader:\n${tableOf(leaderless)}\n`;
+    if (elected.length > 0) return `${table}${elected.length} partitions have another leader\n`;
+    if (failed.length > 0) return table;
+    return isUnclean ? "every partition has a leader\n" : "every partition is already led by its preferred replica\n";
+  });
+  if (failed.length === 0) return;
+  if (leaderless.length === 0 || isUnclean) throw failed[0]!.error!;
+  throw new CliFailure(
+    "partitions wait for replicas that may have more records than the others",
+    `start the brokers that do not respond. If they are gone for good, \`blum cluster elect ${leaderless[0]!.topic} --unclean\` elects the best of the others`,
+  );
+}
+
+async function partitionsOf(admin: Admin, topic: string): Promise<TopicPartitionInput[]> {
+  const [described] = await admin.describeTopics([topic]);
+  if (described!.error !== null) throw described!.error;
+  return described!.partitions.map(({ partition }) => ({ topic, partition }));
+}
+
+function tableOf(replicas: readonly LeaderlessReplica[]): string {
+  return textTable<LeaderlessReplica>(
+    [
+      { title: "PARTITION", cell: ({ partition, topic }) => `${topic}-${partition}` },
+      { title: "BROKER", align: "right", cell: ({ brokerId }) => brokerId },
+      { title: "END OFFSET", align: "right", cell: ({ endOffset }) => endOffset ?? "no response" },
+      { title: "NEWEST RECORD", cell: ({ newest }) => (newest === null ? "-" : new Date(newest.timestampMs).toJSON()) },
+      { title: "ITS EPOCH", align: "right", cell: ({ newest }) => newest?.leaderEpoch ?? "-" },
+      { title: "KNOWN TO BE COMPLETE", cell: ({ isComplete }) => (isComplete ? "yes" : "no") },
+    ],
+    replicas,
+  );
+}

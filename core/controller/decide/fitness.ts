@@ -1,0 +1,37 @@
+// Decides whether an active replica should not lead: its disk is sick, its followers cannot reach it, or the operator
+// has demoted its broker. Such a replica still leads if no other one can.
+import { type MetadataImage, type PartitionImage, replicaDirectory } from "../image/index.ts";
+import type { DecideContext, HealthSpan } from "./decision.ts";
+
+export function isDemoted(image: MetadataImage, brokerId: number): boolean {
+  return image.configs.broker(String(brokerId)).get("blumfeld.leader.demoted")?.trim().toLowerCase() === "true";
+}
+
+export function hasSickDirectory(
+  { brokerHealth }: DecideContext,
+  partition: PartitionImage,
+  replica: number,
+  span: HealthSpan,
+): boolean {
+  const directory = replicaDirectory(partition, replica);
+  return directory !== null && brokerHealth?.isDirectorySick(replica, directory, span) === true;
+}
+
+export function isSick(context: DecideContext, partition: PartitionImage, replica: number, span: HealthSpan): boolean {
+  if (hasSickDirectory(context, partition, replica, span)) return true;
+  // If only some followers cannot reach it, the fault is probably theirs, and they will leave the in-sync replicas.
+  const others = (partition.isr.length > 1 ? partition.isr : [...partition.isr, ...partition.elr]).filter(
+    (other) => other !== replica,
+  );
+  const isCutOff = (other: number): boolean => context.brokerHealth?.isUnreachable(replica, other, span) === true;
+  return others.length > 0 && others.every(isCutOff);
+}
+
+/**
+ * The higher, the less the replica should lead; 0 if nothing speaks against it. A leader gives way only to a replica
+ * with a lower number. A sickness counts for a while after its end, except for the leader, so that leadership does not flap.
+ */
+export function unfitness(context: DecideContext, partition: PartitionImage, replica: number): number {
+  if (isSick(context, partition, replica, replica === partition.leader ? "now" : "recently")) return 2;
+  return isDemoted(context.image, replica) ? 1 : 0;
+}
