@@ -21,8 +21,7 @@ import {
   type Uuid,
 } from "@blumfeld/core/base";
 import {
-  bootstrapRecords,
-  Controller,
+  type Controller,
   decisionOf,
   fenceBroker,
   type HealthReport,
@@ -31,9 +30,7 @@ import {
   MetadataImage,
   MetadataPublisher,
   type RegisteredEndpoint,
-  ReportedHealth,
   type ReportedLog,
-  ReportedLogs,
   readBootstrap,
   supportedFeatures,
   unsupportedFeature,
@@ -59,21 +56,19 @@ import {
   type StorageRefusal,
   snapshotLimitsDefault,
 } from "@blumfeld/core/quorum";
-import type { ControllerChannel, ControllerOrigin, MetadataSource } from "../base/interfaces.ts";
+import type { ControllerChannel, MetadataSource } from "../base/interfaces.ts";
 import { RequestError } from "../base/request-context.ts";
-import { type Authorizer, allowAll } from "../base/security-interfaces.ts";
-import { BrokerWatch } from "../controller/duties/broker-watch.ts";
+import type { Authorizer } from "../base/security-interfaces.ts";
 import { ControllerRegistrar } from "../controller/duties/controller-registrar.ts";
 import { ExpiredTokens } from "../controller/duties/expired-tokens.ts";
 import { LeaderElections } from "../controller/duties/leader-elections.ts";
 import { UncleanElections } from "../controller/duties/unclean-elections.ts";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
-import { LocalControllerChannel } from "../controller/requests/local-controller-channel.ts";
-import { mutationAccounts } from "../controller/requests/mutation-allowance.ts";
 import type { PeerAddress, Peers } from "../peers/index.ts";
 import { type BrokerEntry, BrokerLifecycle } from "./broker-lifecycle.ts";
 import type { ClusterAccess, TransactionalInit } from "./cluster-access.ts";
 import { ControllerRouter } from "./controller-router.ts";
+import { startLocalController } from "./local-controller.ts";
 import { applyDynamicSettings, bootstrapAddress, leaseMsOf, staticVoters } from "./node-settings.ts";
 import { ProducerIdBlocks } from "./producer-id-blocks.ts";
 
@@ -120,13 +115,10 @@ const catchUpRequestMs = 2_000;
 /** While the node waits at its start for the cluster's metadata, it logs the reason for the wait at most once in this many milliseconds. */
 const catchUpSilenceMs = 5_000;
 const allocationMsMax = 30_000;
-/** A broker that was sick gets no leadership back for so many times broker.session.timeout.ms. */
-const cooldownSessions = 4;
 
 /** What the metadata part of a node has in addition if the node is a controller. */
 interface ControllerSide {
   readonly controller: Controller;
-  readonly watch: BrokerWatch;
   readonly elections: LeaderElections;
   readonly expiredTokens: ExpiredTokens;
   readonly registrar: ControllerRegistrar;
@@ -149,8 +141,6 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
   /** Returns the troubles of this broker. It is set when the broker has started. */
   health: () => HealthReport = () => ({ sickDirectories: [], unreachableBrokers: [] });
   readonly uncleanElections: UncleanElections;
-  private readonly reportedLogs: ReportedLogs;
-  private readonly reportedHealth: ReportedHealth;
   /** This node's replica of the metadata log, which other nodes fetch from. */
   readonly quorum: QuorumReplica;
   private readonly options: MetadataNodeOptions;
@@ -178,23 +168,16 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     this.publisher = publisher;
     this.quorum = quorum;
     this.uncleanElections = new UncleanElections(logger);
-    this.reportedHealth = new ReportedHealth({
-      monotonicMs: () => clock.monotonicMs(),
-      cooldownMs: cooldownSessions * settings.get("broker.session.timeout.ms"),
-    });
-    this.reportedLogs = new ReportedLogs({
-      monotonicMs: () => clock.monotonicMs(),
-      waitMs: () => settings.get("blumfeld.unclean.recovery.wait.ms"),
-    });
     const features = supportedFeatures(settings.get("unstable.feature.versions.enable"));
-    const controller = settings.shape.isController ? this.makeController(features) : null;
-    const watch = controller === null ? null : this.makeWatch(controller);
-    this.ownControllerChannel = controller === null ? null : this.localChannel(controller, watch!);
+    const parts = { publisher, quorum, features, uncleanElections: this.uncleanElections };
+    const local = settings.shape.isController ? startLocalController(options, parts) : null;
+    const controller = local?.controller ?? null;
+    this.ownControllerChannel = local?.channel ?? null;
     this.router = new ControllerRouter({
       clock,
       timers,
       nodeId,
-      local: controller === null ? null : { controller, channel: this.ownControllerChannel! },
+      local,
       leaderAddress: () => this.leaderAddress(),
       peers: options.peers ?? noPeers,
     });
@@ -204,7 +187,6 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
         ? null
         : {
             controller,
-            watch: watch!,
             elections: new LeaderElections({ controller, settings, timers, logger }),
             expiredTokens: new ExpiredTokens({ controller, settings, timers, logger }),
             registrar: new ControllerRegistrar({
@@ -249,66 +231,6 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       // The controller must know at once which directories are cordoned, because it places no new replicas in them.
       if (changed.has("cordoned.log.dirs")) this.lifecycle.heartbeatNow();
     });
-  }
-
-  private makeController(features: ReturnType<typeof supportedFeatures>): Controller {
-    const { clock, disk, logger, random, settings, storage, timers } = this.options;
-    const { publisher, quorum } = this;
-    return new Controller({
-      settings,
-      quorum,
-      publisher,
-      random,
-      timers,
-      logger,
-      nodeId: storage.nodeId,
-      clusterId: storage.clusterId,
-      supportedFeatures: features,
-      wallMs: () => clock.wallMs(),
-      idleIntervalMs: settings.get("metadata.max.idle.interval.ms"),
-      replicaReports: this.reportedLogs,
-      brokerHealth: this.reportedHealth,
-      onDecided: (context, records) => this.uncleanElections.onDecided(context, records),
-      firstRecords: () => {
-        const bootstrap = readBootstrap(disk, storage.metadataDirectory.path);
-        return bootstrapRecords(bootstrap === null || "kind" in bootstrap ? null : bootstrap, settings);
-      },
-    });
-  }
-
-  private makeWatch(controller: Controller): BrokerWatch {
-    const { clock, incarnationId, logger, settings, timers } = this.options;
-    return new BrokerWatch({
-      clock,
-      logger,
-      timers,
-      controller,
-      // The incarnation of the broker in this process. The controller never fences this broker for missing heartbeats. They can be missing only when the whole
-      // process is held up, and this holds up the controller too.
-      ownIncarnationId: incarnationId,
-      reportedLogs: this.reportedLogs,
-      reportedHealth: this.reportedHealth,
-      sessionMs: settings.get("broker.session.timeout.ms"),
-      network: this.options.network,
-      listenerName: settings.shape.interBrokerListenerName,
-      lastFollowed: () => this.quorum.lastFollowed,
-      committedOffset: () => this.quorum.highWatermark - 1,
-    });
-  }
-
-  /** Creates the channel to the controller in this process. It checks the rights of clients and of other nodes, but not those of this node. */
-  private localChannel(controller: Controller, watch: BrokerWatch): ControllerChannel {
-    const guarded = new LocalControllerChannel({
-      controller,
-      watch,
-      mutations: mutationAccounts(this.options, this.publisher),
-      authorizer: this.options.authorizer ?? allowAll,
-    });
-    const own = new LocalControllerChannel({ controller, watch, mutations: null, authorizer: allowAll });
-    return {
-      request: (key, request, origin: ControllerOrigin) =>
-        (origin.listenerName === "" ? own : guarded).request(key, request, origin),
-    };
   }
 
   /** Replays the metadata log and joins the quorum. If this node is the only voter, it leads at once, and creates the cluster if there is none yet. */

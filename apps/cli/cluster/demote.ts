@@ -1,6 +1,8 @@
 // `blum cluster demote`: lets other replicas lead a broker's partitions, without moving data.
-import { setTimeout as sleep } from "node:timers/promises";
+
 import type { Admin, ConfigChange } from "@blumfeld/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -44,13 +46,13 @@ export async function demote(io: CliIo, brokerText: string, flags: DemoteFlags):
 }
 
 async function ledAfterWait(admin: Admin, brokerId: number): Promise<{ alone: number; movable: number }> {
-  const deadlineMs = performance.now() + waitMsMax;
+  const deadlineMs = systemClock.monotonicMs() + waitMsMax;
   for (;;) {
     const led = { alone: 0, movable: 0 };
     for await (const page of admin.describeAllTopics())
       for (const { isr, leader } of page.flatMap(({ partitions }) => partitions))
         if (leader === brokerId) led[isr.length > 1 ? "movable" : "alone"]++;
-    if (led.movable === 0 || performance.now() > deadlineMs) return led;
-    await sleep(checkMs);
+    if (led.movable === 0 || systemClock.monotonicMs() > deadlineMs) return led;
+    await sleep(systemTimers, checkMs);
   }
 }
