@@ -75,7 +75,7 @@ describe("write turn", () => {
       if (form === "later") waitedMs = [waitedFor(directory), waitedFor("/another")];
     };
     fixture = await BrokerFixture.start({ disk: weatherDisk({ beforeWrite, laterMs: 1 }), clock });
-    fixture.createTopic({ name: "t", partitions: 1 });
+    fixture.createTopic({ name: "t" });
     const { partitions } = fixture.broker.parts;
     const { directory } = partitions.get("t", 0)!.log!;
     const waitedFor = (path: string): number => partitions.writeTurn.waitedMs(path);
