@@ -1,46 +1,71 @@
 // What is wrong with a running broker, for the controller and for the health pages.
 import type { Broker } from "@blumfeld/broker";
 import type { MetadataNode } from "@blumfeld/broker/metadata";
-import type { Uuid } from "@blumfeld/core/base";
+import type { Clock, Uuid } from "@blumfeld/core/base";
 import type { HealthReport } from "@blumfeld/core/controller";
 
-interface Directory {
-  readonly path: string;
-  readonly directoryId: Uuid;
+export interface Trouble {
+  readonly kind: "no controller" | "unreachable" | "hung disk" | "full disk";
+  readonly text: string;
 }
 
-export class BrokerHealth {
-  readonly #broker: Broker;
-  readonly #node: MetadataNode;
-  readonly #directories: readonly Directory[];
+export interface BrokerHealthParts {
+  readonly broker: Broker;
+  readonly node: MetadataNode;
+  readonly directories: readonly { readonly path: string; readonly directoryId: Uuid }[];
+  readonly clock: Clock;
+}
 
-  constructor(broker: Broker, node: MetadataNode, directories: readonly Directory[]) {
-    this.#broker = broker;
-    this.#node = node;
-    this.#directories = directories;
+/** Retention and the eviction of tiered segments often make room within seconds, which is not worth an election. */
+const fullMsMin = 3_000;
+
+export class BrokerHealth {
+  readonly #parts: BrokerHealthParts;
+  /** Since when each look has found a directory full. Every heartbeat looks. */
+  readonly #fullSinceMs = new Map<string, number>();
+
+  constructor(parts: BrokerHealthParts) {
+    this.#parts = parts;
   }
 
   report(): HealthReport {
-    const sick = this.#directories.filter(({ path }) => this.#troubleOf(path) !== null);
+    const { broker, directories } = this.#parts;
+    const sick = directories.filter(({ path }) => this.#troubleOf(path) !== null);
     return {
       sickDirectories: sick.map(({ directoryId }) => directoryId),
-      unreachableBrokers: this.#broker.parts.replication?.unreachableLeaders.ids ?? [],
+      unreachableBrokers: broker.parts.replication?.unreachableLeaders.ids ?? [],
     };
   }
 
-  /** One sentence for each trouble. */
-  troubles(): string[] {
-    const { cutOffFrom, isWithoutController } = this.#node;
-    return [
-      ...(isWithoutController ? ["no controller has accepted this broker's heartbeats for a session"] : []),
-      ...(cutOffFrom.length > 0 ? [`the brokers ${cutOffFrom.join(", ")} cannot reach this one`] : []),
-      ...this.#directories.flatMap(({ path }) => this.#troubleOf(path) ?? []),
-    ];
+  troubles(): Trouble[] {
+    const { directories, node } = this.#parts;
+    const troubles = directories.flatMap(({ path }) => this.#troubleOf(path) ?? []);
+    if (node.isWithoutController)
+      troubles.push({
+        kind: "no controller",
+        text: "no controller has accepted this broker's heartbeats for a session",
+      });
+    if (node.cutOffFrom.length > 0)
+      troubles.push({ kind: "unreachable", text: `the brokers ${node.cutOffFrom.join(", ")} cannot reach this one` });
+    return troubles;
   }
 
-  #troubleOf(path: string): string | null {
-    const waitedMs = this.#broker.parts.partitions.writeTurn.waitedMs(path);
-    const isHung = waitedMs >= this.#node.settings.get("broker.session.timeout.ms");
-    return isHung ? `a write to ${path} has not ended for ${Math.round(waitedMs / 1000)} s` : null;
+  #troubleOf(path: string): Trouble | null {
+    const { broker, node } = this.#parts;
+    const waitedMs = broker.parts.partitions.writeTurn.waitedMs(path);
+    if (waitedMs >= node.settings.get("broker.session.timeout.ms"))
+      return { kind: "hung disk", text: `a write to ${path} has not ended for ${Math.round(waitedMs / 1000)} s` };
+    return this.#staysFull(path) ? { kind: "full disk", text: `${path} is full and refuses producers` } : null;
+  }
+
+  #staysFull(path: string): boolean {
+    const { broker, clock } = this.#parts;
+    if (!broker.parts.logManager.isRefusingProducers(path)) {
+      this.#fullSinceMs.delete(path);
+      return false;
+    }
+    const sinceMs = this.#fullSinceMs.get(path) ?? clock.monotonicMs();
+    this.#fullSinceMs.set(path, sinceMs);
+    return clock.monotonicMs() - sinceMs >= fullMsMin;
   }
 }

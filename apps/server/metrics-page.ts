@@ -1,8 +1,10 @@
 // Serves the metrics over HTTP: /metrics for Prometheus and /metrics/kminion with KMinion's names. For process supervisors it serves /health, which is 503
 // until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too and while it is sick, and /live, which
 // answers as long as the event loop runs. Loads the HTTP server only when it is used.
+
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
+import type { Trouble } from "./broker-health.ts";
 import { addressRefused } from "./start-refused.ts";
 
 export interface MetricsPage {
@@ -19,7 +21,7 @@ const verdict = (trouble: string | null) => ({
 export async function startMetricsPage(
   address: { readonly host: string; readonly port: number },
   { kminion, registry }: { readonly registry: MetricRegistry; readonly kminion: MetricRegistry },
-  started: () => { replicasOutOfSync(): number; troubles?(): string[] } | null,
+  started: () => { replicasOutOfSync(): number; troubles(): Trouble[] } | null,
 ): Promise<MetricsPage> {
   const [{ listenHttp }, { measureProcess }] = await Promise.all([
     import("@blumfeld/host/http"),
@@ -31,7 +33,7 @@ export async function startMetricsPage(
     "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
     "/health": () => {
       const node = started();
-      const troubles = node?.troubles?.() ?? [];
+      const troubles = node?.troubles().map(({ text }) => text) ?? [];
       // Supervisors take a node out of service by this status. All brokers may have the same trouble, and still serve.
       if (troubles.length > 0) return { contentType: "text/plain", body: `serving, but ${troubles.join("; ")}\n` };
       return verdict(node === null ? "starting" : null);
@@ -40,7 +42,9 @@ export async function startMetricsPage(
       const node = started();
       if (node === null) return verdict("starting");
       const count = node.replicasOutOfSync();
-      const troubles = [...(node.troubles?.() ?? []), ...(count > 0 ? [`${count} replicas are not in sync`] : [])];
+      // A startup probe asks this page, and a cluster with full disks has to start so that topics can be deleted.
+      const troubles = node.troubles().flatMap(({ kind, text }) => (kind === "full disk" ? [] : text));
+      if (count > 0) troubles.push(`${count} replicas are not in sync`);
       return verdict(troubles.length > 0 ? troubles.join("; ") : null);
     },
   }).catch((error: unknown) => {

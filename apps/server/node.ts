@@ -48,7 +48,7 @@ import type { MetricRegistry } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
-import { BrokerHealth } from "./broker-health.ts";
+import { BrokerHealth, type BrokerHealthParts, type Trouble } from "./broker-health.ts";
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
 import { DiskReserves } from "./disk-reserves.ts";
 import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
@@ -107,8 +107,8 @@ export interface RunningNode {
   readonly controllerPort: number;
   readonly clusterId: string;
   replicasOutOfSync(): number;
-  /** What keeps the broker from leading, one sentence each. */
-  troubles(): string[];
+  /** What keeps the broker from leading. */
+  troubles(): Trouble[];
   registeredBrokers(): { nodeId: number; endpoints: { host: string; port: number }[] }[];
   close(): Promise<void>;
 }
@@ -184,7 +184,8 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   const { isBroker, nodeId } = settings.shape;
   showControllerMetrics(node, nodeId, parts.registry, ports.timers);
   const broker = isBroker ? await composeBroker(composition, node) : null;
-  const health = broker === null ? null : watchHealth(broker, node, storage);
+  const health =
+    broker === null ? null : watchHealth({ broker, node, directories: storage.directories, clock: ports.clock });
   openAudit(composition, node, broker);
   if (isBroker && parts.topics !== undefined) await createFirstTopics(node, parts.topics, ports);
   const { clusterId } = storage;
@@ -205,8 +206,9 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   };
 }
 
-function watchHealth(broker: Broker, node: MetadataNode, { directories }: Storage): BrokerHealth {
-  const health = new BrokerHealth(broker, node, directories);
+function watchHealth(parts: BrokerHealthParts): BrokerHealth {
+  const { broker, node } = parts;
+  const health = new BrokerHealth(parts);
   node.health = () => health.report();
   const { replication } = broker.parts;
   if (replication !== null) replication.unreachableLeaders.onFound = () => node.heartbeatNow();

@@ -77,6 +77,11 @@ function alterOne(
   if (before === undefined) return refused(wanted, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   const problem = problemOf(context, brokerId, before, wanted);
   if (problem !== null) return refused(wanted, problem);
+  // `handOver` takes a replica with a sick disk out unless it is needed. It looks caught up whenever the partition is idle.
+  const returnsSick = ({ brokerId: replica }: WantedIsrMember): boolean =>
+    !before.isr.includes(replica) && hasSickDirectory(context, before, replica, "now");
+  if (before.isr.length >= rules.minInsyncReplicasOf(topic) && wanted.isr.some(returnsSick))
+    return refused(wanted, ErrorCode.INELIGIBLE_REPLICA);
   const record = rules.change(topic, partitionIndex, {
     targetIsr: wanted.isr.map((member) => member.brokerId),
     targetLeaderRecoveryState: wanted.leaderRecoveryState,
@@ -134,11 +139,7 @@ function problemOf(
     // reported the end of its recovery cannot report that it is recovering again.
     if (isr.length > 1 || partition.leaderRecoveryState === leaderRecovered) return ErrorCode.INVALID_REQUEST;
   }
-  // The controller has taken such a replica out. It would look caught up again as soon as the partition is idle.
-  const isReturningTooSoon = ({ brokerId: replica }: WantedIsrMember): boolean =>
-    !partition.isr.includes(replica) && hasSickDirectory(context, partition, replica, "now");
-  const areEligible = wanted.isr.every((member) => isEligible(context, member) && !isReturningTooSoon(member));
-  return areEligible ? null : ErrorCode.INELIGIBLE_REPLICA;
+  return wanted.isr.every((member) => isEligible(context, member)) ? null : ErrorCode.INELIGIBLE_REPLICA;
 }
 
 /**

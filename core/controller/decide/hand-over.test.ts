@@ -141,6 +141,16 @@ test("a replica returns to the in-sync replicas when its disk is well, and leads
   expect(state()).toBe("leader 1, in sync 1,2,3");
 });
 
+test("a replica with a sick disk returns if too few are in sync without it", () => {
+  report(1, fullDisk(1));
+  apply(fenceBroker(context, 3));
+  const { leaderEpoch, partitionEpoch } = partition();
+  const isr = [2, 1].map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
+  const partitions = [{ partitionIndex: 0, leaderEpoch, partitionEpoch, leaderRecoveryState: 0, isr }];
+  apply(alterPartition(context, { brokerId: 2, brokerEpoch: 0, topics: [{ topicId, partitions }] }));
+  expect(report(1, fullDisk(1))).toBe("leader 2, in sync 2,1");
+});
+
 test("a failover passes over a demoted broker, which leads only instead of a sick one or of none", () => {
   demote(2);
   apply(fenceBroker(context, 1));
