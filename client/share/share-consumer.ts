@@ -27,6 +27,7 @@ import { ClusterClient } from "../connection/cluster-client.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { pollIntervalMsDefault } from "../consumer/group/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
+import { isCalledByStream } from "../consumer/open-loops.ts";
 import { checkHandlers } from "../handlers/handler-run.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { resolveRetry } from "../retry/options.ts";
@@ -53,6 +54,10 @@ export interface ShareReadOptions {
   readonly signal?: AbortSignal;
 }
 
+const streamWarning =
+  "a stream reads this share consumer ahead, so messages are accepted before they are handled, and lost if that fails. " +
+  'Use run(), or acknowledgement: "explicit"';
+
 /** A member of a share group. Its messages are accepted, released or rejected one by one. */
 export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposable {
   readonly #cluster: ClusterClient;
@@ -72,8 +77,11 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
   readonly #stopListening: () => void;
   #closing: Promise<void> | null = null;
   #isClosedByHandler = false;
-  /** Whether `break` or an error has ended the loop that got the messages in `#delivered`. */
-  #isAbandoned = false;
+  /** The messages that loops are working on. Another loop's read does not accept them. */
+  readonly #inLoops = new Set<ShareMessage>();
+  /** The messages whose loops `break` or an error has ended. */
+  readonly #abandoned: ShareMessage[] = [];
+  #waitingLoopCount = 0;
   #topics: readonly string[] = [];
   #runner: ShareRunner | null = null;
   /** How long a record stays acquired, as the brokers report it. */
@@ -128,24 +136,38 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
    * accepts it, and the next read or `close` releases it.
    */
   async *messages(options: ShareReadOptions = {}): AsyncIterableIterator<ShareMessage> {
+    const isAccepting = this.#options.isImplicit && this.#runner === null;
+    if (isAccepting && isCalledByStream()) this.#cluster.context.programLogger.warn({}, streamWarning);
+    // Programs also make an iterator for a single `next`, and never end it. Its message must not stay unaccepted.
+    let isLasting = false;
     for (;;) {
-      this.#onAsk();
+      this.#onLoopAsk();
       options.signal?.throwIfAborted();
       if (this.#closing !== null) return;
       this.#throwError();
       const [message] = this.#handOut(1);
       if (message !== undefined) {
+        if (isAccepting && isLasting) this.#inLoops.add(message);
         let isAbandoned = true;
         try {
           yield message;
           isAbandoned = false;
         } finally {
-          this.#isAbandoned = isAbandoned;
+          this.#inLoops.delete(message);
+          if (isAccepting && isAbandoned) this.#abandoned.push(message);
         }
+        isLasting = true;
         continue;
       }
       this.#fetchAll();
-      await this.#wakers.woken(options.signal);
+      isLasting ||= this.#waitingLoopCount > 0;
+      this.#waitingLoopCount++;
+      try {
+        await this.#wakers.woken(options.signal);
+        isLasting ||= this.#waitingLoopCount > 1;
+      } finally {
+        this.#waitingLoopCount--;
+      }
     }
   }
 
@@ -259,15 +281,23 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
 
   /** The program asks for more messages, so it has processed those that it has got, unless their loop has ended. */
   #onAsk(): void {
-    if (this.#isAbandoned) for (const message of this.#delivered) if (this.#held.has(message)) message.release();
-    this.#isAbandoned = false;
-    this.#acceptDelivered();
+    this.#inLoops.clear();
+    this.#onLoopAsk();
   }
 
-  #acceptDelivered(): void {
+  #onLoopAsk(): void {
+    for (const message of this.#abandoned.splice(0)) if (this.#held.has(message)) message.release();
+    this.#acceptDelivered(this.#inLoops);
+  }
+
+  #acceptDelivered(unfinished?: ReadonlySet<ShareMessage>): void {
     if (!this.#options.isImplicit) return;
-    for (const message of this.#delivered) if (this.#held.has(message)) this.#acknowledge(message, "accept");
+    const delivered = this.#delivered;
     this.#delivered = [];
+    for (const message of delivered) {
+      if (unfinished?.has(message) === true) this.#delivered.push(message);
+      else if (this.#held.has(message)) this.#acknowledge(message, "accept");
+    }
   }
 
   #handOut(count: number): ShareMessage[] {

@@ -1,5 +1,7 @@
 // Tests share consumers with a broker on real sockets: each record is held by one member at a time and is finished once, whatever happens to the members.
+
 import { once } from "node:events";
+import { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AcknowledgementOutcome,
@@ -11,6 +13,7 @@ import {
   type ShareConsumerOptions,
 } from "@blumfeld/client";
 import { seededRandom } from "@blumfeld/core/base";
+import { silentLogger } from "@blumfeld/host/logging";
 import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
@@ -76,6 +79,29 @@ test("implicit: what was handed out is accepted with the next asking", { timeout
   let polled = await second.poll(3000);
   while (polled.length === 0) polled = await second.poll(3000);
   expect(polled.map((message) => message.valueText())).toEqual(["new"]);
+});
+
+test("implicit: one loop does not accept the message of another, which comes again if that fails", async () => {
+  await filled("two-loops", 6);
+  await using consumer = memberOf("two-loops");
+  const [failing, working] = [consumer.messages(), consumer.messages()];
+  const [first] = await Promise.all([failing.next(), working.next()]);
+  await working.next();
+  await failing.return!();
+  for await (const { deliveryCount, offset } of working) {
+    if (offset !== first.value.offset) continue;
+    expect(deliveryCount).toBe(2);
+    break;
+  }
+});
+
+test("implicit: a stream gets a warning", async () => {
+  await filled("streamed", 1);
+  const warnings: string[] = [];
+  const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };
+  await using consumer = memberOf("streamed", { logger: { ...logger, child: () => logger } });
+  await once(Readable.from(consumer), "data");
+  expect(warnings).toContainEqual(expect.stringContaining("a stream reads this share consumer"));
 });
 
 test("explicit: accepted, released, rejected", { timeout: 30_000 }, async () => {
