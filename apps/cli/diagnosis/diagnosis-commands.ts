@@ -44,10 +44,13 @@ function partitionsText({ basis, partitions }: TopicDiagnosis): string {
     [
       { title: "PARTITION", align: "right", cell: ({ partition }) => partition },
       { title: basis.toUpperCase(), align: "right", cell: ({ records }) => records },
+      { title: "BYTES", align: "right", cell: ({ bytes }) => bytes ?? "-" },
       { title: "PER SECOND", align: "right", cell: ({ perSecond }) => perSecond?.toFixed(1) ?? "-" },
       { title: "", cell: ({ isHot }) => (isHot ? "hot" : "") },
     ],
-    partitions.toSorted((one, other) => other.records - one.records).slice(0, partitionsShownMax),
+    partitions
+      .toSorted((one, other) => Number(other.isHot) - Number(one.isHot) || other.records - one.records)
+      .slice(0, partitionsShownMax),
   );
   const more = partitions.length - partitionsShownMax;
   return more > 0 ? `${table}and ${more} more; --json has all\n` : table;

@@ -5,7 +5,7 @@ import { diagnoseGroup } from "@blumfeld/operations/diagnosis/group-diagnosis";
 import { diagnoseTopic } from "@blumfeld/operations/diagnosis/topic-diagnosis";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
-import { afterAll, afterEach, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 const broker = await startBroker({ storage: "memory", port: 0, properties: { "group.initial.rebalance.delay.ms": 0 } });
 const bootstrapServers = broker.bootstrap;
@@ -53,6 +53,26 @@ describe("blum topic hot", { timeout }, () => {
   ])("%s", async (topic, shape, verdict) => {
     await fill(topic, 800, shape);
     expect(JSON.parse((await blum(`topic hot ${topic} --sample 0 --json`)).out)).toMatchObject({ verdict });
+  });
+
+  test("bytes count too, whether stored or flowing, and the doctor sees them", async () => {
+    await fill("heavy", 800);
+    const send = (partition: number, bytes: number) =>
+      producer.send(Array.from({ length: 120 }, () => ({ topic: "heavy", partition, value: Buffer.alloc(bytes) })));
+    await send(1, 40_000);
+    const line = /heavy-1: \d+ % of the topic's bytes go here; its records have 150\d\d bytes/;
+    expect((await blum("topic hot heavy --sample 0")).out).toMatch(line);
+    expect((await blum("doctor --sample 0")).out).toMatch(line);
+    const onProgress = async () => void (await Promise.all([send(0, 1), send(1, 1), send(2, 5_000), send(3, 1)]));
+    const { verdict } = await diagnoseTopic(admin, "heavy", { sampleMs: 1, onProgress });
+    expect(verdict).toMatchObject({ kind: "bytes", partition: 2 });
+    // A user who may not describe the cluster gets no sizes, so the last batches are measured.
+    vi.spyOn(admin, "describeLogDirs").mockResolvedValueOnce([]);
+    expect((await diagnoseTopic(admin, "heavy", { sampleMs: 0 })).verdict).toMatchObject({
+      kind: "bytes",
+      partition: 2,
+    });
+    await admin.deleteTopics(["heavy"]);
   });
 
   test("what flows counts more than what is stored, and a key is found among more than the table holds", async () => {
@@ -127,6 +147,28 @@ describe("blum group why", { timeout }, () => {
     await blum(skip!);
     const offsets = (await admin.listGroupOffsets("stuck")).map(({ offset, partition }) => `${partition}@${offset}`);
     expect(offsets.sort()).toEqual(["0@1000", "1@18", "2@1000", "3@1000"]);
+  });
+
+  test.each([[[1000, 1000]], [[]]])("assigned partitions count without a commit, beside %j", async (offsets) => {
+    const group = `silent-${offsets.length}`;
+    await fill(group, 4000);
+    if (offsets.length > 0) await admin.alterGroupOffsets(group, offsetsIn(group, offsets));
+    await settle(group, [join(group, "worker")]);
+    const { findings, lag, verdict } = await diagnoseGroup(admin, group, { sampleMs: 1 });
+    expect([lag, verdict]).toMatchObject([4000 - 1000 * offsets.length, { kind: "stuck", isUncommitted: true }]);
+    expect(findings).toMatchObject([{ level: "warning", text: expect.stringContaining("has never committed in") }]);
+    expect((await blum("doctor --sample 0")).out).toContain(`group ${group} is ${lag} records`);
+  });
+
+  test("an offset beyond the end is a problem", async () => {
+    await fill("ahead", 40);
+    await admin.alterGroupOffsets("ahead", offsetsIn("ahead", [10, 11, 10, 10]));
+    const line = /✗ offsets +ahead-1: group ahead has committed offset 11, but the partition ends at 10\n/;
+    const { out } = await blum("group why ahead --sample 0");
+    expect(out).toMatch(line);
+    expect(out).not.toContain("keeps up");
+    expect((await blum("doctor --sample 0")).out).toMatch(line);
+    await admin.deleteGroups(["ahead"]);
   });
 
   test("a hot partition", async () => {

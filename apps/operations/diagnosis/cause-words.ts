@@ -5,7 +5,9 @@ import type { Cause } from "./cause.ts";
 import { percent } from "./heat.ts";
 
 export const levelOf = (cause: Cause): "problem" | "warning" =>
-  cause.kind === "stuck" || (cause.kind === "slow" && cause.caughtUpMs === null) ? "problem" : "warning";
+  (cause.kind === "stuck" && cause.isUncommitted !== true) || (cause.kind === "slow" && cause.caughtUpMs === null)
+    ? "problem"
+    : "warning";
 
 export function reasonOf(cause: Cause): string {
   switch (cause.kind) {
@@ -14,6 +16,8 @@ export function reasonOf(cause: Cause): string {
     case "rebalancing":
       return `it keeps rebalancing${cause.members?.length ? `; coming and going: ${cause.members.join(", ")}` : ""}`;
     case "stuck":
+      if (cause.isUncommitted === true)
+        return `its member has never committed in ${cause.topic}-${cause.partition}, which begins at offset ${cause.offset}`;
       return `${cause.topic}-${cause.partition} stands still at offset ${cause.offset}`;
     case "transaction":
       return `an open transaction${cause.transactionalId === null ? "" : ` of ${cause.transactionalId}`} holds back ${cause.topic}-${cause.partition}`;
@@ -36,7 +40,11 @@ export function adviceOf(group: string, cause: Cause): string {
     case "stuck": {
       const { offset, partition, topic } = cause;
       const doubt = cause.still > 1 ? `${cause.still} partitions stand, so it may also just commit rarely; ` : "";
-      return `${doubt}\`blum consume ${topic} --partition ${partition} --from ${offset} --count 1\` shows the record; to skip it, stop the members and run \`blum group reset ${name} --topic ${topic} --partition ${partition} --to ${offset + 1} --yes\``;
+      const harmless =
+        cause.isUncommitted === true
+          ? "that is harmless if it began at the end (auto.offset.reset=latest) or keeps its offsets elsewhere; if not, "
+          : "";
+      return `${harmless || doubt}\`blum consume ${topic} --partition ${partition} --from ${offset} --count 1\` shows the record; to skip it, stop the members and run \`blum group reset ${name} --topic ${topic} --partition ${partition} --to ${offset + 1} --yes\``;
     }
     case "transaction":
       return "let its producer commit or abort; `blum transaction --help` shows how to end it from outside";

@@ -39,6 +39,12 @@ test.each<[string, Partial<GroupFacts>, object | null]>([
     { behind: [place(0), place(7, still)] },
     { kind: "stuck", partition: 7, offset: 100, still: 1, partitions: 3 },
   ],
+  ["no commit", { behind: [place(1, { ...still, isUncommitted: true })] }, { kind: "stuck", isUncommitted: true }],
+  [
+    "an offset that stands counts before a missing commit",
+    { behind: [place(1, { ...still, isUncommitted: true }), place(2, still)] },
+    { kind: "stuck", partition: 2 },
+  ],
   [
     "an open transaction",
     { behind: [place(1, { ...still, transaction })] },

@@ -25,6 +25,8 @@ export type Cause =
       readonly sinceMs: number;
       readonly still: number;
       readonly partitions: number;
+      /** The group has never committed there, and `offset` is the partition's first. */
+      readonly isUncommitted?: boolean;
     } & Place)
   | ({ readonly kind: "transaction"; readonly transactionalId: string | null; readonly sinceMs: number | null } & Place)
   | ({ readonly kind: "uneven"; readonly share: number } & Place)
@@ -44,6 +46,8 @@ export type Cause =
 export interface PartitionFacts extends Place {
   readonly behind: number;
   readonly committed: number;
+  /** Whether the group has never committed there. `committed` is then the partition's first offset. */
+  readonly isUncommitted?: boolean;
   /** Whether it gets far more records than the others, if that is known. */
   readonly isHot?: boolean;
   /** Since when the group's committed offset in this partition has not moved. */
@@ -99,10 +103,21 @@ export function causeOf(facts: GroupFacts, limits = { stillMsMin, rebalancesMin 
   const stuck = readers.flatMap(({ late }) =>
     lagIn(late.filter((one) => !isStill(one))) >= backlogMin ? [] : late.filter(isStill),
   );
-  const longest = most(stuck, ({ stillSinceMs }) => -stillSinceMs);
+  // A missing commit may be harmless, so it must not hide an offset that stands.
+  const standing = stuck.filter(({ isUncommitted }) => isUncommitted !== true);
+  const longest = most(standing.length > 0 ? standing : stuck, ({ stillSinceMs }) => -stillSinceMs);
   if (longest !== null) {
     const { committed: offset, partition, stillSinceMs: sinceMs, topic } = longest;
-    return { kind: "stuck", topic, partition, offset, sinceMs, still: still.length, partitions: facts.partitionCount };
+    const counts = { still: still.length, partitions: facts.partitionCount };
+    return {
+      kind: "stuck",
+      topic,
+      partition,
+      offset,
+      sinceMs,
+      ...counts,
+      ...(longest.isUncommitted && { isUncommitted: true }),
+    };
   }
   const total = lagIn(behind);
   const largest = most(behind, (one) => one.behind)!;

@@ -9,6 +9,7 @@ import { type Cause, causeOf } from "./cause.ts";
 import { adviceOf, levelOf, reasonOf } from "./cause-words.ts";
 import {
   type GroupSample,
+  isBeyondEnd,
   isLate,
   lagOf,
   oldestOf,
@@ -81,11 +82,17 @@ export async function diagnoseGroups(
       // That is the response for a streams group, and for one that only has offsets.
       else if (described.error.code !== "GROUP_ID_NOT_FOUND") throw described.error;
   };
+  const sample = () =>
+    sampleGroups(
+      admin,
+      names,
+      [...memberships.values()].flatMap(({ last }) => last ?? []),
+    );
   await look();
-  const before = await sampleGroups(admin, names);
+  const before = await sample();
   const startedMs = performance.now();
   await waitForSample(options, look);
-  const after = options.sampleMs === 0 ? before : await sampleGroups(admin, names);
+  const after = options.sampleMs === 0 ? before : await sample();
   const seconds = Math.max(1, performance.now() - startedMs) / 1000;
   const times = new WaitingTimes(admin);
   const diagnoses: GroupDiagnosis[] = [];
@@ -120,6 +127,7 @@ async function judge(admin: Admin, watched: Watched, options: SampleOptions): Pr
   const verdict = load === null ? null : await verdictOf(admin, watched, load, options.sampleMs);
   const heat = verdict?.kind === "uneven" ? await readHeat(admin, load!, options) : null;
   const behind = `group ${group} is ${lag} records${lagMs === null ? "" : ` and ${durationText(lagMs)}`} behind`;
+  const beyond = positions.filter(isBeyondEnd);
   const findings: Finding[] = [];
   if (verdict !== null)
     findings.push({
@@ -130,7 +138,8 @@ async function judge(admin: Admin, watched: Watched, options: SampleOptions): Pr
     });
   else if (options.sampleMs === 0 && isWatchedLate(watched))
     findings.push(warning("groups", behind, `\`blum group why ${shellWord(group)}\` watches it to find the cause`));
-  else if (positions.length > 0) findings.push(ok("groups", `group ${group} keeps up, with a lag of ${lag}`));
+  else if (positions.length > 0 && beyond.length === 0) findings.push(quietFinding(watched, lag));
+  if (beyond[0] !== undefined) findings.push(beyondEndFinding(group, beyond[0], beyond.length - 1));
   if (heat !== null) findings.push(heatFinding(load!.topic, heat));
   if (unknown.length > 0)
     findings.push(
@@ -157,9 +166,28 @@ async function judge(admin: Admin, watched: Watched, options: SampleOptions): Pr
         "raise the topic's retention; the group continues where auto.offset.reset says",
       ),
     );
-  const retention = lag === 0 ? null : await retentionOf(admin, watched, findings[0]!.level !== "ok");
+  // Without a commit it is unknown whether the group wants the old records at all.
+  const unread = waiting.filter(({ isCommitted }) => isCommitted);
+  const isBehind = findings[0]?.level !== "ok";
+  const retention = unread.length === 0 ? null : await retentionOf(admin, { ...watched, waiting: unread }, isBehind);
   if (retention !== null) findings.push(retention.finding);
   return { group, lag, lagMs, verdict, heat, retentionLeftMs: retention?.leftMs ?? null, findings };
+}
+
+/** The finding for a group without a verdict. Records that wait without any commit may be too young for one. */
+function quietFinding({ group, waiting }: Watched, lag: number): Finding {
+  const uncommitted = waiting.filter(({ isCommitted }) => !isCommitted).map(nameOf);
+  if (uncommitted.length === 0) return ok("groups", `group ${group} keeps up, with a lag of ${lag}`);
+  return ok("groups", `group ${group} has a lag of ${lag}, and has not committed yet in ${someOf(uncommitted)}`);
+}
+
+function beyondEndFinding(group: string, { end, offset, partition, topic }: Position, moreCount: number): Finding {
+  const more = moreCount === 0 ? "" : `; ${moreCount} more of its offsets are beyond the end`;
+  return problem(
+    "offsets",
+    `${topic}-${partition}: group ${group} has committed offset ${offset}, but the partition ends at ${end}${more}`,
+    `records were lost, or the offset belongs to another topic or cluster, so a member may skip records; stop the members and run \`blum group reset ${shellWord(group)} --topic ${topic} --partition ${partition} --to POSITION --yes\``,
+  );
 }
 
 async function loadOf(admin: Admin, { earlier, positions }: Watched, topic: string): Promise<TopicLoad> {
@@ -179,8 +207,9 @@ async function verdictOf(admin: Admin, watched: Watched, load: TopicLoad, sample
   const nowMs = Date.now();
   const rate = (of: (one: Position) => number): number =>
     sumOf(positions.map((one) => Math.max(0, of(one) - of(earlier(one))))) / seconds;
-  const committedOf = ({ lost, offset }: Position): number => offset - lost;
-  const done = rate(committedOf);
+  const committedOf = ({ isCommitted, lost, offset }: Position): number => (isCommitted ? offset - lost : -1);
+  // A first commit says nothing about the speed, because it is unknown where the member began.
+  const done = rate((one) => (earlier(one).isCommitted ? committedOf(one) : -1));
   const stands = (one: Position): boolean =>
     earlier(one) !== one && committedOf(earlier(one)) === committedOf(one) && lagOf(earlier(one)) > 0;
   const stable = await offsetsByName(admin, waiting.filter(stands), "stable");
@@ -200,6 +229,7 @@ async function verdictOf(admin: Admin, watched: Watched, load: TopicLoad, sample
         partition: one.partition,
         behind: lagOf(one),
         committed: one.next?.offset ?? one.offset,
+        isUncommitted: !one.isCommitted,
         stillSinceMs: stands(one) ? nowMs - sampleMs : nowMs,
         transaction: one === held ? transaction : null,
         isHot: one.topic === load.topic && hot.has(one.partition),

@@ -1,13 +1,15 @@
 // Reads where groups stand in their partitions at one moment, and how old their next records are.
-import type { Admin } from "@blumfeld/client";
+import type { Admin, GroupDescription } from "@blumfeld/client";
 import type { Place } from "../groups/offsets.ts";
 import { sumOf } from "./heat.ts";
 import { briefly, nameOf, offsetsByName } from "./sampling.ts";
 import type { NextRecord, WaitingTimes } from "./waiting-times.ts";
 
 export interface Position extends Place {
-  /** The committed offset, or the partition's first if that is later. */
+  /** The committed offset, or the partition's first if that is later or there is none. */
   readonly offset: number;
+  /** False for a partition that is assigned to a member, and in which the group has never committed. */
+  readonly isCommitted: boolean;
   readonly first: number;
   readonly end: number;
   /** Records that were deleted unread. */
@@ -17,7 +19,7 @@ export interface Position extends Place {
 export interface GroupSample {
   readonly group: string;
   readonly positions: readonly Position[];
-  /** Partitions with a committed offset that did not respond. */
+  /** Partitions with a committed offset or a member that did not respond. */
   readonly unknown: readonly string[];
   readonly error: Error | null;
 }
@@ -28,6 +30,7 @@ export interface Waiting extends Position {
 }
 
 export const lagOf = ({ end, offset }: Position): number => Math.max(0, end - offset);
+export const isBeyondEnd = ({ end, offset }: Position): boolean => offset > end;
 export const totalLagOf = (positions: readonly Position[]): number => sumOf(positions.map(lagOf));
 
 export function oldestOf(waiting: readonly Waiting[]): number | null {
@@ -44,8 +47,21 @@ export function isLate(group: string, waiting: readonly Waiting[], isStreams = f
   return waiting.length > 0 && (oldestOf(waiting) ?? Infinity) >= lateMsMin;
 }
 
-export async function sampleGroups(admin: Admin, groups: readonly string[]): Promise<GroupSample[]> {
-  const found = await admin.listOffsetsOfGroups(groups, briefly);
+/** The partitions that are assigned to the members of `described` count even without a committed offset. */
+export async function sampleGroups(
+  admin: Admin,
+  groups: readonly string[],
+  described: readonly GroupDescription[] = [],
+): Promise<GroupSample[]> {
+  const membersOf = new Map(described.map(({ groupId, members }) => [groupId, members]));
+  const found = (await admin.listOffsetsOfGroups(groups, briefly)).map(({ error, groupId, offsets }) => {
+    const assigned = (membersOf.get(groupId) ?? []).flatMap(({ assignment }) => assignment);
+    const all = [
+      ...assigned.map((place) => ({ ...place, offset: -1 })),
+      ...offsets.filter(({ offset }) => offset >= 0),
+    ];
+    return { error, groupId, offsets: [...new Map(all.map((one) => [nameOf(one), one])).values()] };
+  });
   const places = found.flatMap(({ offsets }) => offsets);
   const [firsts, ends] = await Promise.all([
     offsetsByName(admin, places, "earliest"),
@@ -55,7 +71,6 @@ export async function sampleGroups(admin: Admin, groups: readonly string[]): Pro
     const positions: Position[] = [];
     const unknown: string[] = [];
     for (const { offset, partition, topic } of offsets) {
-      if (offset < 0) continue;
       const name = nameOf({ topic, partition });
       const [first, end] = [firsts.get(name), ends.get(name)];
       if (first === undefined || end === undefined) unknown.push(name);
@@ -66,7 +81,8 @@ export async function sampleGroups(admin: Admin, groups: readonly string[]): Pro
           first,
           end,
           offset: Math.max(offset, first),
-          lost: Math.max(0, first - offset),
+          isCommitted: offset >= 0,
+          lost: offset < 0 ? 0 : Math.max(0, first - offset),
         });
     }
     return { group, positions, unknown, error };

@@ -7,10 +7,13 @@ export type Heat = { readonly partition: number; readonly topicShare: number } &
   | { readonly kind: "fewKeys"; readonly keys: number; readonly idle: number }
   | { readonly kind: "noKeys" | "partitioners"; readonly share: number }
   | { readonly kind: "manyKeys" | "unread" }
+  /** `topicShare` is that of the bytes. The sizes are averages; null if the other partitions have no records. */
+  | { readonly kind: "bytes"; readonly recordBytes: number; readonly otherRecordBytes: number | null }
 );
 
 /** Fewer records than this are uneven by chance. */
 export const hotRecordsMin = 100;
+const hotBytesMin = 256 * 1024;
 export const sumOf = (counts: readonly number[]): number => counts.reduce((sum, count) => sum + count, 0);
 export const percent = (share: number): string => `${Math.round(share * 100)} %`;
 const idleIn = (counts: readonly number[]): number => counts.filter((count) => count === 0).length;
@@ -19,11 +22,30 @@ export const busiestFirst = (counts: readonly number[]): number[] =>
   [...counts.keys()].sort((one, other) => counts[other]! - counts[one]!);
 
 /** Partitions with twice the median, the busiest first. If a third of all get nothing, more than the mean is enough. */
-export function hotPartitions(counts: readonly number[]): number[] {
+export function hotPartitions(counts: readonly number[], countMin = hotRecordsMin): number[] {
   const order = busiestFirst(counts);
   const [median, mean] = [counts[order[order.length >> 1]!]!, sumOf(counts) / counts.length];
-  const least = Math.max(hotRecordsMin, mean, idleIn(counts) * 3 >= counts.length ? 0 : 2 * median);
+  const least = Math.max(countMin, mean, idleIn(counts) * 3 >= counts.length ? 0 : 2 * median);
   return order.filter((partition) => counts[partition]! >= least);
+}
+
+/** The partitions that are hot by their bytes although not by their records, the largest first. */
+export function byteHeats(counts: readonly number[], bytes: readonly number[] | null, bytesMin = hotBytesMin): Heat[] {
+  if (bytes === null || bytes.length < 2) return [];
+  const byRecords = new Set(hotPartitions(counts));
+  return hotPartitions(bytes, bytesMin).flatMap((partition) => {
+    const [ownRecords, ownBytes] = [counts[partition]!, bytes[partition]!];
+    const otherRecords = sumOf(counts) - ownRecords;
+    const recordBytes = Math.round(ownBytes / Math.max(1, ownRecords));
+    const otherRecordBytes = otherRecords === 0 ? null : Math.round((sumOf(bytes) - ownBytes) / otherRecords);
+    const topicShare = ownBytes / sumOf(bytes);
+    const areLarger = otherRecordBytes !== null && recordBytes >= 1.5 * otherRecordBytes;
+    // A few records of the usual size are uneven by chance, unless nearly all of them are here.
+    const isHot = areLarger || (topicShare >= 0.8 && ownRecords < hotRecordsMin);
+    return isHot && !byRecords.has(partition)
+      ? { kind: "bytes", partition, topicShare, recordBytes, otherRecordBytes }
+      : [];
+  });
 }
 
 /** `counts`: the records of each partition. `samples`: the keys of the busiest ones, in that order. */
@@ -57,7 +79,7 @@ export function heatOf(counts: readonly number[], samples: readonly KeyCounts[])
 
 export function heatFinding(topic: string, heat: Heat): Finding {
   const [text, nextStep] = wordsOf(heat);
-  const place = `${topic}-${heat.partition}: ${percent(heat.topicShare)} of the topic's records go here`;
+  const place = `${topic}-${heat.partition}: ${percent(heat.topicShare)} of the topic's ${heat.kind === "bytes" ? "bytes" : "records"} go here`;
   return warning("hot topics", `${place}; ${text}`, nextStep);
 }
 
@@ -85,6 +107,11 @@ function wordsOf(heat: Heat): readonly [text: string, nextStep: string] {
       ];
     case "manyKeys":
       return ["they have many keys, of which none stands out", "another number of partitions spreads them differently"];
+    case "bytes":
+      return [
+        `its records have ${heat.recordBytes} bytes on average${heat.otherRecordBytes === null ? "" : `, and the others ${heat.otherRecordBytes}`}`,
+        "spread the keys of the large records, compress them, or give them a topic of their own",
+      ];
     case "unread":
       return ["its keys could not be read", "ask as a user with permission to read the topic"];
   }

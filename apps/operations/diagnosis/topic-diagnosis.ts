@@ -4,17 +4,36 @@ import { mebibyte } from "@blumfeld/core/base";
 import { OperationFailure } from "../base/failure.ts";
 import { type Finding, ok } from "../base/finding.ts";
 import { type Place, partitionsOf } from "../groups/offsets.ts";
-import { busiestFirst, type Heat, heatFinding, heatOf, hotPartitions, hotRecordsMin, sumOf } from "./heat.ts";
+import {
+  busiestFirst,
+  byteHeats,
+  type Heat,
+  heatFinding,
+  heatOf,
+  hotPartitions,
+  hotRecordsMin,
+  sumOf,
+} from "./heat.ts";
 import { KeyCounts } from "./key-counts.ts";
+import { bytesOf, diskBytesByName, probedRecordBytes, recordBytesByName } from "./partition-bytes.ts";
 import { briefly, nameOf, offsetsByName, type SampleOptions, waitForSample } from "./sampling.ts";
 
 export interface TopicDiagnosis {
   readonly topic: string;
   /** Whether `records` counts what was written during the sample or, if that was too little, what is stored. */
   readonly basis: "written" | "stored";
-  readonly partitions: readonly { partition: number; records: number; perSecond: number | null; isHot: boolean }[];
+  readonly partitions: readonly PartitionLoad[];
   readonly verdict: Heat | null;
   readonly findings: readonly Finding[];
+}
+
+export interface PartitionLoad {
+  readonly partition: number;
+  readonly records: number;
+  /** Of these records; null if the user may neither describe the cluster nor read the topic. */
+  readonly bytes: number | null;
+  readonly perSecond: number | null;
+  readonly isHot: boolean;
 }
 
 const sampleBytesMax = 4 * mebibyte;
@@ -29,23 +48,36 @@ export async function diagnoseTopic(admin: Admin, topic: string, options: Sample
     if (missing === undefined) return places.map((place) => found.get(nameOf(place))!);
     throw new OperationFailure(`${nameOf(missing)} does not respond`, "`blum doctor` shows whether it has a leader");
   };
-  const before = await read("latest");
+  const [before, diskBefore] = await Promise.all([read("latest"), diskBytesByName(admin, places)]);
   const startedMs = performance.now();
   await waitForSample(options);
   const ends = options.sampleMs === 0 ? before : await read("latest");
   const seconds = (performance.now() - startedMs) / 1000;
   const written = ends.map((end, at) => Math.max(0, end - before[at]!));
   const basis = isFlowing(written) ? "written" : "stored";
-  const counts =
-    basis === "written" ? written : (await read("earliest")).map((first, at) => Math.max(0, ends[at]! - first));
-  const hot = new Set(hotPartitions(counts));
+  const disk = options.sampleMs === 0 ? diskBefore : await diskBytesByName(admin, places);
+  const firsts = await read("earliest");
+  const counts = basis === "written" ? written : firsts.map((first, at) => Math.max(0, ends[at]! - first));
+  const extents = places.map((place, at) => ({ ...place, first: firsts[at]!, end: ends[at]! }));
+  const recordBytes = await (disk.size > 0
+    ? recordBytesByName(admin, extents, disk)
+    : probedRecordBytes(admin, extents));
+  for (const [at, name] of basis === "written" ? places.map(nameOf).entries() : []) {
+    // New records may have another size than the stored ones. A deleted segment spoils the difference.
+    const grown = (disk.get(name) ?? 0) - (diskBefore.get(name) ?? Number.POSITIVE_INFINITY);
+    if (grown > 0 && written[at]! > 0) recordBytes.set(name, grown / written[at]!);
+  }
+  const bytes = bytesOf(places, counts, recordBytes);
+  const byBytes = byteHeats(counts, bytes);
+  const hot = new Set([...hotPartitions(counts), ...byBytes.map(({ partition }) => partition)]);
   const partitions = counts.map((records, partition) => {
     const perSecond = options.sampleMs === 0 ? null : written[partition]! / seconds;
-    return { partition, records, perSecond, isHot: hot.has(partition) };
+    return { partition, records, bytes: bytes?.[partition] ?? null, perSecond, isHot: hot.has(partition) };
   });
-  const verdict = await readHeat(admin, { topic, counts, ends }, options);
-  const finding = verdict === null ? ok("hot topics", `no partition of ${topic} is hot`) : heatFinding(topic, verdict);
-  return { topic, basis, partitions, verdict, findings: [finding] };
+  const heats = [await readHeat(admin, { topic, counts, ends }, options), byBytes[0]].filter((heat) => heat != null);
+  const findings = heats.map((heat) => heatFinding(topic, heat));
+  if (findings.length === 0) findings.push(ok("hot topics", `no partition of ${topic} is hot`));
+  return { topic, basis, partitions, verdict: heats[0] ?? null, findings };
 }
 
 export const isFlowing = (written: readonly number[]): boolean => written.some((count) => count >= hotRecordsMin);

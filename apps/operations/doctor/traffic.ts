@@ -2,8 +2,16 @@
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { type Finding, ok, someOf, warning } from "../base/finding.ts";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
-import { type GroupSample, isLate, sampleGroups, totalLagOf, waitingIn } from "../diagnosis/group-sample.ts";
-import { heatFinding, hotPartitions } from "../diagnosis/heat.ts";
+import {
+  type GroupSample,
+  isBeyondEnd,
+  isLate,
+  sampleGroups,
+  totalLagOf,
+  waitingIn,
+} from "../diagnosis/group-sample.ts";
+import { byteHeats, type Heat, heatFinding, hotPartitions } from "../diagnosis/heat.ts";
+import { bytesOf, diskBytesByName, type Extent, recordBytesByName } from "../diagnosis/partition-bytes.ts";
 import { briefly, nameOf, offsetsByName, type SampleOptions } from "../diagnosis/sampling.ts";
 import { readHeat } from "../diagnosis/topic-diagnosis.ts";
 import { WaitingTimes } from "../diagnosis/waiting-times.ts";
@@ -12,6 +20,7 @@ import type { SeenPartitions } from "./partitions.ts";
 
 /** A smaller partition is not worth a warning, however uneven its topic is. */
 const hotRecordsMin = 5_000;
+const hotBytesMin = 4 * 1024 * 1024;
 const topicsDiagnosedMax = 10;
 const groupsMax = 1_000;
 const groupsAtOnceMax = 100;
@@ -44,7 +53,14 @@ export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options
   const findings: Finding[] = [];
   for (const load of hot.slice(0, topicsDiagnosedMax))
     findings.push(heatFinding(load.topic, (await readHeat(admin, load, options))!));
-  const more = hot.slice(topicsDiagnosedMax).map(({ topic }) => topic);
+  const extents = known.map((places) =>
+    places.map((one) => ({ ...one, first: firsts.get(nameOf(one))!, end: lasts.get(nameOf(one))! })),
+  );
+  const large = await hotByBytes(admin, extents);
+  findings.push(...large.slice(0, topicsDiagnosedMax).map(({ heat, topic }) => heatFinding(topic, heat)));
+  const more = [
+    ...new Set([...hot.slice(topicsDiagnosedMax), ...large.slice(topicsDiagnosedMax)].map(({ topic }) => topic)),
+  ];
   if (more.length > 0)
     findings.push(warning(check, `hot partitions are also in ${someOf(more)}`, "`blum topic hot TOPIC` says why"));
   const left = seen.topicCount - seen.wholeTopics.length + lists.length - known.length;
@@ -56,6 +72,18 @@ export async function checkHotTopics(admin: Admin, seen: SeenPartitions, options
   return findings.length > 0 ? findings : [ok(check, "no large partition is hot")];
 }
 
+/** `topics`: all partitions of each topic, in order. */
+async function hotByBytes(admin: Admin, topics: readonly Extent[][]): Promise<{ topic: string; heat: Heat }[]> {
+  const disk = await diskBytesByName(admin, topics.flat());
+  const large = topics.filter((extents) => extents.some((one) => (disk.get(nameOf(one)) ?? 0) >= hotBytesMin));
+  const recordBytes = await recordBytesByName(admin, large.flat(), disk);
+  return large.flatMap((extents) => {
+    const counts = extents.map(({ end, first }) => end - first);
+    const [heat] = byteHeats(counts, bytesOf(extents, counts, recordBytes), hotBytesMin);
+    return heat === undefined ? [] : { topic: extents[0]!.topic, heat };
+  });
+}
+
 /** Waits for a second sample only if a group seems to be behind. */
 export async function checkGroups(admin: Admin, options: SampleOptions): Promise<Finding[]> {
   const check = "groups";
@@ -65,21 +93,31 @@ export async function checkGroups(admin: Admin, options: SampleOptions): Promise
   const listed = new Map(all.slice(0, groupsMax).map((one) => [one.groupId, one]));
   const names = [...listed.keys()];
   let left = all.length - names.length;
-  const lagging: (GroupSample & { readonly lag: number; readonly hasLost: boolean })[] = [];
+  const lagging: (GroupSample & { readonly lag: number; readonly isOutOfRange: boolean })[] = [];
   for (let at = 0; at < names.length; at += groupsAtOnceMax) {
-    for (const sample of await sampleGroups(admin, names.slice(at, at + groupsAtOnceMax))) {
-      const [lag, hasLost] = [totalLagOf(sample.positions), sample.positions.some(({ lost }) => lost > 0)];
-      if (lag > 0 || hasLost) lagging.push({ ...sample, lag, hasLost });
+    const some = names.slice(at, at + groupsAtOnceMax);
+    const attended = some.filter((name) => listed.get(name)?.state !== "Empty");
+    const described = attended.length === 0 ? [] : await admin.describeGroups(attended, briefly);
+    for (const sample of await sampleGroups(admin, some, described)) {
+      const lag = totalLagOf(sample.positions);
+      const isOutOfRange = sample.positions.some((one) => one.lost > 0 || isBeyondEnd(one));
+      if (lag > 0 || isOutOfRange) lagging.push({ ...sample, lag, isOutOfRange });
       else if (sample.error !== null || sample.unknown.length > 0) left++;
     }
-    left += lagging.sort((one, other) => other.lag - one.lag).splice(groupsAgedMax).length;
+    // An offset out of range is a problem whatever the lag, so such groups are the last to be left out.
+    lagging.sort((one, other) => Number(other.isOutOfRange) - Number(one.isOutOfRange) || other.lag - one.lag);
+    left += lagging.splice(groupsAgedMax).length;
   }
   const times = new WaitingTimes(admin);
   const suspects: ListedGroup[] = [];
-  for (const { group, hasLost, positions } of lagging) {
+  for (const { group, isOutOfRange, positions } of lagging) {
     const waiting = await waitingIn(times, positions, partitionsAgedMax);
     const one = listed.get(group)!;
-    if (hasLost || isLate(group, waiting) || (one.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin))
+    if (
+      isOutOfRange ||
+      isLate(group, waiting) ||
+      (one.state === "Empty" && totalLagOf(waiting) >= unattendedRecordsMin)
+    )
       suspects.push(one);
   }
   const more = suspects.splice(groupsDiagnosedMax).map(({ groupId }) => groupId);
