@@ -31,6 +31,7 @@ export interface OffsetForLeaderEpochRequestOffsetForLeaderPartition {
   partition: number; // 0+
   currentLeaderEpoch: number; // 2+, default -1, ignorable
   leaderEpoch: number; // 0+
+  wantsEarlierLog: boolean; // 4+, tag 10001, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -38,6 +39,7 @@ export interface OffsetForLeaderEpochRequestOffsetForLeaderPartitionInit {
   readonly partition: number;
   readonly currentLeaderEpoch?: number;
   readonly leaderEpoch: number;
+  readonly wantsEarlierLog?: boolean;
 }
 
 export function decodeOffsetForLeaderEpochRequest(reader: ByteReader, version: number): OffsetForLeaderEpochRequest {
@@ -61,8 +63,23 @@ function decodeOffsetForLeaderEpochRequestOffsetForLeaderPartition(reader: ByteR
   const partition: number = reader.int32();
   const currentLeaderEpoch: number = reader.int32();
   const leaderEpoch: number = reader.int32();
-  if (version >= 4) reader.skipTaggedFields();
-  return { partition, currentLeaderEpoch, leaderEpoch };
+  let wantsEarlierLog: boolean = false;
+  if (version >= 4) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10001:
+          wantsEarlierLog = reader.bool();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { partition, currentLeaderEpoch, leaderEpoch, wantsEarlierLog };
 }
 
 export function encodeOffsetForLeaderEpochRequest(writer: ByteWriter, message: OffsetForLeaderEpochRequestInit, version: number): void {
@@ -94,7 +111,12 @@ function encodeOffsetForLeaderEpochRequestOffsetForLeaderPartition(writer: ByteW
   writer.int32(currentLeaderEpoch);
   const leaderEpoch = message.leaderEpoch;
   writer.int32(leaderEpoch);
-  if (version >= 4) writer.int8(0);
+  const wantsEarlierLog = message.wantsEarlierLog ?? false;
+  if (version >= 4) {
+    const hasWantsEarlierLog = wantsEarlierLog;
+    writer.unsignedVarint((hasWantsEarlierLog ? 1 : 0));
+    if (hasWantsEarlierLog) { writer.unsignedVarint(10001); writer.unsignedVarint(1); writer.bool(wantsEarlierLog); }
+  }
 }
 
 /** Versions 2-4, flexible: 4+. The decoded form: fields that the version does not have are set to their defaults. */
@@ -127,6 +149,10 @@ export interface OffsetForLeaderEpochResponseEpochEndOffset {
   partition: number; // 0+
   leaderEpoch: number; // 1+, default -1, ignorable
   endOffset: bigint; // 0+, default -1
+  localStartOffset: bigint; // 4+, tag 10001, default -1, ignorable
+  logStartOffset: bigint; // 4+, tag 10002, default -1, ignorable
+  leaderEpochs: Buffer | null; // 4+, tag 10003, default null, ignorable
+  producerSnapshot: Buffer | null; // 4+, tag 10004, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -135,6 +161,10 @@ export interface OffsetForLeaderEpochResponseEpochEndOffsetInit {
   readonly partition: number;
   readonly leaderEpoch?: number;
   readonly endOffset?: bigint | number;
+  readonly localStartOffset?: bigint | number;
+  readonly logStartOffset?: bigint | number;
+  readonly leaderEpochs?: Uint8Array | null;
+  readonly producerSnapshot?: Uint8Array | null;
 }
 
 export function decodeOffsetForLeaderEpochResponse(reader: ByteReader, version: number): OffsetForLeaderEpochResponse {
@@ -159,8 +189,35 @@ function decodeOffsetForLeaderEpochResponseEpochEndOffset(reader: ByteReader, ve
   const partition: number = reader.int32();
   const leaderEpoch: number = reader.int32();
   const endOffset: bigint = reader.int64();
-  if (version >= 4) reader.skipTaggedFields();
-  return { errorCode, partition, leaderEpoch, endOffset };
+  let localStartOffset: bigint = -1n;
+  let logStartOffset: bigint = -1n;
+  let leaderEpochs: Buffer | null = null;
+  let producerSnapshot: Buffer | null = null;
+  if (version >= 4) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10001:
+          localStartOffset = reader.int64();
+          break;
+        case 10002:
+          logStartOffset = reader.int64();
+          break;
+        case 10003:
+          leaderEpochs = reader.compactNullableBytes();
+          break;
+        case 10004:
+          producerSnapshot = reader.compactNullableBytes();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { errorCode, partition, leaderEpoch, endOffset, localStartOffset, logStartOffset, leaderEpochs, producerSnapshot };
 }
 
 export function encodeOffsetForLeaderEpochResponse(writer: ByteWriter, message: OffsetForLeaderEpochResponseInit, version: number): void {
@@ -194,5 +251,27 @@ function encodeOffsetForLeaderEpochResponseEpochEndOffset(writer: ByteWriter, me
   writer.int32(leaderEpoch);
   const endOffset = message.endOffset ?? -1n;
   writer.int64(endOffset);
-  if (version >= 4) writer.int8(0);
+  const localStartOffset = message.localStartOffset ?? -1n;
+  const logStartOffset = message.logStartOffset ?? -1n;
+  const leaderEpochs = message.leaderEpochs ?? null;
+  const producerSnapshot = message.producerSnapshot ?? null;
+  if (version >= 4) {
+    const hasLocalStartOffset = localStartOffset != -1n;
+    const hasLogStartOffset = logStartOffset != -1n;
+    const hasLeaderEpochs = leaderEpochs !== null;
+    const hasProducerSnapshot = producerSnapshot !== null;
+    writer.unsignedVarint((hasLocalStartOffset ? 1 : 0) + (hasLogStartOffset ? 1 : 0) + (hasLeaderEpochs ? 1 : 0) + (hasProducerSnapshot ? 1 : 0));
+    if (hasLocalStartOffset) { writer.unsignedVarint(10001); writer.unsignedVarint(8); writer.int64(localStartOffset); }
+    if (hasLogStartOffset) { writer.unsignedVarint(10002); writer.unsignedVarint(8); writer.int64(logStartOffset); }
+    if (hasLeaderEpochs) {
+      const begin = writer.taggedFieldBegin(10003);
+      writer.compactNullableBytes(leaderEpochs);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasProducerSnapshot) {
+      const begin = writer.taggedFieldBegin(10004);
+      writer.compactNullableBytes(producerSnapshot);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }

@@ -5,11 +5,15 @@ import { UnsupportedVersion } from "../base/codec.ts";
 /** Versions 1-2, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface AlterReplicaLogDirsRequest {
   dirs: AlterReplicaLogDirsRequestAlterReplicaLogDir[]; // 0+
+  takesBucket: boolean; // 2+, tag 10020, default false, ignorable
+  skippedGaps: AlterReplicaLogDirsRequestSkippedGap[]; // 2+, tag 10021, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface AlterReplicaLogDirsRequestInit {
   readonly dirs: readonly AlterReplicaLogDirsRequestAlterReplicaLogDirInit[];
+  readonly takesBucket?: boolean;
+  readonly skippedGaps?: readonly AlterReplicaLogDirsRequestSkippedGapInit[];
 }
 
 /** Part of AlterReplicaLogDirsRequest. */
@@ -36,12 +40,48 @@ export interface AlterReplicaLogDirsRequestAlterReplicaLogDirTopicInit {
   readonly partitions: readonly number[];
 }
 
+/** Part of AlterReplicaLogDirsRequest. */
+export interface AlterReplicaLogDirsRequestSkippedGap {
+  topic: string; // 2+
+  partition: number; // 2+
+  startOffset: bigint; // 2+
+  endOffset: bigint; // 2+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterReplicaLogDirsRequestSkippedGapInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly startOffset?: bigint | number;
+  readonly endOffset?: bigint | number;
+}
+
 export function decodeAlterReplicaLogDirsRequest(reader: ByteReader, version: number): AlterReplicaLogDirsRequest {
   if (version < 1 || version > 2) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version);
   const dirs: AlterReplicaLogDirsRequestAlterReplicaLogDir[] = [];
   for (let left = version >= 2 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) dirs.push(decodeAlterReplicaLogDirsRequestAlterReplicaLogDir(reader, version));
-  if (version >= 2) reader.skipTaggedFields();
-  return { dirs };
+  let takesBucket: boolean = false;
+  let skippedGaps: AlterReplicaLogDirsRequestSkippedGap[] = [];
+  if (version >= 2) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10020:
+          takesBucket = reader.bool();
+          break;
+        case 10021:
+          skippedGaps = [];
+          for (let left = reader.compactArrayCount(22); left > 0; left--) skippedGaps.push(decodeAlterReplicaLogDirsRequestSkippedGap(reader, version));
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { dirs, takesBucket, skippedGaps };
 }
 
 function decodeAlterReplicaLogDirsRequestAlterReplicaLogDir(reader: ByteReader, version: number): AlterReplicaLogDirsRequestAlterReplicaLogDir {
@@ -60,13 +100,35 @@ function decodeAlterReplicaLogDirsRequestAlterReplicaLogDirTopic(reader: ByteRea
   return { name, partitions };
 }
 
+function decodeAlterReplicaLogDirsRequestSkippedGap(reader: ByteReader, version: number): AlterReplicaLogDirsRequestSkippedGap {
+  const topic: string = version >= 2 ? reader.compactString() : "";
+  const partition: number = version >= 2 ? reader.int32() : 0;
+  const startOffset: bigint = version >= 2 ? reader.int64() : 0n;
+  const endOffset: bigint = version >= 2 ? reader.int64() : 0n;
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, startOffset, endOffset };
+}
+
 export function encodeAlterReplicaLogDirsRequest(writer: ByteWriter, message: AlterReplicaLogDirsRequestInit, version: number): void {
   if (version < 1 || version > 2) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version);
   const dirs = message.dirs;
   if (version >= 2) writer.compactArrayCount(dirs.length);
   else writer.arrayCount(dirs.length);
   for (const element of dirs) encodeAlterReplicaLogDirsRequestAlterReplicaLogDir(writer, element, version);
-  if (version >= 2) writer.int8(0);
+  const takesBucket = message.takesBucket ?? false;
+  const skippedGaps = message.skippedGaps ?? [];
+  if (version >= 2) {
+    const hasTakesBucket = takesBucket;
+    const hasSkippedGaps = skippedGaps.length !== 0;
+    writer.unsignedVarint((hasTakesBucket ? 1 : 0) + (hasSkippedGaps ? 1 : 0));
+    if (hasTakesBucket) { writer.unsignedVarint(10020); writer.unsignedVarint(1); writer.bool(takesBucket); }
+    if (hasSkippedGaps) {
+      const begin = writer.taggedFieldBegin(10021);
+      writer.compactArrayCount(skippedGaps.length);
+      for (const element of skippedGaps) encodeAlterReplicaLogDirsRequestSkippedGap(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeAlterReplicaLogDirsRequestAlterReplicaLogDir(writer: ByteWriter, message: AlterReplicaLogDirsRequestAlterReplicaLogDirInit, version: number): void {
@@ -91,16 +153,36 @@ function encodeAlterReplicaLogDirsRequestAlterReplicaLogDirTopic(writer: ByteWri
   if (version >= 2) writer.int8(0);
 }
 
+function encodeAlterReplicaLogDirsRequestSkippedGap(writer: ByteWriter, message: AlterReplicaLogDirsRequestSkippedGapInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 2 && topic !== "") throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "topic");
+  if (version >= 2) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 2 && partition !== 0) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "partition");
+  if (version >= 2) writer.int32(partition);
+  const startOffset = message.startOffset ?? 0n;
+  if (version < 2 && startOffset != 0n) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "startOffset");
+  if (version >= 2) writer.int64(startOffset);
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 2 && endOffset != 0n) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "endOffset");
+  if (version >= 2) writer.int64(endOffset);
+  if (version >= 2) writer.int8(0);
+}
+
 /** Versions 1-2, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface AlterReplicaLogDirsResponse {
   throttleTimeMs: number; // 0+
   results: AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult[]; // 0+
+  bucketChangeCount: number; // 2+, tag 10020, default -1, ignorable
+  bucketError: string | null; // 2+, tag 10021, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface AlterReplicaLogDirsResponseInit {
   readonly throttleTimeMs: number;
   readonly results: readonly AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResultInit[];
+  readonly bucketChangeCount?: number;
+  readonly bucketError?: string | null;
 }
 
 /** Part of AlterReplicaLogDirsResponse. */
@@ -132,8 +214,27 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
   const throttleTimeMs: number = reader.int32();
   const results: AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult[] = [];
   for (let left = version >= 2 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) results.push(decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader, version));
-  if (version >= 2) reader.skipTaggedFields();
-  return { throttleTimeMs, results };
+  let bucketChangeCount: number = -1;
+  let bucketError: string | null = null;
+  if (version >= 2) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10020:
+          bucketChangeCount = reader.int32();
+          break;
+        case 10021:
+          bucketError = reader.compactNullableString();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { throttleTimeMs, results, bucketChangeCount, bucketError };
 }
 
 function decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader: ByteReader, version: number): AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult {
@@ -159,7 +260,19 @@ export function encodeAlterReplicaLogDirsResponse(writer: ByteWriter, message: A
   if (version >= 2) writer.compactArrayCount(results.length);
   else writer.arrayCount(results.length);
   for (const element of results) encodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(writer, element, version);
-  if (version >= 2) writer.int8(0);
+  const bucketChangeCount = message.bucketChangeCount ?? -1;
+  const bucketError = message.bucketError ?? null;
+  if (version >= 2) {
+    const hasBucketChangeCount = bucketChangeCount !== -1;
+    const hasBucketError = bucketError !== null;
+    writer.unsignedVarint((hasBucketChangeCount ? 1 : 0) + (hasBucketError ? 1 : 0));
+    if (hasBucketChangeCount) { writer.unsignedVarint(10020); writer.unsignedVarint(4); writer.int32(bucketChangeCount); }
+    if (hasBucketError) {
+      const begin = writer.taggedFieldBegin(10021);
+      writer.compactNullableString(bucketError);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(writer: ByteWriter, message: AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResultInit, version: number): void {

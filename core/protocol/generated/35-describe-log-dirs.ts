@@ -6,12 +6,16 @@ import { UnsupportedVersion } from "../base/codec.ts";
 export interface DescribeLogDirsRequest {
   topics: DescribeLogDirsRequestDescribableLogDirTopic[] | null; // 0+
   replicaId: number; // 4+, tag 10011, default -1, ignorable
+  describesTiering: boolean; // 4+, tag 10020, default false, ignorable
+  auditsBucket: boolean; // 4+, tag 10021, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface DescribeLogDirsRequestInit {
   readonly topics: readonly DescribeLogDirsRequestDescribableLogDirTopicInit[] | null;
   readonly replicaId?: number;
+  readonly describesTiering?: boolean;
+  readonly auditsBucket?: boolean;
 }
 
 /** Part of DescribeLogDirsRequest. */
@@ -38,6 +42,8 @@ export function decodeDescribeLogDirsRequest(reader: ByteReader, version: number
     }
   }
   let replicaId: number = -1;
+  let describesTiering: boolean = false;
+  let auditsBucket: boolean = false;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -50,13 +56,25 @@ export function decodeDescribeLogDirsRequest(reader: ByteReader, version: number
             replicaId = reader.int32();
           }
           break;
+        case 10020:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            describesTiering = reader.bool();
+          }
+          break;
+        case 10021:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            auditsBucket = reader.bool();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { topics, replicaId };
+  return { topics, replicaId, describesTiering, auditsBucket };
 }
 
 function decodeDescribeLogDirsRequestDescribableLogDirTopic(reader: ByteReader, version: number): DescribeLogDirsRequestDescribableLogDirTopic {
@@ -74,10 +92,16 @@ export function encodeDescribeLogDirsRequest(writer: ByteWriter, message: Descri
   else writer.arrayCount(topics === null ? -1 : topics.length);
   if (topics !== null) for (const element of topics) encodeDescribeLogDirsRequestDescribableLogDirTopic(writer, element, version);
   const replicaId = message.replicaId ?? -1;
+  const describesTiering = message.describesTiering ?? false;
+  const auditsBucket = message.auditsBucket ?? false;
   if (version >= 2) {
     const hasReplicaId = version >= 4 && replicaId !== -1;
-    writer.unsignedVarint((hasReplicaId ? 1 : 0));
+    const hasDescribesTiering = version >= 4 && describesTiering;
+    const hasAuditsBucket = version >= 4 && auditsBucket;
+    writer.unsignedVarint((hasReplicaId ? 1 : 0) + (hasDescribesTiering ? 1 : 0) + (hasAuditsBucket ? 1 : 0));
     if (hasReplicaId) { writer.unsignedVarint(10011); writer.unsignedVarint(4); writer.int32(replicaId); }
+    if (hasDescribesTiering) { writer.unsignedVarint(10020); writer.unsignedVarint(1); writer.bool(describesTiering); }
+    if (hasAuditsBucket) { writer.unsignedVarint(10021); writer.unsignedVarint(1); writer.bool(auditsBucket); }
   }
 }
 
@@ -101,6 +125,11 @@ export interface DescribeLogDirsResponse {
   heldBackClientIds: string[]; // 4+, tag 10002, ignorable
   cleanedOffsets: DescribeLogDirsResponseCleanedOffset[] | null; // 4+, tag 10011, default null, ignorable
   compactionWaits: DescribeLogDirsResponseCompactionWait[]; // 4+, tag 10012, ignorable
+  bucketPlace: string | null; // 4+, tag 10020, default null, ignorable
+  bucketRefusal: string | null; // 4+, tag 10021, default null, ignorable
+  tieringFailures: DescribeLogDirsResponseTieringFailure[]; // 4+, tag 10022, ignorable
+  tieringGaps: DescribeLogDirsResponseTieringGap[]; // 4+, tag 10023, ignorable
+  unauditedCount: number; // 4+, tag 10024, default 0, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -112,6 +141,11 @@ export interface DescribeLogDirsResponseInit {
   readonly heldBackClientIds?: readonly string[];
   readonly cleanedOffsets?: readonly DescribeLogDirsResponseCleanedOffsetInit[] | null;
   readonly compactionWaits?: readonly DescribeLogDirsResponseCompactionWaitInit[];
+  readonly bucketPlace?: string | null;
+  readonly bucketRefusal?: string | null;
+  readonly tieringFailures?: readonly DescribeLogDirsResponseTieringFailureInit[];
+  readonly tieringGaps?: readonly DescribeLogDirsResponseTieringGapInit[];
+  readonly unauditedCount?: number;
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -198,6 +232,40 @@ export interface DescribeLogDirsResponseCompactionWaitInit {
   readonly partitions?: readonly string[];
 }
 
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseTieringFailure {
+  task: string; // 4+
+  partitions: string[]; // 4+
+  error: string; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseTieringFailureInit {
+  readonly task?: string;
+  readonly partitions?: readonly string[];
+  readonly error?: string;
+}
+
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseTieringGap {
+  topic: string; // 4+
+  partition: number; // 4+
+  startOffset: bigint; // 4+
+  endOffset: bigint; // 4+
+  segmentCount: number; // 4+
+  object: string; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseTieringGapInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly startOffset?: bigint | number;
+  readonly endOffset?: bigint | number;
+  readonly segmentCount?: number;
+  readonly object?: string;
+}
+
 export function decodeDescribeLogDirsResponse(reader: ByteReader, version: number): DescribeLogDirsResponse {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -208,6 +276,11 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
   let heldBackClientIds: string[] = [];
   let cleanedOffsets: DescribeLogDirsResponseCleanedOffset[] | null = null;
   let compactionWaits: DescribeLogDirsResponseCompactionWait[] = [];
+  let bucketPlace: string | null = null;
+  let bucketRefusal: string | null = null;
+  let tieringFailures: DescribeLogDirsResponseTieringFailure[] = [];
+  let tieringGaps: DescribeLogDirsResponseTieringGap[] = [];
+  let unauditedCount: number = 0;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -247,13 +320,45 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
             for (let left = reader.compactArrayCount(7); left > 0; left--) compactionWaits.push(decodeDescribeLogDirsResponseCompactionWait(reader, version));
           }
           break;
+        case 10020:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            bucketPlace = reader.compactNullableString();
+          }
+          break;
+        case 10021:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            bucketRefusal = reader.compactNullableString();
+          }
+          break;
+        case 10022:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            tieringFailures = [];
+            for (let left = reader.compactArrayCount(4); left > 0; left--) tieringFailures.push(decodeDescribeLogDirsResponseTieringFailure(reader, version));
+          }
+          break;
+        case 10023:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            tieringGaps = [];
+            for (let left = reader.compactArrayCount(27); left > 0; left--) tieringGaps.push(decodeDescribeLogDirsResponseTieringGap(reader, version));
+          }
+          break;
+        case 10024:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            unauditedCount = reader.int32();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits };
+  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsResult {
@@ -331,6 +436,28 @@ function decodeDescribeLogDirsResponseCompactionWait(reader: ByteReader, version
   return { brokerId, isAbsent, partitions };
 }
 
+function decodeDescribeLogDirsResponseTieringFailure(reader: ByteReader, version: number): DescribeLogDirsResponseTieringFailure {
+  const task: string = version >= 4 ? reader.compactString() : "";
+  let partitions: string[] = [];
+  if (version >= 4) {
+    for (let left = reader.compactArrayCount(1); left > 0; left--) partitions.push(reader.compactString());
+  }
+  const error: string = version >= 4 ? reader.compactString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { task, partitions, error };
+}
+
+function decodeDescribeLogDirsResponseTieringGap(reader: ByteReader, version: number): DescribeLogDirsResponseTieringGap {
+  const topic: string = version >= 4 ? reader.compactString() : "";
+  const partition: number = version >= 4 ? reader.int32() : 0;
+  const startOffset: bigint = version >= 4 ? reader.int64() : 0n;
+  const endOffset: bigint = version >= 4 ? reader.int64() : 0n;
+  const segmentCount: number = version >= 4 ? reader.int32() : 0;
+  const object: string = version >= 4 ? reader.compactString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, startOffset, endOffset, segmentCount, object };
+}
+
 export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: DescribeLogDirsResponseInit, version: number): void {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -345,12 +472,22 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
   const heldBackClientIds = message.heldBackClientIds ?? [];
   const cleanedOffsets = message.cleanedOffsets ?? null;
   const compactionWaits = message.compactionWaits ?? [];
+  const bucketPlace = message.bucketPlace ?? null;
+  const bucketRefusal = message.bucketRefusal ?? null;
+  const tieringFailures = message.tieringFailures ?? [];
+  const tieringGaps = message.tieringGaps ?? [];
+  const unauditedCount = message.unauditedCount ?? 0;
   if (version >= 2) {
     const hasBucketProblem = version >= 4 && bucketProblem !== null;
     const hasHeldBackClientIds = version >= 4 && heldBackClientIds.length !== 0;
     const hasCleanedOffsets = version >= 4 && cleanedOffsets !== null;
     const hasCompactionWaits = version >= 4 && compactionWaits.length !== 0;
-    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0));
+    const hasBucketPlace = version >= 4 && bucketPlace !== null;
+    const hasBucketRefusal = version >= 4 && bucketRefusal !== null;
+    const hasTieringFailures = version >= 4 && tieringFailures.length !== 0;
+    const hasTieringGaps = version >= 4 && tieringGaps.length !== 0;
+    const hasUnauditedCount = version >= 4 && unauditedCount !== 0;
+    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0));
     if (hasBucketProblem) {
       const begin = writer.taggedFieldBegin(10001);
       writer.compactNullableString(bucketProblem);
@@ -374,6 +511,29 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
       for (const element of compactionWaits) encodeDescribeLogDirsResponseCompactionWait(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
+    if (hasBucketPlace) {
+      const begin = writer.taggedFieldBegin(10020);
+      writer.compactNullableString(bucketPlace);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasBucketRefusal) {
+      const begin = writer.taggedFieldBegin(10021);
+      writer.compactNullableString(bucketRefusal);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasTieringFailures) {
+      const begin = writer.taggedFieldBegin(10022);
+      writer.compactArrayCount(tieringFailures.length);
+      for (const element of tieringFailures) encodeDescribeLogDirsResponseTieringFailure(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasTieringGaps) {
+      const begin = writer.taggedFieldBegin(10023);
+      writer.compactArrayCount(tieringGaps.length);
+      for (const element of tieringGaps) encodeDescribeLogDirsResponseTieringGap(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasUnauditedCount) { writer.unsignedVarint(10024); writer.unsignedVarint(4); writer.int32(unauditedCount); }
   }
 }
 
@@ -459,5 +619,43 @@ function encodeDescribeLogDirsResponseCompactionWait(writer: ByteWriter, message
     writer.compactArrayCount(partitions.length);
     for (const element of partitions) writer.compactString(element);
   }
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseTieringFailure(writer: ByteWriter, message: DescribeLogDirsResponseTieringFailureInit, version: number): void {
+  const task = message.task ?? "";
+  if (version < 4 && task !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "task");
+  if (version >= 4) writer.compactString(task);
+  const partitions = message.partitions ?? [];
+  if (version < 4 && partitions.length !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "partitions");
+  if (version >= 4) {
+    writer.compactArrayCount(partitions.length);
+    for (const element of partitions) writer.compactString(element);
+  }
+  const error = message.error ?? "";
+  if (version < 4 && error !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "error");
+  if (version >= 4) writer.compactString(error);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseTieringGap(writer: ByteWriter, message: DescribeLogDirsResponseTieringGapInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 4 && topic !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "topic");
+  if (version >= 4) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 4 && partition !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "partition");
+  if (version >= 4) writer.int32(partition);
+  const startOffset = message.startOffset ?? 0n;
+  if (version < 4 && startOffset != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "startOffset");
+  if (version >= 4) writer.int64(startOffset);
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 4 && endOffset != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "endOffset");
+  if (version >= 4) writer.int64(endOffset);
+  const segmentCount = message.segmentCount ?? 0;
+  if (version < 4 && segmentCount !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "segmentCount");
+  if (version >= 4) writer.int32(segmentCount);
+  const object = message.object ?? "";
+  if (version < 4 && object !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "object");
+  if (version >= 4) writer.compactString(object);
   if (version >= 2) writer.int8(0);
 }
