@@ -25,6 +25,9 @@ import { createHandlers, type HandlerTable } from "./handlers/index.ts";
 import { ConnectionLimits } from "./listener/connection-limits.ts";
 import { Listener } from "./listener/listener.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
+import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
+import { ownedStorage } from "./ownership/owned-storage.ts";
+import { ownershipOf, registeredHost } from "./ownership/ownership-of.ts";
 import { PartitionManager } from "./partition/partition-manager.ts";
 import { registerTopicMetrics } from "./partition/topic-traffic.ts";
 import type { BrokerParts } from "./parts.ts";
@@ -56,6 +59,8 @@ export interface BrokerOptions {
   readonly schemaValidator?: SchemaValidator | null;
   /** Remote storage for old segments (KIP-405); null without tiered storage. When the broker stops, it closes this storage. */
   readonly remoteStorage?: RemoteStorage | null;
+  /** The name of this machine, by which a restart is told from a copy of the broker. Default: none. */
+  readonly machineName?: string;
   /** Connections to other nodes. Without them this broker cannot follow leaders on other brokers. */
   readonly peers?: Peers;
   readonly clock: Clock;
@@ -75,6 +80,8 @@ export class Broker {
   readonly handlers: HandlerTable;
   private readonly router: Router;
   private readonly listeners: Listener[];
+  /** The host in this broker's registration before this start; null if it had none. */
+  private readonly previousHost: string | null;
   private forgetImage: (() => void) | null = null;
   private isBound = false;
   private isOpen = false;
@@ -89,15 +96,19 @@ export class Broker {
       timers,
       logger,
     });
+    const ownership = ownershipOf(options, () => this.endpoints()[0]);
+    const bucket = ownership && { ownership, storage: ownedStorage(options.remoteStorage!, ownership) };
+    this.previousHost = ownership && registeredHost(options);
     this.parts = {
       ...options,
+      ownership,
       partitions,
       authorizer: options.authorizer ?? allowAll,
       quotas: options.quotas ?? new NodeQuotas({ ...options, settings: options.cluster.settings }),
       transactionVerifier: options.transactionVerifier ?? null,
       schemaValidator: options.schemaValidator ?? null,
       peers: options.peers ?? null,
-      replication: replicationOf(options, partitions),
+      replication: replicationOf(options, partitions, bucket),
       cleanedOffsets: null,
       tieredStorage: null,
       delayedDelivery: new DelayedDelivery({ ...options, partitions }),
@@ -109,7 +120,7 @@ export class Broker {
     this.parts = {
       ...this.parts,
       cleanedOffsets: cleanedOffsetsOf(this.parts),
-      tieredStorage: tieredStorageOf(options, this.parts),
+      tieredStorage: tieredStorageOf(options, this.parts, bucket),
     };
     this.coordinators = createCoordinators(this.parts);
     this.handlers = createHandlers(this.parts, this.coordinators);
@@ -177,9 +188,11 @@ export class Broker {
       if (delta.isWhole || delta.changedConfigs.size > 0 || delta.removedTopics.length > 0)
         this.parts.replication?.onTopicSettings();
       this.parts.partitions.onImage(delta, image);
+      if (delta.changedBrokers.size > 0) this.parts.ownership?.look();
     });
     this.isOpen = true;
     if (!this.isBound) await this.bind();
+    this.parts.ownership?.start(this.previousHost !== null && this.previousHost !== this.endpoints()[0]?.host);
     this.parts.tieredStorage?.start();
     this.parts.delayedDelivery.start();
     this.parts.cleanedOffsets?.start();
@@ -213,6 +226,7 @@ export class Broker {
     for (const listener of this.listeners) await listener.stopAccepting();
     this.forgetImage?.();
     this.parts.tieredStorage?.close();
+    this.parts.ownership?.close();
     this.parts.delayedDelivery.close();
     this.parts.cleanedOffsets?.close();
     this.parts.replication?.close();
@@ -222,7 +236,16 @@ export class Broker {
   }
 }
 
-function replicationOf(options: BrokerOptions, partitions: PartitionManager): Replication | null {
+interface OwnedBucket {
+  readonly ownership: BucketOwnership;
+  readonly storage: RemoteStorage;
+}
+
+function replicationOf(
+  options: BrokerOptions,
+  partitions: PartitionManager,
+  bucket: OwnedBucket | null,
+): Replication | null {
   const { cluster, config, metadata, peers } = options;
   if (peers === undefined) return null;
   const listener = config.listeners.find(({ isInterBroker }) => isInterBroker) ?? config.listeners[0];
@@ -238,7 +261,7 @@ function replicationOf(options: BrokerOptions, partitions: PartitionManager): Re
     disk: options.disk,
     partitions,
     peers,
-    bucket: options.remoteStorage == null ? null : new BucketReplication({ ...common, storage: options.remoteStorage }),
+    bucket: bucket && new BucketReplication({ ...common, ...bucket }),
     logger: named(options.logger, "state.change.logger"),
     interBrokerListener: listener?.name ?? "",
     channel: options.controllerChannel,
@@ -262,15 +285,15 @@ function cleanedOffsetsOf(parts: BrokerParts): CleanedOffsets | null {
   });
 }
 
-function tieredStorageOf(options: BrokerOptions, parts: BrokerParts): TieredStorage | null {
-  const { cluster, config, metadata, peers, remoteStorage } = options;
+function tieredStorageOf(options: BrokerOptions, parts: BrokerParts, bucket: OwnedBucket | null): TieredStorage | null {
+  const { cluster, config, metadata, peers } = options;
   const { partitions, replication } = parts;
-  if (remoteStorage == null || peers === undefined || replication === null) return null;
+  if (bucket === null || peers === undefined || replication === null) return null;
   return new TieredStorage({
     ...options,
     partitions,
     peers,
-    storage: remoteStorage,
+    ...bucket,
     nodeId: config.nodeId,
     settings: cluster.settings,
     image: () => metadata.image,

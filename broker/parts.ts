@@ -17,6 +17,7 @@ import type { DelayedDelivery } from "./delivery/index.ts";
 import type { FetchSessionCache } from "./fetch/fetch-session.ts";
 import type { ResponseBuffers } from "./fetch/response-buffers.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
+import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { PartitionManager } from "./partition/partition-manager.ts";
 import type { Peers } from "./peers/peers.ts";
 import type { CleanedOffsets } from "./replication/cleaned-offsets.ts";
@@ -45,6 +46,8 @@ export interface BrokerParts {
   readonly cleanedOffsets: CleanedOffsets | null;
   /** Copies segments to remote storage and reads them. Null without tiered storage. */
   readonly tieredStorage: TieredStorage | null;
+  /** Whether this broker may change the bucket. Null without remote storage. */
+  readonly ownership: BucketOwnership | null;
   readonly delayedDelivery: DelayedDelivery;
   readonly fetchSessions: FetchSessionCache;
   readonly responseBuffers: ResponseBuffers;

@@ -45,7 +45,7 @@ import type { Storage } from "@blumfeld/core/quorum";
 import type { RemoteStorage } from "@blumfeld/core/tiering";
 import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
-import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { machineName, systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import { type TcpLimits, TcpNetwork } from "@blumfeld/host/transport";
 import { brokerConfigFrom } from "./broker-config.ts";
 import { BrokerHealth, type BrokerHealthParts, type Trouble } from "./broker-health.ts";
@@ -346,6 +346,7 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
     listenerSecurity: security.listeners,
     controllerChannel: node.channel,
     remoteStorage,
+    machineName: parts.ports === undefined ? machineName() : "simulated",
     loggers: parts.loggers,
   });
   if (parts.kminion !== undefined) registerKminionMetrics(parts.kminion, broker);

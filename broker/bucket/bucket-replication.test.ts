@@ -117,3 +117,18 @@ test("repeated failures of uploads or of reads are reported, and single ones are
   expect(report()).toEqual([expect.stringContaining("does not exist"), 1]);
   expect(replication.heldBack.clientIds).toEqual([]);
 });
+
+test("a copy of the cluster neither sweeps nor uploads, and its followers get records directly", async () => {
+  const { bucket, keys, ownership, replication, store, time } = setUp();
+  ownership.isReadOnly = true;
+  store("transit/c/9/old", -1);
+  replication.isUsedBy("clicks");
+  expect(await replication.shipper.uploads.put(Buffer.alloc(1), Number.POSITIVE_INFINITY)).toBeNull();
+  const partition = new LedPartition();
+  const plan = () => replication.shipper.planFor(partition.asPartition, 3, 0, 1_000_000);
+  plan();
+  partition.write(1);
+  expect(plan()).toBe(partition.leaderLog.logEndOffset);
+  await time.advance(keepMs);
+  expect([keys(), bucket.puts, replication.problem]).toEqual([["transit/c/9/old"], [], null]);
+});

@@ -61,11 +61,12 @@ export class BucketReplication {
 
   /** Once an hour, the broker with the lowest id deletes the objects that dead brokers have left. */
   private async sweep(): Promise<void> {
-    const { clock, closing, image, keepMs, logger, nodeId, root, storage, timers } = this.parts;
+    const { clock, closing, image, keepMs, logger, nodeId, ownership, root, storage, timers } = this.parts;
     this.isSweeping = true;
     for (let pauseMs = keepMs; ; pauseMs = hourMs) {
       await sleep(timers, pauseMs, closing.signal);
       if (closing.signal.aborted) return;
+      if (ownership.isReadOnly) continue;
       if ([...image().brokers].some(([id, { fenced }]) => id < nodeId && !fenced)) continue;
       try {
         for await (const { key, modifiedMs } of storage.list(root))

@@ -11,6 +11,7 @@ export interface BucketOptions {
   readonly brokerEpoch: () => number;
   readonly image: () => MetadataImage;
   readonly storage: RemoteStorage;
+  readonly ownership: { readonly isReadOnly: boolean };
   readonly settings: BrokerSettings;
   readonly clock: Clock;
   readonly timers: Timers;

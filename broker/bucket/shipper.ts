@@ -60,7 +60,8 @@ export class Shipper {
   }
 
   private get isBypassed(): boolean {
-    return this.uploads.health.isFailing && Number.isFinite(this.parts.waitMs);
+    const { ownership, waitMs } = this.parts;
+    return ownership.isReadOnly || (this.uploads.health.isFailing && Number.isFinite(waitMs));
   }
 
   /** Ships older records for a follower that lacks more than a window of them. */

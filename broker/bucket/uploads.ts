@@ -21,10 +21,10 @@ export class Uploads {
     this.parts = parts;
   }
 
-  /** Resolves with the object's name, or with null at the deadline. `bytes` may be reused then. */
+  /** Resolves with the object's name, or with null at the deadline or if this broker only reads. `bytes` may be reused then. */
   async put(bytes: Buffer, deadlineMs: number): Promise<string | null> {
-    const { clock, closing, counts, logger, timers } = this.parts;
-    while (!closing.signal.aborted) {
+    const { clock, closing, counts, logger, ownership, timers } = this.parts;
+    while (!closing.signal.aborted && !ownership.isReadOnly) {
       const beganMs = clock.monotonicMs();
       try {
         const object = await this.race(bytes, deadlineMs - beganMs);
@@ -34,6 +34,7 @@ export class Uploads {
         counts.putBytes.add(bytes.length);
         return object;
       } catch (error) {
+        if (ownership.isReadOnly) break;
         const isSilent = this.storedMs <= beganMs && clock.monotonicMs() - beganMs > this.parts.waitMs / 2;
         if (!closing.signal.aborted) this.onFailure(error, isSilent);
         if (Number.isFinite(deadlineMs)) break;

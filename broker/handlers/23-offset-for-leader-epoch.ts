@@ -4,6 +4,7 @@ import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType, unnoted } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
+import { earlierLogFields } from "../tiering/earlier-log.ts";
 
 export function createOffsetForLeaderEpochHandler(parts: BrokerParts): Handler<typeof ApiKey.OffsetForLeaderEpoch> {
   return (request, context) => {
@@ -22,9 +23,11 @@ export function createOffsetForLeaderEpochHandler(parts: BrokerParts): Handler<t
           mayActForCluster || authorizer.authorize(context, AclOperation.Describe, ResourceType.Topic, topic);
         return {
           topic,
-          partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {
+          partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch, wantsEarlierLog }) => {
             if (!mayDescribe) return refused(partition, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-            return endOf(parts, topic, partition, currentLeaderEpoch, leaderEpoch);
+            const end = endOf(parts, topic, partition, currentLeaderEpoch, leaderEpoch);
+            if (!wantsEarlierLog || !mayActForCluster || end.errorCode !== ErrorCode.NONE) return end;
+            return { ...end, ...earlierLogFields(parts.partitions.get(topic, partition)!.leaderLog) };
           }),
         };
       }),

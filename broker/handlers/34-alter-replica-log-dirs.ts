@@ -5,15 +5,17 @@
 // - 56 (KAFKA_STORAGE_ERROR): the directory is offline.
 // - 39 (INVALID_REPLICA_ASSIGNMENT): the directory is cordoned (KIP-1066).
 // - 9 (REPLICA_NOT_AVAILABLE): this broker does not have the replica yet, and will create it in that directory.
+// Blumfeld's own tags hand the bucket over to this cluster, or skip records that are missing there.
 import { DiskError } from "@blumfeld/core/base";
 import { partitionIndexOf, topicNameProblem } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type Handler, RequestError } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
+import { changeBucket } from "../tiering/operator-requests.ts";
 
 export function createAlterReplicaLogDirsHandler(
-  parts: Pick<BrokerParts, "authorizer" | "logManager" | "partitions">,
+  parts: Pick<BrokerParts, "authorizer" | "logManager" | "partitions" | "ownership" | "tieredStorage">,
 ): Handler<typeof ApiKey.AlterReplicaLogDirs> {
   const { authorizer, logManager, partitions } = parts;
 
@@ -45,6 +47,8 @@ export function createAlterReplicaLogDirsHandler(
         "moving replicas requires the Alter permission on the cluster",
       );
     }
+    if (request.takesBucket || request.skippedGaps.length > 0)
+      return changeBucket(parts, request).then((change) => ({ throttleTimeMs: 0, results: [], ...change }));
     const byTopic = new Map<string, { partitionIndex: number; errorCode: number }[]>();
     for (const { path, topics } of request.dirs) {
       for (const topic of topics) {

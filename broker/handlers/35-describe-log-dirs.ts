@@ -8,8 +8,10 @@ import { type ApiKey, type DescribeLogDirsResponseInit, ErrorCode, type RequestO
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
+import { describeTiering, type TieringParts } from "../tiering/operator-requests.ts";
 
-type Parts = Pick<BrokerParts, "replication" | "cleanedOffsets" | "authorizer" | "logManager" | "disk" | "metadata">;
+type Parts = Pick<BrokerParts, "replication" | "cleanedOffsets" | "authorizer" | "logManager" | "disk" | "metadata"> &
+  TieringParts;
 type Directory = DescribeLogDirsResponseInit["results"][number];
 
 /** Kafka's value for the size of a file system if that size is unknown. */
@@ -51,7 +53,9 @@ export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKe
     const bucket = parts.replication?.bucket;
     const ofBucket = bucket && { bucketProblem: bucket.problem, heldBackClientIds: bucket.heldBack.clientIds };
     const compactionWaits = parts.cleanedOffsets?.waits() ?? [];
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, compactionWaits, ...ofBucket };
+    const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, compactionWaits, ...ofBucket };
+    if (!request.describesTiering) return response;
+    return describeTiering(parts, request.auditsBucket).then((tiering) => ({ ...response, ...tiering }));
   };
 }
 

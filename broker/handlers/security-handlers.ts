@@ -17,7 +17,15 @@ export function registerSecurityHandlers(
   table: HandlerTable,
   parts: Pick<
     BrokerParts,
-    "authorizer" | "cluster" | "metadata" | "controllerChannel" | "logManager" | "partitions" | "timers"
+    | "authorizer"
+    | "cluster"
+    | "metadata"
+    | "controllerChannel"
+    | "logManager"
+    | "partitions"
+    | "ownership"
+    | "tieredStorage"
+    | "timers"
   >,
 ): void {
   table.add(ApiKey.SaslHandshake, createSaslHandshakeHandler());

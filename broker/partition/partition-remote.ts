@@ -20,8 +20,8 @@ export interface PartitionRemote {
   /** Reads records that are only in remote storage. `isReadCommitted`: the response must list the aborted transactions. */
   read(partition: Partition, from: Offset, options: ReadOptions, isReadCommitted: boolean): RemoteReadOutcome;
   /**
-   * Returns the leader epochs and the producers' state with which a follower starts its log after the records in remote storage. Rejects if remote storage does
-   * not have everything below `leaderLocalStart`, or cannot be read.
+   * Returns the leader epochs and the producers' state with which a follower starts its log after the records in remote storage. Rejects if neither remote
+   * storage nor the leader can tell them.
    */
   earlierLog(partition: Partition, leaderLocalStart: Offset): Promise<RemoteEarlierLog>;
   /** The first record with this timestamp or a later one; null if remote storage has none. Rejects if remote storage cannot be read. */

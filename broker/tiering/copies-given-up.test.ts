@@ -22,8 +22,12 @@ afterEach(async () => {
 async function uploading(): Promise<void> {
   uploads.begun = uploads.ended = 0;
   server = createServer((request, response) => {
+    if (request.method === "GET" && request.url!.includes(".json")) {
+      response.writeHead(404).end("<Error><Code>NoSuchKey</Code></Error>");
+      return;
+    }
     if (request.method !== "PUT" || !request.url!.includes(".log")) {
-      request.resume().on("end", () => response.end());
+      request.resume().on("end", () => response.setHeader("etag", '"1"').end());
       return;
     }
     uploads.begun++;

@@ -26,6 +26,16 @@ export function registerTieringMetrics(meter: Meter, storage: TieredStorage): Ti
   meter.gauge("blumfeld_remote_reads_waiting", "Reads of remote storage that are queued.", () => {
     return storage.files.queue.waitingCount;
   });
+  meter.gauge(
+    "blumfeld_remote_missing_segments",
+    "Segments of the partitions that this broker leads whose objects are missing in remote storage.",
+    () => storage.audit.gaps().reduce((count, { segmentCount }) => count + segmentCount, 0),
+  );
+  meter.gauge(
+    "blumfeld_remote_failing_partitions",
+    "Partitions whose segments this broker fails to copy, delete or read.",
+    () => new Set(storage.failures.current().flatMap(({ partitions }) => partitions)).size,
+  );
   return {
     copiedBytes: meter.counter(
       "blumfeld_remote_copied_bytes_total",

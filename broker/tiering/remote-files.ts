@@ -3,10 +3,13 @@
 import type { Clock, Counter } from "@blumfeld/core/base";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import {
+  type RemoteFileSuffix,
   type RemoteNeed,
   type RemoteSearch,
   type RemoteSegment,
   type RemoteStorage,
+  RemoteStorageError,
+  rebuiltIndex,
   remoteKey,
   remotePieceBytes,
 } from "@blumfeld/core/tiering";
@@ -95,13 +98,36 @@ export class RemoteFiles {
   private async read({ piece, segment, suffix }: RemoteNeed): Promise<Buffer> {
     const { closing, fetchedBytes, pace, storage } = this.parts;
     const key = remoteKey(segment, suffix);
-    if (suffix !== ".log") return storage.readWhole(key, remoteIndexFileBytesMax);
+    if (suffix !== ".log") return this.readIndex(segment, suffix);
     const position = piece * remotePieceBytes;
     const target = Buffer.allocUnsafeSlow(pieceBytesOf(segment, piece));
     await pace(target.length, closing);
     const count = await storage.read(key, target, position);
     fetchedBytes.add(count);
     return count === target.length ? target : target.subarray(0, count);
+  }
+
+  /** The records are all that is needed to search a segment, so a lost index only makes the search slower. */
+  private async readIndex(segment: RemoteSegment, suffix: RemoteFileSuffix): Promise<Buffer> {
+    try {
+      return await this.parts.storage.readWhole(remoteKey(segment, suffix), remoteIndexFileBytesMax);
+    } catch (error) {
+      if (!(error instanceof RemoteStorageError && error.isMissing)) throw error;
+      if (suffix === ".timeindex") return Buffer.alloc(0);
+      if (suffix === ".index") return this.rebuildIndex(segment);
+      throw error;
+    }
+  }
+
+  /** Reads past the cache and its queue, because this read already holds a turn there. */
+  private async rebuildIndex(segment: RemoteSegment): Promise<Buffer> {
+    const search = rebuiltIndex(segment);
+    let last: { readonly piece: number; readonly bytes: Buffer } | null = null;
+    for (let step = search.next(); ; step = search.next(last.bytes)) {
+      if (step.done === true) return step.value;
+      const { piece } = step.value;
+      if (last === null || last.piece !== piece) last = { piece, bytes: await this.read(step.value) };
+    }
   }
 }
 

@@ -128,7 +128,7 @@ export class RemoteLogMetadata {
   private replay(partition: number, { offset, value }: LogRecord): void {
     if (value === null) return;
     try {
-      // Decoding copies strings and drops custom metadata, so nothing refers to the answer's buffer afterwards.
+      // Decoding copies strings and the store keeps no custom metadata, so nothing refers to the answer's buffer afterwards.
       const record = decodeRemoteLogRecord(value);
       this.store.replay(record, offset);
       const { value: reported } = record;

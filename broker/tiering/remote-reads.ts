@@ -1,8 +1,9 @@
 // Serves fetches of records that are only in remote storage (KIP-405). A fetch gets the bytes that are in memory, without waiting. For the rest, this class
 // starts a read and the fetch waits. When the bytes have arrived, the partition wakes the fetch. Reads ahead in the same segment.
 import type { Timers } from "@blumfeld/core/base";
-import type { LogSlice, PartitionLog, ReadOptions } from "@blumfeld/core/log";
-import type { Offset } from "@blumfeld/core/model";
+import { DamagedSegment, type LogSlice, type PartitionLog, type ReadOptions } from "@blumfeld/core/log";
+import { decodeProducerSnapshotEntries } from "@blumfeld/core/log/inspect";
+import { type Offset, type ProducerId, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import {
   type AbortedRange,
@@ -15,6 +16,7 @@ import {
   type RemoteSegments,
   remoteKey,
   remotePieceBytes,
+  skippedEnd,
 } from "@blumfeld/core/tiering";
 import type { Partition } from "../partition/partition.ts";
 import type { RemoteReadOutcome } from "../partition/partition-remote.ts";
@@ -33,7 +35,7 @@ export interface RemoteReadsParts {
   readonly files: RemoteFiles;
   readonly metadata: RemoteLogMetadata;
   readonly timers: Timers;
-  readonly onFailure: (error: unknown) => void;
+  readonly onFailure: (partition: Partition, error: unknown) => void;
 }
 
 export class RemoteReads {
@@ -52,6 +54,7 @@ export class RemoteReads {
     const place = remote.find(from, log.leaderEpochs);
     // No segment in remote storage has this offset any more: the leader is about to raise the log start offset.
     if (place === null) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (place.segment.isSkipped === true) return this.readAfterGap(partition, remote, from, options, isReadCommitted);
     const upTo = Math.min(place.endOffset, options.upTo);
     const search = this.parts.files.runNow(
       this.locate(place.segment, remote, log, { from, upTo, options, isReadCommitted }),
@@ -59,6 +62,22 @@ export class RemoteReads {
     if ("found" in search) return search.found ?? ErrorCode.OFFSET_OUT_OF_RANGE;
     if (search.missing === "failed") return ErrorCode.KAFKA_STORAGE_ERROR;
     return this.readLater(partition, search.missing);
+  }
+
+  /** Returns the records after skipped segments, so that consumers see a gap in the offsets, as after compaction. */
+  private readAfterGap(
+    partition: Partition,
+    remote: RemoteSegments,
+    from: Offset,
+    options: ReadOptions,
+    isReadCommitted: boolean,
+  ): RemoteReadOutcome {
+    const log = partition.log!;
+    const next = Math.min(skippedEnd(remote, from, log.leaderEpochs), log.localLogStartOffset) as Offset;
+    if (next >= options.upTo) return emptyBatch(from, options.upTo);
+    const outcome = log.read(next, options);
+    if (outcome.kind === "tiered") return this.read(partition, next, options, isReadCommitted);
+    return outcome.kind === "slice" ? outcome : emptyBatch(from, next);
   }
 
   private *locate(
@@ -117,7 +136,7 @@ export class RemoteReads {
     files.load(need).then(
       () => partition.wakeFetches(),
       (error: unknown) => {
-        onFailure(error);
+        onFailure(partition, error);
         partition.wakeFetches();
       },
     );
@@ -148,7 +167,10 @@ function* abortedOf(
   const upTo = segment.endOffset;
   const found: AbortedRange[] = [];
   let next: RemoteSegment | undefined = remote.hasAborted ? segment : undefined;
+  let intact = segment;
   while (next !== undefined) {
+    if (next.isSkipped !== true) intact = next;
+    else if (next.hasAborted) return [...found, ...(yield* openAtEndOf(intact))];
     if (next.hasAborted) {
       const { isComplete, transactions } = abortedWithin(yield* indexOf(next, ".txnindex"), from, upTo);
       found.push(...transactions);
@@ -161,6 +183,38 @@ function* abortedOf(
     if (!found.some(({ firstOffset, producerId }) => firstOffset === one.firstOffset && producerId === one.producerId))
       found.push({ ...one, lastOffset: Number.POSITIVE_INFINITY });
   return found;
+}
+
+/**
+ * The transactions that are open at a segment's end, as if they were aborted. How they ended is lost with the skipped
+ * segment after it, and aborted records must never pass for committed ones.
+ */
+function* openAtEndOf(segment: RemoteSegment): RemoteSearch<AbortedRange[]> {
+  const producers = decodeProducerSnapshotEntries(yield* indexOf(segment, ".snapshot"));
+  if (producers === null) throw new DamagedSegment(remoteKey(segment, ".snapshot"), 0, segment.startOffset);
+  return producers
+    .filter(({ transactionFirstOffset }) => transactionFirstOffset >= 0)
+    .map(({ producerId, transactionFirstOffset }) => ({
+      producerId: producerId as ProducerId,
+      firstOffset: transactionFirstOffset as Offset,
+      lastOffset: Number.POSITIVE_INFINITY,
+    }));
+}
+
+/** A batch without records, which moves a consumer to `end` although no record follows yet. */
+function emptyBatch(from: Offset, end: number): LogSlice {
+  const lastOffsetDelta = Math.min(end - from, 2 ** 31) - 1;
+  const batch = new RecordBatchBuilder({ bytesInitial: 0 }).build({ baseOffset: from, lastOffsetDelta });
+  return {
+    kind: "slice",
+    file: fileOf("skipped records", [batch], 0),
+    position: 0,
+    sizeBytes: batch.length,
+    firstBatchOffset: from,
+    isFirstBatchWhole: true,
+    isRecent: true,
+    abortedTransactions: () => [],
+  };
 }
 
 /** Presents consecutive pieces of a segment as a file. The first piece begins at position `start` of the segment. */

@@ -24,6 +24,7 @@ import {
   remoteKey,
   remoteKeys,
   segmentRecord,
+  sharedEnd,
   updateRecord,
 } from "@blumfeld/core/tiering";
 import type { Partition } from "../partition/partition.ts";
@@ -81,6 +82,22 @@ export class SegmentCopier {
         return;
       await this.copySegment(partition, closed, signal);
     }
+  }
+
+  /** Uploads the files of a copied segment again if the local log still has the very same. Returns whether it has. */
+  async restore(partition: Partition, segment: RemoteSegment, signal: AbortSignal): Promise<boolean> {
+    const { log } = partition;
+    const { endOffset, of, sizeBytes, startOffset } = segment;
+    if (log === null || sharedEnd(segment, startOffset, log.leaderEpochs) !== endOffset) return false;
+    const [closed] = closedSegments(log, startOffset, endOffset, 1);
+    if (closed?.baseOffset !== startOffset || closed.endOffset !== endOffset || closed.sizeBytes !== sizeBytes)
+      return false;
+    await checkClosedSegment(log, closed);
+    await this.putFiles(partition, closed, segment, signal);
+    // Retention may have deleted the segment during the upload.
+    const now = this.parts.metadata.store.log(of.topicId, of.partition)?.segments.get(segment.id);
+    if (now?.state !== "copied") await this.parts.storage.remove(remoteKeys(segment));
+    return true;
   }
 
   private async copySegment(partition: Partition, closed: ClosedSegment, signal: AbortSignal): Promise<void> {
@@ -150,7 +167,8 @@ export class SegmentCopier {
     const small: [RemoteFileSuffix, Buffer | null][] = [
       [".index", files.offsetIndex],
       [".timeindex", files.timeIndex],
-      [".txnindex", files.transactionIndex],
+      // Readers expect the index if the metadata says so, and it says so for an empty file too.
+      [".txnindex", files.transactionIndex ?? (segment.hasAborted ? Buffer.alloc(0) : null)],
       [".snapshot", files.producerSnapshot],
       [".leader-epoch-checkpoint", files.leaderEpochs],
     ];

@@ -4,13 +4,15 @@
 import { seededRandom } from "@blumfeld/core/base";
 import { readBatchRecords } from "@blumfeld/core/compression";
 import { alterPartitionReassignments, deleteTopics } from "@blumfeld/core/controller";
-import type { LogConfig } from "@blumfeld/core/log";
-import { iterateBatches, RecordBatchBuilder } from "@blumfeld/core/model";
+import { earlierLogOf, type LogConfig } from "@blumfeld/core/log";
+import { batchHeaderBytes, iterateBatches, type Offset, RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import {
+  type RemoteFileSuffix,
   type RemoteSegment,
   type RemoteStorage,
   RemoteStorageError,
+  remoteKey,
   remoteLogMetadataTopic,
 } from "@blumfeld/core/tiering";
 import { MemoryDisk } from "@blumfeld/host/disk";
@@ -57,7 +59,10 @@ async function append(on: DataCluster, leader: number, count: number, timestamp 
     const offset = partition.log!.logEndOffset;
     const batch = new RecordBatchBuilder({ bytesInitial: 512 });
     batch.append(timestamp + offset, null, `${offset}`.padEnd(100, "."));
-    const outcome = partition.append(batch.build(), { origin: "client", nowMs: Date.now() });
+    const outcome = partition.append(batch.build({ producerId: 7, producerEpoch: 0, baseSequence: offset }), {
+      origin: "client",
+      nowMs: Date.now(),
+    });
     if (outcome.kind !== "appended") throw new Error(outcome.kind);
   }
   await until("all is committed", () => partition.log!.highWatermark === partition.log!.logEndOffset);
@@ -110,8 +115,8 @@ const objects = (remote: MemoryDisk): string[] => {
   const found: string[] = [];
   const look = (path: string): void => {
     for (const { isDirectory, name } of remote.listDirectory(path))
-      if (isDirectory) look(`${path}/${name}`);
-      else found.push(name);
+      if (!isDirectory) found.push(name);
+      else if (name !== "owners") look(`${path}/${name}`);
   };
   if (remote.status("/remote") !== null) look("/remote");
   return found;
@@ -178,7 +183,7 @@ class HinderedStorage extends DirectoryStorage {
   operations = 0;
 
   override async put(...args: Parameters<RemoteStorage["put"]>): Promise<void> {
-    await this.before(this.operations++);
+    if (!args[0].startsWith("owners/")) await this.before(this.operations++);
     return super.put(...args);
   }
   override async read(...args: Parameters<DirectoryStorage["read"]>): Promise<number> {
@@ -327,3 +332,95 @@ test.each([
   },
   30_000,
 );
+
+const segmentsOf = (on: DataCluster): RemoteSegment[] =>
+  [...on.node(1).broker.parts.tieredStorage!.metadata.store.all()].flatMap(({ segments }) => [...segments.all()]);
+
+function lose(remote: MemoryDisk, segments: readonly RemoteSegment[], suffixes: readonly RemoteFileSuffix[]): void {
+  for (const segment of segments)
+    for (const suffix of suffixes) remote.removeFile(`/remote/${remoteKey(segment, suffix)}`);
+}
+
+test.each([
+  { isLeaderKafka: false, isEmptied: false, what: "takes its state from the leader if the bucket has lost it" },
+  { isLeaderKafka: true, isEmptied: false, what: "takes the epochs from the metadata if the leader cannot tell" },
+  { isLeaderKafka: false, isEmptied: true, what: "starts with the leader if all tiered segments were deleted" },
+])("a new follower $what", { timeout: 30_000 }, async ({ isEmptied, isLeaderKafka }) => {
+  const remote = new MemoryDisk();
+  const on = await start(remote, { brokerCount: 2 });
+  on.createTopic("t", [[1]]);
+  await append(on, 1, 100);
+  await untilLocal(on, 1);
+  const led = on.log(1, "t");
+  lose(remote, segmentsOf(on), [".log", ".snapshot", ".leader-epoch-checkpoint"]);
+  if (isEmptied) {
+    led.deleteRecordsBefore(led.localLogStartOffset);
+    await until("no segment is left", () => segmentsOf(on).length === 0);
+  }
+  const { peers } = on.node(2);
+  const request = peers.request.bind(peers);
+  const untagged = { topics: [{ partitions: [{ errorCode: ErrorCode.NONE, leaderEpochs: null }] }] };
+  vi.spyOn(peers, "request").mockImplementation((to, key, ...rest) =>
+    isLeaderKafka && key === ApiKey.OffsetForLeaderEpoch
+      ? Promise.resolve(untagged as never)
+      : request(to, key, ...rest),
+  );
+  on.decide((context) =>
+    alterPartitionReassignments(context, {
+      timeoutMs: 1_000,
+      allowReplicationFactorChange: true,
+      topics: [{ name: "t", partitions: [{ partitionIndex: 0, replicas: [1, 2] }] }],
+    }),
+  );
+  await until("the follower is in sync", () => on.image.topics.partition("t", 0)!.isr.length === 2);
+  const followed = on.log(2, "t");
+  expect([followed.logStartOffset, followed.localLogStartOffset]).toEqual([
+    led.logStartOffset,
+    led.localLogStartOffset,
+  ]);
+  expect(earlierLogOf(led)?.producers instanceof Buffer).toBe(!isEmptied);
+  expect(earlierLogOf(followed)).toEqual(isLeaderKafka ? { ...earlierLogOf(led), producers: null } : earlierLogOf(led));
+});
+
+test("segments without their indexes are still read and searched", async () => {
+  const remote = new MemoryDisk();
+  const on = await start(remote, { logConfig: { t: { ...tiered, segmentBytes: 150_000 } } });
+  on.createTopic("t", [[1]]);
+  await append(on, 1, 1000);
+  await untilLocal(on, 1);
+  lose(remote, segmentsOf(on), [".index", ".timeindex"]);
+  const client = await on.client(1);
+  expect(await readAll(on, client, 300)).toEqual(range(300, 1000));
+  expect(await listed(client, 1_800)).toEqual([800, 0]);
+});
+
+test("a missing segment is uploaded again if the leader has it, and named when a read misses it", async () => {
+  const remote = new MemoryDisk();
+  const on = await start(remote);
+  on.createTopic("t", [[1]]);
+  await append(on, 1, 20);
+  await until("a segment is copied", () => segmentsOf(on)[0]?.state === "copied");
+  const { audit } = on.node(1).broker.parts.tieredStorage!;
+  await audit.runAll();
+  lose(remote, segmentsOf(on), [".log"]);
+  await audit.runAll();
+  expect([audit.gaps(), objects(remote).filter((name) => name.endsWith(".log")).length]).toEqual([[], 1]);
+
+  await untilLocal(on, 1);
+  lose(remote, segmentsOf(on), [".log"]);
+  const partition = on.partition(1, "t");
+  const { localLogStartOffset, logStartOffset } = partition.log!;
+  const read = (upTo: Offset) =>
+    partition.readRemote(logStartOffset, { bytesMax: 1000, upTo, minOneBatch: true }, false);
+  await until("the log names the gap", () => {
+    read(localLogStartOffset);
+    return on
+      .node(1)
+      .lines.some((line) => line.startsWith(`error the offsets 0 to ${localLogStartOffset - 1} are missing`));
+  });
+  expect(await audit.skip(partition, 1, 100)).toBe(0);
+  expect(await audit.skip(partition, 0, 100)).toBe(1);
+  expect(await readAll(on, await on.client(1))).toEqual(range(localLogStartOffset, 20));
+  // If no record follows the gap, an empty batch moves the consumer past it.
+  expect(read(localLogStartOffset)).toMatchObject({ firstBatchOffset: 0, sizeBytes: batchHeaderBytes });
+});

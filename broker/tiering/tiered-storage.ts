@@ -21,25 +21,31 @@ import {
   type RemoteLog,
   type RemotePartition,
   type RemoteStorage,
+  RemoteStorageError,
   remoteLogMetadataTopic,
 } from "@blumfeld/core/tiering";
 import type { ControllerChannel } from "../base/interfaces.ts";
+import type { BucketOwnership } from "../ownership/bucket-ownership.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
+import { earlierLogOf } from "./earlier-log.ts";
 import { registerTieringMetrics, type TieringMetrics } from "./metrics.ts";
 import { RemoteReadQueue } from "./remote-cache.ts";
 import { RemoteFiles } from "./remote-files.ts";
 import { RemoteLogMetadata } from "./remote-log-metadata.ts";
-import { earlierLogOf, remoteEnd, remoteOffsetForTimestamp } from "./remote-look-ups.ts";
+import { remoteEnd, remoteOffsetForTimestamp } from "./remote-look-ups.ts";
 import { remotePace } from "./remote-pace.ts";
 import { RemoteReads } from "./remote-reads.ts";
+import { SegmentAudit } from "./segment-audit.ts";
 import { CopyStopped, SegmentCopier } from "./segment-copier.ts";
 import { SegmentRemover } from "./segment-remover.ts";
+import { TieringFailures } from "./tiering-failures.ts";
 
 export interface TieredStorageParts {
   readonly nodeId: number;
   readonly storage: RemoteStorage;
+  readonly ownership: Pick<BucketOwnership, "isReadOnly" | "mayWrite">;
   readonly settings: BrokerSettings;
   readonly partitions: PartitionManager;
   readonly image: () => MetadataImage;
@@ -74,6 +80,8 @@ const hurriedBytesMin = 1024 * 1024;
 export class TieredStorage {
   readonly metadata: RemoteLogMetadata;
   readonly files: RemoteFiles;
+  readonly audit: SegmentAudit;
+  readonly failures: TieringFailures;
   private readonly parts: TieredStorageParts;
   private readonly copier: SegmentCopier;
   private readonly remover: SegmentRemover;
@@ -102,6 +110,7 @@ export class TieredStorage {
     const { settings } = parts;
     this.parts = parts;
     this.metadata = new RemoteLogMetadata({ ...parts, onChange: (of) => this.onChange(of) });
+    this.failures = new TieringFailures(parts.clock);
     this.metrics = registerTieringMetrics(parts.meter, this);
     this.turns = new RemoteReadQueue({
       countMax: () => settings.get("remote.log.manager.copier.thread.pool.size"),
@@ -125,20 +134,18 @@ export class TieredStorage {
       copier: this.copier,
       deletedSegments: this.metrics.deletedSegments,
     });
-    const { files, metadata } = this;
+    const { copier, failures, files, metadata } = this;
+    this.audit = new SegmentAudit({ ...parts, copier, failures, metadata, closing: this.closing.signal });
     const reads = new RemoteReads({
       files,
       metadata,
       timers: parts.timers,
-      onFailure: (error) => {
-        this.metrics.fetchErrors.add(1);
-        parts.logger.warn({ err: error }, `a read of remote storage failed: ${String(error)}`);
-      },
+      onFailure: (partition, error) => this.onReadFailure(partition, error),
     });
-    const lookUps = { files, metadata, storage: parts.storage };
+    const lookUps = { files, metadata };
     parts.partitions.remote = {
       read: (...asked) => reads.read(...asked),
-      earlierLog: (...asked) => earlierLogOf(lookUps, ...asked),
+      earlierLog: (...asked) => earlierLogOf({ ...parts, metadata }, ...asked),
       offsetForTimestamp: (...asked) => remoteOffsetForTimestamp(lookUps, ...asked),
       tieredEnd: (partition) => remoteEnd(lookUps, partition),
       hurries: (partition) => this.hurries(partition, remoteEnd(lookUps, partition) ?? 0),
@@ -179,12 +186,21 @@ export class TieredStorage {
 
   private tick(): void {
     this.metadata.look();
-    for (const partition of this.parts.partitions.all()) {
-      const config = partition.log?.config;
-      if (partition.log?.isTiered === true || config?.remoteLogDeleteOnDisable === true) this.begin(partition);
+    for (const partition of this.parts.partitions.all()) if (usesRemote(partition)) this.begin(partition);
+    for (const partition of this.rounds.keys()) {
+      if (usesRemote(partition)) continue;
+      this.failures.clear(partition.name);
+      if (partition.log === null) this.rounds.delete(partition);
     }
-    for (const partition of this.rounds.keys()) if (partition.log === null) this.rounds.delete(partition);
     this.removeDeletedTopics();
+    this.audit.runDue();
+  }
+
+  private onReadFailure(partition: Partition, error: unknown): void {
+    this.metrics.fetchErrors.add(1);
+    this.parts.logger.warn({ err: error }, `a read of remote storage failed: ${String(error)}`);
+    if (error instanceof RemoteStorageError && error.isMissing) this.audit.onMissing(partition);
+    else this.failures.add("read", partition.name, error);
   }
 
   private hurries(partition: Partition, tieredEnd: number): boolean {
@@ -192,6 +208,7 @@ export class TieredStorage {
     const nowMs = this.parts.clock.monotonicMs();
     let hurry = this.hurried.get(partition);
     if (hurry?.partitionEpoch !== partitionEpoch) {
+      if (this.parts.ownership.isReadOnly) return false;
       if (log.config.remoteLogCopyDisable || localBytesFrom(log, offsetOf(tieredEnd)) < hurriedBytesMin) return false;
       log.roll();
       this.parts.partitions.markDirty(partition);
@@ -223,6 +240,9 @@ export class TieredStorage {
           // `isDone` is false if this broker has not yet read the metadata of remote storage. This is no error, so nothing is logged. But it counts as one
           // failed attempt, because after a failure the next attempt for this partition comes sooner.
           round.failures = isDone ? 0 : 1;
+          if (isDone) this.failures.clear(partition.name);
+          else
+            this.failures.add("metadata", partition.name, `${remoteLogMetadataTopic} does not exist or has no leader`);
         },
         (error: unknown) => {
           if (error instanceof CopyStopped) {
@@ -232,6 +252,7 @@ export class TieredStorage {
           }
           if (this.isClosed) return;
           this.metrics.copyErrors.add(1);
+          this.failures.add("round", partition.name, error);
           const initialMs = settings.get("remote.log.manager.task.retry.backoff.ms");
           const maxMs = settings.get("remote.log.manager.task.retry.backoff.max.ms");
           round.notBeforeMs = clock.monotonicMs() + backoffMs(initialMs, maxMs, round.failures++);
@@ -258,6 +279,8 @@ export class TieredStorage {
     if (segments === null) return false;
     this.note(partition);
     if (!isWanted()) return true;
+    // A copy of the cluster leaves the bucket's retention to the owner, too.
+    if (!(await this.parts.ownership.mayWrite()) || !isWanted()) return true;
     const { config, isTiered } = partition.log!;
     if (isTiered && !config.remoteLogCopyDisable) {
       try {
@@ -307,8 +330,12 @@ export class TieredStorage {
         continue;
       this.removals.add(key);
       void this.turns
-        .inTurn(() => this.remover.removePartition(log))
+        .inTurn(async () => {
+          if (await this.parts.ownership.mayWrite()) await this.remover.removePartition(log);
+          this.failures.clear(`${log.of.topic}-${partition}`, ["removal"]);
+        })
         .catch((error: unknown) => {
+          this.failures.add("removal", `${log.of.topic}-${partition}`, error);
           if (!this.isClosed)
             logger.warn(
               { ...log.of },
@@ -327,4 +354,8 @@ export class TieredStorage {
     if (this.parts.image().topics.byId.has(of.topicId)) return false;
     return this.seenTopics.has(of.topicId) || firstRecordOffset < (this.endsAtStart.get(metadataPartition) ?? 0);
   }
+}
+
+function usesRemote({ log }: Partition): boolean {
+  return log !== null && (log.isTiered || log.config.remoteLogDeleteOnDisable);
 }

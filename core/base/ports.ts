@@ -64,6 +64,16 @@ export interface FileStatus {
   readonly isDirectory: boolean;
 }
 
+/** What tells a directory from a copy of it. */
+export interface DirectoryIdentity {
+  /** Ids that survive a restart of the machine and a rename, but not copying. The most reliable is first. */
+  readonly ids: readonly [string, ...string[]];
+  /** Null if the file system does not know. */
+  readonly createdMs: number | null;
+  /** Identifies the mounted file system until the machine restarts, in all its containers. Null if unknown. */
+  readonly mount: string | null;
+}
+
 /**
  * Files at absolute or relative paths with `/` as the separator. Every operation that fails throws a DiskError.
  *
@@ -100,6 +110,8 @@ export interface Disk {
   open(path: string, mode: "read" | "append" | "create"): DiskFile;
   /** Whether the system is about to make writers wait for the devices. Costs about 0.1 ms. Not every disk can tell. */
   isCongested?(): boolean;
+  /** A disk in memory has none. A disk that wraps another must pass this on, or its directories all look alike. */
+  identityOf?(directory: string): DirectoryIdentity | null;
   /** The free space of the file system that contains `path`. */
   freeBytes(path: string): number;
   /** The size of the file system that contains `path`. */

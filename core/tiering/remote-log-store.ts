@@ -2,7 +2,7 @@
 // and pass them to this class.
 import type { Uuid } from "../base/index.ts";
 import { hashPositive, murmur2, type RemoteLogRecord } from "../protocol/index.ts";
-import { type RemotePartition, remoteSegmentStates, segmentOf } from "./remote-segment.ts";
+import { type RemotePartition, remoteSegmentStates, segmentOf, skippedMark } from "./remote-segment.ts";
 import { RemoteSegments } from "./remote-segments.ts";
 
 export const remoteLogMetadataTopic = "__remote_log_metadata";
@@ -37,10 +37,12 @@ export class RemoteLogStore {
         return;
       }
       case "RemoteLogSegmentMetadataUpdateRecord": {
-        const { remoteLogSegmentId, remoteLogSegmentState } = record.value;
+        const { customMetadata, remoteLogSegmentId, remoteLogSegmentState } = record.value;
         const of = partitionOf(remoteLogSegmentId.topicIdPartition);
         const state = remoteSegmentStates[remoteLogSegmentState];
-        if (state !== undefined) this.logOf(of, offset).segments.change(remoteLogSegmentId.id, state);
+        if (customMetadata?.equals(skippedMark) === true)
+          this.log(of.topicId, of.partition)?.segments.skip(remoteLogSegmentId.id);
+        else if (state !== undefined) this.logOf(of, offset).segments.change(remoteLogSegmentId.id, state);
         return;
       }
       case "RemotePartitionDeleteMetadataRecord": {

@@ -20,6 +20,8 @@ import { type RemoteFileSuffix, remoteKey } from "./remote-storage.ts";
 
 /** The size of the pieces in which a segment's records are read. */
 export const remotePieceBytes = 4 * 1024 * 1024;
+/** A rebuilt index has an entry for so many bytes of records. */
+const rebuiltIntervalBytes = 64 * 1024;
 /** The most bytes that a batch may have when decompressed, for a lookup by timestamp. */
 const decompressedBytesMax = 128 * 1024 * 1024;
 
@@ -92,6 +94,25 @@ export function* findBatch(segment: RemoteSegment, offset: number): RemoteSearch
   let batch = yield* batchFrom(segment, positionBefore(index, segment.startOffset, offset), segment.startOffset);
   while (batch !== null && batch.lastOffset < offset) batch = yield* batchAfter(segment, batch);
   return batch;
+}
+
+/** Makes an offset index from the batches themselves, for a segment whose index is lost. */
+export function* rebuiltIndex(segment: RemoteSegment): RemoteSearch<Buffer> {
+  const entries: Buffer[] = [];
+  let indexedPosition = 0;
+  for (
+    let batch = yield* batchFrom(segment, 0, segment.startOffset);
+    batch !== null;
+    batch = yield* batchAfter(segment, batch)
+  ) {
+    if (batch.position - indexedPosition < rebuiltIntervalBytes) continue;
+    indexedPosition = batch.position;
+    const entry = Buffer.allocUnsafe(8);
+    entry.writeInt32BE(batch.baseOffset - segment.startOffset, 0);
+    entry.writeInt32BE(batch.position, 4);
+    entries.push(entry);
+  }
+  return Buffer.concat(entries);
 }
 
 export interface RemoteRecordPlace {

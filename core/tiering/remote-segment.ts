@@ -37,6 +37,8 @@ export interface RemoteSegment {
   /** The broker that copied the segment. */
   readonly brokerId: number;
   readonly state: RemoteSegmentState;
+  /** Its objects are lost, and the operator has told the brokers to read past it. It expires like any other. */
+  readonly isSkipped?: boolean;
 }
 
 /** The epoch at `offset`, and where it ends: at the next entry's start. */
@@ -90,11 +92,15 @@ export function segmentRecord(segment: RemoteSegment, nowMs: number): RemoteLogR
   };
 }
 
+/** The custom metadata with which a copied segment is marked as skipped. Kafka's states have none for that. */
+export const skippedMark = Buffer.from("blumfeld.skipped");
+
 export function updateRecord(
   segment: RemoteSegment,
   state: RemoteSegmentState,
   brokerId: number,
   nowMs: number,
+  customMetadata: Buffer | null = null,
 ): RemoteLogRecordInit {
   return {
     type: "RemoteLogSegmentMetadataUpdateRecord",
@@ -103,7 +109,7 @@ export function updateRecord(
       remoteLogSegmentId: idEntry(segment),
       brokerId,
       eventTimestampMs: BigInt(nowMs),
-      customMetadata: null,
+      customMetadata,
       remoteLogSegmentState: remoteSegmentStates.indexOf(state),
     },
   };

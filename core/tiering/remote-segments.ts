@@ -70,6 +70,15 @@ export class RemoteSegments {
     return true;
   }
 
+  /** Marks a copied segment as skipped. It stays in its place, so that the log's offsets have no hole. */
+  skip(id: Uuid): void {
+    const before = this.byId.get(id);
+    if (before?.state !== "copied") return;
+    const segment = { ...before, isSkipped: true };
+    this.byId.set(id, segment);
+    this.copied[this.copied.indexOf(before)] = segment;
+  }
+
   private insert(segment: RemoteSegment): void {
     this.copied.splice(this.placeAfter(segment.startOffset), 0, segment);
     if (segment.hasAborted) this.abortedCount++;

@@ -1,6 +1,6 @@
 // The interface of remote storage (KIP-405), which stores named objects. An object is written as a whole and read in ranges. host/remote implements the
 // interface for directories and for the S3 API. This file also defines the names of the objects: each file of a segment is one object, in Kafka's format.
-import type { RemoteSegment } from "./remote-segment.ts";
+import type { RemotePartition, RemoteSegment } from "./remote-segment.ts";
 
 /** Thrown if an operation on remote storage fails. `isMissing`: the object does not exist. Other errors may be temporary, and the operation is tried again. */
 export class RemoteStorageError extends Error {
@@ -61,9 +61,14 @@ export const remoteFileSuffixes = [
 ] as const;
 export type RemoteFileSuffix = (typeof remoteFileSuffixes)[number];
 
+/** The folder with the objects of a partition's segments. */
+export function remoteFolder({ partition, topic, topicId }: RemotePartition): string {
+  return `${topic}-${topicId}/${partition}/`;
+}
+
 /** The key of a segment's file in remote storage: `<topic>-<topic id>/<partition>/<start offset, 20 digits>-<segment id><suffix>` */
 export function remoteKey({ id, of, startOffset }: RemoteSegment, suffix: RemoteFileSuffix): string {
-  return `${of.topic}-${of.topicId}/${of.partition}/${String(startOffset).padStart(20, "0")}-${id}${suffix}`;
+  return `${remoteFolder(of)}${String(startOffset).padStart(20, "0")}-${id}${suffix}`;
 }
 
 /** The keys of all objects that a segment may have. */

@@ -19,6 +19,7 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import {
   type DirectoryEntry,
+  type DirectoryIdentity,
   type Disk,
   DiskError,
   type DiskFile,
@@ -27,6 +28,7 @@ import {
 } from "@blumfeld/core/base";
 import { type DescriptorBudget, processBudget } from "../process/descriptor-budget.ts";
 import { Descriptors } from "./descriptors.ts";
+import { directoryIdentity } from "./directory-identity.ts";
 import { isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
@@ -163,6 +165,10 @@ export class FileDisk implements Disk {
 
   isCongested(): boolean {
     return isPageCacheCongested();
+  }
+
+  identityOf(directory: string): DirectoryIdentity {
+    return attempt(directory, "status", () => directoryIdentity(directory));
   }
 
   freeBytes(path: string): number {

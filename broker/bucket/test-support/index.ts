@@ -102,12 +102,14 @@ export function bucketWorld(settings: Readonly<Record<string, number>> = {}) {
   const image = { brokers, configs: { topic: (name: string) => topicSettings.get(name) ?? new Map() } };
   const logged: string[] = [];
   const log = (_: object, message: string) => void logged.push(message);
+  const ownership = { isReadOnly: false };
   const options: BucketOptions = {
     nodeId: 2,
     clusterId: "c",
     brokerEpoch: () => 7,
     image: () => image as unknown as MetadataImage,
     storage: bucket,
+    ownership,
     settings: parsed.settings,
     clock: time,
     timers: time,
@@ -116,7 +118,7 @@ export function bucketWorld(settings: Readonly<Record<string, number>> = {}) {
   };
   const metric = (name: string): number =>
     Number(new RegExp(`^blumfeld_bucket_${name} (.*)$`, "m").exec(meter.renderKept())?.[1]);
-  return { time, bucket, brokers, topicSettings, logged, metric, options, parts: bucketParts(options) };
+  return { time, bucket, ownership, brokers, topicSettings, logged, metric, options, parts: bucketParts(options) };
 }
 
 /** What the shipper uses of a partition that this broker leads, around a real log. */

@@ -3,6 +3,7 @@
 // because a second one could report success for data that is lost.
 import {
   type DirectoryEntry,
+  type DirectoryIdentity,
   type Disk,
   DiskError,
   type DiskFile,
@@ -88,6 +89,9 @@ export class ReservingDisk implements Disk {
   }
   isCongested(): boolean {
     return this.disk.isCongested?.() ?? false;
+  }
+  identityOf(directory: string): DirectoryIdentity | null {
+    return this.disk.identityOf?.(directory) ?? null;
   }
   freeBytes(path: string): number {
     return this.disk.freeBytes(path);

@@ -141,8 +141,9 @@ export class SlowStorage implements RemoteStorage {
     this.attempt(() => {
       for (const key of keys) this.objects.delete(key);
     });
-  list(): never {
-    throw new Error("segments are found by their metadata, not by a listing");
+  async *list(folder: string): ReturnType<RemoteStorage["list"]> {
+    const keys = await this.attempt(() => [...this.objects.keys()]);
+    for (const key of keys) if (key.startsWith(folder)) yield { key, modifiedMs: 0 };
   }
   close(): void {}
 
@@ -234,6 +235,7 @@ export class TieringWorld {
         meter: noMeter,
         settings: outcome.settings,
         storage: this.storage,
+        ownership: { isReadOnly: false, mayWrite: () => Promise.resolve(true) },
         peers: this.metadata,
         image: () => image,
         addressOf: (id) => ({ id, host: "metadata", port: 1 }),

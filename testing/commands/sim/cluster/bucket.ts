@@ -63,7 +63,7 @@ export class SimBucket {
 
   private bytesOf(key: string): Buffer {
     const object = this.objects.get(key);
-    if (object === undefined) throw new RemoteStorageError(`${key} does not exist`);
+    if (object === undefined) throw new RemoteStorageError(`${key} does not exist`, { isMissing: true });
     return object.bytes;
   }
 

@@ -1,0 +1,173 @@
+// Compares the bucket with the segments that the metadata counts on, for the partitions that this broker leads. It uploads
+// again what the local log still has, names the rest, and skips it only when the operator says so: a wrong prefix or a
+// share that is not mounted looks just like a loss.
+import type { Clock, Logger } from "@blumfeld/core/base";
+import { hourMs } from "@blumfeld/core/java";
+import {
+  gapsOf,
+  type MissingSegment,
+  missingSegments,
+  type RemoteGap,
+  type RemoteSegment,
+  type RemoteStorage,
+  RemoteStorageError,
+  remoteFolder,
+  skippedMark,
+  updateRecord,
+} from "@blumfeld/core/tiering";
+import type { Partition } from "../partition/partition.ts";
+import type { PartitionManager } from "../partition/partition-manager.ts";
+import { RemoteReadQueue } from "./remote-cache.ts";
+import type { RemoteLogMetadata } from "./remote-log-metadata.ts";
+import type { SegmentCopier } from "./segment-copier.ts";
+import type { TieringFailures } from "./tiering-failures.ts";
+
+/** A listing costs as much as an upload, so the regular ones are rare. */
+const regularMs = 6 * hourMs;
+/** Consumers retry a missing object many times a second, which must not cause a listing each. */
+const afterReadMs = { gapKnown: 60_000, gapUnknown: 1000 } as const;
+const listingsMax = 4;
+
+export interface SegmentAuditParts {
+  readonly nodeId: number;
+  readonly storage: RemoteStorage;
+  readonly ownership: { readonly isReadOnly: boolean };
+  readonly partitions: PartitionManager;
+  readonly metadata: RemoteLogMetadata;
+  readonly copier: SegmentCopier;
+  readonly failures: TieringFailures;
+  readonly closing: AbortSignal;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface Audited {
+  beganMs: number;
+  missing: readonly MissingSegment[];
+  running: Promise<void> | null;
+}
+
+export class SegmentAudit {
+  private readonly parts: SegmentAuditParts;
+  private readonly audited = new WeakMap<Partition, Audited>();
+  private readonly turns = new RemoteReadQueue({
+    countMax: () => listingsMax,
+    waitingMax: () => Number.POSITIVE_INFINITY,
+  });
+
+  constructor(parts: SegmentAuditParts) {
+    this.parts = parts;
+  }
+
+  /** How many partitions are being audited. */
+  get runningCount(): number {
+    return this.led().filter((partition) => this.audited.get(partition)?.running != null).length;
+  }
+
+  gaps(): RemoteGap[] {
+    return this.led().flatMap((partition) => gapsOf(this.missingIn(partition)));
+  }
+
+  /** Audits the partitions that were not audited for long. */
+  runDue(): void {
+    for (const partition of this.led()) void this.run(partition, regularMs);
+  }
+
+  /** Audits all partitions now. Never rejects. */
+  async runAll(): Promise<void> {
+    await Promise.all(this.led().map((partition) => this.run(partition, 0)));
+  }
+
+  /** Call this when a read has found an object missing. */
+  onMissing(partition: Partition): void {
+    if (!partition.isLeader) return;
+    void this.run(partition, this.missingIn(partition).length > 0 ? afterReadMs.gapKnown : afterReadMs.gapUnknown);
+  }
+
+  /** Marks the missing segments between two offsets as skipped. Returns how many there were. */
+  async skip(partition: Partition, startOffset: number, endOffset: number): Promise<number> {
+    const { clock, logger, metadata, nodeId } = this.parts;
+    await this.run(partition, 0);
+    let count = 0;
+    for (const { object, segment } of this.missingIn(partition)) {
+      const isAsked = segment.startOffset >= startOffset && segment.endOffset <= endOffset;
+      // Some stores list a new object late, so only a read settles it.
+      if (!isAsked || (await this.exists(object))) continue;
+      await metadata.publish(segment.of, updateRecord(segment, "copied", nodeId, clock.wallMs(), skippedMark));
+      const fields = { partition: partition.name, startOffset: segment.startOffset, endOffset: segment.endOffset };
+      logger.warn(fields, "the records of a segment that is missing in remote storage are skipped from now on");
+      count++;
+    }
+    partition.wakeFetches();
+    return count;
+  }
+
+  private led(): Partition[] {
+    return [...this.parts.partitions.all()].filter(({ isLeader, log }) => isLeader && log?.isTiered === true);
+  }
+
+  /** The segments from which the partition is read. */
+  private segmentsOf({ index, log, topicId }: Partition): RemoteSegment[] {
+    const remote = this.parts.metadata.segmentsOf(topicId, index);
+    if (remote === null || log === null) return [];
+    return remote.chain(log.logStartOffset, log.leaderEpochs).segments.filter(({ isSkipped }) => isSkipped !== true);
+  }
+
+  /** Leaves out what has expired or was skipped since the audit. */
+  private missingIn(partition: Partition): MissingSegment[] {
+    const missing = this.audited.get(partition)?.missing ?? [];
+    const used = new Set(missing.length === 0 ? [] : this.segmentsOf(partition).map(({ id }) => id));
+    return missing.filter(({ segment }) => used.has(segment.id));
+  }
+
+  private run(partition: Partition, ageMsMin: number): Promise<void> {
+    const { clock, closing, failures } = this.parts;
+    const audited = this.audited.get(partition) ?? { beganMs: Number.NEGATIVE_INFINITY, missing: [], running: null };
+    this.audited.set(partition, audited);
+    if (audited.running !== null) return audited.running;
+    const isRecent = clock.monotonicMs() - audited.beganMs < ageMsMin;
+    if (isRecent || this.segmentsOf(partition).length === 0) return Promise.resolve();
+    audited.beganMs = clock.monotonicMs();
+    audited.running = this.turns
+      .inTurn(() => this.audit(partition, audited))
+      .catch((error: unknown) => {
+        if (!closing.aborted) failures.add("audit", partition.name, error);
+      })
+      .finally(() => {
+        audited.running = null;
+      });
+    return audited.running;
+  }
+
+  private async audit(partition: Partition, audited: Audited): Promise<void> {
+    const { closing, copier, failures, logger, ownership, storage } = this.parts;
+    // Only segments that were complete before the listing began must be in it.
+    const segments = this.segmentsOf(partition);
+    if (segments[0] === undefined) return;
+    const keys = new Set<string>();
+    for await (const { key } of storage.list(remoteFolder(segments[0].of))) keys.add(key);
+    failures.clear(partition.name, ["audit"]);
+    const known = new Set(audited.missing.map(({ object }) => object));
+    audited.missing = missingSegments(segments, keys);
+    for (const one of ownership.isReadOnly ? [] : this.missingIn(partition)) {
+      if (!(await copier.restore(partition, one.segment, closing))) continue;
+      audited.missing = audited.missing.filter((other) => other !== one);
+      logger.warn({ partition: partition.name }, `${one.object} was missing in remote storage, and was uploaded again`);
+    }
+    for (const gap of gapsOf(this.missingIn(partition).filter(({ object }) => !known.has(object))))
+      logger.error(
+        { partition: partition.name, segments: gap.segmentCount, place: storage.place },
+        `the offsets ${gap.startOffset} to ${gap.endOffset - 1} are missing in remote storage, beginning with ${gap.object}; restore the objects, or give the records up with \`blum tier skip ${gap.topic}\``,
+      );
+  }
+
+  private async exists(key: string): Promise<boolean> {
+    try {
+      await this.parts.storage.read(key, Buffer.alloc(1), 0);
+      return true;
+    } catch (error) {
+      if (error instanceof RemoteStorageError && error.isMissing) return false;
+      throw error;
+    }
+  }
+}
