@@ -31,7 +31,9 @@ export function createDoctorCommand(io: CliIo): Command {
 
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const findings = await withAdmin(io, flags, async (admin) => [
-    ...(await withSample(io, flags, (options) => checkCluster(admin, bootstrapOf(io, flags), options))),
+    ...(await withSample(io, flags, (options) =>
+      checkCluster(admin, bootstrapOf(io, flags), { ...options, auditsBucket: true }),
+    )),
     ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
   ]);
   report(io, flags, { findings }, () => findings.map(findingLine).join(""));

@@ -6,6 +6,7 @@ import { type CliIo, report } from "@blumfeld/terminal/io";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { readMetadata } from "../bucket/remote-segments.ts";
+import { addRepairCommands } from "../bucket/repair-commands.ts";
 
 interface TierFlags extends ConnectionFlags {
   readonly segments?: boolean;
@@ -15,7 +16,9 @@ const examples = `
 Examples:
   blum tier                     each partition: how much of it is in remote storage
   blum tier orders --segments   each segment, and the name of its object
-  blum tier --json`;
+  blum tier --json
+  blum tier take-over --yes     a restored cluster becomes the owner of its bucket
+  blum tier skip orders         the records whose objects are missing; --yes gives them up`;
 
 export function createTierCommand(io: CliIo): Command {
   const command = new Command("tier")
@@ -23,7 +26,9 @@ export function createTierCommand(io: CliIo): Command {
     .argument("[topic...]", "only these")
     .option("--segments", "list each segment instead of totals")
     .addHelpText("after", examples);
-  return withConnection(command).action((topics: string[], flags: TierFlags) => tier(io, topics, flags));
+  withConnection(command).action((topics: string[], flags: TierFlags) => tier(io, topics, flags));
+  addRepairCommands(command, io);
+  return command;
 }
 
 interface TieredPartition {
@@ -39,7 +44,7 @@ interface TieredSegment {
   readonly endOffset: number;
   readonly sizeBytes: number;
   readonly latest: string;
-  readonly state: RemoteSegment["state"];
+  readonly state: RemoteSegment["state"] | "skipped";
   readonly object: string;
 }
 
@@ -62,7 +67,8 @@ async function tier(io: CliIo, topics: readonly string[], flags: TierFlags): Pro
 }
 
 function shown(segment: RemoteSegment): TieredSegment {
-  const { endOffset, maxTimestampMs, sizeBytes, startOffset, state } = segment;
+  const { endOffset, maxTimestampMs, sizeBytes, startOffset } = segment;
+  const state = segment.isSkipped === true && segment.state === "copied" ? "skipped" : segment.state;
   const latest = new Date(maxTimestampMs).toISOString();
   return { startOffset, endOffset, sizeBytes, latest, state, object: remoteKey(segment, ".log") };
 }

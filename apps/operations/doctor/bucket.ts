@@ -38,7 +38,7 @@ export async function checkBucket(
   return failing.length > 0 && options.sampleMs > 0 ? [...findings, ...(await fillingDisks(admin, options))] : findings;
 }
 
-async function fillingDisks(admin: Admin, options: SampleOptions): Promise<Finding[]> {
+export async function fillingDisks(admin: Admin, options: SampleOptions): Promise<Finding[]> {
   const look = async () =>
     (await admin.describeLogDirs()).map((one) => ({
       ...one,

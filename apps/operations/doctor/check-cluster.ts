@@ -10,13 +10,19 @@ import { checkDiskSpace } from "./disk-space.ts";
 import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
+import { checkTiering } from "./tiering.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";
+
+export interface CheckOptions extends SampleOptions {
+  /** Whether the brokers list their bucket now. Not for checks that repeat, because the store charges for it. */
+  readonly auditsBucket?: boolean;
+}
 
 /** `bootstrap`: the address that was used to reach the cluster. */
 export async function checkCluster(
   admin: Admin,
   bootstrap: string,
-  options: SampleOptions = { sampleMs: 0 },
+  options: CheckOptions = { sampleMs: 0 },
 ): Promise<Finding[]> {
   const cluster = await admin.describeCluster({ includeFencedBrokers: true });
   const partitions = guarded("replicas", () => lookAtPartitions(admin, cluster.nodes));
@@ -33,6 +39,7 @@ export async function checkCluster(
     logDirs.then(checkDiskSpace),
     logDirs.then(checkCompaction),
     guarded("bucket", () => checkBucket(admin, cluster, options)),
+    guarded("tiering", () => checkTiering(admin, options, options.auditsBucket === true)),
     partitions.then((seen) => (Array.isArray(seen) ? seen : seen.replicas)),
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("transactions", () => checkTransactions(admin, seen)),
@@ -44,7 +51,9 @@ export async function checkCluster(
     guarded("groups", () => checkGroups(admin, options)),
   ]);
   // A hot partition may be found for its topic, and again for each group that it holds up.
-  return [...new Map(lists.flat().map((one) => [`${one.check} ${one.text}`, one])).values()];
+  // Two checks may forecast the same disk, with slightly different times.
+  const keyOf = ({ check, text }: Finding): string => `${check} ${text.replace(/ will be full in .*/, "")}`;
+  return [...new Map(lists.flat().map((one) => [keyOf(one), one])).values()];
 }
 
 /** If a check throws an error, returns the error as a finding, so that the other checks still run. */
