@@ -76,6 +76,22 @@ tests:
         eval_time: 400m
         exp_samples: [{ labels: '{job="lasting", alertname="BlumfeldCompactionPaused"}', value: 1 }]
 
+  - name: a read-only copy, failing tiering and missing segments raise alerts if they last
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_bucket_read_only{job="brief"}', values: 0 1 1 0x7 }
+      - { series: 'blumfeld_remote_failing_partitions{job="brief"}', values: 0 3 3 0x7 }
+      - { series: 'blumfeld_bucket_read_only{job="copy"}', values: 0 1x9 }
+      - { series: 'blumfeld_remote_failing_partitions{job="failing"}', values: 0 3x9 }
+      - { series: 'blumfeld_remote_missing_segments{job="missing"}', values: 0 2x9 }
+    promql_expr_test:
+      - expr: count by (job, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{job="copy", alertname="BlumfeldBucketReadOnly"}', value: 1 }
+          - { labels: '{job="failing", alertname="BlumfeldTieringFailing"}', value: 1 }
+          - { labels: '{job="missing", alertname="BlumfeldTieredSegmentsMissing"}', value: 1 }
+
   - name: a bucket raises an alert only if it keeps failing
     interval: 1m
     input_series:

@@ -135,6 +135,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot replicate through its bucket"
           description: "Its log has the reason. Replication goes directly, which costs money between zones; with blumfeld.replication.bucket.wait.ms=-1, producers wait."
+      - alert: BlumfeldBucketReadOnly
+        expr: blumfeld_bucket_read_only == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} only reads its bucket, so its disks fill up"
+          description: "Its cluster counts as a copy of the bucket's owner. If it replaces the owner, run `blum tier take-over`."
+      - alert: BlumfeldTieringFailing
+        expr: blumfeld_remote_failing_partitions > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot copy, delete or read the tiered segments of {{ $value }} partitions"
+          description: "`blum doctor` names the store's error, and says when the disks will be full."
+      - alert: BlumfeldTieredSegmentsMissing
+        expr: blumfeld_remote_missing_segments > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $value }} tiered segments of {{ $labels.instance }} are missing in the bucket"
+          description: "Consumers stop there. `blum tier skip` lists them: restore the objects, or skip them with --yes."
       - alert: BlumfeldConsumerGroupBehind
         expr: max by (job, consumergroup) (kafka_consumergroup_max_lag_seconds{blumfeld_service="broker"}) > 900
         for: 10m

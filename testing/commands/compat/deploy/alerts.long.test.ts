@@ -24,9 +24,16 @@ const withBucket = {
   KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE: "true",
   KAFKA_RSM_CONFIG_DIR: "/srv",
   KAFKA_BLUMFELD_REPLICATION_BUCKET_BYTES_PER_SECOND_MIN: "0",
+  KAFKA_REMOTE_LOG_MANAGER_TASK_INTERVAL_MS: "1000",
+  KAFKA_RLMM_CONFIG_REMOTE_LOG_METADATA_TOPIC_NUM_PARTITIONS: "1",
+  KAFKA_LOG_RETENTION_CHECK_INTERVAL_MS: "1000",
 };
 const shell = (script: string): Promise<string> =>
   containers.console!.shell(`export BLUM_BOOTSTRAP=kafka-1:19092; ${script}`);
+
+/** A broker may rename a file meanwhile, which fails the command. */
+const chmodBucket = (mode: string): Promise<void> =>
+  until(async () => void (await mustRun("chmod", ["-R", mode, bucket])));
 
 async function query(expression: string): Promise<{ metric: Record<string, string> }[]> {
   const response = await fetch(`http://127.0.0.1:9090/api/v1/query?${new URLSearchParams({ query: expression })}`);
@@ -225,9 +232,24 @@ test("a balancer that has to give moves up, and cannot use a broker", async () =
 
 test("a bucket that takes no objects", async () => {
   await shell("blum topic create shipped --set blumfeld.replication.via=bucket");
-  await mustRun("chmod", ["-R", "a-w", bucket]);
+  await chmodBucket("a-w");
   await fires("BucketFailing", "", () => produce("shipped", 1));
-  await mustRun("chmod", ["-R", "u+w", bucket]);
+  await shell(`blum topic create cold --partitions 1 --set remote.storage.enable=true --set segment.bytes=1048576 --set local.retention.bytes=0
+    head -c 3000000 /dev/urandom | base64 -w 10000 | blum produce cold`);
+  await fires("TieringFailing");
+  await chmodBucket("u+w");
+});
+
+test("a bucket that loses objects, and is handed over to another cluster", async () => {
+  // The leader uploads a segment again as long as it has it.
+  await fires("TieredSegmentsMissing", "", async () => {
+    await run("find", [bucket, "-name", "*.log", "-delete"]);
+    await shell("blum tier skip");
+  });
+  const handOver = `for folder in "$0"/owners/*/*/; do echo '{"term":"other"}' > "$folder/handover.json"; done`;
+  await mustRun("sh", ["-c", handOver, bucket]);
+  await fires("BucketReadOnly", "", () => shell("blum tier take-over"));
+  await shell("blum tier take-over --yes; blum topic delete cold");
 });
 
 test("faults of processes", async () => {
