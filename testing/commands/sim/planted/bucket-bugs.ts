@@ -36,8 +36,11 @@ const leaderReturns: ClusterScenario = {
       while (state().leader === 1) await clients.sleep(process, 500);
       links.heal();
       while (state().isr.length < 3) await clients.sleep(process, 100);
-      await admin.electLeaders("preferred", [{ topic, partition: 0 }]);
-      await clients.sleep(process, 1000);
+      // The controller does not elect a broker again at once after its followers could not reach it.
+      while (state().leader !== 1) {
+        await admin.electLeaders("preferred", [{ topic, partition: 0 }]);
+        await clients.sleep(process, 1000);
+      }
       let isAcknowledged = false;
       world.at(2000, null, () => {
         if (!isAcknowledged) throw new InvariantBroken("a healthy cluster has not replicated a record in 2 s");
