@@ -8,7 +8,8 @@ export function processWarnings(): Logger {
   const emit = (fields: object, message: string): void => {
     if (emitted.has(message)) return;
     emitted.add(message);
-    process.emitWarning(message, { type: "KafkaClientWarning", detail: JSON.stringify(fields) });
+    const detail = Object.keys(fields).length === 0 ? undefined : JSON.stringify(fields);
+    process.emitWarning(message, { type: "KafkaClientWarning", detail });
   };
   const logger: Logger = { debug: () => {}, info: () => {}, warn: emit, error: emit, child: () => logger };
   return logger;

@@ -91,6 +91,23 @@ describe("two loops", () => {
   });
 });
 
+test("the message of a loop that fails comes again, although a poll has read on meanwhile", async () => {
+  const consumer = assigned({ pollRecordsMax: 2 });
+  const loop = consumer.messages();
+  expect([await next(loop), await fixture.poll(consumer), await fixture.poll(consumer)]).toEqual([0, [1, 2], [3, 4]]);
+  await fixture.advance(1000);
+  await loop.return!();
+  expect(await committedAtClose(consumer)).toBe(0);
+});
+
+test("workers that share one iterator do not finish each other's messages", async () => {
+  const consumer = assigned();
+  const shared = consumer.messages();
+  expect([...(await Promise.all([next(shared), next(shared)])), await next(shared)]).toEqual([0, 1, 2]);
+  expect(await committedAtClose(consumer)).toBe(0);
+  expect(fixture.warnings).toEqual([expect.stringContaining("workers share one of its iterators")]);
+});
+
 type Pipe = (source: AsyncIterable<Message>, sink: Writable) => Promise<void>;
 
 async function* passedOn(source: AsyncIterable<Message>): AsyncGenerator<Message> {

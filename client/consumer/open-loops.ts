@@ -135,21 +135,28 @@ export class OpenLoops {
   }
 
   onTaken(loop: Loop, partition: AssignedPartition, offset: number): void {
+    if (!loop.isListed) {
+      loop.clear();
+      loop.isListed = true;
+      this.#loops.push(loop);
+    }
     loop.hold(partition, offset);
-    if (loop.isListed) return;
-    loop.isListed = true;
-    this.#loops.push(loop);
   }
 
-  /** A loop has ended. The items that it still has are not done. */
+  /** A loop has ended. The items that it still has are not done, even if another read has taken them for that. */
   onEnd(loop: Loop): void {
-    for (const partition of this.#partitions.all)
-      if (Number.isFinite(loop.heldFrom(partition))) partition.tracker.abandonLent();
+    for (const partition of this.#partitions.all) {
+      const offset = loop.heldFrom(partition);
+      if (!Number.isFinite(offset)) continue;
+      if (loop.isListed) partition.tracker.abandonLent();
+      else this.#partitions.rewind(partition, Math.min(offset, partition.tracker.committable));
+    }
     this.#hasAbandoned ||= loop.hasItems;
+    loop.clear();
     this.#keepOnly((other) => other !== loop);
   }
 
-  /** `poll` or `run` reads on, which finishes what the loops have. */
+  /** `poll` or `run` reads on, which finishes what the loops have, unless they end before they ask again. */
   onOtherRead(): void {
     this.#keepOnly(() => false);
     this.#finishOthers();
@@ -162,10 +169,7 @@ export class OpenLoops {
   }
 
   #keepOnly(isKept: (loop: Loop) => boolean): void {
-    for (const loop of this.#loops) {
-      loop.isListed = isKept(loop);
-      if (!loop.isListed) loop.clear();
-    }
+    for (const loop of this.#loops) loop.isListed = isKept(loop);
     this.#loops = this.#loops.filter(({ isListed }) => isListed);
   }
 }

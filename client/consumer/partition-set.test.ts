@@ -214,7 +214,7 @@ describe("loops", () => {
     loops.onAsk(stream);
     take(stream);
     loops.onOtherRead();
-    expect([stream.hasItems, first.tracker.committable]).toEqual([false, 2]);
+    expect([stream.isListed, first.tracker.committable]).toEqual([false, 2]);
     expect(take(stream).heldFrom(first)).toBe(2);
   });
 });

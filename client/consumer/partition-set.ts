@@ -156,9 +156,8 @@ export class PartitionSet {
   }
 
   /** Moves the position back to the first message that is not done, so that it comes again. */
-  rewind(partition: AssignedPartition): void {
-    const { committable: offset, position } = partition.tracker;
-    if (offset === position) return;
+  rewind(partition: AssignedPartition, offset = partition.tracker.committable): void {
+    if (offset === partition.position) return;
     rareBranch("sim-client", "a message that is not done comes again");
     this.startAt(partition, { offset, leaderEpoch: partition.epochs.before(offset) });
   }

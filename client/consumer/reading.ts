@@ -36,7 +36,8 @@ export interface ReadingContext {
 /** What a reader reports about the items that it hands out. */
 interface Lending<Item> {
   readonly take: Take<Item>;
-  asks(): void;
+  /** `isWaiting`: whether an earlier call of `next` has not returned yet. */
+  asks(isWaiting: boolean): void;
   /** The reader has reached the end that `until` gives. */
   reachesEnd(): void;
   abandons(): void;
@@ -143,9 +144,11 @@ export class Reading {
         if (item !== null) loops.onTaken(loop!, partition, position);
         return item;
       },
-      asks: () => {
-        if (loop !== null) return loops.onAsk(loop);
-        loop = this.#newLoop();
+      asks: (isWaiting) => {
+        // Workers that share one iterator read ahead of each other, as a stream does.
+        const isShared = isWaiting && this.#context.isAutoCommitted && !(loop instanceof StreamLoop);
+        if (loop !== null && !isShared) return loops.onAsk(loop);
+        loop = isShared || (this.#context.isAutoCommitted && isCalledByStream()) ? this.#streamLoop() : new Loop();
         loops.begin(loop);
       },
       reachesEnd: end,
@@ -153,11 +156,10 @@ export class Reading {
     };
   }
 
-  #newLoop(): Loop {
-    if (!this.#context.isAutoCommitted || !isCalledByStream()) return new Loop();
+  #streamLoop(): Loop {
     const { clock, programLogger } = this.#context.cluster.context;
     const warning =
-      `a stream reads this consumer, and it cannot tell when a message is done. Messages are committed at least ` +
+      `a stream reads this consumer, or workers share one of its iterators, so it cannot tell when a message is done. Messages are committed at least ` +
       `${streamHoldMs / 1000} s late, and the last ones come again unless you call commit() when the stream has finished. ` +
       `Use run() to commit exactly what is done`;
     if (!this.#hasWarnedOfStream) programLogger.warn({}, warning);
@@ -174,12 +176,13 @@ export class Reading {
       ends === null
         ? takeWanted
         : (partition, options) => (ends.mayTake(partition) ? takeWanted(partition, options) : null);
+    let waitingCount = 0;
     return createReader<Item>(
       {
         isClosed: () => this.#context.isClosing(),
         begin: () => (until === undefined ? null : ends!.lookUp(until)),
         asks: () => {
-          lending.asks();
+          lending.asks(waitingCount > 0);
           group?.touch();
         },
         abandons: lending.abandons,
@@ -191,8 +194,14 @@ export class Reading {
         reachesEnd: lending.reachesEnd,
         woken: (stop) => partitions.woken(stop),
         wake: () => partitions.wake(),
-        waits: () => group?.asking(),
-        rests: () => group?.asked(),
+        waits: () => {
+          waitingCount++;
+          group?.asking();
+        },
+        rests: () => {
+          waitingCount--;
+          group?.asked();
+        },
       },
       signal,
     );
