@@ -1,7 +1,6 @@
 // npm run check -- hunt: runs all seeded checks and kill tests in turn on fresh seeds, beside somebody who writes code.
 import { randomInt } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
 import { cacheDir } from "../compat/runner/cache.ts";
@@ -11,7 +10,7 @@ import { killTests } from "../seeded/kill-tests.ts";
 import { freshSeed } from "../seeded/seeds.ts";
 import { findingsOf, writeFinding } from "./findings.ts";
 import { takeIdlePriority } from "./idle-priority.ts";
-import { makePrivateCopy } from "./private-copy.ts";
+import { folderForCopy, makePrivateCopy } from "./private-copy.ts";
 
 const usage = `npm run check -- hunt    runs all seeded checks and kill tests in turn, on fresh seeds and at idle priority
   --minutes N      ends after so long (default: when it is stopped)
@@ -25,7 +24,8 @@ command that repeats it. The exit code is 1 if there was a failure.
 
 /** A check that has failed so often gets no further turn, because more failures would most likely be the same. */
 const findingsPerCheckMax = 5;
-const turnMsMax = 60 * 60_000;
+/** A turn that takes this long has hung, or has got no CPU time. The other checks must not wait for it. */
+const turnMsMax = 20 * 60_000;
 
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, {
@@ -57,12 +57,12 @@ async function describeCode(): Promise<string> {
 
 const checks = chosenChecks();
 const code = await describeCode();
-const copy = mkdtempSync(join(tmpdir(), "blumfeld-hunt-"));
+const copy = folderForCopy();
 const leftMs = (): number => minutes * 60_000 - process.uptime() * 1000;
 
 function runInCopy(command: string): Promise<CommandResult> {
   const env = { NO_COLOR: "1", FORCE_COLOR: undefined, BLUMFELD_COMPAT_CACHE: cacheDir, TMPDIR: join(copy, ".work") };
-  const deadlineMs = Math.max(1, Math.min(leftMs(), turnMsMax));
+  const deadlineMs = Math.max(1, Math.min(leftMs(), turnMsMax + turnSeconds * 1000));
   return run("bash", ["-c", `mkdir -p "$TMPDIR"; ${command}`], { cwd: copy, env, deadlineMs });
 }
 

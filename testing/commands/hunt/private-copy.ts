@@ -1,7 +1,10 @@
 // Copies the project as it is now and builds the copy, so that a hunt is not disturbed by edits, builds or `npm ci`.
-import { copyFileSync, cpSync, existsSync, linkSync, mkdirSync, readdirSync } from "node:fs";
+
+import { copyFileSync, cpSync, existsSync, linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
+import { isAlive } from "../../support/service/started-command.ts";
 import { mustRun } from "../compat/runner/process.ts";
 
 /** npm replaces installed files and never changes them, so hard links are as private as copies, and much quicker. */
@@ -25,6 +28,15 @@ function linkOrCopy(source: string, target: string): void {
     if (!/^(EXDEV|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "")) throw error;
     cpSync(source, target);
   }
+}
+
+/** Makes a folder for this hunt's copy, and removes those of hunts that were killed before they could do so. */
+export function folderForCopy(): string {
+  for (const name of readdirSync(tmpdir())) {
+    const pid = Number(/^blumfeld-hunt-(\d+)-/.exec(name)?.[1]);
+    if (pid > 0 && !isAlive(pid)) rmSync(join(tmpdir(), name), { recursive: true, force: true });
+  }
+  return mkdtempSync(join(tmpdir(), `blumfeld-hunt-${process.pid}-`));
 }
 
 /** Copies the project in the current folder to `copy`. */
