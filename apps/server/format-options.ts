@@ -28,6 +28,12 @@ export function parseInitialControllers(text: string, listenerName: string): rea
   const ids = new Set(voters.map(({ id }) => id));
   if (ids.size < voters.length)
     throw wrong(`--initial-controllers ${text}`, "names a node twice", "name each node once");
+  if (new Set(voters.map(({ directoryId }) => directoryId)).size < voters.length)
+    throw wrong(
+      `--initial-controllers ${text}`,
+      "has a directory id twice",
+      "make one for each node with `blum storage random-uuid`",
+    );
   return voters;
 }
 

@@ -1,6 +1,8 @@
 // `blum cluster elect`: elects leaders, and shows what the replicas of partitions without one have.
+
 import type { Admin, TopicPartitionInput } from "@blumfeld/client";
 import { type LeaderlessReplica, leaderlessReplicas } from "@blumfeld/operations/cluster/leaderless";
+import { demotedBrokers } from "@blumfeld/operations/doctor/demoted";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
@@ -14,9 +16,11 @@ export async function elect(io: CliIo, topic: string | undefined, flags: ElectFl
   const isUnclean = flags.unclean === true;
   if (isUnclean && topic === undefined)
     throw new CliFailure("--unclean needs a topic", "name the topic whose records may be lost", exitCode.usage);
-  const { leaderless, results } = await withAdmin(io, flags, async (admin) => {
+  const { demoted, leaderless, results } = await withAdmin(io, flags, async (admin) => {
     const partitions = topic === undefined ? null : await partitionsOf(admin, topic);
+    const running = (await admin.describeCluster()).nodes.map(({ nodeId }) => nodeId);
     return {
+      demoted: isUnclean ? [] : await demotedBrokers(admin, running),
       leaderless: await leaderlessReplicas(admin, topic ?? null),
       results: await admin.electLeaders(isUnclean ? "unclean" : "preferred", partitions),
     };
@@ -26,12 +30,18 @@ export async function elect(io: CliIo, topic: string | undefined, flags: ElectFl
     .map(({ partition, topic: name }) => ({ topic: name, partition }));
   const failed = results.filter(({ error }) => error !== null && error.code !== "ELECTION_NOT_NEEDED");
   report(io, flags, { elected, leaderless }, () => {
-    const table = leaderless.length === 0 ? "" : `Partitions without a leader:\n${tableOf(leaderless)}\n`;
+    const title = elected.length > 0 ? "The replicas before the election" : "Partitions without a leader";
+    const table = leaderless.length === 0 ? "" : `${title}:\n${tableOf(leaderless)}\n`;
     if (elected.length > 0) return `${table}${elected.length} partitions have another leader\n`;
     if (failed.length > 0) return table;
     return isUnclean ? "every partition has a leader\n" : "every partition is already led by its preferred replica\n";
   });
   if (failed.length === 0) return;
+  if (leaderless.length === 0 && demoted.length > 0)
+    throw new CliFailure(
+      `${failed.length} partitions are not led by their preferred replicas, and the brokers ${demoted.join(", ")} are demoted`,
+      `\`blum cluster demote ${demoted[0]} --cancel\` lets one lead again`,
+    );
   if (leaderless.length === 0 || isUnclean) throw failed[0]!.error!;
   throw new CliFailure(
     "partitions wait for replicas that may have more records than the others",

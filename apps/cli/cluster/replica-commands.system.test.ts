@@ -186,7 +186,7 @@ test("a demoted broker leads only what no other one can, until that is cancelled
     out: expect.stringContaining("no other replica in sync"),
   });
   await expect.poll(leaders).toEqual([1, 3]);
-  expect((await blum("elect", "demoted")).code).toBe(1);
+  expect(await blum("elect", "demoted")).toMatchObject({ code: 1, error: expect.stringContaining("3 are demoted") });
   expect((await blum("demote", "3", "--cancel")).code).toBe(0);
   expect((await blum("elect", "demoted")).code).toBe(0);
   await expect.poll(leaders).toEqual([3, 3]);

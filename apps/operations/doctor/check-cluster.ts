@@ -6,6 +6,7 @@ import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
+import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
 import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
@@ -36,6 +37,10 @@ export async function checkCluster(
         : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
     ),
     guarded("disks", () => checkDisks(admin)),
+    checkDemoted(
+      admin,
+      cluster.nodes.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId),
+    ),
     logDirs.then(checkDiskSpace),
     logDirs.then(checkCompaction),
     guarded("bucket", () => checkBucket(admin, cluster, options)),
