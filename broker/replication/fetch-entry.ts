@@ -248,7 +248,9 @@ export class FetchEntry {
     if (offset < highWatermark) {
       onCommittedTruncated();
       logger.warn(fields, `the replica's log is truncated below its high watermark; ${copy}`);
-    } else logger.info(fields, `the replica's log is truncated where it differs from the leader's log; ${copy}`);
+    } else if (saved !== null && saved.endOffset < logEndOffset)
+      logger.warn(fields, `the replica's log is truncated, and only a part of the records was set aside; ${copy}`);
+    else logger.info(fields, `the replica's log is truncated where it differs from the leader's log; ${copy}`);
   }
 
   private cutAt(log: PartitionLog, offset: number): void {

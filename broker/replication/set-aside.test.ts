@@ -35,8 +35,8 @@ function copies(): Buffer[] {
   return own.sort().map((name) => disk.readFile(`${directory}/${name}`));
 }
 
-function setAsideWith(bytesMax: number): SetAside {
-  let nowMs = 1000;
+function setAsideWith(bytesMax: number, startMs = 1_000_000_000): SetAside {
+  let nowMs = startMs;
   const { disk } = cluster.node(1);
   return new SetAside({ disk, logger: silentLogger, wallMs: () => nowMs++, bytesMax: () => bytesMax });
 }
@@ -73,7 +73,9 @@ test("the oldest files make room, also those from before a restart", async () =>
   const batchBytes = cluster.bytes(1, "t").length / 3;
   const roomForTwo = 128 * 1024;
   await setAsideWith(roomForTwo).save(log, 0);
-  const restarted = setAsideWith(roomForTwo);
+  const restarted = setAsideWith(roomForTwo, 2_000_000_000);
   await Promise.all([restarted.save(log, 1), restarted.save(log, 2)]);
   expect(copies().map(({ length }) => length / batchBytes)).toEqual([2, 1]);
+  expect(await restarted.save(log, 0), "those of the last hour stay").toBeNull();
+  expect(copies()).toHaveLength(2);
 });

@@ -10,6 +10,8 @@ const prefix = "set-aside.";
 const pieceBytes = 1024 * 1024;
 /** A file counts as at least this much, which bounds the number of files. */
 const fileBytesMin = 64 * 1024;
+/** A file is not removed for another before this age. One election may truncate many logs. */
+const keptMsMin = 3_600_000;
 
 export interface SetAsideParts {
   readonly disk: Disk;
@@ -28,7 +30,10 @@ export interface SavedRecords {
 interface KeptFile {
   readonly path: string;
   readonly bytes: number;
+  readonly writtenMs: number;
 }
+
+const weightOf = ({ bytes }: KeptFile): number => Math.max(bytes, fileBytesMin);
 
 export class SetAside {
   readonly #parts: SetAsideParts;
@@ -58,13 +63,15 @@ export class SetAside {
     try {
       const files = this.#filesIn(log.directory);
       file = disk.open(path, "create");
+      const recent = files.filter(({ writtenMs }) => wallMs() - writtenMs < keptMsMin);
+      const roomBytes = bytesMax() - recent.reduce((sum, each) => sum + weightOf(each), 0);
       // The copy must not take the space that the replica needs to catch up.
-      const endOffset = await copy(log, offset, file, Math.min(bytesMax(), disk.freeBytes(log.directory) / 2));
+      const endOffset = await copy(log, offset, file, Math.min(roomBytes, disk.freeBytes(log.directory) / 2));
       const bytes = file.sizeBytes();
       if (bytes === 0) throw new DiskError("ENOSPC", path, "write");
       await file.syncLater();
       await disk.syncDirectoryLater(log.directory);
-      files.push({ path, bytes });
+      files.push({ path, bytes, writtenMs: wallMs() });
       await this.#removeOldest(files);
       return { path, endOffset };
     } catch (error) {
@@ -83,16 +90,22 @@ export class SetAside {
     if (files === undefined) {
       const names = disk.listDirectory(directory).map(({ name }) => name);
       const paths = names.filter((name) => name.startsWith(prefix)).map((name) => `${directory}/${name}`);
-      files = paths.sort().map((path) => ({ path, bytes: disk.status(path)?.sizeBytes ?? 0 }));
+      files = paths.sort().map((path) => {
+        const writtenMs = Number.parseInt(path.slice(directory.length + 1 + prefix.length), 10);
+        return { path, bytes: disk.status(path)?.sizeBytes ?? 0, writtenMs };
+      });
       this.#files.set(directory, files);
     }
     return files;
   }
 
   async #removeOldest(files: KeptFile[]): Promise<void> {
-    const weightOf = ({ bytes }: KeptFile): number => Math.max(bytes, fileBytesMin);
     let total = files.reduce((sum, file) => sum + weightOf(file), 0);
-    while (total > this.#parts.bytesMax() && files.length > 1) {
+    while (
+      total > this.#parts.bytesMax() &&
+      files.length > 1 &&
+      this.#parts.wallMs() - files[0]!.writtenMs >= keptMsMin
+    ) {
       const oldest = files.shift()!;
       total -= weightOf(oldest);
       this.#parts.logger.info({ path: oldest.path }, "the oldest records that were set aside are removed for space");
