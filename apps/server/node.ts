@@ -365,9 +365,8 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   closers.push(() => node.leave());
   // Start the partitions only now that the broker is registered. With older metadata this broker might act as the leader that it was before a crash. Followers
   // would then truncate their logs to what the crash left in this broker's log.
-  const loadedLogs = new WeakSet(logManager.logs());
   await broker.start();
-  node.leaderlessLogs = () => leaderlessLogs(broker.parts.partitions.all(), loadedLogs);
+  node.leaderlessLogs = () => leaderlessLogs(broker.parts.partitions.all());
   await node.unfence();
   logManager.startTimers();
   return broker;

@@ -4,14 +4,13 @@ import type { PartitionLog } from "@blumfeld/core/log";
 import type { Offset } from "@blumfeld/core/model";
 import type { Partition } from "./partition.ts";
 
-/** `loadedLogs`: the logs that were on the disks when the broker started. */
-export function leaderlessLogs(partitions: Iterable<Partition>, loadedLogs: WeakSet<PartitionLog>): ReportedLog[] {
+export function leaderlessLogs(partitions: Iterable<Partition>): ReportedLog[] {
   const reports: ReportedLog[] = [];
-  for (const { index, leaderEpoch, leaderId, log, replicas, topicId } of partitions) {
+  for (const { index, leaderEpoch, leaderId, log, partitionEpoch, replicas, topicId } of partitions) {
     if (leaderId !== leaderNone || log === null || replicas.length === 1) continue;
     const endOffset = log.logEndOffset;
     const lastEpoch = lastEpochOf(log);
-    reports.push({ topicId, partitionId: index, leaderEpoch, lastEpoch, endOffset, isNew: !loadedLogs.has(log) });
+    reports.push({ topicId, partitionId: index, leaderEpoch, lastEpoch, endOffset, partitionEpoch });
   }
   return reports;
 }

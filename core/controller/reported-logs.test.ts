@@ -4,7 +4,7 @@ import { ReportedLogs } from "./reported-logs.ts";
 
 const topicId = "orders" as Uuid;
 const broker = { id: 1, epoch: 10 };
-const log = { topicId, partitionId: 0, leaderEpoch: 4, lastEpoch: 3, endOffset: 70, isNew: false };
+const log = { topicId, partitionId: 0, leaderEpoch: 4, lastEpoch: 3, endOffset: 70, partitionEpoch: 8 };
 
 function setUp(waitMs = 1000) {
   const clock = { nowMs: 0 };
@@ -14,17 +14,17 @@ function setUp(waitMs = 1000) {
 test("a report counts only for its registration and its leader epoch, and until the next heartbeat", () => {
   const { logs } = setUp();
   logs.onHeartbeat(broker, [log]);
-  expect(logs.reportOf(broker, topicId, 0, 4)).toEqual({ lastEpoch: 3, endOffset: 70, isNew: false, isOverdue: false });
-  expect(logs.reportOf(broker, topicId, 0, 5)).toBe("unknown");
-  expect(logs.reportOf({ id: 1, epoch: 11 }, topicId, 0, 4)).toBe("unknown");
+  expect(logs.reportOf(broker, topicId, 0, log)).toEqual({ lastEpoch: 3, endOffset: 70, isOverdue: false });
+  expect(logs.reportOf(broker, topicId, 0, { ...log, leaderEpoch: 5 })).toBe("unknown");
+  expect(logs.reportOf({ id: 1, epoch: 11 }, topicId, 0, log)).toBe("unknown");
   logs.onHeartbeat(broker, []);
-  expect(logs.reportOf(broker, topicId, 0, 4)).toBe("unknown");
+  expect(logs.reportOf(broker, topicId, 0, log)).toBe("unknown");
 });
 
 test("a heartbeat without the field shows a broker that never reports", () => {
   const { logs } = setUp();
   expect([logs.onHeartbeat(broker, null), logs.onHeartbeat(broker, null)]).toEqual([true, false]);
-  expect(logs.reportOf(broker, topicId, 0, 4)).toBe("unsupported");
+  expect(logs.reportOf(broker, topicId, 0, log)).toBe("unsupported");
 });
 
 test.each([
@@ -37,5 +37,17 @@ test.each([
   logs.onHeartbeat(broker, [log]);
   clock.nowMs = 1000;
   logs.onHeartbeat({ id: 1, epoch }, [log]);
-  expect(logs.reportOf({ id: 1, epoch }, topicId, 0, 4)).toMatchObject({ isOverdue });
+  expect(logs.reportOf({ id: 1, epoch }, topicId, 0, log)).toMatchObject({ isOverdue });
+});
+
+test("a change of the partition begins the wait again", () => {
+  const { clock, logs } = setUp();
+  const changed = { ...log, partitionEpoch: 9 };
+  logs.onHeartbeat(broker, [log]);
+  clock.nowMs = 1000;
+  expect(logs.reportOf(broker, topicId, 0, changed)).toMatchObject({ isOverdue: false });
+  logs.onHeartbeat(broker, [changed]);
+  expect(logs.reportOf(broker, topicId, 0, changed)).toMatchObject({ isOverdue: false });
+  clock.nowMs = 2000;
+  expect(logs.reportOf(broker, topicId, 0, changed)).toMatchObject({ isOverdue: true });
 });

@@ -2,7 +2,7 @@
 // controller has these reports, and every heartbeat repeats them, so a new controller soon has them too.
 import type { Uuid } from "../base/index.ts";
 import type { ReplicaReport } from "./decide/best-replica.ts";
-import type { ReplicaReports } from "./decide/decision.ts";
+import type { PartitionEpochs, ReplicaReports } from "./decide/decision.ts";
 import type { BrokerRegistration } from "./image/index.ts";
 
 export interface ReportedLog {
@@ -12,7 +12,8 @@ export interface ReportedLog {
   readonly leaderEpoch: number;
   readonly lastEpoch: number;
   readonly endOffset: number;
-  readonly isNew: boolean;
+  /** The wait for other replicas begins again whenever the partition changes. */
+  readonly partitionEpoch: number;
 }
 
 interface BrokerReports {
@@ -46,7 +47,8 @@ export class ReportedLogs implements ReplicaReports {
     const nowMs = this.#options.monotonicMs();
     const entries = logs?.map((log) => {
       const key = keyOf(log.topicId, log.partitionId, log.leaderEpoch);
-      const sinceMs = (isFirst ? undefined : known?.logs?.get(key)?.sinceMs) ?? nowMs;
+      const before = isFirst ? undefined : known?.logs?.get(key);
+      const sinceMs = before?.log.partitionEpoch === log.partitionEpoch ? before.sinceMs : nowMs;
       return [key, { log, sinceMs }] as const;
     });
     this.#brokers.set(id, { brokerEpoch: epoch, logs: entries === undefined ? null : new Map(entries) });
@@ -57,7 +59,7 @@ export class ReportedLogs implements ReplicaReports {
     broker: Pick<BrokerRegistration, "epoch" | "id">,
     topicId: Uuid,
     partitionId: number,
-    leaderEpoch: number,
+    { leaderEpoch, partitionEpoch }: PartitionEpochs,
   ): ReplicaReport {
     const reports = this.#brokers.get(broker.id);
     if (reports?.brokerEpoch !== broker.epoch) return "unknown";
@@ -65,8 +67,9 @@ export class ReportedLogs implements ReplicaReports {
     const entry = reports.logs.get(keyOf(topicId, partitionId, leaderEpoch));
     if (entry === undefined) return "unknown";
     const { monotonicMs, waitMs } = this.#options;
-    const { endOffset, isNew, lastEpoch } = entry.log;
-    return { lastEpoch, endOffset, isNew, isOverdue: waitMs() >= 0 && monotonicMs() - entry.sinceMs >= waitMs() };
+    const { endOffset, lastEpoch } = entry.log;
+    const waitedMs = entry.log.partitionEpoch === partitionEpoch ? monotonicMs() - entry.sinceMs : 0;
+    return { lastEpoch, endOffset, isOverdue: waitMs() >= 0 && waitedMs >= waitMs() };
   }
 
   clear(): void {

@@ -4,11 +4,10 @@ import { bestAvailableReplica, completeReplica, type ReplicaLog, type ReplicaRep
 const log = (lastEpoch: number, endOffset: number, more: Partial<ReplicaLog> = {}): ReplicaLog => ({
   lastEpoch,
   endOffset,
-  isNew: false,
   isOverdue: false,
   ...more,
 });
-const wiped = log(-1, 0, { isNew: true });
+const wiped = log(-1, 0);
 const overdue = { isOverdue: true };
 
 /** The replicas 1, 2 and so on. */
@@ -29,7 +28,7 @@ describe("when no loss is accepted, and replica 1 was the last leader", () => {
     ["a replica that has not reported is awaited", [log(0, 5), log(0, 5), "unknown"], [3], null],
     ["after the wait the last leader leads", [log(0, 5, overdue), log(0, 5), "unknown"], [3], 1],
     ["but not if another log is better", [log(0, 5, overdue), log(0, 6, overdue), "unknown"], [3], null],
-    ["and not with a new disk", [{ ...wiped, ...overdue }, wiped, "unknown"], [3], null],
+    ["and not with an empty log", [{ ...wiped, ...overdue }, wiped, "unknown"], [3], null],
     ["the last leader is awaited without limit", ["unknown", log(0, 5, overdue), log(0, 5, overdue)], [1], null],
   ])("%s", (_, reports, fenced, leader) => {
     expect(completeReplica(replicas(reports, fenced), 1)).toBe(leader);

@@ -6,8 +6,6 @@ export interface ReplicaLog {
   /** The leader epoch of the last record; -1 if the log is empty. */
   readonly lastEpoch: number;
   readonly endOffset: number;
-  /** Whether the log did not exist when the broker started, as on a replaced disk. */
-  readonly isNew: boolean;
   /** Whether the report has waited for those of the other replicas for blumfeld.unclean.recovery.wait.ms. */
   readonly isOverdue: boolean;
 }
@@ -42,14 +40,14 @@ function bestOf(ids: readonly number[], reportOf: Replicas["reportOf"]): readonl
  * The replica that may lead without giving up a record that another one has. Null: the partition has to wait.
  *
  * A replica that stays away must not block the partition for ever. So after the wait, the last leader leads again if
- * it still has its log and no known log is better. It can only lack what a power cut has taken from it.
+ * no known log is better. It can only lack what a power cut has taken from it. An empty log may be on a new disk.
  */
 export function completeReplica({ ids, mayLead, reportOf }: Replicas, lastLeader: number | null): number | null {
   const best = bestOf(ids, reportOf).filter(mayLead);
   if (ids.every((id) => typeof reportOf(id) !== "string")) return best[0] ?? null;
   if (lastLeader === null || !best.includes(lastLeader)) return null;
   const report = reportOf(lastLeader);
-  return typeof report !== "string" && report.isOverdue && !report.isNew ? lastLeader : null;
+  return typeof report !== "string" && report.isOverdue && report.endOffset > 0 ? lastLeader : null;
 }
 
 /**

@@ -6,9 +6,14 @@ import type { ErrorCode, MetadataRecordInit } from "../../protocol/index.ts";
 import type { BrokerRegistration, MetadataImage, SupportedRange } from "../image/index.ts";
 import type { ReplicaReport } from "./best-replica.ts";
 
+export interface PartitionEpochs {
+  readonly leaderEpoch: number;
+  readonly partitionEpoch: number;
+}
+
 /** What brokers have reported about their replicas of partitions without a leader. */
 export interface ReplicaReports {
-  reportOf(broker: BrokerRegistration, topicId: Uuid, partitionId: number, leaderEpoch: number): ReplicaReport;
+  reportOf(broker: BrokerRegistration, topicId: Uuid, partitionId: number, epochs: PartitionEpochs): ReplicaReport;
 }
 
 /** "now": by the last heartbeat. "recently": also by earlier ones, within a cooldown. */

@@ -98,7 +98,7 @@ export function replicaReports(
     if (reports === undefined) return "unsupported";
     const broker = image.cluster.broker(replica);
     if (broker === undefined) return "unknown";
-    return reports.reportOf(broker, topic.id, partitionId, topic.partitions[partitionId]!.leaderEpoch);
+    return reports.reportOf(broker, topic.id, partitionId, topic.partitions[partitionId]!);
   };
 }
 

@@ -163,7 +163,9 @@ function recoveredLeader(input: PartitionChangeInput, target: Targets): number |
   const lastLeader = partition.lastKnownElr.length === 1 ? partition.lastKnownElr[0]! : null;
   const areComparable = ids.length > 1 && ids.every((id) => reportOf(id) !== "unsupported");
   if (!areComparable) return lastLeader !== null && mayLead(lastLeader) ? lastLeader : null;
-  const leader = completeReplica({ ids, mayLead, reportOf }, lastLeader);
+  // This change may take out the last eligible replica because it has just come back. Its report must then be awaited.
+  const hasWaited = partition.isr.length === 0 && partition.elr.length === 0;
+  const leader = completeReplica({ ids, mayLead, reportOf }, hasWaited ? lastLeader : null);
   if (leader !== null && leader !== lastLeader)
     rareBranch("sim-cluster", "the best log is not that of the last leader");
   return leader;

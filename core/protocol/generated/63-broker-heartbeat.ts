@@ -37,7 +37,7 @@ export interface BrokerHeartbeatRequestLeaderlessLog {
   leaderEpoch: number; // 0+
   lastEpoch: number; // 0+
   endOffset: bigint; // 0+
-  isNew: boolean; // 0+
+  partitionEpoch: number; // 0+
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -47,7 +47,7 @@ export interface BrokerHeartbeatRequestLeaderlessLogInit {
   readonly leaderEpoch: number;
   readonly lastEpoch: number;
   readonly endOffset: bigint | number;
-  readonly isNew: boolean;
+  readonly partitionEpoch: number;
 }
 
 export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number): BrokerHeartbeatRequest {
@@ -89,7 +89,7 @@ export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number
         break;
       case 10001:
         {
-          const count = reader.compactNullableArrayCount(38);
+          const count = reader.compactNullableArrayCount(41);
           if (count < 0) leaderlessLogs = null;
           else {
             leaderlessLogs = [];
@@ -119,9 +119,9 @@ function decodeBrokerHeartbeatRequestLeaderlessLog(reader: ByteReader, version: 
   const leaderEpoch: number = reader.int32();
   const lastEpoch: number = reader.int32();
   const endOffset: bigint = reader.int64();
-  const isNew: boolean = reader.bool();
+  const partitionEpoch: number = reader.int32();
   reader.skipTaggedFields();
-  return { topicId, partitionId, leaderEpoch, lastEpoch, endOffset, isNew };
+  return { topicId, partitionId, leaderEpoch, lastEpoch, endOffset, partitionEpoch };
 }
 
 export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: BrokerHeartbeatRequestInit, version: number): void {
@@ -192,8 +192,8 @@ function encodeBrokerHeartbeatRequestLeaderlessLog(writer: ByteWriter, message: 
   writer.int32(lastEpoch);
   const endOffset = message.endOffset;
   writer.int64(endOffset);
-  const isNew = message.isNew;
-  writer.bool(isNew);
+  const partitionEpoch = message.partitionEpoch;
+  writer.int32(partitionEpoch);
   writer.int8(0);
 }
 

@@ -1,8 +1,9 @@
 // Whole simulated clusters in which no replica is known to be complete.
+import { Admin } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { clusterBugs } from "../planted/cluster-bugs.ts";
 import { blackoutWithNewDisk } from "../planted/cluster-histories.ts";
-import type { ClusterNode } from "./cluster-node.ts";
+import { type ClusterNode, ClusterProcess } from "./cluster-node.ts";
 import { type ClusterScenario, runClusterSeed } from "./cluster-sim.ts";
 import { Orders } from "./load/orders.ts";
 
@@ -44,3 +45,36 @@ test("a broker that has long been away delays the recovery from a blackout only 
   expect(Math.max(...leaders[0]!)).toBe(-1);
   expect(Math.min(...leaders[1]!)).toBeGreaterThan(0);
 });
+
+// The eligible replica stops being that when it registers, a moment before it reports its log.
+test.each(["a new disk", "a power cut"])(
+  "a last leader after %s and two starts waits for a replica that returns late",
+  async (loss) => {
+    const scenario: ClusterScenario = {
+      nodeCount: 3,
+      coreCount: 2,
+      isDynamic: false,
+      lengthMs: 34_000,
+      loads: (clients) => [new Orders(clients, { hasReaders: false })],
+      plan: ({ clients, nodes, world }) => {
+        const admin = new Admin(clients.optionsIn(new ClusterProcess("mover")));
+        const [leader, second, third] = nodes.slice(3) as [ClusterNode, ClusterNode, ClusterNode];
+        const places = [0, 1].map((partition) => ({ topic: "orders", partition }));
+        void admin.alterReassignments(places.map((place) => ({ ...place, replicas: [4, 5, 6] })));
+        world.at(2_000, null, () => void admin.electLeaders("preferred", places));
+        world.at(3_000, null, () => third.kill());
+        world.at(5_000, null, () => second.kill());
+        world.at(7_000, null, () => {
+          leader.kill({ writes: "tail", names: "none" });
+          if (loss === "a new disk") leader.replaceDisk();
+          leader.start();
+        });
+        world.at(13_000, null, () => leader.kill());
+        world.at(13_100, null, () => leader.start());
+        for (const node of [second, third]) world.at(31_000, null, () => node.start());
+      },
+    };
+    const { failure, trace } = await runClusterSeed(1, false, scenario);
+    expect(failure, trace).toBeNull();
+  },
+);
