@@ -73,7 +73,7 @@ describe("reads", () => {
     expect(await fixture.poll(consumer)).toEqual([1]);
   });
 
-  test("a run finishes the message of a loop that was left open, and that loop's end does not bring it back", async () => {
+  test("a run passes the message of a loop that was left open, and that loop's end brings it back", async () => {
     const consumer = assigned();
     const loop = consumer.messages();
     await next(loop);
@@ -86,7 +86,10 @@ describe("reads", () => {
     fixture.fill(0, 2);
     await fixture.poll(consumer);
     await loop.return!();
-    expect([handler.offsets(), await fixture.poll(consumer, 50)]).toEqual([[1, 2, 3], []]);
+    expect([handler.offsets(), await fixture.poll(consumer, 50)]).toEqual([
+      [1, 2, 3],
+      [0, 1, 2, 3, 4, 5],
+    ]);
   });
 
   test("no loop begins during a run", async () => {
