@@ -73,7 +73,9 @@ async function runStages(run: CiRun, names: readonly string[], facts: RunFacts, 
     const { leftOut = [], steps } = stages[name]!(facts);
     run.leftOut.push(...leftOut);
     const planned = steps.map((step) => (step.name === systemTestsName ? systemTests(step) : always(name, step)));
-    return name === "seeded" && names.includes("system") ? [always("downloads", downloads), ...planned] : planned;
+    // As the stage's first step, the downloads would start at once, and run beside `npm test`.
+    if (name === "seeded" && names.includes("system")) planned.splice(1, 0, always("downloads", downloads));
+    return planned;
   };
   await run.runAll(names.flatMap(stepsOf));
 
