@@ -19,6 +19,7 @@ export class Loop {
   isLasting = false;
   /** Whether it has begun in this turn of the program, as do workers that are started together. */
   isStarting = true;
+  /** Whether `OpenLoops` keeps commits from passing the items of this loop. */
   isListed = false;
   #partition: AssignedPartition | null = null;
   #offset = 0;
@@ -143,7 +144,7 @@ export class OpenLoops {
     loop.hold(partition, offset);
   }
 
-  /** A loop has ended. The items that it still has are not done, even if another read has taken them for that. */
+  /** A loop has ended. The items that it still has are not done, even if another read has finished them. */
   onEnd(loop: Loop): void {
     for (const partition of this.#partitions.all) {
       const offset = loop.heldFrom(partition);

@@ -7,7 +7,8 @@ import { hasSickDirectory, isSick } from "./fitness.ts";
 import { TopicRules } from "./leaders.ts";
 
 /**
- * A replica on a sick disk also leaves the in-sync replicas, if enough remain, because every write would wait for it.
+ * Elects other leaders for the partitions that this broker should not lead. A replica on a full or hung disk also leaves
+ * the ISR, if min.insync.replicas others remain, because every write with acks=all would wait for it.
  * The answer is the number of partitions that have got another leader.
  */
 export function handOver(context: DecideContext, brokerId: number): Decision<number> {
