@@ -5,7 +5,7 @@
 import type { ConsumerOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "@blumfeld/core/base";
-import type { HomeCatalog } from "@blumfeld/service";
+import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
@@ -113,6 +113,8 @@ interface TaskContext<S extends PluginSettings> {
   readonly ownerLogin?: OwnerLogin | undefined;
   /** Aborts when the task has to end. Calls that are still waiting then, such as `poll`, must return. */
   readonly signal: AbortSignal;
+  /** Where the task says that data is missing or doubtful. All tasks of the connector share it. Missing in a dry run. */
+  readonly notices?: NoticeBoard;
 }
 
 export interface SourceTaskContext<S extends PluginSettings = PluginSettings> extends TaskContext<S> {

@@ -15,6 +15,7 @@ export {
   required,
   string,
 } from "@blumfeld/core/settings";
+export type { Notice, NoticeBoard, NoticeInit } from "@blumfeld/service";
 export {
   arrayOf,
   date,

@@ -3,6 +3,7 @@
 //
 //   const run = await runSink(myConnector, { file: "out.txt" }, [{ value: "one" }, { value: "two" }]);
 //   expect(readFileSync("out.txt", "utf8")).toBe("one\ntwo\n");
+import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service";
 import { type Config, RetriableError, type SinkConnector, type SinkTask } from "../api/connector.ts";
 import type { TopicPartition } from "../api/partition.ts";
 import type { SinkRecord } from "../api/record.ts";
@@ -19,6 +20,8 @@ export type TestedRecord = Partial<Omit<SinkRecord, "original">>;
 export interface SinkRunOptions {
   /** How often `put` is called again after a RetriableError. Default: 3. */
   readonly retriesMax?: number;
+  /** The board of an earlier run. Default: an empty one. */
+  readonly notices?: NoticeBoard;
 }
 
 export interface SinkRun {
@@ -26,6 +29,8 @@ export interface SinkRun {
   readonly committed: readonly { readonly topic: string; readonly partition: number; readonly offset: number }[];
   /** The records that the task has refused, for the dead letter queue. */
   readonly reported: readonly { readonly record: SinkRecord; readonly error: unknown }[];
+  /** The notices that stand at the end. */
+  readonly notices: readonly Notice[];
   readonly log: readonly LoggedLine[];
 }
 
@@ -34,7 +39,7 @@ export async function runSink<S extends PluginSettings>(
   connector: SinkConnector<S>,
   config: Config,
   given: readonly TestedRecord[],
-  { retriesMax = 3 }: SinkRunOptions = {},
+  { notices = new MemoryNoticeBoard(), retriesMax = 3 }: SinkRunOptions = {},
 ): Promise<SinkRun> {
   const logger = new TestLogger();
   const started = await startConnector(connector, config, logger);
@@ -50,6 +55,7 @@ export async function runSink<S extends PluginSettings>(
       ...started.taskSettings(started.taskConfigs[0] ?? {}),
       logger,
       signal: stop.signal,
+      notices,
       assignment: () => [...partitions.keys()],
       seek: () => {},
       pause: () => {},
@@ -69,7 +75,12 @@ export async function runSink<S extends PluginSettings>(
   } finally {
     await started.close();
   }
-  return { committed: [...committed].map(([place, offset]) => ({ ...place, offset })), reported, log: logger.lines };
+  return {
+    committed: [...committed].map(([place, offset]) => ({ ...place, offset })),
+    reported,
+    notices: notices.list(),
+    log: logger.lines,
+  };
 }
 
 /** Completes the records of a test: fields that the test has left out get their defaults. */

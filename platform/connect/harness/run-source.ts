@@ -3,6 +3,7 @@
 //
 //   const run = await runSource(myConnector, { url: "http://127.0.0.1:3000" }, { recordsMax: 3 });
 //   expect(run.records.map(({ value }) => value)).toEqual(["one", "two", "three"]);
+import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service";
 import type { Config, SourceConnector, SourceOffset, SourceTask } from "../api/connector.ts";
 import type { Position, SourceRecord } from "../api/record.ts";
 import type { PluginSettings } from "../api/settings.ts";
@@ -18,6 +19,8 @@ export interface SourceRunOptions {
   readonly recordsMax?: number;
   /** The run also ends when `poll` has returned nothing this often in a row. Default: 3. */
   readonly emptyPollsMax?: number;
+  /** The board of an earlier run. Default: an empty one. */
+  readonly notices?: NoticeBoard;
 }
 
 export interface SourceRun {
@@ -25,6 +28,8 @@ export interface SourceRun {
   /** The offsets that a worker would have stored: the last one of each source partition. */
   readonly offsets: readonly SourceOffset[];
   readonly taskConfigs: readonly Config[];
+  /** The notices that stand at the end. */
+  readonly notices: readonly Notice[];
   readonly log: readonly LoggedLine[];
 }
 
@@ -36,6 +41,7 @@ export async function runSource<S extends PluginSettings>(
 ): Promise<SourceRun> {
   const logger = new TestLogger();
   const started = await startConnector(connector, config, logger);
+  const { notices = new MemoryNoticeBoard() } = options;
   const records: SourceRecord[] = [];
   const stored: SourceOffset[] = [...(options.offsets ?? [])];
   try {
@@ -47,6 +53,7 @@ export async function runSource<S extends PluginSettings>(
         ...started.taskSettings(own),
         logger,
         signal: stop.signal,
+        notices,
         offsets: async (partitions) =>
           partitions.map((wanted) => stored.find(({ partition }) => sameValue(partition, wanted))?.offset ?? null),
       });
@@ -62,7 +69,7 @@ export async function runSource<S extends PluginSettings>(
   } finally {
     await started.close();
   }
-  return { records, offsets: stored, taskConfigs: started.taskConfigs, log: logger.lines };
+  return { records, offsets: stored, taskConfigs: started.taskConfigs, notices: notices.list(), log: logger.lines };
 }
 
 async function pollAll(task: SourceTask, records: SourceRecord[], options: SourceRunOptions): Promise<void> {

@@ -5,7 +5,7 @@ import { Producer } from "@blumfeld/client";
 import { type Meter, timedOut, within } from "@blumfeld/core/base";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { FileDisk } from "@blumfeld/host/disk";
-import type { Owner } from "@blumfeld/service";
+import { MemoryNoticeBoard, type NoticeBoard, type Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
@@ -60,6 +60,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
           onError: (error) => logger.error({ topic, err: error }, "the offsets topic is no longer read"),
         })
       : OffsetStore.in((onRecord) => openOffsetFile(new FileDisk(), file, onRecord));
+  const boards = new Map<string, NoticeBoard>();
   const parts: WorkerParts = {
     worker,
     settings,
@@ -69,6 +70,10 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
     plugins,
     pipelines: options.pipelines ?? createPipelines(worker, plugins),
     offsets,
+    noticesOf(connector) {
+      if (!boards.has(connector)) boards.set(connector, new MemoryNoticeBoard());
+      return boards.get(connector)!;
+    },
     logger,
     clock,
     timers,

@@ -3,7 +3,7 @@
 import type { ClientOptions } from "@blumfeld/client";
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
 import { parseSettings, type Settings, SettingsRefused } from "@blumfeld/core/settings";
-import type { Owner } from "@blumfeld/service";
+import type { NoticeBoard, Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector } from "../../api/connector.ts";
 import type { Place } from "../../api/place.ts";
 import type { PluginSettings, SettingsOf } from "../../api/settings.ts";
@@ -38,6 +38,7 @@ export interface WorkerParts {
   readonly plugins: PluginTable;
   readonly pipelines: Pipelines;
   readonly offsets: OffsetStore;
+  noticesOf(connector: string): NoticeBoard;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly timers: Timers;

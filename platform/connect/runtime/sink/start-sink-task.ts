@@ -76,6 +76,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
+      notices: parts.noticesOf(id.connector),
       assignment: () => run.assignment(),
       seek: (partition, offset) => run.seek(partition, offset),
       pause: (partitions) => run.pause(partitions),

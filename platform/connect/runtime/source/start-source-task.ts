@@ -71,6 +71,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
+      notices: parts.noticesOf(id.connector),
       offsets: (partitions) => offsets.newest(partitions, control.signal),
       ...(transactionalId !== null && boundary.kind === "connector"
         ? { transaction: { commit: () => boundary.ask("commit"), abort: () => boundary.ask("abort") } }

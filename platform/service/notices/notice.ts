@@ -1,0 +1,29 @@
+// What a notice is, and the board on which a connector or a query raises and withdraws its notices.
+
+/** Says that data is missing or doubtful although the connector or query runs. */
+export interface NoticeInit {
+  /** A stable key within the connector or query. Raising it again replaces the text and keeps the time. */
+  readonly subject: string;
+  /** `missing`: data is known to be lost or wrong. `doubtful`: it may be. */
+  readonly kind: "missing" | "doubtful";
+  readonly text: string;
+  /** The table that the notice is about. */
+  readonly table?: string;
+  /** The command that repairs it. */
+  readonly repair?: string;
+}
+
+export interface Notice extends NoticeInit {
+  /** When the subject was first raised, in milliseconds since 1970. */
+  readonly sinceMs: number;
+}
+
+/** The notices of one connector or query. All its tasks share them. */
+export interface NoticeBoard {
+  /** Resolves when the notice is stored. So a task can await it before it commits offsets past the loss. */
+  raise(notice: NoticeInit): Promise<void>;
+  /** Removes the notice because its cause is repaired. Does nothing if there is none. */
+  withdraw(subject: string): Promise<void>;
+  /** The notices that are neither withdrawn nor dismissed, the oldest first. */
+  list(): readonly Notice[];
+}
