@@ -2,6 +2,7 @@
 // until clients can connect, /in-sync, which is 503 until the node's replicas have caught up too and while it is sick, and /live, which
 // answers as long as the event loop runs. Loads the HTTP server only when it is used.
 
+import { counted } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 import { type MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import type { Trouble } from "./broker-health.ts";
@@ -44,7 +45,7 @@ export async function startMetricsPage(
       const count = node.replicasOutOfSync();
       // A startup probe asks this page, and a cluster with full disks has to start so that topics can be deleted.
       const troubles = node.troubles().flatMap(({ kind, text }) => (kind === "full disk" ? [] : text));
-      if (count > 0) troubles.push(`${count} replicas are not in sync`);
+      if (count > 0) troubles.push(`${counted(count, "replica is", "replicas are")} not in sync`);
       return verdict(troubles.length > 0 ? troubles.join("; ") : null);
     },
   }).catch((error: unknown) => {

@@ -1,4 +1,5 @@
-// Decodes text files as editors save them: most are UTF-8, some begin with a byte order mark, PowerShell writes UTF-16, and old files are ISO 8859-1.
+// Small helpers for text, and the decoding of text files as editors save them: most are UTF-8, some begin with a byte
+// order mark, PowerShell writes UTF-16, and old files are ISO 8859-1.
 
 const byteOrderMark = "\ufeff";
 
@@ -25,4 +26,9 @@ export function shellWord(word: string): string {
 /** Orders strings by their UTF-16 code units, as Java does, whatever the locale. */
 export function compareStrings(one: string, other: string): number {
   return one < other ? -1 : one > other ? 1 : 0;
+}
+
+/** A number with its noun, such as "1 partition" or "2 partitions". Give `more` where an s is not enough. */
+export function counted(count: number, one: string, more = `${one}s`): string {
+  return `${count} ${count === 1 ? one : more}`;
 }

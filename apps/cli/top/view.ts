@@ -1,5 +1,6 @@
 // The view of `blum top`: pages with tables that are sorted by one column. Converts the view's state to text, and computes the next state after a key press.
 // Pure functions.
+import { counted } from "@blumfeld/core/base";
 import { secondsText } from "../groups/lag.ts";
 import type { BrokerFigures, Figures, GroupFigures, PartitionFigures, TopicFigures } from "./figures.ts";
 
@@ -174,10 +175,6 @@ function summary(figures: Figures | null, { isPaused }: ViewState): string {
     ...(isPaused ? ["paused"] : []),
   ];
   return `${time}  ${facts.join("  ")}`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 function tabs({ page }: ViewState): string {
