@@ -122,6 +122,11 @@ export class BucketOwnership {
     return this.mayWrite();
   }
 
+  /** Runs a read of an object, and reports a missing one as such even to keys that may not list the bucket. */
+  read<Result>(key: string, read: () => Promise<Result>): Promise<Result> {
+    return this.currentClaims().objects.deniedReads.read(key, read);
+  }
+
   /** Makes this cluster the owner. Resolves with false if it was the owner already. */
   async takeOver(): Promise<boolean> {
     const wasOwner = await this.check().then(

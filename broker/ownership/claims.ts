@@ -76,7 +76,7 @@ export class Claims {
   }
 
   private async enter(term: string, signal: AbortSignal): Promise<Refusal | null> {
-    const claims = await this.objects.readClaims(term);
+    const claims = await this.objects.readClaims(term, [this.parts.nodeId, ...this.memberNodeIds()]);
     const isOnlyBroker = this.parts.image().cluster.brokers.size === 1;
     const directories = [...this.receipts.identities.values()].flatMap(({ ids }) => ids);
     const claimant = { ...this.claimOf(0, null), directories, receipt: this.receipts.stored, isOnlyBroker };
@@ -111,6 +111,8 @@ export class Claims {
     const claim = this.claimOf(this.storedSerial(term), predecessorId);
     try {
       await this.objects.writeClaim(term, claim, signal);
+      if (this.held?.term !== term || found === null || this.renewalProblem !== null)
+        await this.objects.writeLatest(claim.nodeId, signal);
       this.renewalProblem = null;
     } catch (error) {
       // The last claim still stands. A full store must not stop the deletions that free it.
@@ -133,6 +135,10 @@ export class Claims {
     return Array.from(this.parts.image().cluster.brokers.values(), ({ incarnationId }) => incarnationId);
   }
 
+  private memberNodeIds(): number[] {
+    return [...this.parts.image().cluster.brokers.keys()];
+  }
+
   private claimOf(serial: number, predecessorId: string | null): Claim {
     const { directoryIds, incarnationId, machineName, nodeId } = this.parts;
     const address = this.parts.address();
@@ -144,7 +150,7 @@ export class Claims {
       ...identities.flatMap(([, { mount }]) => (mount === null ? [] : `mount ${mount}`)),
     ];
     const directories = identities.map(([, { ids }]) => ids[0]);
-    const members = this.members();
-    return { nodeId, incarnationId, predecessorId, serial, address, directories, directoryIds, places, members };
+    const cluster = { members: this.members(), memberNodeIds: this.memberNodeIds() };
+    return { nodeId, incarnationId, predecessorId, serial, address, directories, directoryIds, places, ...cluster };
   }
 }

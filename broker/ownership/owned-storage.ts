@@ -19,8 +19,8 @@ export function ownedStorage(storage: RemoteStorage, ownership: BucketOwnership)
       if (!(await ownership.mayDelete())) throw refused("remove", keys[0]);
       await storage.remove(keys);
     },
-    read: (...asked) => storage.read(...asked),
-    readWhole: (...asked) => storage.readWhole(...asked),
+    read: (key, ...rest) => ownership.read(key, () => storage.read(key, ...rest)),
+    readWhole: (key, bytesMax) => ownership.read(key, () => storage.readWhole(key, bytesMax)),
     list: (folder) => storage.list(folder),
     close() {
       ownership.close();

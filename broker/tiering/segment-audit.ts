@@ -7,6 +7,7 @@ import {
   gapsOf,
   type MissingSegment,
   missingSegments,
+  neededKeys,
   type RemoteGap,
   type RemoteSegment,
   type RemoteStorage,
@@ -144,8 +145,7 @@ export class SegmentAudit {
     // Only segments that were complete before the listing began must be in it.
     const segments = this.segmentsOf(partition);
     if (segments[0] === undefined) return;
-    const keys = new Set<string>();
-    for await (const { key } of storage.list(remoteFolder(segments[0].of))) keys.add(key);
+    const keys = await this.existingKeys(remoteFolder(segments[0].of), segments);
     failures.clear(partition.name, ["audit"]);
     const known = new Set(audited.missing.map(({ object }) => object));
     audited.missing = missingSegments(segments, keys);
@@ -159,6 +159,18 @@ export class SegmentAudit {
         { partition: partition.name, segments: gap.segmentCount, place: storage.place },
         `the offsets ${gap.startOffset} to ${gap.endOffset - 1} are missing in remote storage, beginning with ${gap.object}; restore the objects, or give the records up with \`blum tier skip ${gap.topic}\``,
       );
+  }
+
+  /** Keys that may not list the bucket ask for each object that the segments need. */
+  private async existingKeys(folder: string, segments: readonly RemoteSegment[]): Promise<Set<string>> {
+    const keys = new Set<string>();
+    try {
+      for await (const { key } of this.parts.storage.list(folder)) keys.add(key);
+    } catch (error) {
+      if (!(error instanceof RemoteStorageError && error.isDenied)) throw error;
+      for (const key of segments.flatMap(neededKeys)) if (await this.exists(key)) keys.add(key);
+    }
+    return keys;
   }
 
   private async exists(key: string): Promise<boolean> {

@@ -18,6 +18,8 @@ export interface Claim {
   readonly places: readonly string[];
   /** The incarnation ids of all registered brokers. They are drawn at each start, so no copy has one of them. */
   readonly members: readonly string[];
+  /** Their node ids, by which a broker that may not list the bucket finds the other claims. */
+  readonly memberNodeIds?: readonly number[];
 }
 
 export interface StoredClaim extends Claim {

@@ -21,11 +21,15 @@ export interface RemoteGap {
   readonly object: string;
 }
 
-/** The segments that cannot be served without an object that `keys` lacks. All other files can be done without. */
+/** The keys of the objects without which a segment cannot be served. All other files can be done without. */
+export function neededKeys(segment: RemoteSegment): string[] {
+  return [remoteKey(segment, ".log"), ...(segment.hasAborted ? [remoteKey(segment, ".txnindex")] : [])];
+}
+
+/** The segments that need an object that `keys` lacks. */
 export function missingSegments(segments: readonly RemoteSegment[], keys: ReadonlySet<string>): MissingSegment[] {
   return segments.flatMap((segment) => {
-    const needed = [remoteKey(segment, ".log"), ...(segment.hasAborted ? [remoteKey(segment, ".txnindex")] : [])];
-    const object = needed.find((key) => !keys.has(key));
+    const object = neededKeys(segment).find((key) => !keys.has(key));
     return object === undefined ? [] : [{ segment, object }];
   });
 }

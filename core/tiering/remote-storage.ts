@@ -6,8 +6,14 @@ import type { RemotePartition, RemoteSegment } from "./remote-segment.ts";
 export class RemoteStorageError extends Error {
   override name = "RemoteStorageError";
   readonly isMissing: boolean;
-  constructor(message: string, options: { readonly isMissing?: boolean; readonly cause?: unknown } = {}) {
+  /** Whether the store has accepted the keys, but denied them this request. S3 may say so of a missing object too. */
+  readonly isDenied: boolean;
+  constructor(
+    message: string,
+    options: { readonly isMissing?: boolean; readonly isDenied?: boolean; readonly cause?: unknown } = {},
+  ) {
     super(message, { cause: options.cause });
+    this.isDenied = options.isDenied ?? false;
     this.isMissing = options.isMissing ?? false;
   }
 }
@@ -45,8 +51,10 @@ export interface RemoteStorage {
   readWhole(key: string, bytesMax: number): Promise<Buffer>;
   /** Removes the objects with these keys. It is no error if an object does not exist. */
   remove(keys: readonly string[]): Promise<void>;
-  /** The objects at any depth below a folder, whose name ends with a slash. */
+  /** The objects at any depth below a folder, whose name ends with a slash. A store that can deny takes any prefix. */
   list(folder: string): AsyncIterable<{ readonly key: string; readonly modifiedMs: number }>;
+  /** The time that `list` would give for the object. Only a store that can deny a listing needs this. */
+  modifiedMsOf?(key: string): Promise<number>;
   /** Closes the storage. Operations that are in progress reject. */
   close(): void;
 }

@@ -102,7 +102,8 @@ export class S3Connection {
       const { $metadata: answer, message, name } = error as AnsweredError;
       const status = answer?.httpStatusCode;
       const reported = `cannot ${what} ${this.place}${key}: ${name}${status === undefined ? "" : ` (${status})`}: ${message}`;
-      throw new RemoteStorageError(reported, { isMissing: name === "NoSuchKey" || name === "NotFound", cause: error });
+      const isMissing = name === "NoSuchKey" || name === "NotFound";
+      throw new RemoteStorageError(reported, { isMissing, isDenied: name === "AccessDenied", cause: error });
     } finally {
       this.underWay.delete(stop);
     }

@@ -143,6 +143,15 @@ export class S3Storage implements RemoteStorage {
       yield* page;
   }
 
+  modifiedMsOf(key: string): Promise<number> {
+    return this.connection.run("read", key, async ({ client, library, stop }) => {
+      const command = new library.HeadObjectCommand(this.connection.named(key));
+      const { LastModified } = await client.send(command, { abortSignal: stop.signal });
+      if (LastModified === undefined) throw new Error("the response has no Last-Modified header");
+      return LastModified.getTime();
+    });
+  }
+
   close(): void {
     this.connection.close();
   }

@@ -15,6 +15,8 @@ import { type BucketOptions, bucketParts } from "../parts.ts";
 /** How the store treats a request: it responds after so many milliseconds, refuses at once, or never responds. */
 export type Response = number | "refusal" | "silence" | { readonly refusalAfterMs: number };
 
+const denial = (key: string) => new RemoteStorageError(`access to ${key} is denied`, { isDenied: true });
+
 export class MemoryBucket implements RemoteStorage {
   readonly place = "memory";
   readonly objects = new Map<string, { readonly bytes: Buffer; readonly modifiedMs: number }>();
@@ -28,6 +30,8 @@ export class MemoryBucket implements RemoteStorage {
   runningCount = 0;
   listCount = 0;
   refusesRemovals = false;
+  /** What the keys may not do. As S3 does, the store denies the read of a missing object unless they may list it all. */
+  denies: "nothing" | "listing elsewhere" | "listing" | "reading" | "listing and reading" = "nothing";
   private readonly time: VirtualTime;
 
   constructor(time: VirtualTime) {
@@ -50,6 +54,7 @@ export class MemoryBucket implements RemoteStorage {
 
   async readWhole(key: string): Promise<Buffer> {
     const object = this.objects.get(key);
+    if (this.denies.endsWith("reading") || (object === undefined && this.denies !== "nothing")) throw denial(key);
     if (object === undefined) throw new RemoteStorageError(`${key} does not exist`, { isMissing: true });
     return object.bytes;
   }
@@ -62,7 +67,13 @@ export class MemoryBucket implements RemoteStorage {
 
   async *list(folder: string) {
     this.listCount++;
+    if (this.denies === "listing" || this.denies === "listing and reading") throw denial(folder);
     for (const [key, { modifiedMs }] of this.objects) if (key.startsWith(folder)) yield { key, modifiedMs };
+  }
+
+  async modifiedMsOf(key: string): Promise<number> {
+    await this.readWhole(key);
+    return this.objects.get(key)!.modifiedMs;
   }
 
   close(): void {}

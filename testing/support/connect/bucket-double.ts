@@ -14,6 +14,9 @@ export class BucketDouble {
    * the body (`half`), or answered by a proxy with a page and the status 200 (`page`).
    */
   fault: (request: string) => "refused" | "lost" | "half" | "page" | null = () => null;
+  /** Without the permission to list, S3 also denies the read of a missing object. */
+  mayList = true;
+  readonly #modified = new Map<string, string>();
   #server!: TestServer;
   #uploadCount = 0;
 
@@ -64,8 +67,13 @@ export class BucketDouble {
     if (method === "PUT" && query.has("tagging")) this.tags.set(key, body.toString());
     else if (method === "PUT") {
       this.objects.set(key, body);
+      this.#modified.set(key, new Date().toUTCString());
       return { headers: { etag: '"whole"' } };
-    } else if (key === "") return this.#list(query.get("prefix") ?? "", query.get("start-after") ?? "");
+    } else if (!this.mayList && method !== "DELETE" && !this.objects.has(key))
+      return { status: 403, body: "<Error><Code>AccessDenied</Code></Error>" };
+    else if (method === "HEAD" && this.#modified.has(key))
+      return { headers: { "last-modified": this.#modified.get(key)! } };
+    else if (key === "") return this.#list(query.get("prefix") ?? "", query.get("start-after") ?? "");
     else if (method === "GET") {
       const found = this.objects.get(key);
       if (found === undefined) return { status: 404, body: "<Error><Code>NoSuchKey</Code></Error>" };
