@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { checkTiering } from "@blumfeld/operations/doctor/tiering";
+import { BucketDouble } from "@blumfeld/testing/support/connect/bucket-double.ts";
 import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
@@ -19,7 +20,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function start(name: string) {
+async function start(name: string, store: Record<string, string> = { "rsm.config.dir": join(folder, "bucket") }) {
   const properties = {
     "remote.log.storage.system.enable": "true",
     "remote.log.manager.task.interval.ms": "50",
@@ -27,7 +28,7 @@ async function start(name: string) {
     "log.initial.task.delay.ms": "0",
     "rlmm.config.remote.log.metadata.topic.num.partitions": "1",
     "transaction.state.log.num.partitions": "1",
-    "rsm.config.dir": join(folder, "bucket"),
+    ...store,
   };
   const broker = await startBroker({ dataDirectory: join(folder, name), port: 0, properties });
   const bootstrapServers = broker.bootstrap;
@@ -137,4 +138,55 @@ test("the doctor names the store's error while uploads fail", { timeout }, async
   expect(found.at(-1)?.text).toContain("will be full in");
   rmSync(join(folder, "bucket"));
   await doctor().toContain("✓ tiering");
+});
+
+test("keys that may not list upload, restart, find gaps and delete, and a copy only reads", { timeout }, async () => {
+  await using bucket = await BucketDouble.start();
+  bucket.mayList = false;
+  const store = {
+    "rsm.config.storage.s3.endpoint.url": bucket.settings["store.url"]!,
+    "rsm.config.storage.s3.bucket.name": bucket.settings["s3.bucket.name"]!,
+    "rsm.config.storage.s3.path.style.access.enabled": "true",
+    "rsm.config.storage.aws.access.key.id": "who",
+    "rsm.config.storage.aws.secret.access.key": "what",
+  };
+  const segments = () => [...bucket.objects.keys()].filter((key) => key.endsWith(".log")).sort();
+  {
+    await using first = await start("original", store);
+    await first.create("t");
+    await first.fill("t", 3);
+    await first.untilTiered("t", 2);
+    expect(await first.blum("doctor --sample 0")).toContain("✓ tiering");
+  }
+  cpSync(join(folder, "original"), join(folder, "copy"), { recursive: true });
+  await using copy = await start("copy", store);
+  expect(await copy.read("t")).toEqual([0, 1, 2]);
+  expect(await copy.blum("tier take-over")).toContain("only reads, because its log directories are a copy");
+
+  bucket.objects.delete(segments()[0]!);
+  await using original = await start("original", store);
+  await expect.poll(() => original.blum("doctor --sample 0"), { timeout }).toContain("offsets 0 to 0 are missing");
+  expect(await original.blum("tier skip t --yes")).toContain("1 segment is skipped");
+  expect(await original.read("t")).toEqual([1, 2]);
+  await original.admin.deleteTopics(["t"]);
+  await expect.poll(segments, { timeout }).toEqual([]);
+});
+
+test("topics with the names of the commands are shown, and the commands still run", { timeout }, async () => {
+  await using site = await start("data");
+  expect(await site.blum("tier skip --segments")).toBe("nothing is in remote storage\n");
+  expect((await runBlumWith({}, "tier", "take-over", "t", "-b", site.broker.bootstrap)).code).toBe(2);
+  for (const topic of ["skip", "take-over"]) {
+    await site.create(topic);
+    await site.fill(topic, 2);
+    await site.untilTiered(topic, 1);
+  }
+  const shown = async (words: string) =>
+    JSON.parse(await site.blum(`tier ${words} --json`)).partitions.map(({ topic }: { topic: string }) => topic);
+  expect([await shown("skip"), await shown("take-over --segments")]).toEqual([["skip"], ["take-over"]]);
+  for (const words of ["skip take-over", "take-over skip"]) expect(await shown(words)).toEqual(["skip", "take-over"]);
+  for (const option of ["--dry-run", "--yes"]) {
+    expect(await site.blum(`tier skip skip ${option}`)).toContain("No segment is known to be missing");
+    expect(await site.blum(`tier take-over ${option}`)).toContain("No handover");
+  }
 });

@@ -1,5 +1,7 @@
 // `blum tier take-over` and `blum tier skip`. Without --yes they only show what they would do.
+// Their names are also valid names of topics, which `blum tier TOPIC` must keep showing.
 import type { Admin } from "@blumfeld/client";
+import { counted } from "@blumfeld/core/base";
 import type { RemoteGap } from "@blumfeld/core/tiering";
 import {
   describeTiering,
@@ -10,24 +12,41 @@ import {
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
-import { type CliIo, report } from "@blumfeld/terminal/io";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 
-type RepairFlags = ConnectionFlags & PlanFlags;
+type RepairFlags = ConnectionFlags & PlanFlags & { readonly dryRun?: boolean; readonly segments?: boolean };
+type Action = (topics: readonly string[], flags: RepairFlags) => Promise<void>;
 
-export function addRepairCommands(tier: Command, io: CliIo): void {
-  // `blum tier` has the connection's options too, and takes them wherever they stand.
-  const add = (name: string, description: string): Command =>
-    withYes(withConnection(tier.command(name).description(description)));
-  add("take-over", "Make this cluster the owner of its bucket, such as after a restore.").action(
-    (_flags: RepairFlags, command: Command) => takeOver(io, command.optsWithGlobals<RepairFlags>()),
-  );
-  add("skip", "Give up the records whose objects are missing, so that consumers read past them.")
-    .argument("[topic...]", "only these")
-    .action((topics: string[], _flags: RepairFlags, command: Command) =>
-      skip(io, topics, command.optsWithGlobals<RepairFlags>()),
-    );
+/** `show` is the action of `blum tier` itself. */
+export function addRepairCommands(tier: Command, io: CliIo, show: Action): void {
+  const add = (name: string, description: string, repair: Action): Command => {
+    const command = withYes(withConnection(tier.command(name).description(description)));
+    const dryRun = new Option("--dry-run", `only show the change, even if a topic is named ${name}`);
+    return command.addOption(dryRun.conflicts(["yes", "execute"])).action(async () => {
+      // `blum tier` has the connection's options too, and takes them wherever they stand.
+      const flags = command.optsWithGlobals<RepairFlags>();
+      if (await meansTopic(io, name, flags)) await show([name, ...command.args], flags);
+      else await repair(command.args, flags);
+    });
+  };
+  add("take-over", "Make this cluster the owner of its bucket, such as after a restore.", (topics, flags) =>
+    takeOver(io, topics, flags),
+  ).argument("[topic...]", "only if a topic is named take-over: further topics to show");
+  add("skip", "Give up the records whose objects are missing, so that consumers read past them.", (topics, flags) =>
+    skip(io, topics, flags),
+  ).argument("[topic...]", "only these");
+}
+
+/** An option that only one of the two meanings has decides. Without one, a topic that exists comes first. */
+async function meansTopic(io: CliIo, name: string, flags: RepairFlags): Promise<boolean> {
+  if (isConfirmed(flags) || flags.dryRun === true) return false;
+  if (flags.segments === true) return true;
+  const topics = await withAdmin(io, flags, (admin) => admin.listTopics());
+  if (!topics.some((topic) => topic.name === name)) return false;
+  io.error(`this shows the topic ${name}; for the command of that name, add --dry-run or --yes\n`);
+  return true;
 }
 
 async function statesOf(admin: Admin): Promise<readonly [TieringState, ...TieringState[]]> {
@@ -42,7 +61,9 @@ async function statesOf(admin: Admin): Promise<readonly [TieringState, ...Tierin
   );
 }
 
-async function takeOver(io: CliIo, flags: RepairFlags): Promise<void> {
+async function takeOver(io: CliIo, topics: readonly string[], flags: RepairFlags): Promise<void> {
+  if (topics.length > 0)
+    throw new CliFailure("take-over is for the whole bucket", `remove ${topics.join(" ")}`, exitCode.usage);
   const outcome = await withAdmin(io, flags, async (admin) => {
     const states = await statesOf(admin);
     const { brokerId, place } = states.find(({ refusal }) => refusal !== null) ?? states[0];
@@ -93,7 +114,7 @@ async function skip(io: CliIo, topics: readonly string[], flags: RepairFlags): P
     const doubt = isComplete ? "" : "Not all partitions were compared with the bucket; `blum doctor` says more.\n";
     if (gaps.length === 0) return `${doubt}No segment is known to be missing.\n`;
     const ending = executed
-      ? `${skippedSegments} segments are skipped from now on.`
+      ? `${counted(skippedSegments, "segment is", "segments are")} skipped from now on.`
       : "These records would be skipped permanently, even if their objects come back. Nothing was changed. Add --yes to skip them.";
     return `${gapTable(gaps)}${doubt}${ending}\n`;
   });

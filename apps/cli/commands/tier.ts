@@ -27,7 +27,7 @@ export function createTierCommand(io: CliIo): Command {
     .option("--segments", "list each segment instead of totals")
     .addHelpText("after", examples);
   withConnection(command).action((topics: string[], flags: TierFlags) => tier(io, topics, flags));
-  addRepairCommands(command, io);
+  addRepairCommands(command, io, (topics, flags) => tier(io, topics, flags));
   return command;
 }
 
