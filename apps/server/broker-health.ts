@@ -5,7 +5,7 @@ import type { Clock, Uuid } from "@blumfeld/core/base";
 import type { HealthReport } from "@blumfeld/core/controller";
 
 export interface Trouble {
-  readonly kind: "no controller" | "unreachable" | "hung disk" | "full disk";
+  readonly kind: "no controller" | "stale metadata" | "unreachable" | "hung disk" | "full disk";
   readonly text: string;
 }
 
@@ -29,8 +29,9 @@ export class BrokerHealth {
   }
 
   report(): HealthReport {
-    const { broker, directories } = this.#parts;
-    const sick = directories.filter(({ path }) => this.#troubleOf(path) !== null);
+    const { broker, directories, node } = this.#parts;
+    // Without current metadata a broker can neither lead nor follow in any directory, just as if all its disks hung.
+    const sick = directories.filter(({ path }) => this.#troubleOf(path) !== null || node.hasStaleMetadata);
     return {
       sickDirectories: sick.map(({ directoryId }) => directoryId),
       unreachableBrokers: broker.parts.replication?.unreachableLeaders.ids ?? [],
@@ -45,8 +46,14 @@ export class BrokerHealth {
         kind: "no controller",
         text: "no controller has accepted this broker's heartbeats for a session",
       });
-    if (node.cutOffFrom.length > 0)
-      troubles.push({ kind: "unreachable", text: `the brokers ${node.cutOffFrom.join(", ")} cannot reach this one` });
+    if (node.hasStaleMetadata)
+      troubles.push({
+        kind: "stale metadata",
+        text: "this broker's metadata has been behind the controller's for a session",
+      });
+    const { cutOffFrom } = node;
+    const others = `${cutOffFrom.length === 1 ? "broker" : "the brokers"} ${cutOffFrom.join(", ")}`;
+    if (cutOffFrom.length > 0) troubles.push({ kind: "unreachable", text: `${others} cannot reach this one` });
     return troubles;
   }
 

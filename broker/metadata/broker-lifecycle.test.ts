@@ -3,6 +3,7 @@ import { seededRandom, type Uuid } from "@blumfeld/core/base";
 import { supportedFeatures } from "@blumfeld/core/controller";
 import { ApiKey, type BrokerHeartbeatRequest, ErrorCode } from "@blumfeld/core/protocol";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { VirtualTime } from "@blumfeld/host/simulated";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { RequestError } from "../base/request-context.ts";
 import { silentLogger } from "../test-support/broker-fixture.ts";
@@ -187,4 +188,21 @@ test("is told what to do where no later try can help", async () => {
 test("names the other broker where the id stays taken", async () => {
   begin({ registrations: Array(100).fill(ErrorCode.DUPLICATE_BROKER_REGISTRATION) }, { registrationMs: 150 });
   await expect(lifecycle.register(entry)).rejects.toThrow(/node\.id=1\. Stop it/);
+});
+
+test("with stale metadata it may be replaced, although its heartbeats are accepted", async () => {
+  let metadataOffset = 100;
+  const time = new VirtualTime();
+  const onHeartbeat = () => ({ isFenced: false, committedOffset: 101n });
+  begin({ onHeartbeat }, { clock: time, timers: time, metadataOffset: () => metadataOffset });
+  await lifecycle.register(entry);
+  void lifecycle.unfence();
+  const stateAfter = async (ms: number) => {
+    await time.advance(ms);
+    return [lifecycle.hasStaleMetadata, lifecycle.mayBeReplaced, lifecycle.isWithoutController];
+  };
+  expect(await stateAfter(1_900)).toEqual([false, false, false]);
+  expect(await stateAfter(200)).toEqual([true, true, false]);
+  metadataOffset = 101;
+  expect(await stateAfter(40)).toEqual([false, false, false]);
 });

@@ -30,6 +30,7 @@ import {
 import type { ControllerChannel } from "../base/interfaces.ts";
 import { RequestError } from "../base/request-context.ts";
 import { ownOrigin } from "../controller/requests/controller-requests.ts";
+import { MetadataLag } from "./metadata-lag.ts";
 
 export interface BrokerEntry {
   /** The addresses of the broker's listeners, as other nodes and clients should use them. */
@@ -95,6 +96,7 @@ export class BrokerLifecycle {
   /** The brokers that cannot reach this one, according to the response to the last heartbeat. */
   cutOffFrom: readonly number[] = [];
   private readonly options: BrokerLifecycleOptions;
+  private readonly metadataLag: MetadataLag;
   private registeredEpoch = -1;
   private targetState: TargetState = "fence";
   private timer: TimerHandle | null = null;
@@ -113,6 +115,7 @@ export class BrokerLifecycle {
 
   constructor(options: BrokerLifecycleOptions) {
     this.options = options;
+    this.metadataLag = new MetadataLag(options.sessionMs);
   }
 
   /** The broker epoch from the current registration; -1 before the registration. */
@@ -120,9 +123,17 @@ export class BrokerLifecycle {
     return this.registeredEpoch;
   }
 
-  /** Whether heartbeats have failed for so long that other brokers may lead this broker's partitions without this broker knowing. */
+  /**
+   * Whether other brokers may lead this broker's partitions without this broker knowing, because its heartbeats have
+   * failed for long, or its metadata is stale.
+   */
   get mayBeReplaced(): boolean {
-    return this.options.clock.monotonicMs() - this.acceptedMs > this.options.leaseMs;
+    return this.metadataLag.isStale || this.options.clock.monotonicMs() - this.acceptedMs > this.options.leaseMs;
+  }
+
+  /** Whether the metadata has been behind the controller's for a whole session, although heartbeats are accepted. */
+  get hasStaleMetadata(): boolean {
+    return this.metadataLag.isStale;
   }
 
   /** Whether no controller has accepted a heartbeat for a whole session, after which a controller would fence the broker. */
@@ -299,6 +310,7 @@ export class BrokerLifecycle {
       this.failureCount = 0;
       this.onReported(offline);
       this.cutOffFrom = answer.cutOffFrom ?? [];
+      if (targetState === "in") this.onCommittedOffset(Number(answer.committedOffset ?? -1));
       if (answer.isFenced !== true) this.acceptedMs = sentMs;
       return this.onAnswer(answer, targetState);
     } catch (error) {
@@ -308,6 +320,21 @@ export class BrokerLifecycle {
         logger.warn({ nodeId, error: error.message }, "the controller did not accept a heartbeat");
       return this.retryMs(this.failureCount++);
     }
+  }
+
+  private onCommittedOffset(committedOffset: number): void {
+    const { clock, logger, metadataOffset, nodeId } = this.options;
+    const wasStale = this.hasStaleMetadata;
+    this.metadataLag.onResponse(committedOffset, metadataOffset(), clock.monotonicMs());
+    if (this.hasStaleMetadata === wasStale) return;
+    const fields = { nodeId, committedOffset, metadataOffset: metadataOffset() };
+    if (wasStale) logger.info(fields, "the broker's metadata is current again");
+    else
+      logger.warn(
+        fields,
+        "the broker's metadata has been stale for a session, so it gives up its partitions; check the disk of its metadata log, and its connections to the controllers",
+      );
+    this.heartbeatNow();
   }
 
   private onAnswer(answer: BrokerHeartbeatResponseInit, targetState: TargetState): number {

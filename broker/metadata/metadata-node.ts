@@ -361,6 +361,10 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     return this.lifecycle.isWithoutController;
   }
 
+  get hasStaleMetadata(): boolean {
+    return this.lifecycle.hasStaleMetadata;
+  }
+
   /** The brokers that cannot reach this one. */
   get cutOffFrom(): readonly number[] {
     return this.lifecycle.cutOffFrom;

@@ -161,6 +161,8 @@ interface Activation {
 }
 
 export class Controller implements QuorumListener {
+  /** How many of this controller's decisions have changed the metadata. The offset also grows while it is idle. */
+  changeCount = 0;
   private readonly options: ControllerOptions;
   private readonly observers = new Set<ControllerObserver>();
   private activation: Activation | null = null;
@@ -288,6 +290,7 @@ export class Controller implements QuorumListener {
       prepared.push({ bytes, record });
     }
     this.appendedSinceTick = true;
+    if (records.some(({ type }) => type !== noOpRecord.type)) this.changeCount++;
     const { committed } = quorum.append(prepared);
     activation.pending = committed;
     const onSettled = (): void => {

@@ -4,7 +4,7 @@ import type { Uuid } from "../base/index.ts";
 import type { BrokerHealth, HealthSpan } from "./decide/decision.ts";
 
 export interface HealthReport {
-  /** The broker's log directories that are full or do not respond. */
+  /** The broker's log directories that are full or do not respond; all of them while its metadata is stale. */
   readonly sickDirectories: readonly Uuid[];
   readonly unreachableBrokers: readonly number[];
 }
@@ -53,6 +53,16 @@ export class ReportedHealth implements BrokerHealth {
     return [...this.#troubles.keys()]
       .filter((from) => this.#has(from, brokerId, "now"))
       .sort((one, other) => one - other);
+  }
+
+  /** A text that changes whenever an answer of this object does, also by the end of a cooldown. */
+  get fingerprint(): string {
+    const entries = [...this.#troubles].flatMap(([reporter, troubles]) =>
+      [...troubles.keys()]
+        .filter((trouble) => this.#has(reporter, trouble, "recently"))
+        .map((trouble) => `${reporter} ${trouble} ${this.#has(reporter, trouble, "now")}`),
+    );
+    return entries.join();
   }
 
   clear(): void {

@@ -52,6 +52,8 @@ export interface BrokerWatchOptions {
 export class BrokerWatch {
   private readonly options: BrokerWatchOptions;
   private readonly deaths: DeathWatch | null;
+  /** By a broker's id: the state of the metadata and the reports in which its partitions were last looked through. */
+  private readonly relievedOn = new Map<number, string>();
   private sessions: BrokerSessions;
   private timer: TimerHandle | null = null;
 
@@ -127,30 +129,44 @@ export class BrokerWatch {
    * demoted. Returns the brokers that cannot reach it.
    */
   onHealth(brokerId: number, report: HealthReport): number[] {
-    const { controller, logger, reportedHealth } = this.options;
+    const { controller, reportedHealth } = this.options;
     if (!controller.isActive) return [];
     reportedHealth.onHeartbeat(brokerId, report);
     const isUnfit = report.sickDirectories.length > 0 || isDemoted(controller.image, brokerId);
-    for (const suspect of [...(isUnfit ? [brokerId] : []), ...report.unreachableBrokers])
-      controller
-        .execute((context) => handOver(context, suspect))
-        .then(
-          (count) => {
-            if (count === 0) return;
-            if (isDemoted(controller.image, suspect))
-              logger.info({ brokerId: suspect, count }, "a demoted broker has handed over partitions");
-            else
-              logger.warn(
-                { brokerId: suspect, count, ...report },
-                "a broker has a sick disk or cannot be reached, so other brokers lead its partitions",
-              );
-          },
-          (error: unknown) => {
-            if (error instanceof NotLeader) return;
-            logger.error({ brokerId: suspect, error: String(error) }, "cannot move leadership away from a broker");
-          },
-        );
+    for (const suspect of [...(isUnfit ? [brokerId] : []), ...report.unreachableBrokers]) this.relieve(suspect, report);
     return reportedHealth.cutOffFrom(brokerId);
+  }
+
+  /** The offset that a broker with current metadata soon has. */
+  get committedOffset(): number {
+    return this.options.committedOffset();
+  }
+
+  /** Looks through all partitions, and so only if the metadata or the reports have changed since the last time. */
+  private relieve(brokerId: number, report: HealthReport): void {
+    const { controller, logger, reportedHealth } = this.options;
+    const premises = `${controller.changeCount} ${reportedHealth.fingerprint}`;
+    if (this.relievedOn.get(brokerId) === premises) return;
+    this.relievedOn.set(brokerId, premises);
+    controller
+      .execute((context) => handOver(context, brokerId))
+      .then(
+        (count) => {
+          if (count === 0) return;
+          if (isDemoted(controller.image, brokerId))
+            logger.info({ brokerId, count }, "a demoted broker has handed over partitions");
+          else
+            logger.warn(
+              { brokerId, count, ...report },
+              "a broker has a sick disk or stale metadata, or cannot be reached, so other brokers lead its partitions",
+            );
+        },
+        (error: unknown) => {
+          this.relievedOn.delete(brokerId);
+          if (error instanceof NotLeader) return;
+          logger.error({ brokerId, error: String(error) }, "cannot move leadership away from a broker");
+        },
+      );
   }
 
   private elect(logs: readonly ReportedLog[] | null): void {
@@ -203,6 +219,7 @@ export class BrokerWatch {
   private stop(): void {
     this.options.reportedLogs.clear();
     this.options.reportedHealth.clear();
+    this.relievedOn.clear();
     this.deaths?.stop();
     this.timer?.cancel();
     this.timer = null;

@@ -76,7 +76,7 @@ export const onBrokerHeartbeat: ControllerHandler<typeof ApiKey.BrokerHeartbeat>
   const { sickLogDirs: sickDirectories, unreachableBrokers } = request;
   const cutOffFrom = parts.watch.onHealth(brokerId, { sickDirectories, unreachableBrokers });
   const answer = { throttleTimeMs, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown };
-  return { ...answer, cutOffFrom };
+  return { ...answer, cutOffFrom, committedOffset: BigInt(parts.watch.committedOffset) };
 };
 
 export const onAlterPartition: ControllerHandler<typeof ApiKey.AlterPartition> = (request, origin, parts) => {

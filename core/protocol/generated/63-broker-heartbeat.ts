@@ -205,6 +205,7 @@ export interface BrokerHeartbeatResponse {
   isFenced: boolean; // 0+, default true
   shouldShutDown: boolean; // 0+
   cutOffFrom: number[]; // 0+, tag 10001, ignorable
+  committedOffset: bigint; // 0+, tag 10002, default -1, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -215,6 +216,7 @@ export interface BrokerHeartbeatResponseInit {
   readonly isFenced?: boolean;
   readonly shouldShutDown: boolean;
   readonly cutOffFrom?: readonly number[];
+  readonly committedOffset?: bigint | number;
 }
 
 export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: number): BrokerHeartbeatResponse {
@@ -225,6 +227,7 @@ export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: numbe
   const isFenced: boolean = reader.bool();
   const shouldShutDown: boolean = reader.bool();
   let cutOffFrom: number[] = [];
+  let committedOffset: bigint = -1n;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -234,12 +237,15 @@ export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: numbe
         cutOffFrom = [];
         for (let left = reader.compactArrayCount(4); left > 0; left--) cutOffFrom.push(reader.int32());
         break;
+      case 10002:
+        committedOffset = reader.int64();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown, cutOffFrom };
+  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown, cutOffFrom, committedOffset };
 }
 
 export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: BrokerHeartbeatResponseInit, version: number): void {
@@ -255,12 +261,15 @@ export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: Broke
   const shouldShutDown = message.shouldShutDown;
   writer.bool(shouldShutDown);
   const cutOffFrom = message.cutOffFrom ?? [];
+  const committedOffset = message.committedOffset ?? -1n;
   const hasCutOffFrom = cutOffFrom.length !== 0;
-  writer.unsignedVarint((hasCutOffFrom ? 1 : 0));
+  const hasCommittedOffset = committedOffset != -1n;
+  writer.unsignedVarint((hasCutOffFrom ? 1 : 0) + (hasCommittedOffset ? 1 : 0));
   if (hasCutOffFrom) {
     const begin = writer.taggedFieldBegin(10001);
     writer.compactArrayCount(cutOffFrom.length);
     for (const element of cutOffFrom) writer.int32(element);
     writer.taggedFieldEnd(begin);
   }
+  if (hasCommittedOffset) { writer.unsignedVarint(10002); writer.unsignedVarint(8); writer.int64(committedOffset); }
 }

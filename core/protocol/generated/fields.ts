@@ -317,7 +317,7 @@ export const messageFields: Readonly<Record<string, readonly MessageField[]>> = 
   BrokerRegistrationResponse: [["throttleTimeMs", "int32", 0, 4], ["errorCode", "int16", 0, 4], ["brokerEpoch", "int64", 0, 4, "-1"]],
   BrokerHeartbeatRequest: [["brokerId", "int32", 0, 2], ["brokerEpoch", "int64", 0, 2, "-1"], ["currentMetadataOffset", "int64", 0, 2], ["wantFence", "bool", 0, 2], ["wantShutDown", "bool", 0, 2], ["offlineLogDirs", "uuid[]", 1, 2, "", true], ["cordonedLogDirs", "uuid[]", 2, 2, null, true], ["leaderlessLogs", "BrokerHeartbeatRequestLeaderlessLog[]", 0, 2, null, true], ["sickLogDirs", "uuid[]", 0, 2, "", true], ["unreachableBrokers", "int32[]", 0, 2, "", true]],
   BrokerHeartbeatRequestLeaderlessLog: [["topicId", "uuid", 0, 2], ["partitionId", "int32", 0, 2], ["leaderEpoch", "int32", 0, 2], ["lastEpoch", "int32", 0, 2], ["endOffset", "int64", 0, 2], ["partitionEpoch", "int32", 0, 2]],
-  BrokerHeartbeatResponse: [["throttleTimeMs", "int32", 0, 2], ["errorCode", "int16", 0, 2], ["isCaughtUp", "bool", 0, 2, "false"], ["isFenced", "bool", 0, 2, "true"], ["shouldShutDown", "bool", 0, 2], ["cutOffFrom", "int32[]", 0, 2, "", true]],
+  BrokerHeartbeatResponse: [["throttleTimeMs", "int32", 0, 2], ["errorCode", "int16", 0, 2], ["isCaughtUp", "bool", 0, 2, "false"], ["isFenced", "bool", 0, 2, "true"], ["shouldShutDown", "bool", 0, 2], ["cutOffFrom", "int32[]", 0, 2, "", true], ["committedOffset", "int64", 0, 2, "-1", true]],
   UnregisterBrokerRequest: [["brokerId", "int32", 0, 0]],
   UnregisterBrokerResponse: [["throttleTimeMs", "int32", 0, 0], ["errorCode", "int16", 0, 0], ["errorMessage", "string", 0, 0]],
   DescribeTransactionsRequest: [["transactionalIds", "string[]", 0, 0]],
