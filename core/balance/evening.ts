@@ -3,7 +3,7 @@
 // It begins when a broker is outside the tolerance, and continues until all are within half of it. The moves are kept
 // only if together they gain more than chance could take back. Both keep a cluster from moving back and forth.
 import { assert } from "../base/index.ts";
-import { amount, type Broker, type Cause, type Layout, type Placed } from "./layout.ts";
+import { amount, type Broker, type Cause, isDemoted, type Layout, type Placed } from "./layout.ts";
 import { leaderMeasures, type Measure, replicaMeasures, Scale } from "./measures.ts";
 
 /** The least gain of a broker that is worth any moves, as a part of the tolerance. */
@@ -209,6 +209,7 @@ export function mayCopy(layout: Layout, one: Placed, source: Broker, target: Bro
 }
 
 function isFree(one: Placed, source: Broker, target: Broker): boolean {
+  if (one.brokers[0] === source && isDemoted(target)) return false;
   return one.picture.freedom === "free" && (mayLead(one, target) || !mayLead(one, source));
 }
 

@@ -220,6 +220,8 @@ export class Layout {
 export const percentUsed = ({ totalBytes, usedBytes }: Volume, moreBytes = 0): number =>
   (100 * (usedBytes + moreBytes)) / totalBytes;
 
+export const isDemoted = ({ picture }: Broker): boolean => picture?.isDemoted === true;
+
 /** The id of a replica that is out of sync and that the plan keeps. */
 export function laggardOf({ brokers, picture: { isr, leader, replicas } }: Placed): number | undefined {
   if (leader < 0) return replicas[0];

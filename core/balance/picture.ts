@@ -14,6 +14,8 @@ export interface BrokerPicture {
   readonly fencedMs: number | null;
   /** Whether an operator wants the broker to be empty. */
   readonly isDraining: boolean;
+  /** Whether an operator wants other brokers to lead. It keeps its replicas, and becomes no preferred leader. */
+  readonly isDemoted: boolean;
   /** How much the broker should carry, where an ordinary one carries 1. */
   readonly share: number;
   /** The log directories that work. Empty if the broker has not responded. */

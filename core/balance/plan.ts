@@ -2,7 +2,7 @@
 import { assert } from "../base/index.ts";
 import { Evening, mayLead } from "./evening.ts";
 import { fill } from "./filling.ts";
-import { amount, Layout, laggardOf, type Placed } from "./layout.ts";
+import { amount, isDemoted, Layout, laggardOf, type Placed } from "./layout.ts";
 import { isStill, leaderMeasures, type Measure, replicaMeasures, Scale, standingOf } from "./measures.ts";
 import {
   type ClusterPicture,
@@ -52,11 +52,12 @@ export function planMoves(picture: ClusterPicture, options: PlanOptions): Plan {
 export function planHandovers({ brokers, partitions }: ClusterPicture): Move[] {
   const draining = new Set(brokers.filter(({ isDraining }) => isDraining).map(({ nodeId }) => nodeId));
   if (draining.size === 0) return [];
+  const unfit = new Set(brokers.filter((one) => one.isDraining || one.isDemoted).map(({ nodeId }) => nodeId));
   const led = new Map(brokers.map(({ nodeId }) => [nodeId, 0]));
   for (const { leader } of partitions) if (led.has(leader)) led.set(leader, led.get(leader)! + 1);
   return partitions.flatMap(({ freedom, isr, leader, partition, replicas: from, topic }): Move[] => {
     if (!draining.has(leader) || freedom === "moving" || from.some((id) => !led.has(id))) return [];
-    const [heir] = from.filter((id) => isr.includes(id) && !draining.has(id)).sort((a, b) => led.get(a)! - led.get(b)!);
+    const [heir] = from.filter((id) => isr.includes(id) && !unfit.has(id)).sort((a, b) => led.get(a)! - led.get(b)!);
     if (heir === undefined) return [];
     led.set(heir, led.get(heir)! + 1);
     const replicas = [heir, ...from.filter((id) => id !== heir)];
@@ -111,9 +112,13 @@ function leadInRacks(layout: Layout): Obstacle[] {
     const { freedom, leaderRacks } = one.picture;
     if (freedom !== "free" || mayLead(one, one.brokers[0]!)) return [];
     const racks = `rack ${leaderRacks.join(" or ")}`;
-    const at = one.brokers.findIndex((broker) => !broker.isLeaving && mayLead(one, broker));
-    if (at < 0)
-      return [{ rule: "leaders", brokerId: null, reason: `${partitionName(one.picture)} has no replica in ${racks}` }];
+    const at = one.brokers.findIndex((broker) => !broker.isLeaving && !isDemoted(broker) && mayLead(one, broker));
+    if (at < 0) {
+      const demoted = one.brokers.find((broker) => isDemoted(broker) && mayLead(one, broker));
+      const except = demoted === undefined ? "" : `, except on the demoted broker ${demoted.nodeId}`;
+      const reason = `${partitionName(one.picture)} has no replica in ${racks}${except}`;
+      return [{ rule: "leaders", brokerId: null, reason }];
+    }
     layout.lead(one, at, { rule: "leaders", reason: `its leader belongs in ${racks}` });
     return [];
   });

@@ -6,6 +6,7 @@ import {
   type Cause,
   type Directory,
   distanceMax,
+  isDemoted,
   type Layout,
   laggardOf,
   type Placed,
@@ -56,6 +57,15 @@ export class Safety {
     for (const one of displaced) this.layout.tentatively(() => this.evacuate(one));
     this.spread();
     for (const broker of brokers) for (const directory of broker.directories) this.relieve(broker, directory);
+    for (const one of partitions) this.passOverDemoted(one);
+  }
+
+  /** A replica that had to move to a demoted broker leaves its place as the preferred leader to another. */
+  private passOverDemoted(one: Placed): void {
+    const [first] = one.brokers;
+    if (first === undefined || !isDemoted(first) || first.nodeId === one.picture.replicas[0]) return;
+    const at = one.brokers.findIndex((broker) => !isDemoted(broker) && !broker.isLeaving);
+    if (at > 0) this.layout.lead(one, at, null);
   }
 
   private isDead({ picture }: Broker): boolean {
@@ -199,7 +209,9 @@ export class Safety {
       if (directory === null) continue;
       const distance = layout.distance(one, at, broker);
       const isFull = percentUsed(directory.volume, one.picture.sizeBytes) > layout.options.diskPercentMax;
-      const rank = 4 * distance - (one.picture.avoided.includes(broker.nodeId) ? 2 : 0) - (isFull ? 1 : 0);
+      // The only replica of a partition leads, wherever it is.
+      const isShunned = one.picture.avoided.includes(broker.nodeId) || (one.brokers.length === 1 && isDemoted(broker));
+      const rank = 4 * distance - (isShunned ? 2 : 0) - (isFull ? 1 : 0);
       let burden = 0;
       for (const scale of this.scales) burden += (scale.excess(broker) * one.amounts[scale.index]!) / scale.unit ** 2;
       if (best === null || rank > best.rank || (rank === best.rank && burden < best.burden))

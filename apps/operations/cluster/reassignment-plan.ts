@@ -58,6 +58,7 @@ function emptyBroker({ host, nodeId, rack }: BrokerPlace): BrokerPicture {
     host: host ?? `${nodeId}`,
     fencedMs: null,
     isDraining: false,
+    isDemoted: false,
     share: 1,
     directories: [directory],
   };

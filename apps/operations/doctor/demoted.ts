@@ -1,21 +1,20 @@
 // Finds demoted brokers, since a demotion lasts until somebody cancels it.
 import type { Admin } from "@blumfeld/client";
+import { demotionSetting, isDemoting } from "@blumfeld/core/model/settings";
 import { type Finding, warning } from "../base/finding.ts";
 import { briefly } from "../diagnosis/sampling.ts";
-
-const setting = "blumfeld.leader.demoted";
 
 /** The running brokers that are demoted. It omits those whose settings this user may not read, or that do not respond. */
 export async function demotedBrokers(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
   const asked = await Promise.allSettled(
     brokerIds.map((id) =>
-      admin.describeConfigs([{ type: "broker", name: String(id) }], { ...briefly, keys: [setting] }),
+      admin.describeConfigs([{ type: "broker", name: String(id) }], { ...briefly, keys: [demotionSetting] }),
     ),
   );
   return brokerIds.filter((_, index) => {
     const answer = asked[index]!;
     const entries = answer.status === "fulfilled" ? (answer.value[0]?.entries ?? []) : [];
-    return entries.some(({ name, value }) => name === setting && value === "true");
+    return entries.some(({ name, value }) => name === demotionSetting && isDemoting(value));
   });
 }
 

@@ -28,6 +28,7 @@ export function broker(nodeId: number, more: Partial<BrokerPicture> = {}): Broke
     host: `host${nodeId}`,
     fencedMs: null,
     isDraining: false,
+    isDemoted: false,
     share: 1,
     directories,
     ...more,

@@ -1,10 +1,11 @@
 // Decides whether an active replica should not lead: its disk is sick, its followers cannot reach it, or the operator
 // has demoted its broker. Such a replica still leads if no other one can.
+import { demotionSetting, isDemoting } from "../../model/settings/index.ts";
 import { type MetadataImage, type PartitionImage, replicaDirectory } from "../image/index.ts";
 import type { DecideContext, HealthSpan } from "./decision.ts";
 
 export function isDemoted(image: MetadataImage, brokerId: number): boolean {
-  return image.configs.broker(String(brokerId)).get("blumfeld.leader.demoted")?.trim().toLowerCase() === "true";
+  return isDemoting(image.configs.broker(String(brokerId)).get(demotionSetting));
 }
 
 export function hasSickDirectory(

@@ -5,6 +5,7 @@ export * from "../../settings/index.ts";
 export * from "./acted-on.ts";
 export * from "./broker-settings.ts";
 export * from "./definitions.ts";
+export * from "./demotion.ts";
 export * from "./dynamic-changes.ts";
 export * from "./node-rules.ts";
 export * from "./synonyms.ts";

@@ -1,5 +1,6 @@
 // The picture that the planner gets of a cluster, and the rates that are measured from one picture to the next.
 import { uuidZero } from "@blumfeld/core/base";
+import { demotionSetting } from "@blumfeld/core/model/settings";
 import { describe, expect, test } from "vitest";
 import { type Drain, tuningOf } from "../state/index.ts";
 import { gigabyte, kafkaError, MemoryCluster } from "../test-support/index.ts";
@@ -203,4 +204,12 @@ describe("rates", () => {
     failWith(new TypeError("bug"));
     await expect(rates()).rejects.toThrow("bug");
   });
+});
+
+test("a demoted broker is marked, and one that is down is not asked", async () => {
+  const { cluster, picture } = setUp();
+  cluster.configs.set(`2 ${demotionSetting}`, "true");
+  cluster.fence(3);
+  cluster.before.describeConfigs = (resources) => expect(resources.map(({ name }) => name)).toEqual(["1", "2"]);
+  expect((await picture()).brokers.map(({ isDemoted }) => isDemoted)).toEqual([false, true, false]);
 });

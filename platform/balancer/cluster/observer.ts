@@ -2,6 +2,7 @@
 import type { Admin, LogDirDescription, NodeDescription, TopicDescription } from "@blumfeld/client";
 import type { BrokerPicture, ClusterPicture, DirectoryPicture, PartitionPicture } from "@blumfeld/core/balance";
 import { type Clock, groupBy, uuidZero } from "@blumfeld/core/base";
+import { demotionSetting, isDemoting } from "@blumfeld/core/model/settings";
 import type { Drain, Tuning } from "../state/index.ts";
 import { brokerCall, targetOf } from "./reassignments.ts";
 import { type Measured, Traffic } from "./traffic.ts";
@@ -65,6 +66,7 @@ export class Observer {
     this.#fencedSinceMs = new Map(fenced.map(({ nodeId }) => [nodeId, this.#fencedSinceMs.get(nodeId) ?? nowMs]));
     const busy = await this.#controllersAmongCores(nodes);
     const own = groupBy(directories, ({ brokerId }) => brokerId);
+    const demoted = await this.#demotedAmong(directories);
     const brokers = all.map(({ host, isFenced, nodeId, rack }): BrokerPicture => {
       const drain = drains.get(String(nodeId));
       return {
@@ -73,11 +75,22 @@ export class Observer {
         host,
         fencedMs: isFenced === true ? nowMs - this.#fencedSinceMs.get(nodeId)! : null,
         isDraining: drain?.paths === null && !drain.isRemoved,
+        isDemoted: demoted.includes(nodeId),
         share: busy.includes(nodeId) ? 0.5 : 1,
         directories: isFenced === true ? [] : directoriesOf(own.get(nodeId) ?? [], drain),
       };
     });
     return { brokers, partitions };
+  }
+
+  /** Asks only the brokers that have just described a directory, so that no request waits for a dead one. */
+  async #demotedAmong(directories: readonly LogDirDescription[]): Promise<number[]> {
+    const ids = new Set(directories.filter(({ error }) => error === null).map(({ brokerId }) => brokerId));
+    const resources = [...ids].map((id) => ({ type: "broker" as const, name: String(id) }));
+    const described = await this.#admin.describeConfigs(resources, { ...brokerCall, keys: [demotionSetting] });
+    return described
+      .filter(({ entries }) => entries.some(({ name, value }) => name === demotionSetting && isDemoting(value)))
+      .map(({ name }) => Number(name));
   }
 
   /** The brokers that share their core with a controller, on machines that have a broker for each core. */

@@ -91,7 +91,7 @@ export class Term {
     await this.#mover.adapt(picture, this.#pace.bytesPerSecond(tuning));
     await this.#welcomeBack(picture);
     const open = picture.brokers.map(({ directories, nodeId }) => [nodeId, directories.map((one) => one.isCordoned)]);
-    const premises = JSON.stringify([wishCount, open]);
+    const premises = JSON.stringify([wishCount, open, picture.brokers.map(({ isDemoted }) => isDemoted)]);
     if (premises !== this.#premises || !isActing(tuning.mode)) this.#waiting = [];
     const hasFewerRestraints = restraints() < restraintCount;
     if (premises !== this.#premises || hasFewerRestraints || this.#hadFewerRestraints) this.#settled = null;
