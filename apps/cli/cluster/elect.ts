@@ -1,7 +1,8 @@
 // `blum cluster elect`: elects leaders, and shows what the replicas of partitions without one have.
 
 import type { Admin, TopicPartitionInput } from "@blumfeld/client";
-import { type LeaderlessReplica, leaderlessReplicas } from "@blumfeld/operations/cluster/leaderless";
+import { counted } from "@blumfeld/core/base";
+import { electedLeaders, type LeaderlessReplica, leaderlessReplicas } from "@blumfeld/operations/cluster/leaderless";
 import { demotedBrokers } from "@blumfeld/operations/doctor/demoted";
 import { type ConnectionFlags, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -12,34 +13,36 @@ export interface ElectFlags extends ConnectionFlags {
   readonly unclean?: boolean;
 }
 
+/** Only an unclean election looks up `leader`, because a preferred one has no choice. */
+type Elected = TopicPartitionInput & { readonly leader?: number | null };
+
 export async function elect(io: CliIo, topic: string | undefined, flags: ElectFlags): Promise<void> {
   const isUnclean = flags.unclean === true;
   if (isUnclean && topic === undefined)
     throw new CliFailure("--unclean needs a topic", "name the topic whose records may be lost", exitCode.usage);
-  const { demoted, leaderless, results } = await withAdmin(io, flags, async (admin) => {
+  const { demoted, elected, leaderless, results } = await withAdmin(io, flags, async (admin) => {
     const partitions = topic === undefined ? null : await partitionsOf(admin, topic);
     const running = (await admin.describeCluster()).nodes.map(({ nodeId }) => nodeId);
-    return {
-      demoted: isUnclean ? [] : await demotedBrokers(admin, running),
-      leaderless: await leaderlessReplicas(admin, topic ?? null),
-      results: await admin.electLeaders(isUnclean ? "unclean" : "preferred", partitions),
-    };
+    const demoted = isUnclean ? [] : await demotedBrokers(admin, running);
+    const leaderless = await leaderlessReplicas(admin, topic ?? null);
+    const results = await admin.electLeaders(isUnclean ? "unclean" : "preferred", partitions);
+    const places = results.filter(({ error }) => error === null).map(({ partition, topic }) => ({ topic, partition }));
+    const elected: readonly Elected[] = isUnclean ? await electedLeaders(admin, places) : places;
+    return { demoted, elected, leaderless, results };
   });
-  const elected = results
-    .filter(({ error }) => error === null)
-    .map(({ partition, topic: name }) => ({ topic: name, partition }));
   const failed = results.filter(({ error }) => error !== null && error.code !== "ELECTION_NOT_NEEDED");
   report(io, flags, { elected, leaderless }, () => {
     const title = elected.length > 0 ? "The replicas before the election" : "Partitions without a leader";
     const table = leaderless.length === 0 ? "" : `${title}:\n${tableOf(leaderless)}\n`;
-    if (elected.length > 0) return `${table}${elected.length} partitions have another leader\n`;
+    if (elected.length > 0)
+      return `${table}${elected.map(leaderLine).join("")}${counted(elected.length, "partition has", "partitions have")} another leader\n`;
     if (failed.length > 0) return table;
     return isUnclean ? "every partition has a leader\n" : "every partition is already led by its preferred replica\n";
   });
   if (failed.length === 0) return;
   if (leaderless.length === 0 && demoted.length > 0)
     throw new CliFailure(
-      `${failed.length} partitions are not led by their preferred replicas, and the brokers ${demoted.join(", ")} are demoted`,
+      `${counted(failed.length, "partition is not led by its preferred replica", "partitions are not led by their preferred replicas")}, and ${demoted.length === 1 ? `broker ${demoted[0]} is` : `the brokers ${demoted.join(", ")} are`} demoted`,
       `\`blum cluster demote ${demoted[0]} --cancel\` lets one lead again`,
     );
   if (leaderless.length === 0 || isUnclean) throw failed[0]!.error!;
@@ -47,6 +50,12 @@ export async function elect(io: CliIo, topic: string | undefined, flags: ElectFl
     "partitions wait for replicas that may have more records than the others",
     `start the brokers that do not respond. If they are gone for good, \`blum cluster elect ${leaderless[0]!.topic} --unclean\` elects the best of the others`,
   );
+}
+
+function leaderLine({ leader, partition, topic }: Elected): string {
+  if (leader === undefined) return "";
+  if (leader !== null) return `broker ${leader} leads ${topic}-${partition} now\n`;
+  return `the brokers do not name the leader of ${topic}-${partition} yet; \`blum topic describe ${topic}\` will\n`;
 }
 
 async function partitionsOf(admin: Admin, topic: string): Promise<TopicPartitionInput[]> {

@@ -186,7 +186,10 @@ test("a demoted broker leads only what no other one can, until that is cancelled
     out: expect.stringContaining("no other replica in sync"),
   });
   await expect.poll(leaders).toEqual([1, 3]);
-  expect(await blum("elect", "demoted")).toMatchObject({ code: 1, error: expect.stringContaining("3 are demoted") });
+  expect(await blum("elect", "demoted")).toMatchObject({
+    code: 1,
+    error: expect.stringContaining("1 partition is not led by its preferred replica, and broker 3 is demoted"),
+  });
   expect((await blum("demote", "3", "--cancel")).code).toBe(0);
   expect((await blum("elect", "demoted")).code).toBe(0);
   await expect.poll(leaders).toEqual([3, 3]);

@@ -1,6 +1,8 @@
-// Finds the partitions without a leader, and asks each of their replicas what it has.
-import type { Admin, TopicDescription } from "@blumfeld/client";
+// Finds the partitions without a leader, asks each of their replicas what it has, and tells who was elected.
+import type { Admin, TopicDescription, TopicPartitionInput } from "@blumfeld/client";
+import { sleep, type Timers } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { systemTimers } from "@blumfeld/host/process";
 import { briefly } from "../diagnosis/sampling.ts";
 
 export interface LeaderlessReplica {
@@ -21,6 +23,8 @@ type Place = Pick<LeaderlessReplica, "brokerId" | "isComplete" | "partition" | "
 const debuggingReplicaId = -2;
 const latest = -1n;
 const maxTimestamp = -3n;
+const lookMs = 100;
+const looksMax = 50;
 
 /** `topic` null: the partitions of all topics. */
 export async function leaderlessReplicas(admin: Admin, topic: string | null): Promise<LeaderlessReplica[]> {
@@ -47,6 +51,24 @@ export async function leaderlessReplicas(admin: Admin, topic: string | null): Pr
     }),
   );
   return places.map((place) => replicas.get(place) ?? { ...place, endOffset: null, newest: null });
+}
+
+/** The leaders of partitions that have just got one. `leader` is null if the brokers name none within five seconds. */
+export async function electedLeaders(
+  admin: Admin,
+  places: readonly TopicPartitionInput[],
+  timers: Timers = systemTimers,
+): Promise<(TopicPartitionInput & { readonly leader: number | null })[]> {
+  if (places.length === 0) return [];
+  for (let look = 1; ; look++) {
+    const leaders = new Map<string, number>();
+    for (const { name: topic, partitions } of await admin.describeTopics([...new Set(places.map((one) => one.topic))]))
+      for (const { leader, partition } of partitions) if (leader >= 0) leaders.set(keyOf({ topic, partition }), leader);
+    const elected = places.map((place) => ({ ...place, leader: leaders.get(keyOf(place)) ?? null }));
+    // The broker that responds may learn of the election later than the controller has confirmed it.
+    if (look === looksMax || elected.every(({ leader }) => leader !== null)) return elected;
+    await sleep(timers, lookMs);
+  }
 }
 
 function placesOf({ name: topic, partitions }: TopicDescription): Place[] {

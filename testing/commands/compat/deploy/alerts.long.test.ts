@@ -305,7 +305,8 @@ test("an election that loses records", async () => {
   await second!.stop();
   third!.start();
   await healthy("kafka-3");
-  await until(() => shell("blum cluster elect pair --unclean && echo new | blum produce pair"));
+  await until(async () => expect(await shell("blum cluster elect pair --unclean")).toContain("broker 3 leads pair-0"));
+  await until(() => shell("echo new | blum produce pair"));
   await fires("UncleanElection");
   second!.start();
   await healthy("kafka-2");
