@@ -271,7 +271,9 @@ export class LogFetcher {
       this.retryLater();
       return;
     }
-    core.onHighWatermark(Math.min(Number(partition.highWatermark), core.log.logEndOffset));
+    const committedEnd = Number(partition.highWatermark);
+    core.onHighWatermark(Math.min(committedEnd, core.log.logEndOffset));
+    if (committedEnd > 0 && core.log.logEndOffset >= committedEnd) core.emptyVoter = null;
     if (this.isCurrent(turn)) this.askNext();
   }
 

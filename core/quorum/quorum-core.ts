@@ -1,5 +1,6 @@
 // The state that the roles of a quorum node share: epoch, vote, log, voters, high watermark and the current role. A new epoch, vote or leader is on disk before
 // another node hears of it. When to vote, to stand for election or to resign is decided in roles/.
+
 import { assert, backoffMs, uuidZero } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { ApiKey, RequestInitOf, ResponseOf } from "../protocol/index.ts";
@@ -7,6 +8,7 @@ import type { LeaderAndEpoch, QuorumListener, SnapshotId, Voter, VoterEndpoint }
 import type { ReplicaKey } from "./base/replicated-log.ts";
 import { isVoterKey, type VoterHistory } from "./base/voter-set.ts";
 import { CommitFeed } from "./commit-feed.ts";
+import { EmptyVoter } from "./empty-voter.ts";
 import { EpochAllowance } from "./epoch-allowance.ts";
 import { LogFetcher } from "./log-fetcher.ts";
 import { LogSyncer } from "./log-syncer.ts";
@@ -56,6 +58,8 @@ export class QuorumCore {
   lastFollowed: { readonly leaderId: number; readonly heardMs: number; readonly isGone?: boolean } | null = null;
   /** How many elections this node has lost in a row. */
   electionTries = 0;
+  /** Null unless this node is a static voter that has started with an empty log, and has not caught up since. */
+  emptyVoter: EmptyVoter | null;
   failure: unknown = null;
   isClosed = false;
   private votedFor: ReplicaKey | null;
@@ -91,6 +95,12 @@ export class QuorumCore {
     this.allowance = new EpochAllowance(options.clock);
     this.role = new Unattached(this);
     options.log.setHighWatermark(loaded.snapshotEnd.endOffset as Offset);
+    // In a dynamic quorum a new disk has a new directory id, and so is not taken for the old voter.
+    const mayBeWiped = this.kraftVersion === 0 && this.isVoter && this.logEnd.endOffset === 0;
+    const otherVoterIds = this.voters.map(({ id }) => id).filter((id) => id !== this.nodeId);
+    const { clock, logger } = options;
+    const waitMs = this.settings.emptyVoterWaitMs;
+    this.emptyVoter = mayBeWiped ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;
   }
 
   get log() {
@@ -202,6 +212,7 @@ export class QuorumCore {
 
   toLeader(grantedBy: readonly number[]): void {
     this.electionTries = 0;
+    this.emptyVoter = null;
     this.persist(this.epoch, this.nodeId, null);
     this.become(new Leader(this, grantedBy));
   }

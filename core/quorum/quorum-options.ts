@@ -35,6 +35,8 @@ export interface QuorumSettings {
   readonly fetchBytesMax: number;
   readonly fetchSnapshotBytesMax: number;
   readonly autoJoin: boolean;
+  /** blumfeld.quorum.empty.voter.wait.ms */
+  readonly emptyVoterWaitMs: number;
 }
 
 export const quorumSettingsDefault: QuorumSettings = {
@@ -46,6 +48,7 @@ export const quorumSettingsDefault: QuorumSettings = {
   fetchBytesMax: 1024 * 1024,
   fetchSnapshotBytesMax: 1024 * 1024,
   autoJoin: false,
+  emptyVoterWaitMs: 30_000,
 };
 
 export interface QuorumOptions {
@@ -99,5 +102,6 @@ export function quorumSettingsOf(settings: BrokerSettings): QuorumSettings {
     fetchBytesMax: settings.get("controller.quorum.fetch.max.bytes"),
     fetchSnapshotBytesMax: settings.get("controller.quorum.fetch.snapshot.max.bytes"),
     autoJoin: settings.get("controller.quorum.auto.join.enable"),
+    emptyVoterWaitMs: settings.get("blumfeld.quorum.empty.voter.wait.ms"),
   };
 }

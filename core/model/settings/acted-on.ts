@@ -245,6 +245,7 @@ const logNames: readonly string[] = [
   "blumfeld.log.reserve.bytes",
   "blumfeld.log.set.aside.bytes",
   "blumfeld.unclean.recovery.wait.ms",
+  "blumfeld.quorum.empty.voter.wait.ms",
   "blumfeld.replication.bucket.bytes.per.second.min",
   "blumfeld.replication.bucket.keep.ms",
   "blumfeld.replication.bucket.wait.ms",

@@ -1,5 +1,6 @@
 // Answers Vote, BeginQuorumEpoch, EndQuorumEpoch and UpdateRaftVoter (KIP-595, KIP-853, KIP-996): validates the request in Kafka's order, changes
 // this node's state, and builds the answer. A vote is on disk before the answer grants it.
+
 import { type Uuid, uuidZero } from "../../base/index.ts";
 import { clusterMetadataTopic } from "../../model/index.ts";
 import {
@@ -14,6 +15,7 @@ import {
   type VoteResponseInit,
 } from "../../protocol/index.ts";
 import { isVoterKey } from "../base/voter-set.ts";
+import { isUpToDate } from "../empty-voter.ts";
 import type { NodeEndpoints, QuorumCore } from "../quorum-core.ts";
 import { Follower } from "../roles/follower.ts";
 import { Leader } from "../roles/leader.ts";
@@ -126,11 +128,16 @@ export function onVote(core: QuorumCore, request: VoteRequest, context: PeerCont
     else if (!core.isVoter || core.voters.length > 1) return answer(wrong);
   }
   if (!isForThisVoter(core, request.voterId, voterDirectoryId)) return answer(ErrorCode.INVALID_VOTER_KEY);
-  const own = core.logEnd;
-  const isUpToDate = lastOffsetEpoch > own.epoch || (lastOffsetEpoch === own.epoch && lastOffset >= own.endOffset);
+  const logEnd = { epoch: lastOffsetEpoch, endOffset: lastOffset };
+  core.emptyVoter?.onVoteRequest(replicaId, logEnd);
+  const isFit = isUpToDate(logEnd, core.logEnd) && (core.emptyVoter?.supports(logEnd) ?? true);
   const candidate = { id: replicaId, directoryId: asked.replicaDirectoryId };
-  const isGranted = core.role.grantsVote(candidate, isUpToDate, preVote);
-  if (isGranted && !preVote) core.voteFor(candidate);
+  const isGranted = core.role.grantsVote(candidate, isFit, preVote);
+  if (isGranted && !preVote) {
+    core.voteFor(candidate);
+    // This node witnesses the first election, so it cannot have lost anything.
+    if (lastOffset === 0) core.emptyVoter = null;
+  }
   return answer(ErrorCode.NONE, isGranted);
 }
 

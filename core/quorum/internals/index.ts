@@ -4,6 +4,7 @@
 export { VoterProgress } from "../base/voter-progress.ts";
 export { VoterHistory } from "../base/voter-set.ts";
 export { CommitFeed } from "../commit-feed.ts";
+export { EmptyVoter } from "../empty-voter.ts";
 export { EpochAllowance } from "../epoch-allowance.ts";
 export { LogFetcher } from "../log-fetcher.ts";
 export { LogSyncer } from "../log-syncer.ts";

@@ -12,6 +12,8 @@ interface BallotOptions {
   readonly core: QuorumCore;
   readonly role: QuorumRole;
   readonly isPre: boolean;
+  /** Whether every voter that can be reached must agree, and not only a majority. */
+  readonly needsAll?: boolean;
   readonly retryLater: (callback: () => void) => void;
   readonly onWon: () => void;
   readonly onLost: () => void;
@@ -22,6 +24,9 @@ export class Ballot {
   private readonly voters: readonly Voter[];
   private readonly granted = new Set<number>();
   private readonly rejected = new Set<number>();
+  /** With `needsAll`, the voters that have neither responded nor proved unreachable. */
+  private readonly awaited = new Set<number>();
+  private isVetoed = false;
   private isDecided = false;
 
   constructor(options: BallotOptions) {
@@ -37,7 +42,15 @@ export class Ballot {
     const { core } = this.options;
     if (core.isVoter) this.granted.add(core.nodeId);
     if (this.decide()) return;
-    for (const voter of this.voters) if (voter.id !== core.nodeId) this.ask(voter);
+    const others = this.voters.filter(({ id }) => id !== core.nodeId);
+    if (this.options.needsAll === true) for (const { id } of others) this.awaited.add(id);
+    for (const voter of others) this.ask(voter);
+  }
+
+  /** Takes the voters that are still silent for unreachable. Returns whether the ballot is decided then. */
+  stopWaiting(): boolean {
+    this.awaited.clear();
+    return this.decide();
   }
 
   private ask(voter: Voter): void {
@@ -73,7 +86,10 @@ export class Ballot {
         if (role.isOver) return;
         // A voter older than KIP-996 does not know pre-votes. It is counted as if it would give its vote.
         if (isPre && (error as { kind?: unknown } | null)?.kind === "unsupported-version") this.count(voter.id, true);
-        else this.askAgain(voter);
+        else {
+          this.askAgain(voter);
+          if (this.awaited.delete(voter.id)) this.decide();
+        }
       },
     );
   }
@@ -98,10 +114,12 @@ export class Ballot {
     const isGranted = partition.errorCode === ErrorCode.NONE && partition.voteGranted;
     // The voter may only not have noticed yet that the leader is gone.
     if (!isGranted && this.options.isPre && core.lastFollowed?.isGone === true) this.askAgain(voter);
+    if (this.options.needsAll === true && partition.errorCode === ErrorCode.NONE && !isGranted) this.isVetoed = true;
     this.count(voter.id, isGranted);
   }
 
   private count(voterId: number, isGranted: boolean): void {
+    this.awaited.delete(voterId);
     this.granted.delete(voterId);
     this.rejected.delete(voterId);
     (isGranted ? this.granted : this.rejected).add(voterId);
@@ -111,10 +129,10 @@ export class Ballot {
   private decide(): boolean {
     if (this.isDecided) return true;
     const needed = majorityOf(this.voters.length);
-    if (this.granted.size >= needed) {
+    if (this.granted.size >= needed && this.awaited.size === 0 && !this.isVetoed) {
       this.isDecided = true;
       this.options.onWon();
-    } else if (this.voters.length - this.rejected.size < needed) {
+    } else if (this.isVetoed || this.voters.length - this.rejected.size < needed) {
       this.isDecided = true;
       rareBranch("sim-quorum", "a candidate loses its election");
       this.options.onLost();

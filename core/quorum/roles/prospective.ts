@@ -34,15 +34,20 @@ export class Prospective extends QuorumRole {
 
   begin(): void {
     const { core } = this;
-    this.after(core.electionTimeoutMs(), () => this.giveUp());
-    new Ballot({
+    this.after(core.electionTimeoutMs(), () => {
+      if (!ballot.stopWaiting()) this.giveUp();
+    });
+    const ballot = new Ballot({
       core,
       role: this,
       isPre: true,
+      // Two voters with empty disks must not begin a new cluster while a third one has the old cluster's log.
+      needsAll: core.emptyVoter !== null && core.logEnd.endOffset === 0,
       retryLater: (callback) => void this.after(core.settings.retryBackoffMs, callback),
-      onWon: () => core.toCandidate(),
+      onWon: () => (core.emptyVoter?.supports(core.logEnd) === false ? this.giveUp() : core.toCandidate()),
       onLost: () => this.giveUp(),
-    }).begin();
+    });
+    ballot.begin();
   }
 
   private giveUp(): void {

@@ -92,6 +92,7 @@ class QuorumSim {
       fetchBytesMax: world.pick([200, 1000, 1024 * 1024])!,
       fetchSnapshotBytesMax: world.pick([150, 1024 * 1024])!,
       autoJoin: this.changesVoters && world.chance(0.3),
+      emptyVoterWaitMs: 5 * electionTimeoutMs,
     };
     const limits = {
       snapshotBytesMax: world.pick([600, 2_000, 20_000])!,
