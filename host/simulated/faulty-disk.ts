@@ -45,6 +45,8 @@ export interface FaultyDiskOptions {
    * operations take no time.
    */
   readonly later?: (operation: FaultyOperation, path: string) => Promise<void>;
+  /** Whether writers should use the thread pool. Default: never. */
+  readonly isCongested?: () => boolean;
   /** Called before each operation. A simulator may let time pass here, or count operations. */
   readonly onOperation?: (operation: FaultyOperation, path: string) => void;
 }
@@ -238,6 +240,10 @@ export class FaultyDisk implements Disk {
 
   totalBytes(_path: string): number {
     return Math.min(this.bytesMax, Number.MAX_SAFE_INTEGER);
+  }
+
+  isCongested(): boolean {
+    return this.options.isCongested?.() ?? false;
   }
 
   lock(path: string): DiskLock | null {

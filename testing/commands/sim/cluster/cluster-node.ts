@@ -15,6 +15,7 @@ import { bucketSettings, type SimBucket } from "./bucket.ts";
 
 export const brokerPort = 9092;
 export const controllerPort = 9093;
+const hangCheckMs = 200;
 const clusterId = "c2ltdWxhdGVkLWNsdXN0ZQ" as Uuid;
 
 /** A process of the simulated world: a node or a client. */
@@ -58,6 +59,8 @@ export interface ClusterPlan {
   readonly fetchBytesMax?: number;
   /** With this, topics replicate through it by default. */
   readonly bucket?: SimBucket;
+  /** Whether the faults are long and overlap (second-failures.ts). */
+  readonly hasSecondFailures?: boolean;
   /** Further settings of all nodes. */
   readonly properties?: Readonly<Record<string, string | number>>;
 }
@@ -77,6 +80,9 @@ export class ClusterNode {
   hasLostData = false;
   /** The longest time in ms that a read, write or sync of the node's disk takes. */
   diskMsMax = 2;
+  /** While this is set, no read, write or sync on the thread pool ends, and the node sends its writes there. */
+  isDiskHung = false;
+  private lastingBytesMax = Number.POSITIVE_INFINITY;
   private readonly world: SimWorld;
   private readonly links: SimLinks<SimProcess>;
   private readonly plan: ClusterPlan;
@@ -107,8 +113,20 @@ export class ClusterNode {
     return new FaultyDisk({
       seed: world.random.uint32(),
       wallMs: () => Math.floor(world.nowMs),
-      later: () => new Promise((resolve) => world.at(world.random.fraction() * this.diskMsMax, this.process, resolve)),
+      isCongested: () => this.isDiskHung,
+      later: () =>
+        new Promise((resolve) => {
+          const { process } = this;
+          const end = (): void => void (this.isDiskHung ? world.at(hangCheckMs, process, end) : resolve());
+          world.at(world.random.fraction() * this.diskMsMax, process, end);
+        }),
     });
+  }
+
+  /** Sets the size of the disk, also for the node's next processes. */
+  limitDisk(bytesMax: number): void {
+    this.lastingBytesMax = bytesMax;
+    this.disk.bytesMax = bytesMax;
   }
 
   private settings() {
@@ -192,7 +210,7 @@ export class ClusterNode {
     this.links.onKilled(process, lost.writes !== "none");
     this.disk.crash(lost);
     this.disk.faults = {};
-    this.disk.bytesMax = Number.POSITIVE_INFINITY;
+    this.disk.bytesMax = this.lastingBytesMax;
   }
 
   /** Stops the node as SIGTERM does: it hands over its leadership, closes and ends. Returns false if the node was not up. */
@@ -216,7 +234,8 @@ export class ClusterNode {
   /** Gives the node an empty disk, formatted to join an existing cluster. */
   replaceDisk(): void {
     this.disk = this.newDisk();
-    this.format({ kind: "none" });
+    this.limitDisk(Number.POSITIVE_INFINITY);
+    this.format({ kind: this.plan.isDynamic ? "none" : "default" });
   }
 
   /** The disk error that ended the process, or null. Any other failure is a bug of Blumfeld and is thrown. */

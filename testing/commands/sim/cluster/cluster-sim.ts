@@ -12,12 +12,14 @@ import { SimBucket, switching } from "./bucket.ts";
 import { ClusterChecker } from "./cluster-checker.ts";
 import { ClusterFaults } from "./cluster-faults.ts";
 import { ClusterNode, type ClusterPlan, ClusterProcess, controllerPort, fates } from "./cluster-node.ts";
+import { Accounts } from "./load/accounts.ts";
 import { Copies } from "./load/copies.ts";
 import { type Load, readTopic, SimClients } from "./load/load.ts";
 import { Orders } from "./load/orders.ts";
 import { Tasks } from "./load/tasks.ts";
 import { judgeOffsets } from "./offsets-verdict.ts";
 import { unequalReplica } from "./replicas-verdict.ts";
+import { SecondFailures, secondFailureSettings } from "./second-failures.ts";
 
 /** The clients have to finish all of their work within this time after the last fault has ended. */
 export const clusterHealingMsMax = 60_000;
@@ -26,8 +28,9 @@ const startMsMax = 60_000;
 const commitTopic = "__consumer_offsets";
 /** How long the final comparison may take. This is long enough for the record locks and transactions of killed clients to expire. */
 const judgingMsMax = 60_000;
-/** Seeds that this divides run the balancer. */
-const balancedEvery = 3;
+/** The kinds of runs, which the seeds take in turn. */
+const runKinds = ["balanced", "second failures", "plain"] as const;
+type RunKind = (typeof runKinds)[number];
 const faultsMsMin = 8_000;
 const faultsMsMax = 25_000;
 
@@ -68,7 +71,7 @@ export async function runClusterSeed(
   hasBucket = false,
 ): Promise<ClusterSimResult> {
   const world = new SimWorld(seed, { keepsTrace });
-  const sim = new ClusterSim(world, scenario, seed % balancedEvery === 0, hasBucket);
+  const sim = new ClusterSim(world, scenario, runKinds[seed % runKinds.length]!, hasBucket);
   let failure: string | null = null;
   try {
     await sim.run();
@@ -89,13 +92,14 @@ export async function runClusterSeed(
   };
 }
 
-function drawPlan(world: SimWorld, isBalanced: boolean): ClusterPlan {
+function drawPlan(world: SimWorld, kind: RunKind): ClusterPlan {
   const plan = {
     nodeCount: world.pick([3, 3, 3, 4, 5])!,
     isDynamic: world.chance(0.5),
     ...(world.chance(0.3) ? { fetchBytesMax: 1 } : {}),
   };
-  if (!isBalanced) return plan;
+  if (kind === "plain") return plan;
+  if (kind === "second failures") return { ...plan, hasSecondFailures: true, properties: secondFailureSettings };
   // Two deaths would be more than a third of the brokers, which only an operator may replace.
   const drawn = [world.pick(fates)!, world.pick(fates.filter((fate) => fate !== "dies"))!];
   return { ...plan, nodeCount: 3, fates: drawn, hasRacks: world.chance(0.5) };
@@ -111,14 +115,15 @@ class ClusterSim {
   private readonly checker: ClusterChecker;
   private readonly admin: Admin;
   private readonly faults: ClusterFaults;
+  private readonly secondFailures: SecondFailures;
   private readonly scenario: ClusterScenario | null;
 
-  constructor(world: SimWorld, scenario: ClusterScenario | null, isBalanced: boolean, hasBucket: boolean) {
+  constructor(world: SimWorld, scenario: ClusterScenario | null, kind: RunKind, hasBucket: boolean) {
     this.world = world;
     this.scenario = scenario;
     this.links = new SimLinks(world);
     const plan = {
-      ...(scenario ?? drawPlan(world, isBalanced)),
+      ...(scenario ?? drawPlan(world, hasBucket && kind === "second failures" ? "plain" : kind)),
       ...(hasBucket && { bucket: new SimBucket(world, scenario === null) }),
     };
     const { nodeCount } = plan;
@@ -136,7 +141,9 @@ class ClusterSim {
     this.admin = new Admin(this.clients.optionsIn(new ClusterProcess("operator")));
     const topics = this.loads.flatMap((load) => load.topics);
     const { admin, clients, links, nodes } = this;
-    this.faults = new ClusterFaults({ world, links, nodes, clients, plan, admin, topics });
+    const faultParts = { world, links, nodes, clients, plan, admin, topics };
+    this.faults = new ClusterFaults(faultParts);
+    this.secondFailures = new SecondFailures(faultParts, this.faults);
     world.afterEvent = (owner) => this.check(owner);
     const names = this.loads.map((load) => load.constructor.name.toLowerCase());
     const fetches = plan.fetchBytesMax === undefined ? "" : ` fetches=${plan.fetchBytesMax}`;
@@ -156,6 +163,7 @@ class ClusterSim {
     const loads: Load[] = [new Orders(clients)];
     if (world.chance(0.5)) loads.push(new Copies(clients));
     if (world.chance(0.35)) loads.push(new Tasks(clients));
+    if (this.plan.hasSecondFailures) loads.push(new Accounts(clients));
     if (this.plan.bucket) loads.push(switching(world, this.plan.bucket, clients, loads));
     return loads;
   }
@@ -191,7 +199,7 @@ class ClusterSim {
   }
 
   async run(): Promise<void> {
-    const { admin, clients, links, loads, nodes, scenario, world } = this;
+    const { admin, loads, nodes, world } = this;
     this.format();
     for (const node of nodes) world.at(world.below(1000), null, () => node.start());
     await world.runUntil(startMsMax, () => this.present.every(({ isReady }) => isReady));
@@ -202,12 +210,23 @@ class ClusterSim {
     for (const load of loads)
       if (load.prepare !== undefined) await this.done(load.prepare(admin), 30_000, "no settings");
     for (const load of loads) load.start();
-    if (scenario === null) this.faults.start();
-    else scenario.plan({ world, links, nodes, clients });
-    await world.runUntil(world.nowMs + (scenario?.lengthMs ?? world.between(faultsMsMin, faultsMsMax)));
+    const faultsMs = this.startFaults();
+    await world.runUntil(world.nowMs + faultsMs);
     await this.heal();
     await this.judge();
     world.trace.add(`${this.confirmedCount} records confirmed, all as they should be`);
+  }
+
+  /** Returns how long the faults last. */
+  private startFaults(): number {
+    const { clients, links, nodes, plan, scenario, world } = this;
+    if (scenario !== null) {
+      scenario.plan({ world, links, nodes, clients });
+      return scenario.lengthMs;
+    }
+    if (plan.hasSecondFailures) return this.secondFailures.start();
+    this.faults.start();
+    return world.between(faultsMsMin, faultsMsMax);
   }
 
   /** Awaits the promise in simulated time. Throws InvariantBroken when that takes longer than `timeoutMs`. */

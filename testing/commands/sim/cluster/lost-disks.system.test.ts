@@ -2,13 +2,42 @@
 import { Admin } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { clusterBugs } from "../planted/cluster-bugs.ts";
-import { blackoutWithNewDisk } from "../planted/cluster-histories.ts";
+import { blackoutWithNewDisk, emptyAndStaleVoters } from "../planted/cluster-histories.ts";
 import { type ClusterNode, ClusterProcess } from "./cluster-node.ts";
 import { type ClusterScenario, runClusterSeed } from "./cluster-sim.ts";
 import { Orders } from "./load/orders.ts";
 
 test.each([0, 1, 2])("after a blackout, the empty disk of node %i costs no record", async (nodeIndex) => {
   const { failure, trace } = await runClusterSeed(1, false, blackoutWithNewDisk(nodeIndex));
+  expect(failure, trace).toBeNull();
+});
+
+test("a static voter with an empty disk does not elect one that has been absent", async () => {
+  const { failure, trace } = await runClusterSeed(1, false, emptyAndStaleVoters);
+  expect(failure, trace).toBeNull();
+});
+
+test.each([1, 2, 3])("one disk of three is enough, if its node starts with the two others (seed %i)", async (seed) => {
+  const scenario: ClusterScenario = {
+    nodeCount: 3,
+    isDynamic: false,
+    lengthMs: 8_000,
+    loads: (clients) => [new Orders(clients, { hasReaders: false })],
+    plan: ({ clients, nodes, world }) => {
+      // The pause lets the last acknowledged record reach the third replica.
+      world.at(1_000, null, () => {
+        for (const process of clients.processes.values()) process.pausedUntilMs = world.nowMs + 500;
+      });
+      world.at(1_400, null, () => {
+        for (const node of nodes) {
+          node.kill();
+          if (node.id !== seed) node.replaceDisk();
+          node.start();
+        }
+      });
+    },
+  };
+  const { failure, trace } = await runClusterSeed(seed, false, scenario);
   expect(failure, trace).toBeNull();
 });
 

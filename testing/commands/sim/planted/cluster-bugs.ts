@@ -3,6 +3,7 @@
 
 import { Broker, Partition } from "@blumfeld/broker";
 import { MetadataNode } from "@blumfeld/broker/metadata";
+import { CleanedOffsets } from "@blumfeld/broker/replication";
 import { ReportedLogs } from "@blumfeld/core/controller";
 import { TopicRules } from "@blumfeld/core/controller/internals";
 import {
@@ -15,13 +16,16 @@ import {
 } from "@blumfeld/core/coordinator/internals";
 import { PartitionLog } from "@blumfeld/core/log";
 import { LeaderEpochCache, LogDirectory, ProducerState } from "@blumfeld/core/log/internals";
+import { EmptyVoter } from "@blumfeld/core/quorum/internals";
 import { LeaderReplicas } from "@blumfeld/core/replication";
+import { BrokerHealth } from "blumfeld/broker-health";
 import type { ClusterScenario } from "../cluster/cluster-sim.ts";
 import {
   blackoutWithNewDisk,
   coordinatorShutOut,
   crashedHeir,
   decidedAndGone,
+  emptyAndStaleVoters,
   laggardAlone,
   laggardReturns,
   lastReplica,
@@ -122,6 +126,22 @@ export const clusterBugs: readonly ClusterBug[] = [
     what: "the last leader leads again without a look at the logs, even with an empty disk",
     history: blackoutWithNewDisk(1),
     plant: () => replaceMethod(ReportedLogs, "reportOf", () => () => "unsupported"),
+  },
+  {
+    name: "empty-voter-votes",
+    what: "a static voter with an empty disk votes for the first candidate",
+    history: emptyAndStaleVoters,
+    plant: () => replaceMethod(EmptyVoter, "supports", () => () => true),
+  },
+  {
+    name: "compaction-waits-for-nobody",
+    what: "tombstones and markers are removed while a replica is absent",
+    plant: () => replaceMethod(CleanedOffsets, "floorOf", () => () => Number.POSITIVE_INFINITY),
+  },
+  {
+    name: "sick-broker-leads",
+    what: "a broker does not tell the controller of its full or hung disk",
+    plant: () => replaceMethod(BrokerHealth, "report", () => () => ({ sickDirectories: [], unreachableBrokers: [] })),
   },
   {
     name: "former-life-leads",

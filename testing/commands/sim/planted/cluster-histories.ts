@@ -400,3 +400,34 @@ export function blackoutWithNewDisk(nodeIndex: number, absentMs = 5_000): Cluste
     },
   };
 }
+
+/**
+ * A static voter is absent while a topic is created. Then both other voters crash, one gets an empty disk, and that one
+ * starts together with the absent voter. Only the third knows of the topic.
+ */
+export const emptyAndStaleVoters: ClusterScenario = {
+  nodeCount: 3,
+  isDynamic: false,
+  lengthMs: 20_000,
+  loads: ordersAlone,
+  plan: ({ clients, nodes: [stale, wiped, complete], world }) => {
+    world.at(500, null, () => stale!.kill());
+    clients.run("creator", async (options, process) => {
+      await clients.sleep(process, 3_000);
+      await using admin = new Admin(options);
+      await admin.createTopic({ name: "late", assignments: [[wiped!.id, complete!.id]] });
+    });
+    world.at(6_000, null, () => {
+      complete!.kill();
+      wiped!.kill();
+      wiped!.replaceDisk();
+      wiped!.start();
+      stale!.start();
+    });
+    world.at(14_000, null, () => complete!.start());
+    world.at(19_900, null, () => {
+      if (stale!.process!.metadata!.image.topics.get("late") === undefined)
+        throw new InvariantBroken("a topic whose creation was confirmed is gone");
+    });
+  },
+};

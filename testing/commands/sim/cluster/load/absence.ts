@@ -1,8 +1,10 @@
 // A compacted topic whose preferred leader is absent for many times delete.retention.ms. Meanwhile a key is deleted or a
 // transaction aborted, and the other replicas restart in turn. When the absent replica leads again, a consumer must get
 // the right table from it. After that no replica may keep the tombstone or the marker.
+
 import { type Admin, Producer } from "@blumfeld/client";
 import { iterateBatches } from "@blumfeld/core/model";
+import { quickCompaction } from "../../../../support/replicas/account-book.ts";
 import { InvariantBroken } from "../../world.ts";
 import type { ClusterNode } from "../cluster-node.ts";
 import type { ClientProcess, FoundRecord, Load, SimClientOptions, SimClients } from "./load.ts";
@@ -15,13 +17,6 @@ const ticksAfterReturnMax = 60;
 const deliveryMsMax = 600_000;
 /** Where the tombstone or the abort marker is. Two records come before it. */
 const cancellingOffset = 2;
-
-const topicConfigs = {
-  "cleanup.policy": "compact",
-  "delete.retention.ms": "100",
-  "segment.ms": "100",
-  "min.cleanable.dirty.ratio": "0",
-};
 
 export type Cancellation = "deleted key" | "aborted transaction";
 
@@ -42,7 +37,7 @@ export class Absence implements Load {
 
   async prepare(admin: Admin): Promise<void> {
     this.admin = admin;
-    await admin.createTopic({ name: topic, assignments: [[1, 2, 3]], configs: topicConfigs });
+    await admin.createTopic({ name: topic, assignments: [[1, 2, 3]], configs: quickCompaction });
   }
 
   start(): void {

@@ -1,0 +1,43 @@
+// Deleted keys, aborted transactions and expiring records, which a replica that was absent must not bring back.
+import type { Admin } from "@blumfeld/client";
+import { AccountBook, accountsTopic } from "../../../../support/replicas/account-book.ts";
+import { InvariantBroken } from "../../world.ts";
+import type { FoundRecord, Load, SimClients } from "./load.ts";
+
+export class Accounts implements Load {
+  readonly topics = [];
+  private readonly clients: SimClients;
+  private readonly book: AccountBook;
+
+  constructor(clients: SimClients) {
+    this.clients = clients;
+    this.book = new AccountBook((bound) => clients.world.below(bound));
+  }
+
+  get confirmedCount(): number {
+    return this.book.confirmedCount;
+  }
+
+  prepare(admin: Admin): Promise<unknown> {
+    return this.book.createTopics(admin);
+  }
+
+  start(): void {
+    const { book, clients } = this;
+    clients.run("accountant", (options, process) => book.storeAndDelete(options, (ms) => clients.sleep(process, ms)));
+    clients.run("cashier", (options, process) => book.commitAndAbort(options, (ms) => clients.sleep(process, ms)));
+  }
+
+  finish(): void {
+    this.book.isFinishing = true;
+  }
+
+  open(): null {
+    return null;
+  }
+
+  async judge(readAll: (topic: string) => Promise<readonly FoundRecord[]>): Promise<void> {
+    const [wrong] = this.book.wrongKeys(await readAll(accountsTopic));
+    if (wrong !== undefined) throw new InvariantBroken(wrong);
+  }
+}
