@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     container:
       image: node:20-bookworm
-      options: --init --cap-add SYS_ADMIN --cap-add NET_ADMIN
+      options: --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
     steps:
       - uses: actions/checkout@v4
         with:

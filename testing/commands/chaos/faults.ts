@@ -1,4 +1,4 @@
-// The faults of a chaos run: one at a time, each healed before the next. Random numbers from the seed decide them. Which node a fault hits also depends on
+// The faults of a chaos run: each is healed before the next, and some get a second failure while they last. Random numbers from the seed decide them. Which node a fault hits also depends on
 // which node leads at that time.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "@blumfeld/client";
@@ -13,8 +13,28 @@ export const faultKinds = [
   "kill-all",
   "pause",
   "cut-off",
+  "absence",
+  "new-disk",
+  "full-disk",
+  "all-full",
+  "second-failure",
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
+
+export const needsSmallDisks = (kind: FaultKind): boolean => kind === "full-disk" || kind === "all-full";
+/** The faults that last for a while, and that a second failure can therefore meet. */
+const lastingKinds: readonly FaultKind[] = ["pause", "cut-off", "absence", "full-disk", "all-full"];
+
+export interface FaultsParts {
+  readonly nodes: Nodes;
+  readonly admin: Admin;
+  readonly random: ReturnType<typeof seededRandom>;
+  readonly kinds: readonly FaultKind[];
+  /** Resolves when every replica is in sync. */
+  readonly untilInSync: () => Promise<void>;
+  /** The longest wait for an acknowledgement since the last call. */
+  readonly takeWaitMs: () => number;
+}
 
 const pauseMsMin = 3_000;
 const pauseMsMax = 30_000;
@@ -23,37 +43,36 @@ const quietMsMax = 8_000;
 const lookMsMax = 3_000;
 
 export class Faults {
-  readonly counts = new Map<FaultKind, number>();
   /** Descriptions of the faults so far, in order. */
   readonly story: string[] = [];
   private readonly nodes: Nodes;
   private readonly admin: Admin;
-  private readonly random: ReturnType<typeof seededRandom>;
-  private readonly kinds: readonly FaultKind[];
+  private readonly parts: FaultsParts;
   private readonly startedMs = performance.now();
 
-  constructor(nodes: Nodes, admin: Admin, random: ReturnType<typeof seededRandom>, kinds: readonly FaultKind[]) {
-    this.nodes = nodes;
-    this.admin = admin;
-    this.random = random;
-    this.kinds = kinds;
+  constructor(parts: FaultsParts) {
+    this.parts = parts;
+    this.nodes = parts.nodes;
+    this.admin = parts.admin;
   }
 
   /** Causes faults until the time is over. When it resolves, every fault is healed. */
   async run(untilMs: number): Promise<void> {
+    const { kinds, random, takeWaitMs } = this.parts;
     while (performance.now() < untilMs) {
-      await sleep(quietMsMin + this.random.below(quietMsMax - quietMsMin));
+      await sleep(quietMsMin + random.below(quietMsMax - quietMsMin));
+      const waited = `; a write waited ${(takeWaitMs() / 1000).toFixed(1)} s`;
+      if (this.story.length > 0) this.story[this.story.length - 1] += waited;
       if (performance.now() >= untilMs) return;
       // All random numbers are drawn first, so that the same seed gives the same faults whatever the cluster does.
-      const kind = this.kinds[this.random.below(this.kinds.length)]!;
-      const draw = this.random.below(1 << 30);
-      const lengthMs = pauseMsMin + this.random.below(pauseMsMax - pauseMsMin);
+      const kind = kinds[random.below(kinds.length)]!;
+      const draw = random.below(1 << 30);
+      const lengthMs = pauseMsMin + random.below(pauseMsMax - pauseMsMin);
       await this.inflict(kind, draw, Math.min(lengthMs, Math.max(pauseMsMin, untilMs - performance.now())));
     }
   }
 
   private async inflict(kind: FaultKind, draw: number, lengthMs: number): Promise<void> {
-    this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
     const anyone = nodeIds[draw % nodeIds.length]!;
     switch (kind) {
       case "kill-leader":
@@ -74,7 +93,52 @@ export class Faults {
         return;
       case "cut-off":
         return this.cutOff(anyone, draw, lengthMs);
+      case "absence":
+        this.print(`node ${anyone} is absent for ${Math.round(lengthMs / 1000)} s`);
+        await this.nodes.takeAway(anyone, (draw >> 4) % 2 === 0 ? "SIGTERM" : "SIGKILL");
+        await sleep(lengthMs);
+        return this.nodes.bringBack(anyone);
+      case "new-disk":
+        await this.parts.untilInSync();
+        return this.replaceDisk(anyone, (draw >> 4) % 3 !== 0);
+      case "full-disk":
+        return this.fill([anyone], draw, lengthMs);
+      case "all-full":
+        return this.fill(nodeIds, draw, lengthMs);
+      case "second-failure":
+        return this.secondFailure(draw, lengthMs);
     }
+  }
+
+  /** While a fault lasts, all nodes are killed, or another node is, or that node loses its disk. */
+  private async secondFailure(draw: number, lengthMs: number): Promise<void> {
+    const kinds = lastingKinds.filter((kind) => !needsSmallDisks(kind) || this.parts.kinds.includes(kind));
+    const other = nodeIds[(draw + 1) % nodeIds.length]!;
+    await this.parts.untilInSync();
+    const first = this.inflict(kinds[(draw >> 12) % kinds.length]!, draw, lengthMs);
+    const second = sleep(lengthMs / 2).then(() => {
+      const choice = (draw >> 16) % 3;
+      if (choice === 0) return this.replaceDisk(other, false);
+      return choice === 1 ? this.kill("second-failure", other) : this.inflict("kill-all", draw, 0);
+    });
+    await Promise.all([first, second]);
+  }
+
+  private async replaceDisk(id: number, isBlackout: boolean): Promise<void> {
+    this.print(`${isBlackout ? "all nodes killed, and " : ""}node ${id} gets an empty disk`);
+    if (isBlackout) for (const each of nodeIds) this.nodes.kill(each);
+    await this.nodes.takeAway(id, "SIGKILL");
+    this.nodes.wipe(id);
+    this.nodes.bringBack(id);
+  }
+
+  private async fill(ids: readonly number[], draw: number, lengthMs: number): Promise<void> {
+    const leftBytes = (draw >> 4) % 2 === 0 ? 0 : 128 * 1024;
+    const disks = ids.map((id) => this.nodes.smallDiskOf(id));
+    await Promise.all(disks.map((disk) => disk.fill(leftBytes)));
+    this.print(`the disk of node ${ids.join(", ")} has ${leftBytes} bytes left for ${Math.round(lengthMs / 1000)} s`);
+    await sleep(lengthMs);
+    for (const disk of disks) disk.free();
   }
 
   private async cutOff(id: number, draw: number, lengthMs: number): Promise<void> {

@@ -22,6 +22,8 @@ export class NumberingProducer {
   readonly sent: number[] = Array.from({ length: chaosPartitions }, () => 0);
   readonly failures: string[] = [];
   confirmed = 0;
+  /** The longest wait for an acknowledgement since this was last set to 0. */
+  waitMsMax = 0;
   private readonly producer: Producer;
   private isStopping = false;
   private unconfirmed = 0;
@@ -55,11 +57,13 @@ export class NumberingProducer {
 
   private send(partition: number): void {
     const number = this.sent[partition]!++;
+    const sentMs = performance.now();
     this.unconfirmed++;
     this.producer.send({ topic: chaosTopic, partition, value: recordText(this.index, partition, number) }).then(
       () => {
         this.unconfirmed--;
         this.confirmed++;
+        this.waitMsMax = Math.max(this.waitMsMax, performance.now() - sentMs);
       },
       (error: unknown) => {
         this.unconfirmed--;

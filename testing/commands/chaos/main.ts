@@ -1,24 +1,29 @@
-// Runs three node processes with idempotent producers, a group, and copiers, which copy records to another topic in transactions. Kills, pauses and cuts off
-// nodes in turn. The exit code is 0 only if no record is lost, repeated or reordered, every copy is exact, no copier was fenced without being replaced, and all
-// replicas have the same bytes.
+// Runs three node processes with idempotent producers, a group, a compacted topic, and copiers, which copy records to
+// another topic in transactions. Kills, pauses and cuts off nodes, and fills and wipes their disks. The exit code is 0
+// only if no record is lost, repeated or reordered, no deleted key is back, every copy is exact, no copier was fenced
+// without being replaced, and all replicas are equal.
 
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
 import { bucketByDefault, startSlowBucket } from "../compat/bucket/slow-bucket.ts";
-import { type FaultKind, faultKinds } from "./faults.ts";
+import { type FaultKind, faultKinds, needsSmallDisks } from "./faults.ts";
+import { shortTimeouts } from "./nodes.ts";
 import { type ChaosOutcome, type ChaosProgress, ChaosRun } from "./run.ts";
+import { hasMountNamespaces, isInMountNamespace, runInMountNamespace } from "./small-disks.ts";
 
 const usage = `npm run check -- chaos
   --minutes N        (default 3)
   --faults KIND,…    of ${faultKinds.join(", ")}; default: all
   --directory DIR    the nodes' data and logs stay there
   --bucket           all topics replicate through an S3 server behind a proxy that delays
+  --defaults         the brokers have their default timeouts instead of short ones
   --seed N
 `;
 
 const barWidth = 30;
+const diskBytes = { base: 128 * 2 ** 20, perMinute: 24 * 2 ** 20 };
 
 function progressLine({ confirmed, faults, phase, share }: ChaosProgress): string {
   const filled = Math.round(Math.min(1, share) * barWidth);
@@ -27,11 +32,11 @@ function progressLine({ confirmed, faults, phase, share }: ChaosProgress): strin
 }
 
 function report(outcome: ChaosOutcome, seed: number): [string, boolean] {
-  const { confirmed, copies, failures, fencedAlone, log, story, unequal } = outcome;
+  const { confirmed, copies, failures, fencedAlone, log, story, unequal, wrongKeys } = outcome;
   const isClean =
     log.lost + log.repeated + log.reordered + log.unread === 0 &&
     copies.isExact &&
-    unequal.length === 0 &&
+    unequal.length + wrongKeys.length === 0 &&
     fencedAlone.length === 0 &&
     log.recordCount >= confirmed &&
     !failures.some((failure) => failure.startsWith("producer") || failure.startsWith("reader"));
@@ -41,6 +46,7 @@ function report(outcome: ChaosOutcome, seed: number): [string, boolean] {
     ...fencedAlone,
     ...log.findings.map((line) => `  ${line}`),
     ...copies.findings.map((line) => `  copies: ${line}`),
+    ...wrongKeys.map((line) => `  accounts: ${line}`),
     ...unequal.map((line) => `  ${line}`),
     `${isClean ? "CLEAN" : "NOT CLEAN"}: ${confirmed.toLocaleString("en-US")} records confirmed, ${log.lost} lost, ` +
       `${log.repeated} repeated, ${log.reordered} reordered, ${log.unread} never read by the group; ` +
@@ -57,6 +63,7 @@ async function main(): Promise<number> {
       seed: { type: "string", default: String(Date.now() % 1_000_000) },
       faults: { type: "string", default: faultKinds.join(",") },
       bucket: { type: "boolean", default: false },
+      defaults: { type: "boolean", default: false },
       directory: { type: "string" },
     },
   });
@@ -69,10 +76,20 @@ async function main(): Promise<number> {
     if (kind === undefined) throw new Error(`--faults ${name}: one of ${faultKinds.join(", ")} is wanted`);
     return kind;
   });
+  const hasSmallDisks = kinds.some(needsSmallDisks);
+  if (hasSmallDisks && !isInMountNamespace()) {
+    if (hasMountNamespaces()) return runInMountNamespace();
+    const others = kinds.filter((kind) => !needsSmallDisks(kind));
+    throw new Error(`Full disks need Linux with user namespaces and unshare. Without them, use --faults ${others}`);
+  }
   let lastMs = 0;
   await using bucket = values.bucket ? await startSlowBucket() : null;
   const run = new ChaosRun({
-    settings: bucket === null ? {} : { ...bucket.properties, ...bucketByDefault },
+    settings: {
+      ...(!values.defaults && shortTimeouts),
+      ...(bucket !== null && { ...bucket.properties, ...bucketByDefault }),
+    },
+    diskBytes: hasSmallDisks ? diskBytes.base + Math.ceil(minutes) * diskBytes.perMinute : null,
     minutes,
     seed,
     kinds,

@@ -1,6 +1,7 @@
-// Runs the three nodes of the cluster under test as processes, with a proxy in front of each of their listeners. Can kill, pause, stop and cut off each node.
+// Runs the three nodes of the cluster under test as processes, with a proxy in front of each of their listeners. Can kill, pause, stop and cut off each node, and fill or wipe its disk.
+
 import { type ChildProcess, spawn } from "node:child_process";
-import { createWriteStream, mkdirSync, readdirSync, readFileSync, type WriteStream, writeFileSync } from "node:fs";
+import { cpSync, createWriteStream, mkdirSync, rmSync, type WriteStream, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,6 +9,7 @@ import { formatStorage } from "@blumfeld/core/controller";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemRandom } from "@blumfeld/host/process";
 import { type Cut, ListenerProxy } from "./proxy.ts";
+import { SmallDisk } from "./small-disks.ts";
 
 export const nodeIds = [1, 2, 3] as const;
 const listenerNames = ["CLIENT", "INTERNAL", "CONTROLLER"] as const;
@@ -19,6 +21,7 @@ const restartDelayMs = 300;
 interface NodeProcess {
   readonly id: number;
   readonly directory: string;
+  readonly smallDisk: SmallDisk | null;
   readonly propertiesFile: string;
   readonly proxies: ReadonlyMap<ListenerName, ListenerProxy>;
   readonly log: WriteStream;
@@ -26,6 +29,14 @@ interface NodeProcess {
   isReady: boolean;
   isStopped: boolean;
   starts: number;
+}
+
+export interface NodesOptions {
+  readonly directory: string;
+  /** Further settings of all nodes. */
+  readonly settings: Readonly<Record<string, string | number>>;
+  /** The size of each node's own file system; null if the nodes share the machine's. */
+  readonly diskBytes: number | null;
 }
 
 const running = new Set<ChildProcess>();
@@ -49,10 +60,9 @@ export class Nodes {
    * node prints.
    */
   static async prepare(
-    directory: string,
+    { directory, diskBytes, settings }: NodesOptions,
     file: string,
     onLine: (id: number, line: string) => void,
-    settings: Readonly<Record<string, string | number>>,
   ): Promise<Nodes> {
     const ports = await freePorts(nodeIds.length * listenerNames.length * 2);
     const portOf = (id: number, listener: ListenerName, kind: "real" | "proxy"): number =>
@@ -60,20 +70,13 @@ export class Nodes {
     const nodes: NodeProcess[] = [];
     for (const id of nodeIds) {
       const home = join(directory, `node-${id}`);
-      mkdirSync(home, { recursive: true });
+      const volume = join(home, "volume");
+      mkdirSync(volume, { recursive: true });
+      const smallDisk = diskBytes === null ? null : new SmallDisk(volume, diskBytes);
       const propertiesFile = join(home, "server.properties");
-      writeFileSync(propertiesFile, propertiesOf(id, join(home, "data"), portOf, settings));
-      const data = join(home, "data");
-      formatStorage({
-        disk: new FileDisk(),
-        random: systemRandom,
-        nowMs: Date.now(),
-        nodeId: id,
-        clusterId,
-        logDirectories: [data],
-        metadataDirectory: data,
-        standalone: null,
-      });
+      const data = join(volume, "data");
+      writeFileSync(propertiesFile, propertiesOf(id, data, portOf, settings));
+      format(id, data);
       const proxies = new Map<ListenerName, ListenerProxy>();
       for (const name of listenerNames)
         proxies.set(name, await ListenerProxy.listen(portOf(id, name, "proxy"), portOf(id, name, "real")));
@@ -81,6 +84,7 @@ export class Nodes {
       nodes.push({
         id,
         directory: data,
+        smallDisk,
         propertiesFile,
         proxies,
         log,
@@ -166,6 +170,31 @@ export class Nodes {
     node.child?.kill("SIGKILL");
   }
 
+  /** Ends the node, which stays absent until `bringBack`. */
+  async takeAway(id: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    await this.end(this.node(id), signal);
+  }
+
+  bringBack(id: number): void {
+    const node = this.node(id);
+    node.isStopped = false;
+    this.spawn(node);
+  }
+
+  /** Gives an absent node an empty disk. */
+  wipe(id: number): void {
+    const { directory, smallDisk } = this.node(id);
+    smallDisk?.free();
+    rmSync(directory, { recursive: true });
+    format(id, directory);
+  }
+
+  smallDiskOf(id: number): SmallDisk {
+    const { smallDisk } = this.node(id);
+    if (smallDisk === null) throw new Error(`node ${id} has no file system of its own`);
+    return smallDisk;
+  }
+
   pause(id: number): void {
     this.node(id).child?.kill("SIGSTOP");
   }
@@ -187,9 +216,12 @@ export class Nodes {
     await Promise.all(this.nodes.map((node) => this.end(node, "SIGTERM")));
   }
 
-  async destroy(): Promise<void> {
+  /** With `isKept`, the data of small disks is copied beside them before they vanish. */
+  async destroy(isKept: boolean): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.end(node, "SIGKILL")));
-    for (const { log, proxies } of this.nodes) {
+    for (const { directory, log, proxies, smallDisk } of this.nodes) {
+      if (isKept && smallDisk !== null) cpSync(directory, join(smallDisk.path, "../data"), { recursive: true });
+      smallDisk?.unmount();
       for (const proxy of proxies.values()) proxy.close();
       log.end();
     }
@@ -202,22 +234,34 @@ export class Nodes {
     const closed = new Promise<void>((resolve) => child.once("close", () => resolve()));
     child.kill("SIGCONT");
     child.kill(signal);
-    const isLate = sleep(30_000).then(() => "late" as const);
+    const isLate = sleep(30_000, "late" as const, { ref: false });
     if ((await Promise.race([closed, isLate])) === "late") {
       child.kill("SIGKILL");
       await closed;
     }
   }
-
-  /** The bytes of all segments of a partition on a node, in order. */
-  segmentBytes(id: number, folder: string): Buffer {
-    const path = join(this.dataDirectory(id), folder);
-    const names = readdirSync(path)
-      .filter((name) => name.endsWith(".log"))
-      .sort();
-    return Buffer.concat(names.map((name) => readFileSync(join(path, name))));
-  }
 }
+
+function format(nodeId: number, directory: string): void {
+  formatStorage({
+    disk: new FileDisk(),
+    random: systemRandom,
+    nowMs: Date.now(),
+    nodeId,
+    clusterId,
+    logDirectories: [directory],
+    metadataDirectory: directory,
+    standalone: null,
+  });
+}
+
+/** Short timeouts let a minute hold many faults. */
+export const shortTimeouts = {
+  "replica.lag.time.max.ms": 4000,
+  "replica.socket.timeout.ms": 3000,
+  "broker.session.timeout.ms": 3000,
+  "broker.heartbeat.interval.ms": 500,
+};
 
 function propertiesOf(
   id: number,
@@ -253,14 +297,10 @@ function propertiesOf(
     "group.consumer.session.timeout.ms": 6000,
     "group.consumer.min.heartbeat.interval.ms": 200,
     "group.consumer.heartbeat.interval.ms": 500,
-    "replica.lag.time.max.ms": 4000,
-    "replica.socket.timeout.ms": 3000,
-    "broker.session.timeout.ms": 3000,
-    "broker.heartbeat.interval.ms": 500,
-    "controller.quorum.election.timeout.ms": 1000,
-    "controller.quorum.fetch.timeout.ms": 2000,
-    // Compaction and retention are off, so that everything that was written can be compared at the end.
-    "log.cleaner.enable": "false",
+    "log.cleaner.backoff.ms": 1000,
+    "log.retention.check.interval.ms": 1000,
+    "log.segment.delete.delay.ms": 1000,
+    // Only the topics of the account book lose records, so the others can be compared byte for byte.
     "log.retention.ms": -1,
     "log.segment.bytes": 4_194_304,
     ...settings,

@@ -1,6 +1,11 @@
 // Compares what the cluster holds at the end with what its clients were told: every confirmed record must be there once, in the order of sending, and with the
 // same bytes on every replica.
-import { Consumer } from "@blumfeld/client";
+
+import { join } from "node:path";
+import { Consumer, type Message } from "@blumfeld/client";
+import { FileDisk } from "@blumfeld/host/disk";
+import { type AccountBook, accountsTopic } from "../../support/replicas/account-book.ts";
+import type { Comparison } from "../../support/replicas/replica-files.ts";
 import { chaosTopic, type NumberingProducer, type Reader, recordText } from "./load.ts";
 import { type Nodes, nodeIds } from "./nodes.ts";
 
@@ -74,21 +79,32 @@ export async function judgeLog(
 }
 
 /** Finds partitions whose replicas differ. The nodes must have stopped. */
-export function unequalReplicas(nodes: Nodes, partitions: readonly { topic: string; count: number }[]): string[] {
+export function unequalReplicas(
+  nodes: Nodes,
+  topics: readonly { topic: string; count: number; compare: Comparison }[],
+): string[] {
+  const disk = new FileDisk();
+  const [first, ...others] = nodeIds;
   const unequal: string[] = [];
-  for (const { count, topic } of partitions) {
+  for (const { compare, count, topic } of topics)
     for (let index = 0; index < count; index++) {
-      const folder = `${topic}-${index}`;
-      const [first, ...others] = nodeIds.map((id) => nodes.segmentBytes(id, folder));
-      for (const [at, other] of others.entries()) {
-        if (other.equals(first!)) continue;
-        let position = 0;
-        while (position < other.length && other[position] === first![position]) position++;
-        unequal.push(
-          `${folder}: node ${nodeIds[at + 1]} parts from node ${nodeIds[0]} at byte ${position} (${other.length} and ${first!.length} bytes)`,
-        );
+      const on = (id: number) => ({ disk, path: join(nodes.dataDirectory(id), `${topic}-${index}`) });
+      for (const other of others) {
+        const difference = compare(on(first), on(other));
+        if (difference !== null) unequal.push(`${topic}-${index}: nodes ${first} and ${other} ${difference}`);
       }
     }
-  }
   return unequal;
+}
+
+export async function judgeAccounts(bootstrapServers: string, book: AccountBook): Promise<string[]> {
+  await using consumer = new Consumer({
+    bootstrapServers,
+    autoOffsetReset: "earliest",
+    isolationLevel: "read_committed",
+  });
+  await consumer.assignTopics([accountsTopic]);
+  const records: Message[] = [];
+  for await (const batch of consumer.batches({ until: "end" })) records.push(...batch);
+  return book.wrongKeys(records).slice(0, findingsMax);
 }
