@@ -101,3 +101,30 @@ tests:
       - expr: count by (job, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 10m
         exp_samples: [{ labels: '{job="lasting", alertname="BlumfeldBucketFailing"}', value: 1 }]
+
+  - name: a disk raises an alert only if it stays full
+    interval: 30s
+    input_series:
+      - { series: 'blumfeld_log_directory_full{job="brief"}', values: 0 1 0x8 }
+      - { series: 'blumfeld_log_directory_full{job="lasting"}', values: 0 1x8 }
+    promql_expr_test:
+      - expr: count by (job, alertname) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 4m
+        exp_samples: [{ labels: '{job="lasting", alertname="BlumfeldDiskFull"}', value: 1 }]
+
+  - name: lost records raise alerts for an hour, also if they are counted before a node's first scrape
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="calm", blumfeld_service="broker"}'
+        values: 0x80
+      - series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="a", blumfeld_service="broker"}'
+        values: 0x4 1x75
+      - series: 'blumfeld_replica_committed_truncations_total{job="new", blumfeld_service="broker"}'
+        values: _x5 1x75
+    promql_expr_test:
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{job="a", alertname="BlumfeldUncleanElection"}', value: 1 }
+          - { labels: '{job="new", alertname="BlumfeldCommittedRecordsTruncated"}', value: 1 }
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 70m, exp_samples: [] }
