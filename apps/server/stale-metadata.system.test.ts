@@ -1,4 +1,4 @@
-// A simulated cluster with a leader whose heartbeats are accepted, while its metadata no longer follows the controller's.
+// A simulated cluster with a leader whose heartbeats are accepted, while its metadata falls behind.
 
 import type { MetadataNodeOptions } from "@blumfeld/broker/metadata";
 import { Admin } from "@blumfeld/client";

@@ -1,5 +1,5 @@
-// Tells a missing object from a forbidden one. S3 denies the read of a missing object, unless the keys may list the whole
-// bucket. To take every denial for an absence would let a copy with wrong permissions claim a bucket that has an owner.
+// Tells a missing object from a forbidden one. S3 denies the read of a missing object, unless the keys may list the
+// whole bucket. If every denial counted as an absence, a copy with wrong permissions would claim an owner's bucket.
 import { bytesSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 
 const witnessBytesMax = 4096;

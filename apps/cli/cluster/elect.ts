@@ -34,15 +34,15 @@ export async function elect(io: CliIo, topic: string | undefined, flags: ElectFl
   report(io, flags, { elected, leaderless }, () => {
     const title = elected.length > 0 ? "The replicas before the election" : "Partitions without a leader";
     const table = leaderless.length === 0 ? "" : `${title}:\n${tableOf(leaderless)}\n`;
-    if (elected.length > 0)
-      return `${table}${elected.map(leaderLine).join("")}${counted(elected.length, "partition has", "partitions have")} another leader\n`;
+    const total = `${counted(elected.length, "partition has", "partitions have")} another leader\n`;
+    if (elected.length > 0) return table + elected.map(leaderLine).join("") + total;
     if (failed.length > 0) return table;
     return isUnclean ? "every partition has a leader\n" : "every partition is already led by its preferred replica\n";
   });
   if (failed.length === 0) return;
   if (leaderless.length === 0 && demoted.length > 0)
     throw new CliFailure(
-      `${counted(failed.length, "partition is not led by its preferred replica", "partitions are not led by their preferred replicas")}, and ${demoted.length === 1 ? `broker ${demoted[0]} is` : `the brokers ${demoted.join(", ")} are`} demoted`,
+      demotionText(failed.length, demoted),
       `\`blum cluster demote ${demoted[0]} --cancel\` lets one lead again`,
     );
   if (leaderless.length === 0 || isUnclean) throw failed[0]!.error!;
@@ -50,6 +50,13 @@ export async function elect(io: CliIo, topic: string | undefined, flags: ElectFl
     "partitions wait for replicas that may have more records than the others",
     `start the brokers that do not respond. If they are gone for good, \`blum cluster elect ${leaderless[0]!.topic} --unclean\` elects the best of the others`,
   );
+}
+
+function demotionText(partitionCount: number, demoted: readonly number[]): string {
+  const one = "partition is not led by its preferred replica";
+  const partitions = counted(partitionCount, one, "partitions are not led by their preferred replicas");
+  const brokers = demoted.length === 1 ? `broker ${demoted[0]} is` : `the brokers ${demoted.join(", ")} are`;
+  return `${partitions}, and ${brokers} demoted`;
 }
 
 function leaderLine({ leader, partition, topic }: Elected): string {
