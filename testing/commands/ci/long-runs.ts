@@ -94,6 +94,20 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
     isAlone: true,
   },
+  {
+    name: "rolling-upgrade",
+    folders: [...replicationFolders, "broker/metadata", "broker/ownership"],
+    full: compat("rolling-upgrade"),
+    seconds: 80,
+    isAlone: true,
+  },
+  {
+    name: "formats",
+    folders: ["core/quorum/storage", "broker/metadata"],
+    full: compat("formats"),
+    slice: compat("formats-kafka-static formats-storage-dynamic"),
+    seconds: 120,
+  },
   { name: "kafka-opens-ours", folders: ["core/log"], full: compat("kafka-opens-ours"), seconds: 120 },
   {
     name: "kafka-4.3",

@@ -7,6 +7,7 @@ import { clientRun, runClient } from "./client/run.ts";
 import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
 import { connectRuns, runConnect } from "./connect/runs.ts";
 import { consolePagesRun, consoleRecordsRun, consoleRun, runConsole } from "./console/run.ts";
+import { formatRuns, runFormats } from "./data-dirs/formats.ts";
 import { dataDirsRun, runDataDirs } from "./data-dirs/runs.ts";
 import { deployFilesRun, deployRuns, runDeploy } from "./deploy/run.ts";
 import { fieldEncryptionRun, runFieldEncryption } from "./field-encryption/run.ts";
@@ -17,6 +18,7 @@ import { lakeRuns } from "./lake/runs.ts";
 import { memberRuns, sets as memberSets, runMembers } from "./members/runs.ts";
 import { delayedRun, runDelayed } from "./mixed/delayed.ts";
 import { mixedRuns } from "./mixed/plans.ts";
+import { rollingUpgradeRun, runRollingUpgrade } from "./mixed/rolling-upgrade.ts";
 import { runMixed } from "./mixed/runs.ts";
 import { mqttRun, runMqtt } from "./mqtt/run.ts";
 import { registryRun, runRegistry } from "./registry/run.ts";
@@ -106,11 +108,13 @@ const runs: readonly Run[] = [
     }),
   ),
   { names: [delayedRun], isOnlyByName: true, places: 2, run: runDelayed },
+  { names: [rollingUpgradeRun], isOnlyByName: true, places: 2, run: runRollingUpgrade },
   { names: [clusterToolsName], isOnlyByName: true, places: 2, run: onOwnBrokers(runClusterTools) },
   { names: [transactionAnswersRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runTransactionAnswers) },
   { names: [balancerRun], isOnlyByName: true, places: 2, run: runBalancer },
   { names: [tierRun], isOnlyByName: true, run: runTier },
   { names: [dataDirsRun], isOnlyByName: true, run: runDataDirs },
+  { names: formatRuns, isOnlyByName: true, run: runFormats },
   { names: securityRuns, isOnlyByName: true, run: onOwnBrokers((options, names) => runSecurity(names, options)) },
   { names: [gssapiRun], isOnlyByName: true, run: runGssapi },
   ...connectRuns.map(
@@ -157,6 +161,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   default: defaultNames,
   ...memberSets,
   mixed: [...mixedRuns.map(({ name }) => name), delayedRun, clusterToolsName],
+  formats: formatRuns,
   security: [...securityRuns, gssapiRun],
   connect: connectRuns,
   lake: lakeRuns.map(({ name }) => name),

@@ -77,9 +77,10 @@ export class ReleasedNodes {
       await blum(build, ["kafka-storage", "format", "--cluster-id", clusterId, "--config", propertiesFile]);
   }
 
-  async start(build: string): Promise<void> {
+  /** Starts these nodes, and waits until every node lists all. Default: all nodes. */
+  async start(build: string, ids: readonly number[] = this.nodes.map(({ id }) => id)): Promise<void> {
     const cores = this.#coreCount > 1 ? ["--cores", `${this.#coreCount}`] : [];
-    for (const node of this.nodes) {
+    for (const node of this.nodes.filter(({ id }) => ids.includes(id))) {
       const { logFile, propertiesFile } = node;
       node.service = startService(
         process.execPath,
