@@ -191,6 +191,8 @@ export interface SinkWorker {
   describeTopics(names: readonly string[]): Promise<ReadonlyMap<string, { id: string; partitionCount: number }>>;
   /** The offsets of the connector's consumer group, in the order of the partitions; null where it has none. */
   committed(partitions: readonly TopicPartition[]): Promise<readonly (number | null)[]>;
+  /** For each partition, whether it has records that `put` has not got. A sink that merges them waits for these. */
+  hasUnread?(partitions: readonly TopicPartition[]): Promise<readonly boolean[]>;
   /** Rejects unless the connector may use a place that its configuration does not name. */
   requirePlace(place: Place): Promise<void>;
   /** The worker's catalog of Iceberg tables, with the login of the connector's owner. */
@@ -205,6 +207,11 @@ export interface SinkTask {
    * records; any other error fails the task.
    */
   put(records: readonly SinkRecord[]): Promise<void> | void;
+  /**
+   * Called before `put` for each record of that batch which a converter or a transform has refused, and which
+   * `errors.tolerance` skips. A sink that keeps a copy learns here that it misses a change.
+   */
+  skipped?(place: SinkRecord["original"], reason: string): void;
   /**
    * Called before a commit. `offsets` has, for each partition, the offset after the last record that `put` has taken. Returns the offsets up to which
    * everything is safely written, and the worker commits these. Without this method, the worker calls `flush` and then commits `offsets`.

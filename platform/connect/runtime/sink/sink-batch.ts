@@ -11,6 +11,8 @@ import type { SinkOffsets } from "./sink-offsets.ts";
 export class SinkBatch {
   #messages: readonly Message[];
   #records: readonly SinkRecord[] | null = null;
+  /** The messages that could not be converted, and are left out of the records. */
+  skipped: { readonly message: Message; readonly reason: string }[] = [];
 
   constructor(messages: readonly Message[]) {
     this.#messages = messages;
@@ -25,6 +27,7 @@ export class SinkBatch {
     const isKept = (where: TopicPartition): boolean =>
       !partitions.some(({ partition, topic }) => partition === where.partition && topic === where.topic);
     this.#messages = this.#messages.filter(isKept);
+    this.skipped = this.skipped.filter(({ message }) => isKept(message));
     this.#records = this.#records?.filter(({ original }) => isKept(original)) ?? null;
   }
 
@@ -45,6 +48,7 @@ export class SinkBatch {
         const action = await errors.handle(message, error);
         if (action === "end") return null;
         if (action === "retry") index--;
+        else this.skipped.push({ message, reason: error.message });
       }
       const turn = turns.next();
       if (turn !== null) await turn;

@@ -181,6 +181,7 @@ export class SinkTaskRun {
     const beganMs = control.clock.monotonicMs();
     retrier.begin();
     try {
+      for (const { message, reason } of batch.skipped) task.skipped?.(message, reason);
       await task.put(records);
     } catch (error) {
       // `put` has failed because the report of a refused record could not be written. The records of this call will not be committed, because the call has

@@ -31,6 +31,13 @@ export function sinkWorker(parts: WorkerParts, control: TaskControl, consumer: C
     },
     committed: async (partitions) =>
       (await consumer.committed(partitions, { signal }).catch(rethrow)).map((one) => one?.offset ?? null),
+    async hasUnread(partitions) {
+      const [ends, positions] = await Promise.all([
+        consumer.endOffsets(partitions, { signal }),
+        Promise.all(partitions.map((partition) => consumer.position(partition, { signal }))),
+      ]).catch(rethrow);
+      return ends.map(({ offset }, at) => positions[at]! < offset);
+    },
     async requirePlace(place) {
       await actor?.requirePlace(place);
       const refusal = await new AllowedPlaces(parts.worker).refusal(place, null, true);

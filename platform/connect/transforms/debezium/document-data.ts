@@ -147,6 +147,16 @@ function dataOf(node: Node, schema: Schema): unknown {
   );
 }
 
+function plainOf(node: Node): unknown {
+  if (Array.isArray(node)) return node.map(plainOf);
+  if (node instanceof Map) return Object.fromEntries([...node].map(([name, inner]) => [name, plainOf(inner)]));
+  return node?.schema === types.int32 ? BigInt(node.value as number) : (node?.value ?? null);
+}
+
+/** A document as a value without a schema, in which integers are bigints. Its arrays may mix types. */
+export const plainDocument = (json: Json): unknown =>
+  plainOf(nodeOf(json, { hasArrays: true, delimiter: null, fieldName: (name) => name }));
+
 export function documentData(json: Json, name: string, rules: DocumentRules) {
   const node = nodeOf(json, rules);
   const schema: Schema = { ...schemaOfAll([node], name), isOptional: false };
