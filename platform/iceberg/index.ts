@@ -1,7 +1,9 @@
 // Apache Iceberg's tables. The catalog, the store, the clock and chance are arguments: docs/design/lake.md.
 export * from "./format/index.ts";
+export { expiryProperty, isOwnTable, mayExpire, snapshotsMaxProperty } from "./maintenance/expiry.ts";
 export { Maintenance } from "./maintenance/maintenance.ts";
-export { type Offsets, progressOf } from "./table/progress.ts";
+export { areFilled, followRollback, type Reshaping, reshape } from "./maintenance/reshape.ts";
+export { type Marks, type Offsets, progressOf } from "./table/progress.ts";
 export { Table, type TablePorts } from "./table/table.ts";
 export { KeyIndex } from "./writer/key-index.ts";
 export { type Batch, TableWriter } from "./writer/table-writer.ts";

@@ -1,6 +1,9 @@
 // Schema evolution: the changes that let a table hold rows of another type, and that keep all its files readable.
+
 import { isDeepStrictEqual } from "node:util";
 import { currentSchema, type TableMetadata } from "./metadata.ts";
+import { recordNameOf, withDistinctNames } from "./names.ts";
+import type { Commit } from "./ports.ts";
 import {
   allFields,
   childrenOf,
@@ -14,7 +17,8 @@ import {
   type Type,
 } from "./types.ts";
 
-function widened(have: string, want: string): string {
+/** Returns `want` if Iceberg can widen a column to it, and otherwise `have`. */
+export function widened(have: string, want: string): string {
   if ((have === "int" && want === "long") || (have === "float" && want === "double")) return want;
   if (kindOf(have) !== "decimal" || kindOf(want) !== "decimal") return have;
   const [[digits, scale], [wantedDigits, wantedScale]] = [parametersOf(have), parametersOf(want)];
@@ -50,8 +54,8 @@ export function evolvedSchema(
     if (have.type !== kindOf(want)) return have;
     const others = new Map(childrenOf(want).map((one) => [nameKey(one.name), one]));
     const kept = childrenOf(have).map((one, at) => {
-      const other = others.get(nameKey(one.name));
-      others.delete(nameKey(one.name));
+      const other = others.get(nameKey(recordNameOf(one)));
+      others.delete(nameKey(recordNameOf(one)));
       return have.type === "map" && at === 0 ? one : field(one, other);
     });
     const added = [...others.values()].map((one) => ({
@@ -62,7 +66,25 @@ export function evolvedSchema(
     }));
     return nestedType(have.type, [...kept, ...added]);
   };
-  const { fields } = merged(schema, wanted) as StructType;
+  const { fields } = withDistinctNames(merged(schema, wanted) as StructType, metadata["last-column-id"]);
   if (isDeepStrictEqual(fields, schema.fields)) return null;
-  return { ...schema, "schema-id": Math.max(...metadata.schemas.map((one) => one["schema-id"]!)) + 1, fields };
+  return { ...schema, "schema-id": nextSchemaId(metadata), fields };
+}
+
+export const nextSchemaId = ({ schemas }: TableMetadata): number =>
+  Math.max(...schemas.map((one) => one["schema-id"]!)) + 1;
+
+/** The commit that makes this the current schema, unless somebody has changed the table's meanwhile. */
+export function schemaCommit(metadata: TableMetadata, schema: Schema): Commit {
+  const lastId = Math.max(metadata["last-column-id"], ...allFields(schema).map(({ id }) => id));
+  return {
+    requirements: [
+      { type: "assert-current-schema-id", "current-schema-id": metadata["current-schema-id"] },
+      { type: "assert-last-assigned-field-id", "last-assigned-field-id": metadata["last-column-id"] },
+    ],
+    updates: [
+      { action: "add-schema", schema, "last-column-id": lastId },
+      { action: "set-current-schema", "schema-id": -1 },
+    ],
+  };
 }

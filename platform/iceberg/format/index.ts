@@ -2,6 +2,7 @@
 export * from "./evolution.ts";
 export * from "./metadata.ts";
 export * from "./metadata-file.ts";
+export * from "./names.ts";
 export * from "./new-table.ts";
 export * from "./partitions.ts";
 export * from "./ports.ts";

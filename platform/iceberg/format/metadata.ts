@@ -168,6 +168,9 @@ export function totalsOf(metadata: TableMetadata, branch = "main") {
 /** With a writer's name, the table property and the member of a snapshot's summary that have its offsets. */
 export const offsetsPrefix = "blumfeld.offsets.";
 
+/** Like `offsetsPrefix`, for what else a writer has to remember of the records up to its offsets. */
+export const marksPrefix = "blumfeld.marks.";
+
 /** The connectors, and the SQL jobs as `sql-JOB_ID-NUMBER`, that have ever committed to the table. */
 export const writersOf = ({ properties }: TableMetadata): string[] =>
   Object.keys(properties).flatMap((name) => (name.startsWith(offsetsPrefix) ? name.slice(offsetsPrefix.length) : []));

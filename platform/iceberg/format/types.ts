@@ -16,6 +16,7 @@ export interface Field {
   readonly name: string;
   readonly required: boolean;
   readonly type: Type;
+  readonly doc?: string;
 }
 
 export interface StructType {

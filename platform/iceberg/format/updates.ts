@@ -17,7 +17,7 @@ import {
 } from "./metadata.ts";
 import { CommitConflict } from "./requirements.ts";
 import { allFields, type Schema, TableProblem } from "./types.ts";
-import { checkMetadata, checkSchema, demand, isLong, isStringMap } from "./validity.ts";
+import { checkMetadata, checkNames, checkSchema, demand, isLong, isStringMap } from "./validity.ts";
 
 export { checkMetadata, isStringMap };
 
@@ -79,6 +79,7 @@ const steps: { readonly [Action in keyof Actions]: Step<UpdateOf<Action>> } = {
   }),
   "add-schema": (table, { schema }, added) => {
     checkSchema(schema, table["format-version"]);
+    checkNames(schema, table.schemas);
     const content = (one: Schema) => [one.fields, one["identifier-field-ids"] ?? []];
     const same = table.schemas.find((one) => isDeepStrictEqual(content(one), content(schema)));
     added.schema =

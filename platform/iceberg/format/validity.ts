@@ -1,5 +1,7 @@
 // Checks metadata before a catalog stores it. One malformed member would make the table unreadable for everybody.
+
 import { currentSchema, specOf, type TableMetadata } from "./metadata.ts";
+import { nameCollisions } from "./names.ts";
 import { partitioner } from "./partitions.ts";
 import { allFields, childrenOf, columnsOf, parametersOf, type Schema, TableProblem, type Type } from "./types.ts";
 
@@ -49,6 +51,19 @@ export function checkSchema(schema: Schema, version: number): void {
       columns.some((column) => column.id === id && column.required),
       `the identifier field ${id} is not a required primitive column`,
     );
+}
+
+/** Refuses names that readers cannot tell apart, unless the table has them already. */
+export function checkNames(schema: Schema, former: readonly Schema[]): void {
+  const collisions = nameCollisions(schema);
+  const known = new Set(collisions.length === 0 ? [] : former.flatMap((one) => nameCollisions(one)).map(String));
+  const [one, other] = collisions.find((pair) => !known.has(String(pair))) ?? [];
+  demand(
+    one === undefined,
+    one === other
+      ? `two fields have the full name ${one}, so readers could not load the table; rename one of them`
+      : `the fields ${one} and ${other} differ only by case, so readers could not open the table; rename one of them`,
+  );
 }
 
 export function checkMetadata(metadata: TableMetadata): void {

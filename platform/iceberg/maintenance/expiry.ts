@@ -1,4 +1,5 @@
 // Removes old snapshots, and the files that no snapshot has.
+
 import { dayMs } from "@blumfeld/core/java";
 import { readManifestList } from "../files/manifest-list.ts";
 import {
@@ -10,6 +11,7 @@ import {
   type TableMetadata,
   unchangedRefs,
 } from "../format/index.ts";
+import { beganWithWriter } from "../table/progress.ts";
 import { engineName } from "../table/snapshot.ts";
 import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
@@ -21,19 +23,39 @@ const orphanAgeMs = 3 * dayMs;
 export const snapshotAgeMsMax = (properties: Properties): number =>
   numberProperty(properties, "history.expire.max-snapshot-age-ms", 5 * dayMs);
 
-/** The snapshots that are too old, and that no tag or branch keeps. */
+/** Every commit reads and writes all snapshots, so only a limit on their number bounds its work. */
+export const snapshotsMaxProperty = "blumfeld.snapshots-max";
+export const snapshotsMax = (properties: Properties): number =>
+  numberProperty(properties, snapshotsMaxProperty, Number.MAX_SAFE_INTEGER);
+
+/** The sink and SQL give this to the tables that they create. */
+export const expiryProperty = "blumfeld.expire-snapshots";
+
+/** Whether the table is one of ours, or its owner or the writer's settings ask for expiry. */
+export function mayExpire({ metadata: { properties }, use }: TableView, isAsked = false): boolean {
+  const said = use.properties[expiryProperty] ?? properties[expiryProperty];
+  if (said !== undefined) return said.toLowerCase() === "true";
+  const hasRules = Object.keys(use.properties).some((name) => name.startsWith("history.expire."));
+  return isAsked || hasRules || snapshotsMaxProperty in { ...properties, ...use.properties } || isOwnTable(properties);
+}
+
+/** Our tables from before `expiryProperty` are known by their first commit, and by a property that all of them got. */
+export const isOwnTable = (properties: Properties): boolean =>
+  beganWithWriter(properties) && properties["write.metadata.delete-after-commit.enabled"] === "true";
+
+/** The snapshots that are too old or too many, and that no tag or branch keeps. */
 export function expiredSnapshots(metadata: TableMetadata, properties: Properties, nowMs: number): Snapshot[] {
-  const isYoung = (snapshot: Snapshot, ageMs = snapshotAgeMsMax(properties)): boolean =>
-    snapshot["timestamp-ms"] >= nowMs - ageMs;
-  const kept = new Set(metadata.snapshots.filter((snapshot) => isYoung(snapshot)));
+  const isYoung = (snapshot: Snapshot, ageMs: number): boolean => snapshot["timestamp-ms"] >= nowMs - ageMs;
+  const newest = metadata.snapshots.toSorted((one, other) => sequenceOf(other) - sequenceOf(one));
+  const kept = new Set(
+    newest.slice(0, snapshotsMax(properties)).filter((snapshot) => isYoung(snapshot, snapshotAgeMsMax(properties))),
+  );
   for (const [name, ref] of Object.entries(metadata.refs)) {
     const countMin =
       ref["min-snapshots-to-keep"] ?? numberProperty(properties, "history.expire.min-snapshots-to-keep", 1);
+    const ageMs = ref["max-snapshot-age-ms"] ?? null;
     for (const [at, snapshot] of historyOf(metadata, name).entries())
-      if (
-        at === 0 ||
-        (ref.type === "branch" && (at < countMin || isYoung(snapshot, ref["max-snapshot-age-ms"] ?? undefined)))
-      )
+      if (at === 0 || (ref.type === "branch" && (at < countMin || (ageMs !== null && isYoung(snapshot, ageMs)))))
         kept.add(snapshot);
   }
   return metadata.snapshots.filter((snapshot) => !kept.has(snapshot)).slice(0, expiredAtOnceMax);

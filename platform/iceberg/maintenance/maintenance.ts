@@ -1,21 +1,29 @@
 // Keeps a table tidy beside its writer. A failure only delays this work, so it is logged and tried again later.
+
 import { dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
 import { isGcEnabled } from "../format/index.ts";
 import type { Table } from "../table/table.ts";
-import { expireSnapshots, removeOrphans, snapshotAgeMsMax } from "./expiry.ts";
+import type { TableView } from "../table/table-view.ts";
+import { expireSnapshots, removeOrphans, snapshotAgeMsMax, snapshotsMax } from "./expiry.ts";
 import { mergeFiles } from "./merge.ts";
 
 const roundsMax = 10;
+/** Snapshots above the limit expire in groups, so that one commit in many is an expiry. */
+const surplusFactor = 1.1;
 
 export class Maintenance {
   readonly #table: Table;
   readonly #unreadable = new Set<string>();
   readonly #stop = new AbortController();
   #running: Promise<void> | null = null;
+  readonly #mayExpire: (view: TableView) => boolean;
   #expiryDueMs = 0;
+  /** How many snapshots the last expiry has left. Tags and branches may keep more than the limit. */
+  #keptCount = 0;
   #orphansDueMs: number;
 
-  constructor(table: Table) {
+  constructor(table: Table, mayExpire: (view: TableView) => boolean = () => true) {
+    this.#mayExpire = mayExpire;
     this.#table = table;
     this.#orphansDueMs = table.view.ports.clock.monotonicMs() + hourMs;
   }
@@ -37,13 +45,19 @@ export class Maintenance {
     const table = this.#table;
     const { signal } = this.#stop;
     await this.#repeat("files were not merged", () => mergeFiles(table, this.#unreadable, signal));
-    const { ports, properties } = table.view;
+    const { metadata, ports, properties } = table.view;
     const nowMs = ports.clock.monotonicMs();
     if (!isGcEnabled(properties)) return;
-    if (nowMs >= this.#expiryDueMs)
-      await this.#repeat("snapshots were not expired", () => {
-        this.#expiryDueMs = nowMs + Math.min(10 * minuteMs, snapshotAgeMsMax(properties));
-        return expireSnapshots(table, signal);
+    if (this.#mayExpire(table.view))
+      await this.#repeat("snapshots were not expired", async () => {
+        const countMax = Math.max(snapshotsMax(properties), this.#keptCount) * surplusFactor;
+        if (nowMs < this.#expiryDueMs && metadata.snapshots.length <= countMax) return false;
+        const hasMore = await expireSnapshots(table, signal).finally(() => {
+          this.#expiryDueMs = nowMs + Math.min(10 * minuteMs, snapshotAgeMsMax(properties));
+        });
+        if (hasMore) this.#expiryDueMs = nowMs;
+        else this.#keptCount = table.view.metadata.snapshots.length;
+        return hasMore;
       });
     if (nowMs < this.#orphansDueMs) return;
     this.#orphansDueMs = nowMs + dayMs;

@@ -27,6 +27,7 @@ interface Merged {
 /** Makes one round of merges. Resolves with whether it has changed the table. `unreadable`: files that it leaves alone. */
 export async function mergeFiles(table: Table, unreadable: Set<string>, signal: AbortSignal): Promise<boolean> {
   const { view } = table;
+  if (view.isBeforeReshape) return false;
   const live = await view.files();
   const groups = mergePlan(
     live,

@@ -1,6 +1,7 @@
 // A writer's offsets in the table. They are committed with the rows, so the table alone says what it has.
 import {
   historyOf,
+  marksPrefix,
   offsetsPrefix,
   type Properties,
   type Snapshot,
@@ -16,7 +17,11 @@ export interface Progress {
   readonly offsets: Offsets;
   /** Where the writer began in each input. A rollback to before an input's first commit goes back to there. */
   readonly starts: Offsets;
+  readonly marks: Marks;
 }
+
+/** What else the writer remembers of its records, as JSON by a name of its choice. A rollback takes it back too. */
+export type Marks = Readonly<Record<string, unknown>>;
 
 /** Every snapshot has this, so the inputs of one topic share their name. */
 function offsetsText(offsets: Offsets): string {
@@ -36,9 +41,20 @@ function readOffsets(text = "{}"): [string, number][] {
   );
 }
 
+const commitsPrefix = "blumfeld.commits.";
+
+/** Whether the table's first snapshot was that of a writer of ours. */
+export const beganWithWriter = (properties: Properties): boolean =>
+  Object.entries(properties).some(([name, value]) => name.startsWith(commitsPrefix) && value.startsWith("1-"));
+
 function propertyNames(branch: string, writer: string) {
   const name = branch === "main" ? writer : `${writer}@${branch}`;
-  return { offsets: offsetsPrefix + name, starts: `blumfeld.starts.${name}`, commits: `blumfeld.commits.${name}` };
+  return {
+    offsets: offsetsPrefix + name,
+    marks: marksPrefix + name,
+    starts: `blumfeld.starts.${name}`,
+    commits: `${commitsPrefix}${name}`,
+  };
 }
 
 /** The sequence numbers of the writer's first and last commit. Null if it has made none. */
@@ -60,22 +76,21 @@ export function progressOf(metadata: TableMetadata, branch: string, writer: stri
   const { properties } = metadata;
   const names = propertyNames(branch, writer);
   const history = [...historyOf(metadata, branch), ...(expired ? [expired] : [])];
-  let text = history.find(({ summary }) => summary?.[offsetsPrefix + writer] !== undefined)?.summary?.[
-    offsetsPrefix + writer
-  ];
+  const { summary } = history.find((one) => one.summary?.[offsetsPrefix + writer] !== undefined) ?? {};
+  let [text, marks] = [summary?.[offsetsPrefix + writer], summary?.[marksPrefix + writer]];
   if (text === undefined) {
     // The sequence numbers of the writer's first and last commit tell an expiry from a rollback.
     const [first = 0, last = 0] = commitsOf(metadata, branch, writer) ?? [];
     const oldest = history.at(-1);
     const isWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
-    if (sequenceOf(oldest) >= last) text = properties[names.offsets];
+    if (sequenceOf(oldest) >= last) [text, marks] = [properties[names.offsets], properties[names.marks]];
     else if (sequenceOf(oldest) > first && !isWhole)
       throw new TableProblem(
         `the table was rolled back to a snapshot whose offsets of ${writer} have expired; roll it forward, or correct the table property ${names.offsets} and remove ${names.commits}`,
       );
   }
   const starts = new Map(readOffsets(properties[names.starts]));
-  return { starts, offsets: new Map([...starts, ...readOffsets(text)]) };
+  return { starts, offsets: new Map([...starts, ...readOffsets(text)]), marks: JSON.parse(marks ?? "{}") };
 }
 
 /** What the next commit has to store. */
@@ -83,14 +98,17 @@ export function progressEntries(
   metadata: TableMetadata,
   branch: string,
   writer: string,
-  { offsets, starts }: Progress,
+  { marks, offsets, starts }: Progress,
 ): { summary: Properties; properties: Properties } {
   const names = propertyNames(branch, writer);
   const sequence = metadata["last-sequence-number"] + 1;
   const text = offsetsText(offsets);
+  const marksText = JSON.stringify(marks);
+  const hasMarks = marksText !== "{}" || names.marks in metadata.properties;
   return {
-    summary: { [offsetsPrefix + writer]: text },
+    summary: { [offsetsPrefix + writer]: text, ...(hasMarks && { [marksPrefix + writer]: marksText }) },
     properties: {
+      ...(hasMarks && { [names.marks]: marksText }),
       [names.offsets]: text,
       [names.starts]: offsetsText(starts),
       [names.commits]: `${metadata.properties[names.commits]?.split("-")[0] ?? sequence}-${sequence}`,

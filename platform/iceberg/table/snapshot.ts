@@ -3,12 +3,15 @@ import { type ContentFile, contents, type Entry, type NewManifest, readManifest,
 import { type Manifest, writeManifestList } from "../files/manifest-list.ts";
 import {
   type Commit,
+  marksPrefix,
   numberProperty,
   offsetsPrefix,
   type Properties,
   refOf,
+  type Schema,
   type Snapshot,
   type SnapshotId,
+  schemaCommit,
   unchangedRefs,
 } from "../format/index.ts";
 import type { LiveFile } from "./live-files.ts";
@@ -25,6 +28,8 @@ export interface Change {
   readonly removed: readonly LiveFile[];
   readonly summary?: Properties;
   readonly properties?: Properties;
+  /** The schema of the new files, if it is not the table's yet. */
+  readonly schema?: Schema;
 }
 
 export const engineName = "blumfeld";
@@ -45,7 +50,7 @@ export async function nextSnapshot(
     "sequence-number": sequence,
     "timestamp-ms": Math.max(Math.floor(view.ports.clock.wallMs()), metadata["last-updated-ms"]),
     "manifest-list": view.newLocation("metadata", "-list.avro"),
-    "schema-id": metadata["current-schema-id"],
+    "schema-id": change.schema?.["schema-id"] ?? metadata["current-schema-id"],
     summary: summaryOf(head, change),
   };
   const added = [...change.manifests, ...own].map((manifest) => ({
@@ -55,9 +60,11 @@ export async function nextSnapshot(
     added_snapshot_id: id,
   }));
   await writeManifestList(view.store, snapshot, [...added, ...kept]);
+  const reshaping = change.schema && schemaCommit(metadata, change.schema);
   const commit: Commit = {
-    requirements: unchangedRefs(metadata, [use.branch]),
+    requirements: [...unchangedRefs(metadata, [use.branch]), ...(reshaping?.requirements ?? [])],
     updates: [
+      ...(reshaping?.updates ?? []),
       { action: "add-snapshot", snapshot },
       {
         ...refOf(metadata, use.branch),
@@ -133,7 +140,7 @@ function summaryOf(parent: Snapshot | undefined, { deletes, files, isRewrite, re
     if (total >= 0) made[`total-${name}`] = String(total);
   }
   const inherited = Object.entries(parent?.summary ?? {}).filter(
-    ([name]) => isRewrite && name.startsWith(offsetsPrefix),
+    ([name]) => isRewrite && (name.startsWith(offsetsPrefix) || name.startsWith(marksPrefix)),
   );
   return { ...made, ...Object.fromEntries(inherited), ...summary };
 }

@@ -24,6 +24,7 @@ import {
   type Schema,
   type Snapshot,
   type Store,
+  sequenceOf,
   type TableMetadata,
 } from "../format/index.ts";
 import { type LiveFile, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
@@ -55,6 +56,8 @@ export interface TracedTable extends LoadedTable {
 }
 
 export const manifestEntriesMax = 2000;
+/** The sequence number of the last snapshot whose schema does not read the files of the earlier ones. */
+export const reshapedProperty = "blumfeld.reshaped-at";
 
 export class TableView implements LoadedTable {
   readonly metadata: TableMetadata;
@@ -90,6 +93,12 @@ export class TableView implements LoadedTable {
   /** The writer's offsets. */
   get progress(): Progress {
     return progressOf(this.metadata, this.use.branch, this.use.writer, this.#expired);
+  }
+
+  /** Whether a rollback has brought back files that the schema does not read. `followRollback` corrects that. */
+  get isBeforeReshape(): boolean {
+    const { head, metadata } = this;
+    return head?.["schema-id"] !== undefined && sequenceOf(head) < Number(metadata.properties[reshapedProperty] ?? 0);
   }
 
   get targetFileBytes(): number {

@@ -1,7 +1,6 @@
 // A table in a catalog: loads it, and commits to it until no other writer is in the way.
 import { backoffMs, rareBranch, sleep, withJitter } from "@blumfeld/core/base";
 import {
-  allFields,
   type Commit,
   CommitConflict,
   historyOf,
@@ -11,6 +10,7 @@ import {
   type Schema,
   type Snapshot,
   type SnapshotId,
+  schemaCommit,
   snapshotOf,
   type TableMetadata,
   TableProblem,
@@ -106,18 +106,8 @@ export class Table {
     return this.update(({ metadata }) => {
       const schema = plan(metadata);
       if (schema === null) return null;
-      const lastId = Math.max(metadata["last-column-id"], ...allFields(schema).map(({ id }) => id));
-      return {
-        requirements: [
-          ...unchangedRefs(metadata, []),
-          { type: "assert-current-schema-id", "current-schema-id": metadata["current-schema-id"] },
-          { type: "assert-last-assigned-field-id", "last-assigned-field-id": metadata["last-column-id"] },
-        ],
-        updates: [
-          { action: "add-schema", schema, "last-column-id": lastId },
-          { action: "set-current-schema", "schema-id": -1 },
-        ],
-      };
+      const { requirements, updates } = schemaCommit(metadata, schema);
+      return { requirements: [...unchangedRefs(metadata, []), ...requirements], updates };
     });
   }
 

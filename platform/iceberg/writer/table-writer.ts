@@ -10,7 +10,7 @@ import {
   snapshotOf,
   type TableMetadata,
 } from "../format/index.ts";
-import { progressEntries } from "../table/progress.ts";
+import { type Marks, progressEntries } from "../table/progress.ts";
 import type { Intent, Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { type KeyIndex, keyReader } from "./key-index.ts";
@@ -33,6 +33,10 @@ export interface Batch extends Intent {
   readonly changes: KeyChanges | null;
   readonly stretches: readonly Stretch[];
   readonly newestRecordMs: number;
+  /** These replace the table's marks of the same names. */
+  readonly marks?: Marks;
+  /** The columns of the files. If the table no longer has one, the batch is not committed. */
+  readonly columnIds?: readonly number[];
 }
 
 interface Keyed {
@@ -48,12 +52,15 @@ export class TableWriter {
   readonly table: Table;
   /** Whether anything has changed since the last `seal`. */
   hasChanges = false;
+  /** The identity of the key that was written or deleted last. */
+  lastKey = "";
   readonly #limits: typeof batchLimits;
   /** `commit` can fail after the table has taken a batch, for example in the index. Its files must stay then. */
   readonly #committed = new WeakSet<Batch>();
   #view: TableView;
   #files: RowFiles;
   #keyed: Keyed | null = null;
+  #columnIds = new Set<number>();
   #keyOfRow!: (row: Row) => string;
   #keyOfKey!: (key: Row) => string;
 
@@ -62,6 +69,7 @@ export class TableWriter {
     this.#limits = limits;
     this.#view = table.view;
     this.#files = new RowFiles(table.view);
+    this.#use(table.view);
   }
 
   /** The metadata with the schema that rows must have. It changes only in `evolve`, `renew` and `commit`. */
@@ -73,6 +81,12 @@ export class TableWriter {
   useKeys(index: KeyIndex): void {
     this.#keyed = { index, upserts: new Upserts(this.table, index, this.#files, false) };
     this.#use(this.#view);
+  }
+
+  /** Undoes `useKeys`, before the key columns change. No rows may be waiting. */
+  dropKeys(): void {
+    assert(!this.hasChanges, "the changes by the former key are sealed or dropped");
+    this.#keyed = null;
   }
 
   /** Whether the caller has to wait for `write` before it adds more. */
@@ -98,17 +112,27 @@ export class TableWriter {
   add(row: Row): void {
     this.hasChanges = true;
     if (this.#keyed === null) this.#files.add(row);
-    else this.#keyed.upserts.set(this.#keyOfRow(row), row);
+    else this.#set(this.#keyOfRow(row), row);
   }
 
   delete(key: Row): void {
     this.hasChanges = true;
-    this.#keys.upserts.set(this.#keyOfKey(key), null);
+    this.#set(this.#keyOfKey(key), null);
   }
 
-  /** Deletes all rows of a table with keys. */
-  async truncate(): Promise<void> {
-    await this.#begin(true).abort();
+  /** Deletes all rows of a table with keys, except those with these identities. */
+  async truncate(kept: readonly string[] = []): Promise<void> {
+    if (kept.length > 0) await this.write();
+    const { upserts } = this.#keys;
+    const former = this.#begin(true);
+    try {
+      for await (const [key, row] of upserts.read(this.#view, kept)) {
+        this.#set(key, row);
+        if (this.isFull) await this.write();
+      }
+    } finally {
+      await former.abort();
+    }
   }
 
   /** A string that is equal for equal keys. */
@@ -143,12 +167,14 @@ export class TableWriter {
     if (!this.hasChanges) this.#use(this.table.view);
   }
 
-  async seal(stretches: readonly Stretch[], newestRecordMs: number): Promise<Batch> {
+  /** With `marks`, the caller can write the rows again, and the batch is fenced by its columns too. */
+  async seal(stretches: readonly Stretch[], newestRecordMs: number, marks?: Marks): Promise<Batch> {
     const files = await this.#finishFiles();
     const manifests = await this.#view.listNew(files);
     const changes = this.#keyed?.upserts.changes ?? null;
+    const fence = marks && { marks, columnIds: files.length === 0 ? [] : [...this.#columnIds] };
     this.#begin(false);
-    return { ...this.table.newIntent(), files, manifests, changes, stretches, newestRecordMs };
+    return { ...this.table.newIntent(), files, manifests, changes, stretches, newestRecordMs, ...fence };
   }
 
   /**
@@ -159,9 +185,12 @@ export class TableWriter {
     const { changes, files, manifests, stretches } = batch;
     const committed = await this.table.commit(batch, async (view) => {
       const { metadata, use } = view;
-      const { offsets, starts } = view.progress;
-      if (!this.continues(offsets, stretches)) return null;
+      const { marks, offsets, starts } = view.progress;
+      const columnIds = new Set(view.schema.fields.map(({ id }) => id));
+      if (!this.continues(offsets, stretches) || view.isBeforeReshape) return null;
+      if (batch.columnIds?.some((id) => !columnIds.has(id))) return null;
       const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
+        marks: { ...marks, ...batch.marks },
         starts: new Map([...stretches.map(({ input, start }) => [input, start] as const), ...starts]),
         offsets: new Map([...offsets, ...stretches.map(({ end, input }) => [input, end] as const)]),
       });
@@ -208,6 +237,11 @@ export class TableWriter {
     return this.#keyed;
   }
 
+  #set(key: string, row: Row | null): void {
+    this.lastKey = key;
+    this.#keys.upserts.set(key, row);
+  }
+
   async #finishFiles(): Promise<readonly ContentFile[]> {
     await this.write(0);
     return this.#files.finish();
@@ -224,6 +258,8 @@ export class TableWriter {
 
   #use(view: TableView): void {
     const keyIds = this.#keyed?.index.keyIds ?? [];
+    if (!this.hasChanges) this.#columnIds = new Set();
+    for (const { id } of view.schema.fields) this.#columnIds.add(id);
     this.#view = view;
     this.#files.use(view);
     this.#keyOfRow = keyReader(view.schema, keyIds);

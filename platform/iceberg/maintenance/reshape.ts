@@ -1,0 +1,119 @@
+// Gives a table a schema that Iceberg's evolution does not allow, such as a string where an integer was. Such a column
+// gets a new id, and all rows are written again. One commit has the schema and the files, so nobody sees half of it.
+import { readRows } from "../files/file-reader.ts";
+import { FileWriter } from "../files/file-writer.ts";
+import type { ContentFile } from "../files/manifest.ts";
+import {
+  LakeUnavailable,
+  type Row,
+  type Schema,
+  sequenceOf,
+  type TableMetadata,
+  totalsOf,
+  unchangedRefs,
+} from "../format/index.ts";
+import type { LiveFile } from "../table/live-files.ts";
+import type { Table } from "../table/table.ts";
+import { reshapedProperty, type TableView } from "../table/table-view.ts";
+
+export interface Reshaping {
+  readonly schema: Schema;
+  /** Makes a row of the new schema from one of the current. Undefined if its values would not survive that. */
+  convert(row: Row): Row | undefined;
+}
+
+/** The writer takes no records while this many rows are copied, which is a matter of minutes. */
+export const reshapedRowsMax = 20_000_000;
+
+/** A table has one schema for all its branches, and only the files of one are written again. */
+const hasOnlyMain = ({ metadata, use }: TableView): boolean =>
+  use.branch === "main" && Object.entries(metadata.refs).every(([name, { type }]) => name === "main" || type === "tag");
+
+/** Resolves with false if the table is unchanged: `plan` has returned null, or the rows cannot be converted. */
+export async function reshape(table: Table, plan: (metadata: TableMetadata) => Reshaping | null): Promise<boolean> {
+  const intent = table.newIntent();
+  /** By what they were made from, so that a conflict costs only the files that have changed. */
+  const copies = new Map<string, ContentFile | null>();
+  let used: readonly ContentFile[] = [];
+  try {
+    const committed = await table.commit(intent, async (view) => {
+      used = [];
+      if (view.isBeforeReshape) throw new LakeUnavailable(`the table ${view.use.name} was rolled back`);
+      const reshaping = plan(view.metadata);
+      if (reshaping === null || !hasOnlyMain(view) || totalsOf(view.metadata).rows > reshapedRowsMax) return null;
+      const live = await view.files();
+      const files: ContentFile[] = [];
+      for (const file of live.data.values()) {
+        if (live.mayHaveEqualityDeletes(file)) return null;
+        const deletes = live.deletes(file);
+        const origin = [view.schema["schema-id"], ...[file, ...deletes].map((one) => one.file_path)].join();
+        const copy = copies.has(origin) ? copies.get(origin) : await copyOf(view, file, deletes, reshaping);
+        if (copy === undefined) return null;
+        copies.set(origin, copy);
+        if (copy !== null) files.push(copy);
+      }
+      used = files;
+      const properties = { [reshapedProperty]: String(view.metadata["last-sequence-number"] + 1) };
+      const [{ schema }, manifests] = [reshaping, await view.listNew(files)];
+      return { isRewrite: true, files, manifests, deletes: [], removed: live.all, schema, properties };
+    });
+    return committed !== null;
+  } finally {
+    const unused = [...copies.values()].flatMap((file) => (file === null || used.includes(file) ? [] : file.file_path));
+    if (!intent.isInDoubt) await table.view.discard(unused);
+  }
+}
+
+/** Null if the file has no rows left, and undefined if one cannot be converted. */
+async function copyOf(
+  view: TableView,
+  file: LiveFile,
+  deletes: readonly LiveFile[],
+  { convert, schema }: Reshaping,
+): Promise<ContentFile | null | undefined> {
+  const { properties, store } = view;
+  const { partition, specId } = file;
+  const deleted = await view.deletedRows(file, deletes);
+  let writer = null as FileWriter | null;
+  try {
+    for await (const { rows, start } of readRows(store, file, view.schema)) {
+      const converted = rows.filter((_, at) => deleted[start + at] !== 1).map(convert);
+      if (converted.includes(undefined)) return void (await writer?.abort());
+      if (converted.length === 0) continue;
+      const location = view.newLocation("data", ".parquet");
+      writer ??= await FileWriter.open(store, { location, schema, properties, partition, specId });
+      await writer.write(converted as Row[]);
+    }
+    return (await writer?.finish()) ?? null;
+  } catch (error) {
+    await writer?.abort();
+    throw error;
+  }
+}
+
+/** A rollback leaves the schema as it is. After one to before `reshape`, this restores the former schema. */
+export async function followRollback(table: Table): Promise<void> {
+  if (!table.view.isBeforeReshape) return;
+  await table.update((view) =>
+    view.isBeforeReshape
+      ? {
+          requirements: unchangedRefs(view.metadata, ["main"]),
+          updates: [
+            { action: "set-current-schema", "schema-id": view.head!["schema-id"]! },
+            { action: "set-properties", updates: { [reshapedProperty]: String(sequenceOf(view.head)) } },
+          ],
+        }
+      : null,
+  );
+}
+
+/** Whether every row has a value in these columns, as those of a key need. */
+export async function areFilled(view: TableView, columns: Schema): Promise<boolean> {
+  const live = await view.files();
+  for (const file of live.data.values()) {
+    const deleted = await view.deletedRows(file, live.deletes(file));
+    for await (const { rows, start } of readRows(view.store, file, columns))
+      if (rows.some((row, at) => deleted[start + at] !== 1 && row.includes(null))) return false;
+  }
+  return true;
+}
