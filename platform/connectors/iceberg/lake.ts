@@ -7,7 +7,13 @@ import { type Config, hostPlace, type Place, type SinkWorker } from "@blumfeld/c
 import type { Logger } from "@blumfeld/core/base";
 import { HttpClient, type HttpFetch } from "@blumfeld/host/http";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { type Properties, type TablePorts, TableProblem } from "@blumfeld/iceberg";
+import {
+  expiryProperty,
+  type Properties,
+  snapshotsMaxProperty,
+  type TablePorts,
+  TableProblem,
+} from "@blumfeld/iceberg";
 import { tlsFrom } from "../base/tls.ts";
 import { type IndexStore, openIndexStore } from "./index-store.ts";
 import { optionsBelow } from "./settings.ts";
@@ -18,7 +24,23 @@ export interface Lake extends TablePorts {
   close(): void;
 }
 
-export const newTableProperties = { "format-version": "2", "write.metadata.delete-after-commit.enabled": "true" };
+export const newTableProperties = {
+  "format-version": "2",
+  "write.metadata.delete-after-commit.enabled": "true",
+  [expiryProperty]: "true",
+};
+
+/** Five days of commits at the default interval are fewer, with their merges. */
+const newTableSnapshotsMax = 2000;
+
+/** The number of snapshots is bounded, unless the user has said how much history to keep. */
+export const propertiesOfNewTable = (given: Properties): Properties => ({
+  ...newTableProperties,
+  ...(!Object.keys(given).some((name) => name.startsWith("history.expire.")) && {
+    [snapshotsMaxProperty]: String(newTableSnapshotsMax),
+  }),
+  ...given,
+});
 
 const setting = "iceberg.catalog.uri";
 const machineKeys: Place = {

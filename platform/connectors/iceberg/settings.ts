@@ -47,8 +47,17 @@ export const sinkSettings = definePluginSettings({
   "iceberg.tables.database-types-enabled": flag(
     "Debezium's dates, times and UUIDs get columns of these types, and not numbers and strings as in Apache's sink.",
   ),
+  "iceberg.tables.json-types-enabled": flag(
+    "Without a schema, ISO 8601 strings get columns for dates and times, and a fraction makes a column of integers a `double`.",
+  ),
+  "iceberg.tables.follow-source-enabled": flag(
+    "In upserts, a column follows the source to another type, and a change that does not fit stops its table until the source is read again.",
+  ),
+  "iceberg.tables.source-connector": text(
+    "The connector that notices name in `blum resync`. Default: the `topic.prefix` in the change records.",
+  ),
   "iceberg.tables.maintenance-enabled": flag(
-    "Merges files, expires snapshots and removes the sink's orphan files.",
+    "Merges files, removes the sink's orphan files, and expires the snapshots of the tables that the sink has created. If it is set, those of other tables expire too.",
     true,
   ),
   "iceberg.tables.index-dir": pluginSetting(

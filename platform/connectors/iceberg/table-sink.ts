@@ -1,35 +1,58 @@
 // Applies records to one table: creates it, changes its schema, and writes or deletes rows.
-import { DataError, type SchemaAndValue, type SinkRecord, type SinkTaskContext } from "@blumfeld/connect";
-import { isFields } from "@blumfeld/connect/data";
+import { isDeepStrictEqual } from "node:util";
+import { DataError, type SinkRecord, type SinkTaskContext } from "@blumfeld/connect";
 import { assert, RecentMap } from "@blumfeld/core/base";
 import {
-  columnNamed,
+  areFilled,
   columnsOf,
   currentSchema,
+  expiryProperty,
+  type Field,
+  followRollback,
+  isOwnTable,
   KeyIndex,
   Maintenance,
+  mayExpire,
+  nextSchemaId,
   partitionSpec,
+  type Reshaping,
   type Row,
-  renumbered,
+  reshape,
   type Schema,
+  selected,
   Table,
   type TableMetadata,
-  TableProblem,
   TableWriter,
+  type Type,
   unchanged,
 } from "@blumfeld/iceberg";
-import { placeholderTest } from "../cdc/types/placeholder.ts";
+import { ColumnRetyper, type RetypedTable } from "./column-retyper.ts";
 import type { IndexStore } from "./index-store.ts";
-import { type Lake, newTableProperties } from "./lake.ts";
+import { type Lake, propertiesOfNewTable } from "./lake.ts";
 import type { Change } from "./records/change.ts";
+import { firstSchema, renewedSchema, withIdentifiers } from "./records/new-schemas.ts";
 import { rowConverter } from "./records/row-converter.ts";
-import { TableRows, type TableRules, wantedType } from "./records/table-rows.ts";
+import { TableRows, type TableRules } from "./records/table-rows.ts";
 import { isKeyed, optionsBelow, type sinkSettings, tableOption } from "./settings.ts";
+import { TableKey } from "./table-key.ts";
+import { tableRules } from "./table-rules.ts";
 
 export type Context = SinkTaskContext<typeof sinkSettings>;
 
-const warnedFieldsMax = 100;
-const keyIn = ({ key: value, keySchema: schema }: SinkRecord): SchemaAndValue => ({ schema, value });
+/** What the task offers while one record is applied. */
+export interface Step {
+  /** The values of the records around it. */
+  others(): readonly unknown[];
+  /** Commits the records before it to the table. */
+  commit(): Promise<void>;
+}
+
+export interface Handling {
+  /** Whether later changes were applied already, which may have given columns other types. */
+  readonly isLate?: boolean;
+  readonly onGuess?: RetypedTable["onGuess"] | undefined;
+}
+
 const headerOf = ({ headers }: SinkRecord, wanted: string) => headers.find(({ name }) => name === wanted);
 
 export class TableSink {
@@ -37,38 +60,66 @@ export class TableSink {
   /** Null while the table does not exist. */
   writer: TableWriter | null = null;
   maintenance: Maintenance | null = null;
+  readonly rules: TableRules;
   readonly #context: Context;
   readonly #lake: Lake;
-  readonly #rules: TableRules;
   readonly #isKeyed: boolean;
+  readonly #key: TableKey;
+  readonly #retyper: ColumnRetyper;
   /** A change of a key is a deletion and an insertion, which lacks the large values. These rows still have them. */
   readonly #moved = new RecentMap<string, ReadonlyMap<number, unknown>>(100);
   #index: IndexStore | null = null;
-  #keyIds: readonly number[] = [];
-  #converting: { readonly metadata: TableMetadata; readonly rows: TableRows } | null = null;
+  /** Null until a record needs them, and again when they may have changed. */
+  #keyIds: readonly number[] | null = null;
+  #converting: { readonly metadata: TableMetadata; readonly strict: TableRows; lenient?: TableRows } | null = null;
 
   constructor(name: string, context: Context, lake: Lake) {
-    const { logger, settings } = context;
-    const warned = new Set<string>();
     this.name = name;
+    this.rules = tableRules(name, context);
     this.#context = context;
     this.#lake = lake;
-    this.#isKeyed = isKeyed(settings);
-    this.#rules = {
-      nameKey: settings.get("iceberg.tables.schema-case-insensitive") ? (one) => one.toLowerCase() : (one) => one,
-      isEvolving: settings.get("iceberg.tables.evolve-schema-enabled"),
-      isAllOptional: settings.get("iceberg.tables.schema-force-optional"),
-      hasDatabaseTypes: settings.get("iceberg.tables.database-types-enabled"),
-      isPlaceholder: this.#isKeyed ? placeholderTest(settings.get("unavailable.value.placeholder")) : undefined,
-      onUnknown(field) {
-        if (warned.size >= warnedFieldsMax || warned.has(field)) return;
-        warned.add(field);
-        logger.warn(
-          { table: name, field },
-          "a field has no column and is not stored; iceberg.tables.evolve-schema-enabled=true adds it",
-        );
-      },
-    };
+    this.#isKeyed = isKeyed(context.settings);
+    this.#key = new TableKey(name, this.#option("id-columns"), this.rules.nameKey);
+    this.#retyper = new ColumnRetyper(this.rules);
+  }
+
+  get metadata(): TableMetadata {
+    return this.#writer.metadata;
+  }
+
+  /** May also be true if all rows were deleted. */
+  get hasRows(): boolean {
+    const { hasChanges = false, table } = this.writer ?? {};
+    const head = table?.view.head;
+    return hasChanges || (head !== undefined && head.summary?.["total-data-files"] !== "0");
+  }
+
+  /** Whether a sink has created the table, and so has chosen its key. */
+  get isOwn(): boolean {
+    const { properties } = this.metadata;
+    return isOwnTable(properties) || (properties[expiryProperty] === "true" && !this.hasRows);
+  }
+
+  get hasNamedKey(): boolean {
+    return this.#key.isNamed;
+  }
+
+  get keyNames(): string[] {
+    return columnsOf(currentSchema(this.metadata)).flatMap(({ id, name }) => (this.#keyIds?.includes(id) ? name : []));
+  }
+
+  /** The identity of the key that was written or deleted last. */
+  get lastKey(): string {
+    return this.#writer.lastKey;
+  }
+
+  /** Reads the table again after all that was not committed was dropped. */
+  async reset(): Promise<void> {
+    this.#dropKeys();
+    await this.load();
+    if (this.writer === null) return;
+    await followRollback(this.writer.table);
+    this.writer.renew();
   }
 
   /** Reads the table from the catalog, if it exists. */
@@ -87,52 +138,114 @@ export class TableSink {
       this.#lake,
     );
     this.writer = table && new TableWriter(table);
+    const isAsked = config["iceberg.tables.maintenance-enabled"] !== undefined;
     this.maintenance =
-      table !== null && settings.get("iceberg.tables.maintenance-enabled") ? new Maintenance(table) : null;
+      table !== null && settings.get("iceberg.tables.maintenance-enabled")
+        ? new Maintenance(table, (view) => mayExpire(view, isAsked))
+        : null;
   }
 
   async create(record: SinkRecord, change: Change, others: readonly unknown[]): Promise<void> {
-    let lastId = 0;
-    const struct = renumbered(wantedType(change, this.#rules, others), () => ++lastId) as Schema;
+    const partitionBy = this.#option("partition-by");
+    const struct = firstSchema(change, this.rules, others, partitionBy);
     // A record that will be refused must not decide the columns.
-    rowConverter(struct, change.schema, { ...this.#rules, onUnknown() {} })(change.value);
-    const keyIds = this.#isKeyed ? this.#keysFor(struct, record) : [];
-    const keys = struct.fields.filter(({ id, type }) => keyIds.includes(id) && type !== "float" && type !== "double");
-    const fields = struct.fields.map((field) => (keys.includes(field) ? { ...field, required: true } : field));
-    const schema = {
-      ...struct,
-      "schema-id": 0,
-      ...(keys.length === keyIds.length && { fields, "identifier-field-ids": keyIds }),
-    };
-    const properties = {
-      ...newTableProperties,
-      ...optionsBelow(this.#context.config, "iceberg.tables.auto-create-props."),
-    };
+    rowConverter(struct, change.schema, { ...this.rules, onUnknown() {} })(change.value);
+    const schema = withIdentifiers(struct, this.#isKeyed ? this.#key.idsIn(struct, change) : []);
     await this.#lake.catalog.create(this.name, {
       schema,
-      "partition-spec": partitionSpec(this.#option("partition-by"), schema),
-      properties,
+      "partition-spec": partitionSpec(partitionBy, schema),
+      properties: propertiesOfNewTable(optionsBelow(this.#context.config, "iceberg.tables.auto-create-props.")),
     });
     const { offset, partition, topic } = record.original;
     this.#context.logger.info({ table: this.name, topic, partition, offset }, "the table begins with this record");
   }
 
-  /** Returns a promise only if there is something to wait for. A DataError means that the record changed nothing. */
-  apply(record: SinkRecord, change: Change, others: () => readonly unknown[]): Promise<void> | null {
-    const writer = this.#writer;
-    if (this.#isKeyed && this.#index === null) this.#useKeys(record);
-    if (change.operation === "truncate") return writer.truncate();
-    if (change.operation === "delete") {
-      const key = this.#rows.keyOf(change.value === null ? keyIn(record) : change);
-      if (headerOf(record, "__debezium.newkey") !== undefined) return this.#moveAway(key);
-      writer.delete(key);
-    } else {
-      const row = this.#rows.rowOf(change);
-      if (row === null) return this.#evolveFor(record, change, others);
-      if (this.#isKeyed && row.includes(unchanged)) return this.#addPartial(record, row);
-      writer.add(row);
+  /** Returns a promise only if there is something to wait for. A DataError means that the record changed no row. */
+  apply(record: SinkRecord, change: Change, step: Step, handling: Handling = {}): Promise<void> | null {
+    try {
+      const work = this.#applyAsItIs(record, change, step, false);
+      return work?.catch((error: unknown) => this.#applyMisfit(error, record, change, step, handling)) ?? null;
+    } catch (error) {
+      return this.#applyMisfit(error, record, change, step, handling);
     }
-    return writer.isFull ? writer.write() : null;
+  }
+
+  /** Deletes all rows except those of the keys with these identities. */
+  truncate(kept: readonly string[]): Promise<void> {
+    this.#retyper.forgetFailures();
+    return this.#writer.truncate(kept);
+  }
+
+  /** Finds the key columns, unless they are known. `former`: the fields that the records' key has had until now. */
+  useKeys(change: Change, former?: readonly string[]): void {
+    if (this.#keyIds === null) this.#setKeys(this.#key.idsIn(currentSchema(this.metadata), change, former));
+  }
+
+  identityOf(change: Change): string {
+    return this.#writer.identityOf(this.#keyOf(change));
+  }
+
+  /** Whether the table's key has these columns, and maybe others. */
+  coversKey(names: readonly string[]): boolean {
+    const schema = currentSchema(this.metadata);
+    return names.every((name) => this.#keyIds?.includes(this.#key.columnOf(schema, name)?.id ?? -1));
+  }
+
+  hasKey(names: readonly string[]): boolean {
+    return names.length === this.#keyIds?.length && this.coversKey(names);
+  }
+
+  /** Makes these columns the key. Resolves with null, or with what is in the way. */
+  async changeKey(names: readonly string[], step: Step): Promise<string | null> {
+    const schema = currentSchema(this.metadata);
+    const missing = names.find((name) => this.#key.columnOf(schema, name) === undefined);
+    if (missing !== undefined) return `the table's rows lack the column ${missing}`;
+    const columns = names.map((name) => this.#key.columnOf(schema, name)!);
+    const ids = columns.map(({ id }) => id);
+    const optional = columns.filter(({ required }) => !required);
+    const obstacle = `some rows have no value in ${optional.map(({ name }) => name).join(" or ")}`;
+    if (this.#key.refused.has(String(ids))) return obstacle;
+    await step.commit();
+    const { table } = this.#writer;
+    if (optional.length > 0 && !(await areFilled(table.view, selected(schema, ids)))) {
+      this.#key.refused.add(String(ids));
+      return obstacle;
+    }
+    // Older snapshots may have nulls, so an optional column stays so, and the marks of the topic remember the key.
+    await this.#writer.evolve((metadata) => {
+      const { "identifier-field-ids": _, ...current } = currentSchema(metadata);
+      const next = optional.length === 0 ? withIdentifiers(current, ids) : current;
+      return { ...next, "schema-id": nextSchemaId(metadata) };
+    });
+    this.#setKeys(ids);
+    return null;
+  }
+
+  /** Gives an empty table the columns of this row. `keyNames`: the new key, or null if the table keeps its own. */
+  async renew(change: Change, keyNames: readonly string[] | null, step: Step): Promise<void> {
+    if (!this.rules.isEvolving) return;
+    this.#key.refused.clear();
+    const schemaFor = (metadata: TableMetadata): Schema => {
+      const struct = renewedSchema(metadata, change, this.rules, step.others());
+      const names = this.#key.isNamed ? this.#key.named : (keyNames ?? this.#key.identifiers(currentSchema(metadata)));
+      const ids = names.map((name) => this.#key.columnOf(struct, name)?.id);
+      const missing = names[ids.indexOf(undefined)];
+      if (missing !== undefined) throw new DataError(`the rows lack the key column ${missing}; name other key columns`);
+      return withIdentifiers(struct, ids as number[]);
+    };
+    const content = (one: Schema) => [one.fields, one["identifier-field-ids"] ?? []];
+    if (isDeepStrictEqual(content(schemaFor(this.metadata)), content(currentSchema(this.metadata)))) return;
+    await this.#reshape(
+      change,
+      step,
+      (metadata) => ({ schema: schemaFor(metadata), convert: () => undefined }),
+      keyNames,
+    );
+  }
+
+  /** Resolves with whether the column has the type now. */
+  retype(column: Field, type: Type, change: Change, step: Step, onGuess: () => void): Promise<boolean> {
+    return this.#retyper.retype(this.#retyped(change, step, onGuess), column, type);
   }
 
   async close(isIndexTrusted: boolean): Promise<void> {
@@ -148,43 +261,96 @@ export class TableSink {
   get #rows(): TableRows {
     const { metadata } = this.#writer;
     if (this.#converting?.metadata !== metadata)
-      this.#converting = { metadata, rows: new TableRows(metadata, this.#rules, this.#keyIds) };
-    return this.#converting.rows;
+      this.#converting = { metadata, strict: new TableRows(metadata, this.rules, this.#keyIds ?? []) };
+    return this.#converting.strict;
+  }
+
+  get #lenientRows(): TableRows {
+    const rows = this.#rows;
+    this.#converting!.lenient ??= rows.lenient();
+    return this.#converting!.lenient;
   }
 
   #option(name: string): string {
     return tableOption(this.#context.config, this.name, name);
   }
 
-  #keysFor(schema: Schema, { key }: SinkRecord): readonly number[] {
-    const { nameKey } = this.#rules;
-    const named = this.#option("id-columns")
-      .split(",")
-      .map((name) => name.trim())
-      .filter(Boolean);
-    if (named.length === 0 && schema["identifier-field-ids"]?.length) return schema["identifier-field-ids"];
-    const names = named.length === 0 && isFields(key) ? Object.keys(key) : named;
-    const columnOf = (name: string) =>
-      columnsOf(schema).find((one) => nameKey(one.name) === nameKey(name)) ?? columnNamed(schema, name, "key");
-    if (names.length > 0) return names.map((name) => columnOf(name).id);
-    throw new TableProblem(
-      `upserts into ${this.name} need key columns, but the table has no identifier fields and the record's key has no fields; set iceberg.tables.default-id-columns`,
-    );
-  }
-
-  #useKeys(record: SinkRecord): void {
+  #setKeys(keyIds: readonly number[]): void {
     const writer = this.#writer;
-    this.#keyIds = this.#keysFor(currentSchema(writer.metadata), record);
-    this.#index = this.#lake.openIndex(writer.table.view.filePrefix);
-    writer.useKeys(new KeyIndex(this.#index.store, this.#keyIds));
+    this.#keyIds = keyIds;
+    this.#converting = null;
+    this.#index ??= this.#lake.openIndex(writer.table.view.filePrefix);
+    writer.useKeys(new KeyIndex(this.#index.store, keyIds));
   }
 
-  async #evolveFor(record: SinkRecord, change: Change, others: () => readonly unknown[]): Promise<void> {
-    const plan = (metadata: TableMetadata) => this.#rows.evolved(metadata, change, others());
+  #dropKeys(): void {
+    this.#keyIds = null;
+    this.writer?.dropKeys();
+  }
+
+  #keyOf(change: Change): Row {
+    return this.#rows.keyOf(change.value === null ? change.key : change);
+  }
+
+  #applyAsItIs(record: SinkRecord, change: Change, step: Step, isLenient: boolean): Promise<void> | null {
+    const writer = this.#writer;
+    if (change.operation === "delete") {
+      const key = this.#keyOf(change);
+      if (headerOf(record, "__debezium.newkey") !== undefined) return this.#moveAway(key);
+      writer.delete(key);
+    } else {
+      const row = (isLenient ? this.#lenientRows : this.#rows).rowOf(change);
+      if (row === null) return this.#evolveFor(record, change, step, isLenient);
+      if (this.#isKeyed && row.includes(unchanged)) return this.#addPartial(record, row);
+      writer.add(row);
+    }
+    return writer.isFull ? writer.write() : null;
+  }
+
+  async #applyMisfit(error: unknown, record: SinkRecord, change: Change, step: Step, handling: Handling) {
+    if (!(error instanceof DataError) || change.operation !== "write" || !this.rules.isEvolving) throw error;
+    const { settings } = this.#context;
+    const isFollowing = this.#isKeyed && settings.get("iceberg.tables.follow-source-enabled");
+    const { kind, schema } = change;
+    // The schema of a database's row says which type a column needs, and plain JSON has a stray value now and then.
+    const mayUseStrings = isFollowing && (kind === "document" || (kind === "row") === (schema === null));
+    const mayWiden = mayUseStrings || (kind === "plain" && settings.get("iceberg.tables.json-types-enabled"));
+    if (!mayWiden && !handling.isLate) throw error;
+    if (mayWiden)
+      await this.#retyper.widenFor(this.#retyped(change, step, handling.onGuess), change, step.others(), mayUseStrings);
+    await this.#applyAsItIs(record, change, step, mayUseStrings || handling.isLate === true);
+  }
+
+  #retyped(change: Change, step: Step, onGuess: RetypedTable["onGuess"] = () => {}): RetypedTable {
+    const keyIds = this.#keyIds ?? [];
+    const reshape = (plan: (metadata: TableMetadata) => Reshaping | null) =>
+      this.#reshape(change, step, plan, this.keyNames);
+    return { metadata: this.metadata, keyIds, mayChangeKey: change.kind === "row", reshape, onGuess };
+  }
+
+  async #reshape(
+    change: Change,
+    step: Step,
+    plan: (metadata: TableMetadata) => Reshaping | null,
+    keyNames: readonly string[] | null,
+  ): Promise<boolean> {
+    await step.commit();
+    const writer = this.#writer;
+    const isDone = await reshape(writer.table, plan);
+    if (isDone) this.#context.logger.info({ table: this.name }, "the table was written again with other columns");
+    this.#dropKeys();
+    writer.renew();
+    if (this.#isKeyed) this.useKeys(change, keyNames ?? undefined);
+    return isDone;
+  }
+
+  async #evolveFor(record: SinkRecord, change: Change, step: Step, isLenient: boolean): Promise<void> {
+    const rows = isLenient ? this.#lenientRows : this.#rows;
+    const plan = (metadata: TableMetadata) => rows.evolved(metadata, change, step.others());
     if (plan(this.#writer.metadata) === null)
       throw new DataError("the value has fields for which no column can be made; give them one type");
     await this.#writer.evolve(plan);
-    await this.apply(record, change, others);
+    await this.#applyAsItIs(record, change, step, isLenient);
   }
 
   async #valuesOf(key: Row): Promise<ReadonlyMap<number, unknown> | undefined> {

@@ -1,8 +1,9 @@
 // One table of a task, with its offsets: which records it has, and what its next commit covers.
 import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
-import type { Batch, Offsets } from "@blumfeld/iceberg";
-import type { TableSink } from "./table-sink.ts";
+import { type Batch, type Offsets, snapshotsMaxProperty } from "@blumfeld/iceberg";
+import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
+import type { Context, TableSink } from "./table-sink.ts";
 
 /** A partition that the task reads. */
 export interface Input {
@@ -10,11 +11,15 @@ export interface Input {
   readonly partition: number;
   /** Its name among a table's offsets. */
   readonly name: string;
+  readonly partitionCount: number;
   /** All tables have their records before this offset. Null: unknown until a record arrives. */
   stored: number | null;
   /** The offset after the last record that the task has taken. */
   position: number | null;
 }
+
+/** With more, the metadata that each commit reads and writes has several megabytes. */
+const snapshotsQuietMax = 8000;
 
 export class Target {
   readonly sink: TableSink;
@@ -29,9 +34,59 @@ export class Target {
   /** No uncommitted file is older. */
   #beganMs = 0;
   #committedMs = 0;
+  #hasSaidMany = false;
+  readonly #context: Context;
+  /** For a table with keys: the topics that have had a record, or whose notices may have to go. */
+  readonly #followed = new Map<string, FollowedTopic>();
+  #marks: Readonly<Record<string, TopicMarks>> = {};
 
-  constructor(sink: TableSink) {
+  constructor(sink: TableSink, context: Context) {
     this.sink = sink;
+    this.#context = context;
+  }
+
+  /** `inputs`: all partitions that the task reads. */
+  followed({ name, partitionCount, topic }: Input, inputs: () => readonly Input[]): FollowedTopic {
+    let followed = this.#followed.get(topic);
+    if (followed !== undefined) return followed;
+    const [prefix, own] = [name.replace(/\d+$/, ""), new Set(inputs().map((one) => one.name))];
+    const isShared = [...this.offsets.keys()].some((one) => one.startsWith(prefix) && !own.has(one));
+    const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((one) => one === topic);
+    const marks = Object.hasOwn(this.#marks, topic) ? this.#marks[topic]! : {};
+    followed = new FollowedTopic(this.#context, this.sink, topic, marks, { partitionCount, isShared, isOnlyTopic });
+    this.#followed.set(topic, followed);
+    return followed;
+  }
+
+  /** Whether the table has had records of the input's topic. */
+  follows({ topic }: Input): boolean {
+    return this.#followed.has(topic) || Object.hasOwn(this.#marks, topic);
+  }
+
+  /** Raises the notices that have come up. Await it before the offsets pass their records. */
+  async announce(): Promise<void> {
+    for (const { problems } of this.#followed.values()) await problems.announce();
+  }
+
+  /** Makes the notices agree with the table. Call it when all that the task has taken is committed. */
+  async settle(inputs: readonly Input[]): Promise<void> {
+    for (const input of inputs) if (Object.hasOwn(this.#marks, input.topic)) this.followed(input, () => inputs);
+    if (this.sink.writer === null) return;
+    for (const { problems } of this.#followed.values()) await problems.settle();
+  }
+
+  /** Says so if nothing keeps the number of snapshots down. */
+  async watchSnapshots(): Promise<void> {
+    const { connector, notices } = this.#context;
+    const { name: table, writer } = this.sink;
+    if (writer === null || notices === undefined) return;
+    const { metadata, properties } = writer.table.view;
+    const subject = `snapshots ${table}`;
+    const isMany = metadata.snapshots.length > snapshotsQuietMax && !(snapshotsMaxProperty in properties);
+    const text = `The table ${table} has more than ${snapshotsQuietMax} snapshots, so its commits get slow and will fail at last. Give the connector ${connector} the option iceberg.tables.write-props.${snapshotsMaxProperty}=1000, which expires all but that many.`;
+    if (isMany && !this.#hasSaidMany) await notices.raise({ subject, kind: "doubtful", text, table });
+    if (!isMany && notices.list().some((one) => one.subject === subject)) await notices.withdraw(subject);
+    this.#hasSaidMany = isMany;
   }
 
   async drop(): Promise<void> {
@@ -41,24 +96,32 @@ export class Target {
     await this.sink.writer?.abort(batch);
   }
 
-  /** Drops what is not committed, and reads the table's offsets. */
-  async reset(nowMs: number): Promise<void> {
+  /** Drops what is not committed, and reads the table's offsets. `isNew`: the table was missing until now. */
+  async reset(nowMs: number, isNew = false): Promise<void> {
     await this.drop();
-    await this.sink.load();
+    await this.sink.reset();
     this.#beganMs = nowMs;
     this.#committedMs = nowMs;
+    // What was refused before the table existed is still missing in it.
+    if (!isNew) this.#followed.clear();
     if (this.sink.writer === null) return;
-    const { offsets, starts } = this.#progress();
+    const { marks, offsets, starts } = this.#progress();
     this.offsets = new Map(offsets);
     this.starts = starts;
+    this.#marks = marks as Record<string, TopicMarks>;
+    for (const topic of Object.keys(marks)) this.#followed.delete(topic);
   }
 
   /** Prepares a commit, unless the table got nothing and its offsets are less than an hour old. */
-  async seal(inputs: readonly Input[], nowMs: number, isOnlyTable: boolean): Promise<void> {
+  async seal(inputs: readonly Input[], nowMs: number, isOnlyTable: boolean, isForced = false): Promise<void> {
     const stretches = this.#stretches(inputs).filter(({ end, expected, start }) => expected !== null || end > start);
     const isAhead = stretches.some(({ end, expected }) => end !== expected);
-    if (this.sink.writer !== null && isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs))
-      this.batch = await this.sink.writer.seal(stretches, this.newestRecordMs);
+    const isDue = isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs);
+    await this.announce();
+    if (this.sink.writer !== null && (isDue || isForced)) {
+      const marks = Object.fromEntries([...this.#followed].map(([topic, followed]) => [topic, followed.marks]));
+      this.batch = await this.sink.writer.seal(stretches, this.newestRecordMs, marks);
+    }
     this.isTouched = false;
   }
 
@@ -67,6 +130,7 @@ export class Target {
     const { batch, sink } = this;
     if (batch === null) {
       await sink.load();
+      if (sink.writer?.table.view.isBeforeReshape) return false;
       if (sink.writer?.continues(this.#progress().offsets, this.#stretches(inputs)) === false) return false;
     } else {
       // After three days, uncommitted files count as orphans.

@@ -6,6 +6,7 @@
 //                committing. After an error it is rewinding.
 //   committing   The batches are committed, after an error again by the next `put`. Then the task is writing, or
 //                rewinding if a table has other offsets than it expects.
+
 import {
   DataError,
   RecordFailure,
@@ -14,17 +15,22 @@ import {
   type SinkTask,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { assert, mebibyte, rareBranch, withJitter } from "@blumfeld/core/base";
+import { assert, groupBy, mebibyte, rareBranch, withJitter } from "@blumfeld/core/base";
 import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
+import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
 import type { Lake } from "./lake.ts";
+import { LogOrder, type Placed } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
 import { router } from "./routes.ts";
 import { isKeyed } from "./settings.ts";
-import { type Context, TableSink } from "./table-sink.ts";
+import { type Context, type Step, TableSink } from "./table-sink.ts";
 import { type Input, Target } from "./target.ts";
 
 const tablesMax = 1000;
 const heldBytesMax = 32 * mebibyte;
+
+/** A commit in the middle of a `put` has found other offsets in its table. */
+class OutOfStep extends Error {}
 
 export class IcebergSinkTask implements SinkTask {
   readonly #context: Context;
@@ -34,7 +40,12 @@ export class IcebergSinkTask implements SinkTask {
   readonly #targets = new Map<string, Target>();
   /** By topic and partition. */
   #inputs = new Map<string, Input[]>();
-  #hasOnePartition: (topic: string) => boolean = () => true;
+  /** Null if rows are only appended, in any order. */
+  readonly #order: LogOrder | null;
+  /** The dead letters of this `put`. The offsets may pass a refused record only when its dead letter is stored. */
+  readonly #reports: Promise<void>[] = [];
+  /** Records that the worker could not convert, until their turn has come. */
+  #skipped: Skipped[] = [];
   #state: "rewinding" | "writing" | "committing" = "rewinding";
   #commitDueMs = 0;
   #hasFailed = false;
@@ -46,8 +57,9 @@ export class IcebergSinkTask implements SinkTask {
     this.#lake = lake;
     this.#route = router(context);
     this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
+    this.#order = isKeyed(settings) ? new LogOrder(context) : null;
     for (const name of settings.get("iceberg.tables"))
-      this.#targets.set(name, new Target(new TableSink(name, context, lake)));
+      this.#targets.set(name, new Target(new TableSink(name, context, lake), context));
   }
 
   async open(partitions: readonly TopicPartition[]): Promise<void> {
@@ -67,10 +79,15 @@ export class IcebergSinkTask implements SinkTask {
       if (isOverdue || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
     } catch (cause) {
       if (this.#state === "writing") this.#state = "rewinding";
+      if (cause instanceof OutOfStep) return this.#onOutOfStep();
       if (cause instanceof LakeUnavailable) throw new RetriableError(cause.message, { cause });
       this.#hasFailed ||= !(cause instanceof RetriableError);
       throw cause instanceof TableProblem ? new RecordFailure(cause.message, { cause }) : cause;
     }
+  }
+
+  skipped({ offset, partition, topic }: SinkRecord["original"], reason: string): void {
+    if (this.#order !== null) this.#skipped.push({ topic, partition, offset, reason });
   }
 
   /** Returns the tables' offsets, so that the group's lag is theirs. */
@@ -81,7 +98,7 @@ export class IcebergSinkTask implements SinkTask {
     if (this.#state === "writing")
       for (const [partition, offset] of taken) {
         const input = inputOf(partition);
-        if (input !== undefined) advance(input, offset, offset);
+        if (input !== undefined && !this.#order?.holds(partition)) advance(input, offset, offset);
       }
     if (worker === undefined) await this.#commit();
     else if (signal.aborted) await this.close();
@@ -123,12 +140,16 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   /** Returns the names that the partitions have in a table. That of a topic which was made again is new. */
-  async #namesOf(partitions: readonly TopicPartition[]): Promise<string[]> {
+  async #describe(partitions: readonly TopicPartition[]): Promise<{ name: string; partitionCount: number }[]> {
     const topics = await this.#context.worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
-    this.#hasOnePartition = (topic) => (topics?.get(topic)?.partitionCount ?? 1) === 1;
+    const byTopic = groupBy(partitions, ({ topic }) => topic);
     return partitions.map(({ partition, topic }) => {
       if (topics?.has(topic) === false) throw new RetriableError(`the topic ${topic} does not exist`);
-      return `${topic}/${topics?.get(topic)?.id ?? ""}/${partition}`;
+      const { id = "", partitionCount = 1 } = topics?.get(topic) ?? {};
+      return {
+        name: `${topic}/${id}/${partition}`,
+        partitionCount: Math.max(partitionCount, byTopic.get(topic)!.length),
+      };
     });
   }
 
@@ -142,7 +163,7 @@ export class IcebergSinkTask implements SinkTask {
       if (target.sink.writer === null && !settings.get("iceberg.tables.dynamic-enabled"))
         this.#expectCreation(target, TableProblem);
     }
-    const names = await this.#namesOf(partitions);
+    const described = await this.#describe(partitions);
     const ofGroup = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
     const known = [
       ...this.#allInputs.map(({ name }) => name),
@@ -150,7 +171,7 @@ export class IcebergSinkTask implements SinkTask {
     ];
     const inputs = new Map<string, Input[]>();
     for (const [at, { partition, topic }] of partitions.entries()) {
-      const name = names[at]!;
+      const { name, partitionCount } = described[at]!;
       const former = this.#inputs.get(topic)?.[partition];
       const isRemade =
         !known.includes(name) &&
@@ -169,9 +190,12 @@ export class IcebergSinkTask implements SinkTask {
       ]);
       if (start !== null) this.#context.seek(partitions[at]!, start);
       if (!inputs.has(topic)) inputs.set(topic, []);
-      inputs.get(topic)![partition] = { topic, partition, name, stored: start, position: start };
+      inputs.get(topic)![partition] = { topic, partition, name, partitionCount, stored: start, position: start };
     }
     this.#inputs = inputs;
+    this.#order?.reset(partitions);
+    this.#skipped = [];
+    for (const target of targets) await target.settle(this.#allInputs);
     this.#state = "writing";
     // Each task has its own moment in the interval, so that few commits meet.
     this.#commitDueMs = this.#lake.clock.monotonicMs() + withJitter(this.#intervalMs * 0.75, this.#lake.random, 1 / 3);
@@ -182,59 +206,90 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   async #write(records: readonly SinkRecord[]): Promise<void> {
-    const others = (): unknown[] =>
-      records.flatMap(({ value }) => [value, (value as { after?: unknown } | null)?.after]);
-    const reports: Promise<void>[] = [];
     // If the next records fail, those of every partition must come again.
     for (const { original } of records) advance(this.#inputOf(original), original.offset, 0);
-    for (const record of records) {
-      const { offset } = record.original;
-      const input = this.#inputOf(record.original);
-      if (offset < input.position!) continue;
-      let names: readonly string[] = [];
-      try {
-        names = this.#route(record);
-      } catch (error) {
-        reports.push(this.#refuse(record, "any table", error));
-      }
-      for (const name of names)
-        try {
-          const work = this.#apply(this.#targets.get(name) ?? (await this.#addTarget(name)), input, record, others);
-          if (work !== null) await work;
-        } catch (error) {
-          reports.push(this.#refuse(record, name, error));
+    const ready = (await this.#order?.next(records)) ?? records.map((record) => ({ record, position: null }));
+    const others = (): unknown[] =>
+      ready.flatMap(({ record: { value } }) => [value, (value as { after?: unknown } | null)?.after]);
+    const steps = new Map<Target, Step>();
+    const stepOf = (target: Target): Step =>
+      steps.get(target) ?? steps.set(target, { others, commit: () => this.#commitAlone(target) }).get(target)!;
+    this.#noteSkipped();
+    try {
+      for (const placed of ready) {
+        const { record } = placed;
+        const input = this.#inputOf(record.original);
+        if (record.original.offset < input.position!) continue;
+        for (const name of this.#tablesOf(record)) {
+          const target = this.#targets.get(name) ?? (await this.#addTarget(name));
+          try {
+            const work = this.#apply(target, input, placed, stepOf(target));
+            if (work !== null) await work;
+          } catch (error) {
+            this.#onMisfit(target, input, placed, error);
+          }
         }
-      input.position = offset + 1;
+        input.position = record.original.offset + 1;
+      }
+    } finally {
+      await this.#reported();
     }
-    // The offsets may pass a refused record only when its dead letter is stored.
-    await Promise.all(reports);
+    // A truncate that came before a skipped record has not repaired its loss.
+    this.#noteSkipped();
+    this.#skipped = this.#skipped.filter((one) => this.#order?.holds(one));
+    for (const target of this.#targets.values()) if (target.isTouched) await target.announce();
     const writers = [...this.#targets.values()]
       .flatMap(({ sink }) => sink.writer ?? [])
       .sort((one, other) => one.heldBytes - other.heldBytes);
     while (writers.reduce((sum, writer) => sum + writer.heldBytes, 0) > heldBytesMax) await writers.pop()?.write(0);
   }
 
-  #apply(target: Target, input: Input, record: SinkRecord, others: () => unknown[]): Promise<void> | null {
+  #tablesOf(record: SinkRecord): readonly string[] {
+    try {
+      return this.#route(record);
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      this.#refuse(record, "any table", error);
+      return [];
+    }
+  }
+
+  /** Nobody knows the table of a record that was not converted, so each that its topic feeds may miss it. */
+  #noteSkipped(): void {
+    const isRouted = Boolean(this.#context.settings.get("iceberg.tables.route-field"));
+    for (const skipped of this.#skipped)
+      for (const target of this.#targets.values()) {
+        const input = this.#inputOf(skipped);
+        if (skipped.offset < (target.offsets.get(input.name) ?? 0) || (isRouted && !target.follows(input))) continue;
+        target.isTouched = true;
+        this.#followed(target, input)?.onSkipped(skipped);
+      }
+  }
+
+  #followed(target: Target, input: Input): FollowedTopic | null {
+    return this.#order && target.followed(input, () => this.#allInputs);
+  }
+
+  #apply(target: Target, input: Input, placed: Placed, step: Step): Promise<void> | null {
+    const { record } = placed;
     if (record.original.offset < (target.offsets.get(input.name) ?? 0)) return null;
     target.isTouched = true;
     const change = this.#changeOf(record);
     if (change === null) return null;
     if (target.sink.writer === null)
-      return this.#create(target, record, change, others).then(async () => {
-        if (target.sink.writer !== null) await this.#apply(target, input, record, others);
+      return this.#create(target, record, change, step).then(async () => {
+        if (target.sink.writer !== null) await this.#apply(target, input, placed, step);
+        else if (change.operation === "truncate") await this.#followed(target, input)?.apply(placed, change, step);
       });
-    if (change.operation === "truncate" && !this.#hasOnePartition(input.topic))
-      throw new DataError(
-        "a truncation has no order among the records of several partitions; give the topic one partition",
-      );
     target.newestRecordMs = Math.max(target.newestRecordMs, record.timestamp ?? 0);
-    return target.sink.apply(record, change, others);
+    const followed = this.#followed(target, input);
+    return followed === null ? target.sink.apply(record, change, step) : followed.apply(placed, change, step);
   }
 
-  async #create(target: Target, record: SinkRecord, change: Change, others: () => unknown[]): Promise<void> {
+  async #create(target: Target, record: SinkRecord, change: Change, step: Step): Promise<void> {
     this.#expectCreation(target, DataError);
-    if (change.operation === "write") await target.sink.create(record, change, others());
-    await target.reset(this.#lake.clock.wallMs());
+    if (change.operation === "write") await target.sink.create(record, change, step.others());
+    await target.reset(this.#lake.clock.wallMs(), true);
     if (target.sink.writer === null && change.operation === "write")
       throw new LakeUnavailable(`the new table ${target.sink.name} cannot be loaded yet`);
   }
@@ -253,42 +308,75 @@ export class IcebergSinkTask implements SinkTask {
       throw new TableProblem(
         `a task writes at most ${tablesMax} tables; check iceberg.tables.route-field, or add tasks`,
       );
-    const target = new Target(new TableSink(name, this.#context, this.#lake));
+    const target = new Target(new TableSink(name, this.#context, this.#lake), this.#context);
     await target.reset(this.#lake.clock.wallMs());
     this.#targets.set(name, target);
     return target;
   }
 
-  #refuse(record: SinkRecord, table: string, cause: unknown): Promise<void> {
-    if (!(cause instanceof DataError)) throw cause;
-    const { config, logger, report } = this.#context;
+  get #isTolerant(): boolean {
+    return this.#context.config["errors.tolerance"]?.trim().toLowerCase() === "all";
+  }
+
+  #onMisfit(target: Target, input: Input, placed: Placed, error: unknown): void {
+    if (!(error instanceof DataError)) throw error;
+    const isStopped = this.#followed(target, input)?.onRefused(placed, error) ?? false;
+    // A task that fails would never get to the records that repair the table.
+    if (!isStopped || this.#isTolerant) this.#refuse(placed.record, target.sink.name, error);
+  }
+
+  #refuse(record: SinkRecord, table: string, cause: DataError): void {
+    const { logger, report } = this.#context;
     const { offset, partition, topic } = record.original;
     const error = new DataError(
       `the record ${topic}-${partition} at offset ${offset} does not fit ${table}: ${cause.message}`,
     );
-    if (report !== null) return report(record, error);
-    if (config["errors.tolerance"]?.trim().toLowerCase() !== "all") throw new RecordFailure(error.message);
-    return Promise.resolve(logger.warn({ error: error.message }, "a record was skipped"));
+    if (report === null && !this.#isTolerant) throw new RecordFailure(error.message);
+    if (report === null) return logger.warn({ error: error.message }, "a record was skipped");
+    const reported = report(record, error);
+    // `#reported` throws its error. Until then it must not count as unhandled.
+    void Promise.allSettled([reported]);
+    this.#reports.push(reported);
+  }
+
+  async #reported(): Promise<void> {
+    await Promise.all(this.#reports.splice(0));
+  }
+
+  /** Commits one table in the middle of a `put`. The others may have the present record already, so they wait. */
+  async #commitAlone(target: Target): Promise<void> {
+    const { clock } = this.#lake;
+    await this.#reported();
+    await target.seal(this.#allInputs, clock.wallMs(), true, true);
+    if (!(await target.commit(this.#allInputs, clock.wallMs()))) throw new OutOfStep();
+    target.isTouched = true;
+  }
+
+  #onOutOfStep(): void {
+    rareBranch("sim-lake", "a task finds other offsets in its table than it expects");
+    this.#lake.logger.info({}, "a table has other offsets than this task, which continues at the table's");
   }
 
   async #commit(): Promise<void> {
-    const { clock, logger } = this.#lake;
+    const { clock } = this.#lake;
     const inputs = this.#allInputs;
     const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
     if (this.#state === "writing")
       for (const target of targets) await target.seal(inputs, clock.wallMs(), targets.length === 1);
     this.#state = "committing";
-    let isInStep = (await this.#namesOf(inputs)).every((name, at) => name === inputs[at]!.name);
+    let isInStep = (await this.#describe(inputs)).every(({ name }, at) => name === inputs[at]!.name);
     for (const target of targets) isInStep &&= await target.commit(inputs, clock.wallMs());
     this.#state = isInStep ? "writing" : "rewinding";
-    if (!isInStep) {
-      rareBranch("sim-lake", "a task finds other offsets in its table than it expects");
-      return logger.info({}, "a table has other offsets than this task, which continues at the table's");
-    }
+    if (!isInStep) return this.#onOutOfStep();
     for (const input of inputs) input.stored = input.position;
     this.#context.requestCommit();
-    for (const target of targets) if (target.isMaintainedBy(inputs)) void target.sink.maintenance?.run();
+    for (const target of targets) {
+      await target.settle(inputs);
+      if (!target.isMaintainedBy(inputs)) continue;
+      void target.sink.maintenance?.run();
+      await target.watchSnapshots();
+    }
   }
 }
 

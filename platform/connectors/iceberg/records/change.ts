@@ -1,10 +1,16 @@
 // What a record does to a table.
 import { DataError, type Schema, type SchemaAndValue, type SinkRecord } from "@blumfeld/connect";
 import { fieldOf, isFields, perSchema } from "@blumfeld/connect/data";
+import { parseDocument, plainDocument } from "@blumfeld/connect/documents";
+import { memberOf } from "../../base/log-position.ts";
 
 /** For a deletion, the value is the deleted row, or null if only the record's key names it. */
 export interface Change extends SchemaAndValue {
-  readonly operation: "write" | "delete" | "truncate";
+  /** `unknown`: an update of a document, which lacks the document. */
+  readonly operation: "write" | "delete" | "truncate" | "unknown";
+  /** `row`: from a database's table, whose rows all have the same fields. `document`: from MongoDB. */
+  readonly kind: "plain" | "row" | "document";
+  readonly key: SchemaAndValue;
 }
 
 const operations = new Map<string, Change["operation"]>([
@@ -13,6 +19,8 @@ const operations = new Map<string, Change["operation"]>([
   ["delete", "delete"],
   ["t", "truncate"],
 ]);
+
+const noKey: SchemaAndValue = { schema: null, value: null };
 
 /** The value of a field whose path has dots. Null if it is missing. */
 export const valueAt = (value: unknown, path: string): unknown =>
@@ -29,8 +37,14 @@ const rowSchemaOf = perSchema(
 );
 
 /** By its fields, because the schema's name does not survive every converter. */
-const isEnvelope = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  isFields(value) && typeof value.op === "string" && isFields(value.source) && "after" in value && "before" in value;
+export const isEnvelope = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  isFields(value) &&
+  typeof value.op === "string" &&
+  isFields(value.source) &&
+  (value.op === "t" || ("after" in value && ("before" in value || isOfMongodb(value))));
+
+const isOfMongodb = ({ source }: Readonly<Record<string, unknown>>): boolean =>
+  memberOf(source, "connector") === "mongodb";
 
 function operationAt(value: unknown, path: string): Change["operation"] {
   const operation = operations.get(String(valueAt(value, path)).toLowerCase());
@@ -38,16 +52,44 @@ function operationAt(value: unknown, path: string): Change["operation"] {
   throw new DataError(`the field ${path} has no operation; it must be I, U, D or T, or Debezium's c, r, u, d or t`);
 }
 
-export const appended = ({ value, valueSchema: schema }: SinkRecord): Change | null =>
-  value === null ? null : { operation: "write", schema, value };
+function documentIn(text: string, place: string): unknown {
+  try {
+    return plainDocument(parseDocument(text));
+  } catch (cause) {
+    throw new DataError(`${place} is not a valid document of MongoDB: ${(cause as Error).message}`, { cause });
+  }
+}
 
-export function keyedChange({ value, valueSchema: schema }: SinkRecord, cdcField: string): Change {
-  if (value === null) return { operation: "delete", schema: null, value };
-  if (!isEnvelope(value)) return { operation: cdcField === "" ? "write" : operationAt(value, cdcField), schema, value };
+/** MongoDB's key is `{ id: JSON }`. An id that is a document stays JSON, because a key column cannot be a struct. */
+export function documentKey(key: unknown): SchemaAndValue {
+  const text = memberOf(key, "id");
+  if (typeof text !== "string") return noKey;
+  const id = documentIn(text, "the key");
+  return { schema: null, value: { _id: isFields(id) ? text : id } };
+}
+
+function documentChange(operation: Change["operation"], after: unknown, givenKey: unknown): Change {
+  const key = documentKey(givenKey);
+  if (operation !== "write" || typeof after !== "string")
+    return { operation: operation === "write" ? "unknown" : operation, kind: "document", key, ...noKey };
+  const value = Object.assign(documentIn(after, "the field after") as object, key.value);
+  return { operation, kind: "document", key, schema: null, value };
+}
+
+export const appended = ({ value, valueSchema: schema }: SinkRecord): Change | null =>
+  value === null ? null : { operation: "write", kind: "plain", key: noKey, schema, value };
+
+export function keyedChange(record: SinkRecord, cdcField: string): Change {
+  const { keySchema, value, valueSchema: schema } = record;
+  const key = { schema: keySchema, value: record.key };
+  if (!isEnvelope(value)) {
+    // A transform that unwraps the envelope leaves Debezium's name on the key.
+    const kind = keySchema?.name?.endsWith(".Key") ? "row" : "plain";
+    if (value === null) return { operation: "delete", kind, key, schema: null, value };
+    return { operation: cdcField === "" ? "write" : operationAt(value, cdcField), kind, key, schema, value };
+  }
   const operation = operationAt(value, "op");
-  return {
-    operation,
-    schema: schema && rowSchemaOf(schema),
-    value: operation === "delete" ? value.before : value.after,
-  };
+  if (isOfMongodb(value)) return documentChange(operation, value.after, record.key);
+  const row = operation === "delete" ? value.before : value.after;
+  return { operation, kind: "row", key, schema: schema && rowSchemaOf(schema), value: row ?? null };
 }

@@ -1,12 +1,16 @@
 // The Iceberg types for Connect's data: from its schema, or inferred from values. They are those of Apache's sink.
+
 import { DataError, Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { fieldOf, isFields, isLogical } from "@blumfeld/connect/data";
 import { type Field, nestedType, type Type } from "@blumfeld/iceberg/format";
 import { meaningOf } from "../../base/meanings.ts";
+import { readIsoNanos } from "../../base/nanos.ts";
 
 export interface TypeRules {
   readonly isAllOptional: boolean;
   readonly hasDatabaseTypes: boolean;
+  /** Whether a string of ISO 8601 in a value without a schema is a date or a time. */
+  readonly hasIsoTimes?: boolean;
 }
 
 const depthMax = 32;
@@ -73,23 +77,50 @@ export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type 
   return schema.type === "string" && schema.name === "uuid" ? "uuid" : (plainTypes[schema.type] ?? schema.type);
 }
 
+const isoPattern = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+
+/** A column has microseconds, so a finer time stays a string. */
+function typeOfString(text: string): string {
+  const [whole, time, zone] = isoPattern.exec(text) ?? [];
+  if (whole === undefined || (readIsoNanos(text) ?? 1n) % 1000n !== 0n) return "string";
+  return time === undefined ? "date" : zone === undefined ? "timestamp" : "timestamptz";
+}
+
+/** The first of these that any of the strings has holds the others too. */
+function typeOfStrings(values: readonly unknown[]): string {
+  const types = new Set(values.flatMap((value) => (typeof value === "string" ? typeOfString(value) : [])));
+  return ["string", "timestamptz", "timestamp"].find((type) => types.has(type)) ?? "date";
+}
+
 /**
  * Null if the value does not show its type, as null and an empty list do. `others`: values in the same place of other
  * records. JSON writes the price 3.0 as 3, so an integer gets a double if one of them has a fraction.
  */
-export function typeOfValue(value: unknown, others: readonly unknown[] = [], depth = 0): Type | null {
+export function typeOfValue(
+  value: unknown,
+  others: readonly unknown[] = [],
+  hasIsoTimes = false,
+  depth = 0,
+): Type | null {
   checkDepth(depth);
   if (typeof value === "bigint") return others.some((other) => typeof other === "number") ? "double" : "long";
   if (typeof value === "number") return "double";
+  if (typeof value === "string" && hasIsoTimes && typeOfString(value) !== "string")
+    return typeOfStrings([value, ...others]);
   if (typeof value === "string" || typeof value === "boolean") return typeof value;
   if (value instanceof Uint8Array) return "binary";
   if (value instanceof Date) return "timestamptz";
   if (value instanceof Decimal) return decimalType(value.scale);
   if (Array.isArray(value)) {
-    const element = typeOfValue(together(value), [value, ...others.filter(Array.isArray)].flat(), depth + 1);
+    const element = typeOfValue(
+      together(value),
+      [value, ...others.filter(Array.isArray)].flat(),
+      hasIsoTimes,
+      depth + 1,
+    );
     return nested("list", fieldsOf("element", element, false));
   }
-  if (value instanceof Map) return typeOfValue(Object.fromEntries(value), [], depth);
+  if (value instanceof Map) return typeOfValue(Object.fromEntries(value), [], hasIsoTimes, depth);
   if (!isFields(value)) return null;
   const structs = others.filter(isFields);
   const field = (name: string) =>
@@ -98,6 +129,7 @@ export function typeOfValue(value: unknown, others: readonly unknown[] = [], dep
       typeOfValue(
         value[name],
         structs.map((other) => fieldOf(other, name)),
+        hasIsoTimes,
         depth + 1,
       ),
       false,

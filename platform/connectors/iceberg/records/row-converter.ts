@@ -2,7 +2,15 @@
 import { DataError, type Schema } from "@blumfeld/connect";
 import { isFields, typeOfValue as valueKind } from "@blumfeld/connect/data";
 import { unchanged } from "@blumfeld/iceberg";
-import { childrenOf, type Field, kindOf, type Row, type StructType, type Type } from "@blumfeld/iceberg/format";
+import {
+  childrenOf,
+  type Field,
+  kindOf,
+  type Row,
+  recordNameOf,
+  type StructType,
+  type Type,
+} from "@blumfeld/iceberg/format";
 import { isOtherKind, primitiveConverter } from "./primitives.ts";
 
 export interface RowRules {
@@ -10,6 +18,8 @@ export interface RowRules {
   readonly nameKey: (name: string) => string;
   /** Whether the table follows the records' schemas. Otherwise a user has chosen its types. */
   readonly isEvolving: boolean;
+  /** Whether a column takes values of another kind although the table follows the schemas, such as 7 as a string. */
+  readonly isLenient?: boolean;
   /** Called for a field that has a value and no column. */
   onUnknown(path: string, value: unknown): void;
   /** Whether a value of the top level stands for that of the former row. */
@@ -59,7 +69,7 @@ function typeName(value: unknown, schema: Schema | null): string {
 
 function converter(type: Type, schema: Schema | null, path: string, rules: RowRules): Convert {
   if (typeof type === "string")
-    return rules.isEvolving && schema !== null && isOtherKind(type, schema)
+    return rules.isEvolving && !rules.isLenient && schema !== null && isOtherKind(type, schema)
       ? () => undefined
       : primitiveConverter(type, schema);
   if (type.type === "struct") return structConverter(type, schema, `${path}.`, rules);
@@ -77,11 +87,12 @@ function converter(type: Type, schema: Schema | null, path: string, rules: RowRu
 function structConverter({ fields }: StructType, schema: Schema | null, prefix: string, rules: RowRules): Convert {
   const { nameKey } = rules;
   const isPlaceholder = prefix === "" ? rules.isPlaceholder : undefined;
-  const places = new Map(fields.map(({ name }, at) => [nameKey(name), at]));
+  const places = new Map(fields.map((field, at) => [nameKey(recordNameOf(field)), at]));
   const schemas = new Map(schema?.fields?.map((field) => [nameKey(field.name), field.schema]));
-  const converters = fields.map((field) =>
-    fieldConverter(field, schemas.get(nameKey(field.name)) ?? schema?.valueSchema ?? null, prefix + field.name, rules),
-  );
+  const converters = fields.map((field) => {
+    const name = recordNameOf(field);
+    return fieldConverter(field, schemas.get(nameKey(name)) ?? schema?.valueSchema ?? null, prefix + name, rules);
+  });
   const empty = fields.map((): unknown => null);
   return (given) => {
     const value: unknown = given instanceof Map ? Object.fromEntries(given) : given;

@@ -1,4 +1,5 @@
 // Makes the rows and keys of one table schema from records, and says when the schema has to change for a record.
+
 import { DataError, type Schema, type SchemaAndValue } from "@blumfeld/connect";
 import { isFields, perSchema } from "@blumfeld/connect/data";
 import { unchanged } from "@blumfeld/iceberg";
@@ -8,14 +9,17 @@ import {
   columnsOf,
   currentSchema,
   evolvedSchema,
+  type Field,
   kindOf,
   type Row,
+  recordNameOf,
   type StructType,
   selected,
   type TableMetadata,
   type Schema as TableSchema,
   type Type,
 } from "@blumfeld/iceberg/format";
+import type { Change } from "./change.ts";
 import { type TypeRules, typeOfSchema, typeOfValue } from "./column-types.ts";
 import { type RowRules, refuseValue, rowConverter } from "./row-converter.ts";
 
@@ -33,12 +37,27 @@ function bounded<Struct extends StructType>(struct: Struct): Struct {
 
 /** The columns that a value needs. `others`: the values of the records around it. */
 export function wantedType(
-  { schema, value }: SchemaAndValue,
+  { kind = "plain", schema, value }: SchemaAndValue & Partial<Pick<Change, "kind">>,
   rules: TypeRules,
   others: readonly unknown[],
 ): StructType {
-  const type: Type | null = schema === null ? typeOfValue(value, others) : typeOfSchema(schema, rules);
+  // A string of a database is a string, whatever it looks like.
+  const hasIsoTimes = rules.hasIsoTimes && kind === "plain";
+  const type: Type | null = schema === null ? typeOfValue(value, others, hasIsoTimes) : typeOfSchema(schema, rules);
   return type !== null && kindOf(type) === "struct" ? bounded(type as StructType) : refuseValue(value);
+}
+
+/** Whether the column can hold its field of this value. */
+export function fits(column: Field, { schema, value }: SchemaAndValue, rules: RowRules): boolean {
+  try {
+    rowConverter({ type: "struct", fields: [{ ...column, required: false }] }, schema, { ...rules, onUnknown() {} })(
+      value,
+    );
+    return true;
+  } catch (error) {
+    if (error instanceof DataError) return false;
+    throw error;
+  }
 }
 
 /** Like `perSchema`, also for values without a schema. */
@@ -46,6 +65,10 @@ function prepared<Prepared>(prepare: (schema: Schema | null) => Prepared): (sche
   const [known, without] = [perSchema(prepare), prepare(null)];
   return (schema) => (schema === null ? without : known(schema));
 }
+
+/** The key of an unwrapped document of MongoDB has the field `id`, and the document has `_id`. */
+export const isDocumentKey = (key: unknown): key is { readonly id: unknown } =>
+  isFields(key) && Object.keys(key).join() === "id";
 
 export class TableRows {
   readonly #metadata: TableMetadata;
@@ -56,6 +79,7 @@ export class TableRows {
   /** The key columns in a row, and in a key by itself. */
   readonly #keyInRow: readonly Column[];
   readonly #keyColumns: readonly Column[];
+  readonly #keyNames: readonly string[];
   #hasNewField = false;
 
   constructor(metadata: TableMetadata, rules: TableRules, keyIds: readonly number[]) {
@@ -73,6 +97,13 @@ export class TableRows {
     );
     this.#keyInRow = columnsOf(type).filter(({ id }) => keyIds.includes(id));
     this.#keyColumns = columnsOf(keyType);
+    this.#keyNames = keyType.fields.map(recordNameOf);
+  }
+
+  /** The same for values of other kinds than their columns. */
+  lenient(): TableRows {
+    const keyIds = this.#keyInRow.map(({ id }) => id);
+    return new TableRows(this.#metadata, { ...this.#rules, isLenient: true }, keyIds);
   }
 
   /** Null if the table's schema has to change first. */
@@ -104,8 +135,9 @@ export class TableRows {
 
   /** The key in a row or in a record's key. A key that is not a struct is the value of the only key column. */
   keyOf({ schema, value }: SchemaAndValue): Row {
+    if (this.#keyNames.join() === "_id" && isDocumentKey(value)) return this.keyOf({ schema: null, value: value.id });
     if (isFields(value) || value instanceof Map) return withKey(this.#keys(schema)(value), this.#keyColumns);
-    return withKey(this.#keys(null)({ [this.#keyColumns[0]!.name]: value }), this.#keyColumns);
+    return withKey(this.#keys(null)({ [this.#keyNames[0]!]: value }), this.#keyColumns);
   }
 }
 

@@ -1,9 +1,11 @@
 // The Iceberg sink's task with a topic and a lake in memory, and a worker whose every step a test makes.
+
 import type { Config, SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
 import { currentSchema, type Row, type TableMetadata } from "@blumfeld/iceberg";
 import { scan } from "@blumfeld/iceberg/test-support/memory-lake.ts";
 import { WatchedLake } from "@blumfeld/iceberg/test-support/watched-lake.ts";
+import { MemoryNoticeBoard } from "@blumfeld/service";
 import { MemoryStore } from "@blumfeld/state";
 import { sinkSettings } from "../settings.ts";
 import type { Context } from "../table-sink.ts";
@@ -28,6 +30,7 @@ export class SinkLab extends WatchedLake {
   partitionCount = 1;
   readonly groupOffsets: number[] = [];
   readonly deadLetters: { readonly offset: number; readonly reason: string }[] = [];
+  readonly notices = new MemoryNoticeBoard();
   /** Whether each closed index was trusted. */
   readonly closedIndexes: boolean[] = [];
   report: Context["report"] = async ({ offset }, error) => {
@@ -47,8 +50,10 @@ export class SinkLab extends WatchedLake {
     for (const id of ids) this.produce({ id }, { partition });
   }
 
+  /** An empty value removes one of the usual settings. */
   async start(config: Config = {}, partitions: readonly number[] = [0]): Promise<Worker> {
-    const worker = new Worker(this, { ...usualConfig, ...config }, partitions);
+    const given = Object.entries({ ...usualConfig, ...config }).filter(([, value]) => value !== "");
+    const worker = new Worker(this, Object.fromEntries(given), partitions);
     await worker.open();
     return worker;
   }
@@ -68,6 +73,11 @@ export class SinkLab extends WatchedLake {
     return rows.sort((one, other) => Number(one[0]) - Number(other[0]));
   }
 
+  /** The texts of the notices that stand. */
+  get said(): string[] {
+    return this.notices.list().map(({ text }) => text);
+  }
+
   async ids(name = table): Promise<unknown[]> {
     return (await this.rows(name)).map(([id]) => id);
   }
@@ -78,6 +88,7 @@ export class Worker {
   /** The offset after the last record that the task has taken. */
   readonly positions: Map<TopicPartition, number>;
   readonly stopping = new AbortController();
+  readonly paused = new Set<number>();
   readonly #lab: SinkLab;
   readonly #seeks = new Map<TopicPartition, number>();
   /** The records of a `put` that has failed. */
@@ -96,14 +107,21 @@ export class Worker {
       signal: this.stopping.signal,
       settings: readPluginSettings(sinkSettings, config),
       report: lab.report,
-      pause: nothing,
-      resume: nothing,
+      notices: lab.notices,
+      pause: (some) => void some.map(({ partition }) => this.paused.add(partition)),
+      resume: (some) => void some.map(({ partition }) => this.paused.delete(partition)),
       requestCommit: nothing,
       assignment: () => partitions,
       seek: (partition, offset) => void this.#seeks.set(partition, offset),
       worker: {
         describeTopics: async () => new Map([[topic, { id: lab.topicId, partitionCount: lab.partitionCount }]]),
         committed: async () => numbers.map((number) => lab.groupOffsets[number] ?? null),
+        hasUnread: async (some) =>
+          some.map((one) =>
+            this.#unread(one)
+              .slice(-1)
+              .some((last) => !this.#pending?.includes(last)),
+          ),
         requirePlace: async () => {},
         catalog: () => null,
       },
@@ -118,11 +136,12 @@ export class Worker {
     this.#seek();
   }
 
-  /** One `put`: with the records of the last one if that has failed, and otherwise with all new ones. */
-  async put(): Promise<void> {
-    const recordsOf = ([{ partition }, position]: [TopicPartition, number]): SinkRecord[] =>
-      this.#lab.records.filter((one) => one.partition === partition && one.offset >= position);
-    const records = this.#pending ?? [...this.positions].flatMap(recordsOf);
+  /** One `put`: with the records of the last one if that has failed, or with the new ones of these partitions. */
+  async put(only?: readonly number[], countMax = Number.POSITIVE_INFINITY): Promise<void> {
+    const read = [...this.positions.keys()].filter(
+      ({ partition }) => !this.paused.has(partition) && (only?.includes(partition) ?? true),
+    );
+    const records = this.#pending ?? read.flatMap((partition) => this.#unread(partition).slice(0, countMax));
     this.#pending = records;
     await this.task.put(records);
     this.#pending = null;
@@ -132,9 +151,9 @@ export class Worker {
   }
 
   /** A `put` at which a commit is due. */
-  commit(): Promise<void> {
+  commit(only?: readonly number[], countMax?: number): Promise<void> {
     this.#lab.elapsedMs += intervalMs;
-    return this.put();
+    return this.put(only, countMax);
   }
 
   /** Enough steps for a task to find that it is out of step, to rewind, and to commit all records. */
@@ -151,6 +170,11 @@ export class Worker {
   async stop(): Promise<void> {
     await this.task.close();
     await this.task.stop();
+  }
+
+  #unread(partition: TopicPartition): SinkRecord[] {
+    const position = this.positions.get(partition)!;
+    return this.#lab.records.filter((one) => one.partition === partition.partition && one.offset >= position);
   }
 
   #seek(): void {

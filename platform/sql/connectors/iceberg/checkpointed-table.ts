@@ -1,7 +1,7 @@
 // An Iceberg table whose commits follow a job's checkpoints. A checkpoint stores the batches that are written and not
 // yet committed. The table counts the batches in place of offsets, so a restarted job commits each of them once.
 import { deserialize, serialize } from "node:v8";
-import { type Lake, newTableProperties, openLake, rowConverter } from "@blumfeld/connectors/iceberg";
+import { type Lake, openLake, propertiesOfNewTable, rowConverter } from "@blumfeld/connectors/iceberg";
 import {
   type Batch,
   columnNamed,
@@ -9,6 +9,7 @@ import {
   KeyIndex,
   LakeUnavailable,
   Maintenance,
+  mayExpire,
   partitionSpec,
   selected,
   Table,
@@ -58,14 +59,14 @@ export class CheckpointedTable {
     const created = {
       schema,
       "partition-spec": partitionSpec(this.#table.table.partitionKeys.join(), schema),
-      properties: { ...newTableProperties, ...properties },
+      properties: propertiesOfNewTable(properties),
     };
     const table =
       (await Table.open(use, lake)) ?? (await lake.catalog.create(name, created).then(() => Table.open(use, lake)));
     if (table === null) throw new LakeUnavailable(`the new table ${name} cannot be loaded yet`);
     const { filePrefix, metadata } = table.view;
     this.#writer = new TableWriter(table);
-    if (isMaintained) this.#maintenance = new Maintenance(table);
+    if (isMaintained) this.#maintenance = new Maintenance(table, mayExpire);
     if (primaryKey.length > 0) {
       this.#keyIds = primaryKey.map((at) => columnNamed(table.view.schema, columns[at]!.name, "key").id);
       this.#index = lake.openIndex(filePrefix);

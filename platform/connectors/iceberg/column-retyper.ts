@@ -1,0 +1,93 @@
+// Gives a table's columns other types, and converts the rows that it has.
+import type { SchemaAndValue } from "@blumfeld/connect";
+import {
+  allFields,
+  currentSchema,
+  type Field,
+  type Reshaping,
+  recordNameOf,
+  type TableMetadata,
+  type Type,
+} from "@blumfeld/iceberg";
+import { isPinned, retypedSchema } from "./records/new-schemas.ts";
+import { commonType, isNumber, storedConverter, typeText, widerType } from "./records/retypes.ts";
+import { fits, type TableRules, wantedType } from "./records/table-rows.ts";
+
+export interface RetypedTable {
+  readonly metadata: TableMetadata;
+  readonly keyIds: readonly number[];
+  /** Whether the type of a key column may change. In a database it does so for all rows at once. */
+  readonly mayChangeKey: boolean;
+  /** Commits what waits, and then the new shape. Resolves with whether the table has it. */
+  reshape(plan: (metadata: TableMetadata) => Reshaping | null): Promise<boolean>;
+  /** Called before values are converted in a way that a database may have done otherwise. */
+  onGuess(column: string, from: Type, to: Type): void;
+}
+
+export class ColumnRetyper {
+  readonly #rules: TableRules;
+  /** An attempt may read the whole table, so one that has failed is not repeated for every record. */
+  readonly #failed = new Set<string>();
+
+  constructor(rules: TableRules) {
+    this.#rules = rules;
+  }
+
+  /** Call this when the table has lost the rows that may have been in the way. */
+  forgetFailures(): void {
+    this.#failed.clear();
+  }
+
+  /** Widens the columns that cannot hold their fields of this value. `mayUseStrings`: up to strings, which hold all. */
+  async widenFor(
+    table: RetypedTable,
+    data: SchemaAndValue,
+    others: readonly unknown[],
+    mayUseStrings: boolean,
+  ): Promise<void> {
+    const rules = this.#rules;
+    const wanted = new Map(wantedType(data, rules, others).fields.map(({ name, type }) => [rules.nameKey(name), type]));
+    for (const column of currentSchema(table.metadata).fields) {
+      const want = wanted.get(rules.nameKey(recordNameOf(column)));
+      if (want === undefined || fits(column, data, rules)) continue;
+      // A transform that derives schemas from values takes a null for a string.
+      const wasGuessed = mayUseStrings && data.schema !== null && column.type === "string";
+      if (wasGuessed && (await this.retype(table, column, want, true))) continue;
+      const types = [widerType(column.type, want), ...(mayUseStrings ? [commonType(column.type, want), "string"] : [])];
+      const lenient = { ...rules, isLenient: true };
+      for (const type of types) {
+        if (typeText(type) === typeText(column.type) || !fits({ ...column, type }, data, lenient)) continue;
+        if (await this.retype(table, column, type)) break;
+      }
+    }
+  }
+
+  /** Resolves with false if the column stays as it is. `isForNulls`: only if it has no value yet. */
+  async retype(table: RetypedTable, column: Field, type: Type, isForNulls = false): Promise<boolean> {
+    const attempt = `${column.id} ${typeText(type)}`;
+    const isKey = [column, ...allFields(column.type)].some(({ id }) => table.keyIds.includes(id));
+    const canBeKey = typeof column.type === "string" && typeof type === "string" && !/^(float|double)$/.test(type);
+    if (this.#failed.has(attempt) || isPinned(table.metadata, column)) return false;
+    if (isKey && !(table.mayChangeKey && canBeKey)) return false;
+    if (!isForNulls && !(isNumber(column.type) && isNumber(type))) table.onGuess(column.name, column.type, type);
+    let isGone = false;
+    const isDone = await table.reshape((metadata) => {
+      const { fields } = currentSchema(metadata);
+      const at = fields.findIndex(({ id }) => id === column.id);
+      // Another task may have been first.
+      isGone = at < 0;
+      if (isGone) return null;
+      const schema = retypedSchema(metadata, column.id, type);
+      const convert = storedConverter(fields[at]!.type, schema.fields[at]!);
+      return {
+        schema,
+        convert(row) {
+          const value = isForNulls && row[at] !== null ? undefined : convert(row[at]);
+          return value === undefined ? undefined : row.with(at, value);
+        },
+      };
+    });
+    if (!isDone && !isGone) this.#failed.add(attempt);
+    return isDone || isGone;
+  }
+}

@@ -1,0 +1,128 @@
+// Merges the partitions of each topic into the order of the database's log. After partitions were added, one key has
+// changes in two of them, and a consumer gets the partitions in any order. A record is handed on when every other
+// partition has a later one waiting, or has nothing more to read. So the offsets of each commit are a cut through the
+// log, and a restart needs to remember nothing.
+import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
+import { assert, BinaryHeap } from "@blumfeld/core/base";
+import { isTruncate, type LogPosition, operationOf, positionOf } from "../base/log-position.ts";
+import { orderOf } from "./follow/change-order.ts";
+import type { Context } from "./table-sink.ts";
+
+export interface Placed {
+  readonly record: SinkRecord;
+  /** A tombstone has that of the deletion before it. Null for other records without an envelope. */
+  readonly position: LogPosition | null;
+}
+
+interface Queue {
+  readonly partition: TopicPartition;
+  waiting: Placed[];
+  /** The index of the first record that still waits. */
+  first: number;
+  /** The offset after the last record that was added. */
+  end: number;
+  deletion: LogPosition | null;
+  hasUnread: boolean;
+  isPaused: boolean;
+}
+
+/** A partition is paused when this many of its records wait. */
+const waitingMax = 500;
+
+const sizeOf = ({ first, waiting }: Queue): number => waiting.length - first;
+
+/** Where the log does not decide, the order in which the records were sent does. */
+function isBefore(one: Placed, other: Placed): boolean {
+  const order = orderOf(one.position, other.position);
+  if (order !== null && order !== 0) return order < 0;
+  if (order === 0 && isTruncate(one.record) !== isTruncate(other.record)) return isTruncate(one.record);
+  const ms = (one.record.timestamp ?? 0) - (other.record.timestamp ?? 0);
+  return (ms || one.record.original.partition - other.record.original.partition) < 0;
+}
+
+export class LogOrder {
+  readonly #context: Context;
+  /** By topic and partition. */
+  readonly #topics = new Map<string, Map<number, Queue>>();
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Drops all records, and begins anew with these partitions. */
+  reset(partitions: readonly TopicPartition[]): void {
+    const queues = [...this.#topics.values()].flatMap((some) => [...some.values()]);
+    const wasPaused = ({ partition, topic }: TopicPartition) => this.#topics.get(topic)?.get(partition)?.isPaused;
+    if (queues.some(({ isPaused }) => isPaused)) this.#context.resume(partitions.filter(wasPaused));
+    this.#topics.clear();
+    for (const partition of partitions) {
+      const queue = { partition, waiting: [], first: 0, end: 0, deletion: null, hasUnread: false, isPaused: false };
+      if (!this.#topics.has(partition.topic)) this.#topics.set(partition.topic, new Map());
+      this.#topics.get(partition.topic)!.set(partition.partition, queue);
+    }
+  }
+
+  /** Whether records of the partition wait for those of another. */
+  holds({ partition, topic }: TopicPartition): boolean {
+    const queue = this.#topics.get(topic)?.get(partition);
+    return queue !== undefined && sizeOf(queue) > 0;
+  }
+
+  /** Takes the records of a `put`, and returns those whose turn has come. It ignores records that it has had. */
+  async next(records: readonly SinkRecord[]): Promise<Placed[]> {
+    for (const record of records) this.#add(record);
+    const busy = [...this.#topics.values()]
+      .map((queues) => [...queues.values()])
+      .filter((queues) => queues.some((queue) => sizeOf(queue) > 0));
+    await this.#findUnread(busy.filter((queues) => queues.length > 1).flat());
+    const ready: Placed[] = [];
+    for (const queues of busy) {
+      merge(queues, ready);
+      for (const queue of queues) this.#tidy(queue);
+    }
+    return ready;
+  }
+
+  #add(record: SinkRecord): void {
+    const { offset, partition, topic } = record.original;
+    const queue = this.#topics.get(topic)?.get(partition);
+    assert(queue !== undefined, "records come only from the partitions that the task has");
+    if (offset < queue.end) return;
+    const position = record.value === null ? queue.deletion : positionOf(record.value);
+    queue.deletion = operationOf(record.value) === "d" ? position : null;
+    queue.end = offset + 1;
+    queue.waiting.push({ record, position });
+  }
+
+  async #findUnread(queues: readonly Queue[]): Promise<void> {
+    const { signal, worker } = this.#context;
+    if (queues.length === 0 || worker?.hasUnread === undefined) return;
+    const answers = await worker.hasUnread(queues.map(({ partition }) => partition)).catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+      return queues.map(() => true);
+    });
+    for (const [at, queue] of queues.entries()) queue.hasUnread = answers[at]!;
+  }
+
+  #tidy(queue: Queue): void {
+    if (queue.first > 0) [queue.waiting, queue.first] = [queue.waiting.slice(queue.first), 0];
+    const isFull = sizeOf(queue) >= waitingMax;
+    if (isFull === queue.isPaused) return;
+    queue.isPaused = isFull;
+    this.#context[isFull ? "pause" : "resume"]([queue.partition]);
+  }
+}
+
+/** Moves records to `ready` until a partition has to be read first. */
+function merge(queues: readonly Queue[], ready: Placed[]): void {
+  const heads = new BinaryHeap<Queue>((one, other) => isBefore(one.waiting[one.first]!, other.waiting[other.first]!));
+  for (const queue of queues) {
+    if (sizeOf(queue) > 0) heads.push(queue);
+    else if (queue.hasUnread) return;
+  }
+  for (let queue = heads.pop(); queue !== undefined; queue = heads.pop()) {
+    ready.push(queue.waiting[queue.first++]!);
+    if (sizeOf(queue) > 0) heads.push(queue);
+    else if (queue.hasUnread) return;
+  }
+}

@@ -1,0 +1,100 @@
+// The schemas that no evolution leads to: that of a new table, of one that is read again, and with a retyped column.
+import type { SchemaAndValue } from "@blumfeld/connect";
+import { fieldOf, isFields } from "@blumfeld/connect/data";
+import {
+  allFields,
+  currentSchema,
+  type Field,
+  nextSchemaId,
+  parsePartitionBy,
+  recordNameOf,
+  renumbered,
+  type Schema,
+  type StructType,
+  type TableMetadata,
+  type Type,
+  withDistinctNames,
+} from "@blumfeld/iceberg/format";
+import { typeText } from "./retypes.ts";
+import { fits, type TableRules, wantedType } from "./table-rows.ts";
+
+/** Whether a partition spec or a sort order needs the column, which therefore keeps its id. */
+export function isPinned(metadata: TableMetadata, column: Field): boolean {
+  const ids = [column, ...allFields(column.type)].map(({ id }) => id);
+  return [...metadata["partition-specs"], ...metadata["sort-orders"]].some(({ fields }) =>
+    fields.some((one) => ids.includes(one["source-id"])),
+  );
+}
+
+/** Makes these columns the identifier fields, and required. The specification forbids some, and then there are none. */
+export function withIdentifiers({ "identifier-field-ids": _, ...schema }: Schema, keyIds: readonly number[]): Schema {
+  const keys = schema.fields.filter(({ id, type }) => keyIds.includes(id) && type !== "float" && type !== "double");
+  if (keys.length < keyIds.length) return schema;
+  const fields = schema.fields.map((field) => (keys.includes(field) ? { ...field, required: true } : field));
+  return { ...schema, fields, "identifier-field-ids": keyIds };
+}
+
+/** The columns of a new table. A partition column has to exist at once, even if its field is null in this value. */
+export function firstSchema(
+  data: SchemaAndValue,
+  rules: TableRules,
+  others: readonly unknown[],
+  partitionBy: string,
+): Schema {
+  const { fields } = wantedType(data, rules, others);
+  const untyped = new Map<string, Field>();
+  for (const { column: name, transform } of parsePartitionBy(partitionBy)) {
+    if (data.schema !== null || !isFields(data.value) || fields.some((one) => one.name === name)) continue;
+    const other = others.filter(isFields).find((one) => fieldOf(one, name) !== null);
+    if (other === undefined && data.value[name] !== null) continue;
+    const seen =
+      other && wantedType({ schema: null, value: other }, rules, others).fields.find((one) => one.name === name);
+    const type = /^(year|month|day|hour)$/.test(transform) ? "timestamptz" : (seen?.type ?? "string");
+    untyped.set(name, { id: 0, name, required: false, type });
+  }
+  let lastId = 0;
+  const struct = renumbered({ type: "struct", fields: [...fields, ...untyped.values()] }, () => ++lastId);
+  return { ...withDistinctNames(struct as StructType, 0), "schema-id": 0 };
+}
+
+/** The current schema with another type, and so another id, for one column. */
+export function retypedSchema(metadata: TableMetadata, columnId: number, type: Type): Schema {
+  const schema = currentSchema(metadata);
+  let lastId = metadata["last-column-id"];
+  const id = ++lastId;
+  const fields = schema.fields.map((one) =>
+    one.id === columnId ? { ...one, id, type: renumbered(type, () => ++lastId) } : one,
+  );
+  const identifiers = schema["identifier-field-ids"]?.map((one) => (one === columnId ? id : one));
+  const retyped = { ...schema, fields, ...(identifiers && { "identifier-field-ids": identifiers }) };
+  return { ...withDistinctNames(retyped, metadata["last-column-id"]), "schema-id": nextSchemaId(metadata) };
+}
+
+/** The columns of an empty table that is filled with such rows. Those that stay as they are keep their ids. */
+export function renewedSchema(
+  metadata: TableMetadata,
+  data: SchemaAndValue,
+  rules: TableRules,
+  others: readonly unknown[],
+): Schema {
+  const { nameKey } = rules;
+  const columns = new Map(currentSchema(metadata).fields.map((one) => [nameKey(recordNameOf(one)), one]));
+  const wanted = new Map(wantedType(data, rules, others).fields.map((one) => [one.name, one]));
+  let lastId = metadata["last-column-id"];
+  const names = data.schema === null ? Object.keys(data.value as object) : [...wanted.keys()];
+  const fields = names.flatMap((name): Field[] => {
+    const [have, want] = [columns.get(nameKey(name)), wanted.get(name)];
+    columns.delete(nameKey(name));
+    const isSame = (column: Field): boolean =>
+      data.schema === null ? fits(column, data, rules) : typeText(column.type) === typeText(want!.type);
+    if (have !== undefined && (isPinned(metadata, have) || isSame(have)))
+      return [{ ...have, required: have.required && want?.required === true }];
+    return want === undefined ? [] : [{ ...want, id: ++lastId, type: renumbered(want.type, () => ++lastId) }];
+  });
+  const pinned = [...columns.values()].filter((one) => isPinned(metadata, one));
+  const struct: StructType = {
+    type: "struct",
+    fields: [...fields, ...pinned.map((one) => ({ ...one, required: false }))],
+  };
+  return { ...withDistinctNames(struct, metadata["last-column-id"]), "schema-id": nextSchemaId(metadata) };
+}

@@ -1,0 +1,111 @@
+// The types that a column may get when values no longer fit it, and what becomes of the values that it has.
+import { DataError, Decimal } from "@blumfeld/connect";
+import { hyphenated } from "@blumfeld/core/base";
+import { dayMs } from "@blumfeld/core/java";
+import {
+  childrenOf,
+  type Field,
+  kindOf,
+  nestedType,
+  parametersOf,
+  type Row,
+  recordNameOf,
+  type Type,
+} from "@blumfeld/iceberg/format";
+import { rowConverter } from "./row-converter.ts";
+
+/** Is equal for types that differ only in their ids, and in which fields are required. */
+export function typeText(type: Type): string {
+  if (typeof type === "string") return type.replaceAll(" ", "");
+  const inner = childrenOf(type).map((one) => `${recordNameOf(one)}:${typeText(one.type)}`);
+  return `${type.type}<${inner.join(",")}>`;
+}
+
+export const isNumber = (type: Type): boolean => /^(int|long|float|double|decimal)$/.test(kindOf(type));
+
+/** Walks both types, and lets `choose` decide wherever they differ. */
+function combined(have: Type, want: Type, choose: (have: Type, want: Type) => Type): Type {
+  if (typeof have === "string" || kindOf(want) !== have.type) return have === want ? have : choose(have, want);
+  const wanted = new Map(childrenOf(want).map(({ name, type }) => [name, type]));
+  const children = childrenOf(have).map((one) => ({
+    ...one,
+    type: combined(one.type, wanted.get(recordNameOf(one)) ?? one.type, choose),
+  }));
+  return nestedType(have.type, children);
+}
+
+/** A string that only looked like a date becomes that string again. */
+function wider(have: Type, want: Type): Type {
+  if ((have === "int" || have === "long") && (want === "float" || want === "double")) return "double";
+  return have === "date" && /^(timestamp|string)/.test(kindOf(want)) ? want : have;
+}
+
+/** The type that holds the numbers and times of both. */
+export const widerType = (have: Type, want: Type): Type => combined(have, want, wider);
+
+/** Like `widerType`, with a string wherever the two have nothing else in common. */
+export const commonType = (have: Type, want: Type): Type =>
+  combined(have, want, (one, other) => (isNumber(one) && isNumber(other) ? wider(one, other) : "string"));
+
+function isoText(ms: number): string {
+  const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) throw new DataError("the time is beyond the years that can be converted");
+  return date.toISOString();
+}
+
+function momentText(micros: bigint): string {
+  const rest = ((micros % 1000n) + 1000n) % 1000n;
+  const digits = rest === 0n ? "" : String(rest).padStart(3, "0");
+  return isoText(Number((micros - rest) / 1000n)).slice(0, -1) + digits;
+}
+
+/** Makes of a stored value one that a record without a schema could have. */
+function plainOf(type: Type, stored: unknown): unknown {
+  if (stored === null) return null;
+  const [first, second] = childrenOf(type);
+  switch (kindOf(type)) {
+    case "int":
+      return BigInt(stored as number);
+    case "decimal":
+      return new Decimal(stored as bigint, parametersOf(type as string)[1]!);
+    case "date":
+      return isoText((stored as number) * dayMs).split("T")[0];
+    case "time":
+      return momentText(stored as bigint).split("T")[1];
+    case "timestamp":
+      return momentText(stored as bigint);
+    case "timestamptz":
+      return `${momentText(stored as bigint)}Z`;
+    case "uuid":
+      return hyphenated(Buffer.from(stored as Uint8Array).toString("hex"));
+    case "list":
+      return (stored as Row).map((item) => plainOf(first!.type, item));
+    case "map":
+      return new Map((stored as Row[]).map(([key, item]) => [plainOf(first!.type, key), plainOf(second!.type, item)]));
+    case "struct":
+      return Object.fromEntries(
+        childrenOf(type).flatMap((one, at) =>
+          (stored as Row)[at] === null ? [] : [[recordNameOf(one), plainOf(one.type, (stored as Row)[at])]],
+        ),
+      );
+    default:
+      return stored;
+  }
+}
+
+/** Returns the function that converts a stored value for another column: exactly, or to undefined. */
+export function storedConverter(from: Type, { required, type }: Field): (stored: unknown) => unknown {
+  const onUnknown = (path: string): never => {
+    throw new DataError(`the field ${path} would be lost`);
+  };
+  const fields = [{ id: 0, name: "value", required, type }];
+  const convert = rowConverter({ type: "struct", fields }, null, { nameKey: String, isEvolving: false, onUnknown });
+  return (stored) => {
+    try {
+      return convert({ value: plainOf(from, stored) })[0];
+    } catch (error) {
+      if (error instanceof DataError) return undefined;
+      throw error;
+    }
+  };
+}

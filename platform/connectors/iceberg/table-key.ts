@@ -1,0 +1,56 @@
+// Chooses the key columns of a table with upserts.
+import { isFields } from "@blumfeld/connect/data";
+import { type Column, columnNamed, columnsOf, recordNameOf, type Schema, TableProblem } from "@blumfeld/iceberg";
+import type { Change } from "./records/change.ts";
+import { isDocumentKey } from "./records/table-rows.ts";
+
+export class TableKey {
+  /** The key columns of the configuration. */
+  readonly named: readonly string[];
+  /** The keys, as lists of ids, that the table's rows were found to lack. */
+  readonly refused = new Set<string>();
+  readonly #table: string;
+  readonly #nameKey: (name: string) => string;
+
+  constructor(table: string, idColumns: string, nameKey: (name: string) => string) {
+    this.named = idColumns
+      .split(",")
+      .map((name) => name.trim())
+      .filter(Boolean);
+    this.#table = table;
+    this.#nameKey = nameKey;
+  }
+
+  get isNamed(): boolean {
+    return this.named.length > 0;
+  }
+
+  /** The column of a field of the records, or that with this name. */
+  columnOf(schema: Schema, name: string): Column | undefined {
+    const isWanted = (one: string): boolean => this.#nameKey(one) === this.#nameKey(name);
+    const field = schema.fields.find((one) => isWanted(recordNameOf(one)));
+    const columns = columnsOf(schema);
+    return columns.find(({ id }) => id === field?.id) ?? columns.find((one) => isWanted(one.name));
+  }
+
+  identifiers(schema: Schema): string[] {
+    return columnsOf(schema).flatMap(({ id, name }) => (schema["identifier-field-ids"]?.includes(id) ? name : []));
+  }
+
+  /** Those of the configuration, or the identifier fields, or `former`, or the fields of the record's key. */
+  idsIn(schema: Schema, change: Change, former: readonly string[] = []): readonly number[] {
+    if (!this.isNamed && schema["identifier-field-ids"]?.length) return schema["identifier-field-ids"];
+    const names = [this.named, former, this.#fieldsOfKey(schema, change)].find((some) => some.length > 0);
+    if (names !== undefined)
+      return names.map((name) => (this.columnOf(schema, name) ?? columnNamed(schema, name, "key")).id);
+    throw new TableProblem(
+      `upserts into ${this.#table} need key columns, but the table has no identifier fields and the record's key has no fields; set iceberg.tables.default-id-columns`,
+    );
+  }
+
+  #fieldsOfKey(schema: Schema, { key: { value: key }, value }: Change): string[] {
+    if (!isDocumentKey(key) || this.columnOf(schema, "_id") === undefined) return isFields(key) ? Object.keys(key) : [];
+    const hasOwnId = isFields(value) ? String(value.id) === String(key.id) : this.columnOf(schema, "id") !== undefined;
+    return [hasOwnId ? "id" : "_id"];
+  }
+}

@@ -1,0 +1,27 @@
+// How the sink's settings say that records become the rows of a table.
+import { placeholderTest } from "../cdc/types/placeholder.ts";
+import type { TableRules } from "./records/table-rows.ts";
+import { isKeyed } from "./settings.ts";
+import type { Context } from "./table-sink.ts";
+
+const warnedFieldsMax = 100;
+
+export function tableRules(table: string, { logger, settings }: Context): TableRules {
+  const warned = new Set<string>();
+  return {
+    nameKey: settings.get("iceberg.tables.schema-case-insensitive") ? (one) => one.toLowerCase() : (one) => one,
+    isEvolving: settings.get("iceberg.tables.evolve-schema-enabled"),
+    isAllOptional: settings.get("iceberg.tables.schema-force-optional"),
+    hasDatabaseTypes: settings.get("iceberg.tables.database-types-enabled"),
+    hasIsoTimes: settings.get("iceberg.tables.json-types-enabled"),
+    isPlaceholder: isKeyed(settings) ? placeholderTest(settings.get("unavailable.value.placeholder")) : undefined,
+    onUnknown(field) {
+      if (warned.size >= warnedFieldsMax || warned.has(field)) return;
+      warned.add(field);
+      logger.warn(
+        { table, field },
+        "a field has no column and is not stored; iceberg.tables.evolve-schema-enabled=true adds it",
+      );
+    },
+  };
+}
