@@ -1,10 +1,12 @@
 // Tasks of the Iceberg sink that are killed, frozen and replaced, beside another engine that merges, expires and rolls back.
+
 import { deepStrictEqual } from "node:assert";
 import { createHash } from "node:crypto";
 import { dayMs } from "@blumfeld/core/java";
 import { parquetLibrary } from "@blumfeld/file-formats/parquet";
 import { type Catalog, historyOf, Maintenance, offsetsPrefix, Table, unchangedRefs } from "@blumfeld/iceberg";
 import { removeOrphans } from "@blumfeld/iceberg/maintenance/expiry.ts";
+import { ChangeLog } from "./change-log.ts";
 import { runTask, type TaskProcess } from "./simulated-task.ts";
 import { connector, LakeWorld } from "./world.ts";
 
@@ -58,13 +60,15 @@ async function actAsOtherEngine(world: LakeWorld, name: string): Promise<void> {
 async function simulate(world: LakeWorld, all: TaskProcess[]): Promise<void> {
   const { lake, random, time, topic } = world;
   const tables = ["a.one", "a.two"].slice(0, random.below(4) === 0 ? 2 : 1);
+  const isLog = topic instanceof ChangeLog;
   const config = {
     "iceberg.tables": tables.join(),
     "iceberg.tables.auto-create-enabled": "true",
     "iceberg.tables.evolve-schema-enabled": "true",
     "iceberg.tables.upsert-mode-enabled": String(world.isKeyed),
     "iceberg.tables.maintenance-enabled": String(random.below(3) > 0),
-    "iceberg.tables.default-partition-by": random.below(3) === 0 ? "bucket(amount, 2)" : "",
+    "iceberg.tables.default-partition-by": random.below(3) === 0 ? `bucket(${isLog ? "id" : "amount"}, 2)` : "",
+    "iceberg.tables.follow-source-enabled": String(isLog),
     "iceberg.tables.auto-create-props.commit.manifest.min-count-to-merge": "8",
     [`iceberg.tables.auto-create-props.${ageProperty}`]: "8000",
     "iceberg.control.commit.interval-ms": "800",
@@ -79,7 +83,8 @@ async function simulate(world: LakeWorld, all: TaskProcess[]): Promise<void> {
       time.after(fate === 1 ? 0 : random.below(8000), () => process.stop.abort());
       return fate === 0 ? [process.indexes] : [];
     });
-    const count = 1 + random.below(topic.partitions.length);
+    // The sink's assignor gives a topic of changes to one task.
+    const count = isLog ? 1 : 1 + random.below(topic.partitions.length);
     current = Array.from({ length: count }, (_, task) => {
       const process = {
         isAlive: true,
@@ -104,6 +109,11 @@ async function simulate(world: LakeWorld, all: TaskProcess[]): Promise<void> {
     await time.advance(random.below(1000));
   }
   world.hasFaults = false;
+  if (isLog) {
+    rebalance();
+    await time.advance(20_000);
+    topic.readAgain();
+  }
   await time.advance(40_000);
   for (const process of all) process.isAlive = false;
   time.setWallMs(time.wallMs() + 4 * dayMs);
@@ -113,6 +123,7 @@ async function simulate(world: LakeWorld, all: TaskProcess[]): Promise<void> {
     deepStrictEqual(world.offsetsOf(name), topic.ends, `${name} has not reached the end of the topic`);
     await removeOrphans((await openAs(world, name, "other"))!, new AbortController().signal);
   }
+  if (isLog) deepStrictEqual(world.notices.list(), [], "a new reading has not repaired the table");
   await world.checks;
   deepStrictEqual(new Set(lake.files.keys()), world.neededFiles);
 }

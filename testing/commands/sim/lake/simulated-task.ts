@@ -1,5 +1,5 @@
 // The real task of the Iceberg sink, driven as a worker drives it.
-import { type Config, RetriableError, type SinkRecord } from "@blumfeld/connect";
+import { type Config, RetriableError, type SinkRecord, type TopicPartition } from "@blumfeld/connect";
 import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
 import { sinkSettings } from "@blumfeld/connectors/iceberg/settings.ts";
 import { IcebergSinkTask } from "@blumfeld/connectors/iceberg/task.ts";
@@ -28,6 +28,11 @@ export async function runTask(
   const partitions = numbers.map((partition) => ({ topic, partition }));
   const [positions, seeks] = [new Map(partitions.map((one) => [one, groupOffsets[one.partition] ?? 0])), new Map()];
   const nothing = (): void => {};
+  let batch: SinkRecord[] | null = null;
+  const hasUnread = (one: TopicPartition): boolean => {
+    const last = world.topic.partitions[one.partition]!.at(-1);
+    return last !== undefined && last.offset >= positions.get(one)! && !batch?.includes(last);
+  };
   const task = new IcebergSinkTask(
     {
       connector,
@@ -35,6 +40,7 @@ export async function runTask(
       config,
       logger,
       signal,
+      notices: world.notices,
       pause: nothing,
       resume: nothing,
       requestCommit: nothing,
@@ -45,6 +51,7 @@ export async function runTask(
       worker: {
         describeTopics: async () => new Map([[topic, { id: "id", partitionCount: world.topic.partitions.length }]]),
         committed: async () => numbers.map((number) => groupOffsets[number] ?? null),
+        hasUnread: async (some) => some.map(hasUnread),
         requirePlace: async () => {},
         catalog: () => null,
       },
@@ -68,7 +75,7 @@ export async function runTask(
   };
   await task.open(partitions);
   applySeeks();
-  for (let batch: SinkRecord[] | null = null; !signal.aborted; await sleep(timers, 100 + random.below(300))) {
+  for (; !signal.aborted; await sleep(timers, 100 + random.below(300))) {
     batch ??= [...positions].flatMap(([{ partition }, from]) =>
       world.topic.partitions[partition]!.filter(({ offset }) => offset >= from).slice(0, random.below(30)),
     );

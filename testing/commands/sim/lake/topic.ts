@@ -17,6 +17,8 @@ const schemas = [
 
 export const rowText = ({ added, amount, id, note }: Value): string => [id, amount, note, added].join("/");
 
+export type Topic = Pick<SimulatedTopic, "partitions" | "ends" | "produce" | "misfits" | "rowsAt">;
+
 export class SimulatedTopic {
   /** Gaps between offsets are aborted transactions and their markers. */
   readonly partitions: SinkRecord[][];

@@ -1,11 +1,15 @@
 // What the tasks of one simulation share, and the checks that follow every commit.
+
 import { deepStrictEqual, ok } from "node:assert";
 import type { SinkRecord } from "@blumfeld/connect";
 import { type Logger, seededRandom, sleep, type Timers } from "@blumfeld/core/base";
 import { VirtualTime } from "@blumfeld/host/simulated";
-import { currentSchema, headOf, LakeUnavailable, type SnapshotId } from "@blumfeld/iceberg";
+import { currentSchema, headOf, LakeUnavailable, marksPrefix, type SnapshotId, sequenceOf } from "@blumfeld/iceberg";
+import { reshapedProperty } from "@blumfeld/iceberg/table/table-view.ts";
 import { contentOf, MemoryLake, scan, type Way } from "@blumfeld/iceberg/test-support/memory-lake.ts";
-import { rowText, SimulatedTopic } from "./topic.ts";
+import { MemoryNoticeBoard } from "@blumfeld/service";
+import { ChangeLog } from "./change-log.ts";
+import { rowText, SimulatedTopic, type Topic } from "./topic.ts";
 
 export const connector = "sink";
 
@@ -14,7 +18,8 @@ export class LakeWorld {
   readonly lake = new MemoryLake(this.time);
   readonly random: ReturnType<typeof seededRandom>;
   readonly isKeyed: boolean;
-  readonly topic: SimulatedTopic;
+  readonly topic: Topic;
+  readonly notices = new MemoryNoticeBoard();
   readonly groupOffsets: number[] = [];
   readonly deadLetters = new Set<SinkRecord>();
   readonly trace: string[] = [];
@@ -23,12 +28,14 @@ export class LakeWorld {
   checks: Promise<void> = Promise.resolve();
   /** For each snapshot that ever was: how far it has the topic, and its files. */
   readonly #offsets = new Map<SnapshotId | undefined, readonly number[]>();
+  /** The snapshots in which the sink has said that the rows may be wrong. */
+  readonly #excused = new Set<SnapshotId | undefined>();
   readonly #locations = new Map<SnapshotId, readonly string[]>();
 
   constructor(seed: number) {
     this.random = seededRandom(seed);
     this.isKeyed = seed % 2 === 0;
-    this.topic = new SimulatedTopic(this.random, this.isKeyed);
+    this.topic = seed % 6 === 0 ? new ChangeLog(this.random) : new SimulatedTopic(this.random, this.isKeyed);
     this.lake.keepsMetadataFiles = seed % 5 > 0;
     this.lake.onCommit = (name) => this.check(name);
   }
@@ -89,6 +96,11 @@ export class LakeWorld {
     this.note(
       `${name}: ${head.summary!.operation} ${head["sequence-number"]} at ${offsets}, ${table.metadata.snapshots.length} snapshots`,
     );
+    const marks = head.summary![marksPrefix + connector];
+    if (marks === undefined ? this.#excused.has(head["parent-snapshot-id"]) : /"(stopped|order)":"/.test(marks))
+      this.#excused.add(head["snapshot-id"]);
+    // Until the sink has seen a rollback to before a column got another type, the schema does not read that column.
+    const isBeforeReshape = sequenceOf(head) < Number(table.metadata.properties[reshapedProperty] ?? 0);
     const hasDeadLetters = this.topic.misfits(offsets).every((record) => this.deadLetters.has(record));
     const check = async (): Promise<void> => {
       ok(hasDeadLetters, "the offsets have passed a refused record without a dead letter");
@@ -98,6 +110,7 @@ export class LakeWorld {
         for (const location of this.#locations.get(id)!)
           ok(files.has(location), `a snapshot lacks its file ${location}`);
       }
+      if (isBeforeReshape || this.#excused.has(head["snapshot-id"])) return;
       const { fields } = currentSchema(table.metadata);
       const rows = (await scan(table)).map((row) =>
         rowText(Object.fromEntries(fields.map((field, at) => [field.name, row[at]]))),

@@ -58,6 +58,11 @@ export const lakeBugs: readonly PlantedBug[] = [
     })),
   },
   {
+    name: "truncate-keeps-rows",
+    what: "the rows from before a truncate stay in the table",
+    plant: () => replaceMethod(TableWriter, "truncate", () => async () => {}),
+  },
+  {
     name: "merge-forgets-new-deletes",
     what: "rows that were deleted during a merge are back after it",
     plant: spoilingChanges((change) => (change.isRewrite ? { ...change, deletes: [] } : change)),
