@@ -1,5 +1,8 @@
 // `blum lake add`: writes the configuration of an Iceberg sink for a topic, and creates the connector.
+
 import { pathOf } from "@blumfeld/connect/client";
+import { dayMs } from "@blumfeld/core/java";
+import { writersOf } from "@blumfeld/iceberg/format";
 import { clientOptionsOf, withAdmin } from "@blumfeld/terminal/connection/connection";
 import { parsePairs } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -8,6 +11,7 @@ import { clientOf } from "../connect/worker-flags.ts";
 import { registryOf } from "../schema/registry-connection.ts";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
 import { converterOptions, type Format, sampleTopic } from "./record-format.ts";
+import { sourceOf, truncateAdvice } from "./source-of.ts";
 
 export interface AddFlags extends LakeFlags {
   readonly registry?: string;
@@ -21,10 +25,17 @@ export interface AddFlags extends LakeFlags {
   readonly dryRun?: boolean;
 }
 
+/** Each commit reads and writes all snapshots of its table. */
+const snapshotsMax = 500;
+/** These may give columns other types, so only a new connector for a table of ours gets them unasked. */
+const retypingOptions = ["iceberg.tables.json-types-enabled", "iceberg.tables.follow-source-enabled"];
+
+type Listed = Record<string, { readonly info?: { readonly config: Record<string, string> } }>;
+
 const usage = (problem: string, nextStep: string) => new CliFailure(problem, nextStep, exitCode.usage);
 
 /** The options that depend on what the topic holds. */
-async function readingOptions(io: CliIo, topic: string, flags: AddFlags): Promise<Record<string, string>> {
+async function readingOptions(io: CliIo, topic: string, flags: AddFlags) {
   const sample = await sampleTopic(await clientOptionsOf(io, flags), topic, registryOf(io, flags));
   const isPlain = (format?: Format): boolean => format === "string" || format === "bytes";
   const value = isPlain(flags.format) ? null : await sample("value");
@@ -45,7 +56,7 @@ async function readingOptions(io: CliIo, topic: string, flags: AddFlags): Promis
   const registries = Object.entries({ key: keyFormat, value: format }).filter(
     ([, one]) => flags.registry && /^(avro|protobuf|json-schema)$/.test(one),
   );
-  return {
+  const options: Record<string, string> = {
     ...converterOptions("key", keyFormat),
     ...converterOptions("value", format),
     ...Object.fromEntries(registries.map(([part]) => [`${part}.converter.schema.registry.url`, flags.registry!])),
@@ -54,8 +65,19 @@ async function readingOptions(io: CliIo, topic: string, flags: AddFlags): Promis
       "transforms.column.type": "HoistField$Value",
       "transforms.column.field": "value",
     }),
-    ...(isUpsert && { "iceberg.tables.upsert-mode-enabled": "true" }),
+    ...(isUpsert && { "iceberg.tables.upsert-mode-enabled": "true", "iceberg.tables.follow-source-enabled": "true" }),
     ...(flags.key && { "iceberg.tables.default-id-columns": flags.key }),
+  };
+  return { options, isChange: isUpsert && value?.isChange === true };
+}
+
+/** Who says how much history to keep gets that much. */
+function historyOptions(intervalMs: number, own: Readonly<Record<string, string>>): Record<string, string> {
+  const isChosen = Object.keys(own).some((name) => /history\.expire\.|snapshots-max/.test(name));
+  const ageMs = isChosen ? dayMs : Math.min(dayMs, snapshotsMax * intervalMs);
+  return {
+    "iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms": String(ageMs),
+    ...(!isChosen && { "iceberg.tables.auto-create-props.blumfeld.snapshots-max": String(snapshotsMax) }),
   };
 }
 
@@ -65,31 +87,44 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
   const given = flags.table ?? topic.replace(/\W/g, "_");
   const table = given.includes(".") ? given : `lake.${given}`;
   const name = `lake-${table.replace(/^lake\./, "").replace(/[^\w.-]/g, "_")}`;
+  const { isChange, options } = await readingOptions(io, topic, flags);
+  const own = parsePairs("--set", flags.set ?? []);
   const config: Record<string, string> = {
     "connector.class": "IcebergSink",
     topics: topic,
     "iceberg.tables": table,
     // The worker follows its own catalog to another port, so only another catalog is named.
     ...(flags.catalog && { "iceberg.catalog.uri": flags.catalog }),
-    ...(await readingOptions(io, topic, flags)),
+    ...options,
     ...(flags.partitionBy && { "iceberg.tables.default-partition-by": flags.partitionBy }),
     "iceberg.tables.auto-create-enabled": "true",
-    "iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms": "86400000",
+    ...historyOptions(intervalMs, own),
     "iceberg.tables.evolve-schema-enabled": "true",
     "iceberg.tables.database-types-enabled": "true",
+    "iceberg.tables.json-types-enabled": "true",
     "iceberg.control.commit.interval-ms": String(intervalMs),
     "errors.tolerance": "all",
     "errors.deadletterqueue.topic.name": `${name}-refused`,
     "errors.deadletterqueue.context.headers.enable": "true",
-    ...parsePairs("--set", flags.set ?? []),
+    ...own,
   };
   if (flags.dryRun === true) return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
   const [worker, catalog] = [clientOf(io, flags), await catalogOf(io, flags)];
-  if (((await worker.call("GET", "/connectors")) as string[]).includes(name)) {
-    const { topics } = (await worker.call("GET", `${pathOf(name)}/config`)) as { topics?: string };
+  const listed = (await worker.call("GET", "/connectors?expand=info")) as Listed;
+  const configs = Object.fromEntries(Object.entries(listed).map(([one, { info }]) => [one, info?.config ?? {}]));
+  const source = sourceOf(topic, configs);
+  if (source !== null && isChange) config["iceberg.tables.source-connector"] ??= source.connector;
+  const former = Object.hasOwn(configs, name) ? configs[name]! : null;
+  const existing = former === null ? await catalog.load(table) : null;
+  for (const option of retypingOptions.filter((one) => !(one in own))) {
+    if (former?.[option] !== undefined) config[option] = former[option];
+    else if (former !== null || (existing !== null && writersOf(existing.metadata).length === 0)) delete config[option];
+  }
+  if (former !== null) {
+    const { topics } = former;
     if (topics !== topic)
       throw usage(`the table ${table} has the topic ${topics} already`, "choose another with --table");
-  } else if ((await catalog.load(table)) === null) {
+  } else if (existing === null) {
     // A deleted connector leaves its offsets, at which the new table would begin.
     const [deleted] = await withAdmin(io, flags, (admin) => admin.deleteGroups([`connect-${name}`]));
     if (deleted?.error && !/NOT_FOUND|AUTHORIZATION/.test(deleted.error.code)) throw deleted.error;
@@ -102,6 +137,7 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     { table, topic, connector: name, mode: isUpsert ? "upsert" : "append", catalog: catalogUrl(io, flags) },
     () =>
       `${table} gets ${isUpsert ? "the newest row of each key" : "every record"} of ${topic}, every ${flags.interval} s, from the connector ${name}\n` +
+      (isChange ? truncateAdvice(source) : "") +
       "next: blum lake status, and blum lake attach duckdb\n",
   );
 }

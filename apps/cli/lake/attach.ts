@@ -1,41 +1,81 @@
-// `blum lake attach`: what a reader needs to find the tables. It prints no secret: keys come from the reader's environment.
+// `blum lake attach`: what a reader needs to find the tables. It prints no secret unless it is told to.
+
 import type { RestCatalog } from "@blumfeld/catalog/client";
 import { localPath } from "@blumfeld/catalog/stores";
 import { shellWord } from "@blumfeld/core/base";
+import { basicAuthorization } from "@blumfeld/host/http";
 import type { Properties } from "@blumfeld/iceberg/format";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
+import { passwordPattern, type ReaderLogin, readerLogin } from "./reader-login.ts";
 
 interface Lake {
   readonly url: string;
   readonly catalog: RestCatalog;
   readonly properties: Properties;
   readonly hasLogin: boolean;
+  readonly login: ReaderLogin;
+  readonly withPassword: boolean;
 }
+
+export type AttachFlags = LakeFlags & { readonly withPassword?: boolean };
 
 const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 /** ClickHouse also gives a backslash a meaning. */
 const escaped = (text: string, quote: string): string => quote + text.replace(/['"\\]/g, "\\$&") + quote;
 
+const javaTrust = ({ authority }: ReaderLogin): string =>
+  authority === null
+    ? ""
+    : `# Java has to trust the catalog first: keytool -importcert -cacerts -alias blum -file ${shellWord(authority)}`;
+
+/** Returns the statements that make the header Authorization, and then its expression. */
+function duckdbLogin({ login: { basic, passwordFile, token }, withPassword }: Lake): [before: string, header: string] {
+  if (withPassword && (token ?? basic)) return ["", literal(token ? `Bearer ${token}` : basicAuthorization(basic!))];
+  if (passwordFile === null)
+    return [
+      "-- Only DuckDB's own shell has getenv. For Python and others, print these statements with --with-password.",
+      token ? "'Bearer ' || getenv('BLUM_CATALOG_TOKEN')" : "'Basic ' || base64(encode(getenv('BLUM_CATALOG_USER')))",
+    ];
+  const password = `regexp_extract(content, ${literal(passwordPattern)}, 1)`;
+  const user = literal(`${basic!.split(":")[0]}:`);
+  return [
+    `SET VARIABLE blum_login = (SELECT ${user} || ${password} FROM read_text(${literal(passwordFile)}));`,
+    "'Basic ' || base64(encode(getvariable('blum_login')))",
+  ];
+}
+
 const statements = {
-  duckdb({ hasLogin, properties: { "client.region": region, "s3.endpoint": endpoint }, url }: Lake) {
+  duckdb(lake: Lake) {
+    const { hasLogin, login, url } = lake;
+    const { "client.region": region, "s3.endpoint": endpoint } = lake.properties;
     const server = endpoint
       ? `, ENDPOINT ${literal(new URL(endpoint).host)}, URL_STYLE 'path', USE_SSL ${endpoint.startsWith("https")}`
       : "";
-    const login = "MAP {'Authorization': 'Basic ' || base64(encode(getenv('BLUM_CATALOG_USER')))}";
+    const [before, header] = duckdbLogin(lake);
     return [
+      login.authority &&
+        region &&
+        "-- DuckDB trusts only this file. If the store has another authority, name a file with both.",
+      login.authority && `SET ca_cert_file = ${literal(login.authority)};`,
+      login.authority && "SET enable_server_cert_verification = true;",
+      hasLogin && before,
       region && `CREATE SECRET (TYPE s3, PROVIDER credential_chain, REGION ${literal(region)}${server});`,
-      hasLogin && `CREATE SECRET (TYPE http, SCOPE ${literal(url)}, EXTRA_HTTP_HEADERS ${login});`,
+      hasLogin &&
+        `CREATE SECRET (TYPE http, SCOPE ${literal(url)}, EXTRA_HTTP_HEADERS MAP {'Authorization': ${header}});`,
       `ATTACH '' AS blum (TYPE iceberg, ENDPOINT ${literal(url)}, AUTHORIZATION_TYPE 'none', ACCESS_DELEGATION_MODE 'none');`,
       "-- SELECT * FROM blum.lake.TABLE;",
     ];
   },
-  pyiceberg: ({ hasLogin, url }: Lake) => [
+  pyiceberg: ({ hasLogin, login: { authority }, url }: Lake) => [
     "from pyiceberg.catalog.rest import RestCatalog",
-    `catalog = RestCatalog("blum", uri=${JSON.stringify(url)}${hasLogin ? ', auth={"type": "basic", "basic": {"username": USER, "password": PASSWORD}}' : ""})`,
+    `catalog = RestCatalog("blum", uri=${JSON.stringify(url)}` +
+      (authority ? `, ssl={"cabundle": ${JSON.stringify(authority)}}` : "") +
+      (hasLogin ? ', auth={"type": "basic", "basic": {"username": USER, "password": PASSWORD}})' : ")"),
     '# catalog.load_table("lake.TABLE").scan().to_arrow()',
   ],
-  spark: ({ hasLogin, url }: Lake) => [
+  spark: ({ hasLogin, login, url }: Lake) => [
+    javaTrust(login),
     "spark-sql --packages org.apache.iceberg:iceberg-spark-runtime-4.1_2.13:1.12.0,org.apache.iceberg:iceberg-aws-bundle:1.12.0 \\",
     ...["=org.apache.iceberg.spark.SparkCatalog", ".type=rest", `.uri=${url}`]
       .concat(
@@ -59,7 +99,8 @@ const statements = {
     }
     return lines;
   },
-  trino: ({ properties: { "client.region": region, "s3.endpoint": endpoint }, url }: Lake) => [
+  trino: ({ login, properties: { "client.region": region, "s3.endpoint": endpoint }, url }: Lake) => [
+    javaTrust(login),
     "# etc/catalog/blum.properties",
     "connector.name=iceberg",
     "iceberg.catalog.type=rest",
@@ -72,10 +113,12 @@ const statements = {
 export type Reader = keyof typeof statements;
 export const readers = Object.keys(statements);
 
-export async function attach(io: CliIo, reader: Reader, flags: LakeFlags): Promise<void> {
+export async function attach(io: CliIo, reader: Reader, flags: AttachFlags): Promise<void> {
   const [url, catalog] = [catalogUrl(io, flags), await catalogOf(io, flags)];
   const properties = await catalog.properties();
-  const hasLogin = url.startsWith("https:") || "header.authorization" in properties;
-  const text = `${(await statements[reader]({ url, catalog, properties, hasLogin })).filter(Boolean).join("\n")}\n`;
+  const login = readerLogin(io, flags, url);
+  const hasLogin = url.startsWith("https:") || (login.basic ?? login.token) !== null;
+  const lake = { url, catalog, properties, hasLogin, login, withPassword: flags.withPassword === true };
+  const text = `${(await statements[reader](lake)).filter(Boolean).join("\n")}\n`;
   report(io, flags, { reader, catalog: url, statements: text }, () => text);
 }

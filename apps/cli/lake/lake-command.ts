@@ -5,8 +5,8 @@ import { Argument, Command, Option } from "commander";
 import { withWorker } from "../connect/worker-flags.ts";
 import { withRegistryAddress } from "../schema/registry-flags.ts";
 import { type AddFlags, addTable } from "./add.ts";
-import { attach, type Reader, readers } from "./attach.ts";
-import { type LakeFlags, withCatalog } from "./lake-flags.ts";
+import { type AttachFlags, attach, type Reader, readers } from "./attach.ts";
+import { type LakeFlags, withCatalog, withCatalogFailures } from "./lake-flags.ts";
 import { formats } from "./record-format.ts";
 import { showStatus } from "./status.ts";
 
@@ -38,12 +38,13 @@ export function createLakeCommand(io: CliIo): Command {
     )
     .option("--set <name=value...>", "further options of the connector")
     .option("--dry-run", "print the connector, and create nothing")
-    .action((topic: string, flags: AddFlags) => addTable(io, topic, flags));
+    .action((topic: string, flags: AddFlags) => withCatalogFailures(addTable(io, topic, flags)));
   withWorker(
-    add("status", "for each table: the age of its newest row, its rows and files, and refused records"),
-  ).action((flags: LakeFlags) => showStatus(io, flags));
+    add("status", "for each table: the age of its newest row, its rows and files, refused records, and notices"),
+  ).action((flags: LakeFlags) => withCatalogFailures(showStatus(io, flags)));
   add("attach", "print the statements with which a reader finds the tables")
     .addArgument(new Argument("<reader>").choices(readers))
-    .action((reader: Reader, flags: LakeFlags) => attach(io, reader, flags));
+    .option("--with-password", "for duckdb: print the password or the token, instead of where to find it")
+    .action((reader: Reader, flags: AttachFlags) => withCatalogFailures(attach(io, reader, flags)));
   return lake;
 }

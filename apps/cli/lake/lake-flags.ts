@@ -10,6 +10,7 @@ import type { WorkerFlags } from "../connect/worker-flags.ts";
 
 const variable = "BLUM_CATALOG";
 const urlDefault = "http://127.0.0.1:8181";
+const logIn = "log in with --catalog-user or --catalog-token";
 
 export type LakeFlags = ConnectionFlags &
   WorkerFlags & { readonly catalog?: string; readonly catalogUser?: string; readonly catalogToken?: string };
@@ -23,13 +24,25 @@ export const withCatalog = (command: Command): Command =>
 export const catalogUrl = ({ environment }: CliIo, flags: LakeFlags): string =>
   flags.catalog ?? environment[variable] ?? urlDefault;
 
+export const givenLogin = ({ environment }: CliIo, flags: LakeFlags) => ({
+  login: flags.catalogUser ?? environment[`${variable}_USER`],
+  token: flags.catalogToken ?? environment[`${variable}_TOKEN`],
+});
+
+/** Runs a command, and makes a plain refusal of what the catalog refuses or fails to do. */
+export async function withCatalogFailures(work: Promise<void>): Promise<void> {
+  await work.catch((error: Error) => {
+    if (error.name === "LakeUnavailable") throw new CliFailure(error.message, "check the catalog's log, and try again");
+    if (error.name !== "TableProblem") throw error;
+    // The catalog's own message names the permission that is missing.
+    throw new CliFailure(error.message, error.message.includes("responded with 401") ? logIn : null);
+  });
+}
+
 /** Resolves when the catalog has responded. */
 export async function catalogOf(io: CliIo, flags: LakeFlags): Promise<RestCatalog> {
   const uri = catalogUrl(io, flags);
-  const [login, token] = [
-    flags.catalogUser ?? io.environment[`${variable}_USER`],
-    flags.catalogToken ?? io.environment[`${variable}_TOKEN`],
-  ];
+  const { login, token } = givenLogin(io, flags);
   const properties = {
     uri,
     ...(token && { token }),
@@ -38,7 +51,7 @@ export async function catalogOf(io: CliIo, flags: LakeFlags): Promise<RestCatalo
   const catalog = new RestCatalog(properties, serviceFetch(io, flags, uri));
   await catalog.properties().catch(({ message, name }: Error) => {
     const start = "start one with `blum start --with registry,connect,catalog`, or name one with --catalog";
-    throw new CliFailure(message, name === "LakeUnavailable" ? start : "log in with --catalog-user or --catalog-token");
+    throw new CliFailure(message, name === "LakeUnavailable" ? start : logIn);
   });
   return catalog;
 }

@@ -1,18 +1,23 @@
 // `blum lake status`: the catalog's tables, with the connectors that write them.
 
 import type { Admin } from "@blumfeld/client";
+import type { Notice } from "@blumfeld/connect";
 import { ConnectCallError, type ShownStatus } from "@blumfeld/connect/client";
 import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { durationText } from "@blumfeld/operations/base/duration-text";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
-import { type CliIo, report } from "@blumfeld/terminal/io";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
+import { sourceOf } from "./source-of.ts";
 
-type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
+type Connectors = Record<
+  string,
+  { info?: { config: Record<string, string | undefined> }; status?: ShownStatus & { notices?: readonly Notice[] } }
+>;
 
 async function sinksOf(io: CliIo, flags: LakeFlags) {
   const all = (await clientOf(io, flags)
@@ -22,6 +27,16 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
       io.error(`connectors are not shown: ${error.message}\n`);
       return {};
     })) as Connectors;
+  const configs = Object.fromEntries(Object.entries(all).map(([name, { info }]) => [name, info?.config ?? {}]));
+  const noticesOf = (connector: string) =>
+    (all[connector]?.status?.notices ?? []).map((one) => ({ ...one, connector }));
+  /** What the source of a topic says about its table holds for the copy too. */
+  const ofSource = (topic: string) => {
+    const source = sourceOf(topic, configs);
+    return source === null
+      ? []
+      : noticesOf(source.connector).filter(({ table }) => table && topic.endsWith(`.${table}`));
+  };
   return Object.entries(all).flatMap(([name, { info, status }]) => {
     if (!info?.config["connector.class"]?.includes("IcebergSink")) return [];
     const parts = status === undefined ? [] : [status.connector, ...status.tasks];
@@ -32,6 +47,8 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
           ?.split(",")
           .map((table) => table.trim())
           .filter(Boolean) ?? [],
+      notices: noticesOf(name),
+      sourceNotices: (info.config.topics ?? "").split(",").flatMap((topic) => ofSource(topic.trim())),
       deadLetters: info.config["errors.deadletterqueue.topic.name"] || null,
       state: (parts.find(({ state }) => state !== "RUNNING") ?? parts[0])?.state ?? "UNASSIGNED",
       problem: parts.find(({ trace }) => trace)?.trace?.split("\n")[0] ?? null,
@@ -67,6 +84,10 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
       connector,
       state,
       problem,
+      notices: [
+        ...(sink?.notices.filter((one) => (one.table ?? table) === table) ?? []),
+        ...(sink?.sourceNotices ?? []),
+      ],
     };
   };
   const rows: Awaited<ReturnType<typeof describe>>[] = [];
@@ -74,7 +95,11 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
     for (const table of new Set([...existing, ...sinks.flatMap(({ tables }) => tables)].sort()))
       rows.push(await describe(admin, table));
   });
-  const notes = rows.flatMap(({ deadLetters, problem, refused, table }) => [
+  const notes = rows.flatMap(({ deadLetters, notices, problem, refused, table }) => [
+    ...notices.flatMap(({ kind, repair, text }) => [
+      `${table}: ${kind}: ${text}`,
+      ...(repair ? [`  repair: ${repair}`] : []),
+    ]),
     ...(problem ? [`${table}: ${problem}`] : []),
     ...(refused
       ? [`${table}: the topic ${deadLetters} has the refused records, with the reasons in their headers`]
@@ -97,9 +122,10 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
             { title: "SIZE", align: "right", cell: (row) => bytesText(row.bytes) },
             { title: "REFUSED", align: "right", cell: (row) => row.refused ?? "-" },
             { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
-            { title: "STATE", cell: (row) => row.state ?? "-" },
+            { title: "STATE", cell: (row) => `${row.state ?? "-"}${row.notices.length > 0 ? ", with notices" : ""}` },
           ],
           rows,
         ) + notes.map((note) => `${plainText(note)}\n`).join(""),
   );
+  if (rows.some(({ notices, state }) => notices.length > 0 || state === "FAILED")) process.exitCode = exitCode.failed;
 }

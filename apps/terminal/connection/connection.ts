@@ -73,11 +73,16 @@ function chosenProfile(io: CliIo, flags: ConnectionFlags): Profile | null {
   return all.current === null ? null : profileOf(all, all.current);
 }
 
+/** The properties file that the flags, the profile or the environment name. */
+export function commandConfigPath(io: CliIo, flags: ConnectionFlags): string | undefined {
+  const profile = chosenProfile(io, flags);
+  return flags.commandConfig ?? (profile === null ? io.environment[commandConfigVariable] : profile.commandConfig);
+}
+
 /** All settings from the properties file and the profile, by Java's names. */
 export function commandConfig(io: CliIo, flags: ConnectionFlags): ReadonlyMap<string, string> {
   const profile = chosenProfile(io, flags);
-  const fallback = profile === null ? io.environment[commandConfigVariable] : profile.commandConfig;
-  const path = flags.commandConfig ?? fallback;
+  const path = commandConfigPath(io, flags);
   const kept = flags.commandConfig === undefined ? (profile?.properties ?? "") : "";
   try {
     const file = path === undefined || path === "" ? [] : readClientFile(io, path);
