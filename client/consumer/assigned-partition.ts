@@ -15,6 +15,7 @@ import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { EpochTrail } from "./epoch-trail.ts";
 import { type BatchIterator, type Message, MessageBatch, type PartitionProgress } from "./message.ts";
 import { OffsetTracker } from "./offset-tracker.ts";
+import type { LostPosition } from "./position-gap.ts";
 
 /** Where to continue. `beforeEnd`: this many offsets before the end of the log, but not before its beginning. */
 export type ResetTarget = "earliest" | "latest" | { readonly timestamp: number } | { readonly beforeEnd: number };
@@ -47,6 +48,8 @@ export class AssignedPartition {
   /** Where reading starts: the beginning, the end or a time. This is set while the offset of that place still has to be looked up, and null afterwards. */
   reset: ResetTarget | null = null;
   isResetting = false;
+  /** Set together with `reset` if the consumer itself has given the position up. */
+  lost: LostPosition | null = null;
   /**
    * Whether the place where reading starts is still undecided, for example because the group's committed offset is being looked up. Until it is decided,
    * nothing is fetched.
@@ -141,8 +144,9 @@ export class AssignedPartition {
   }
 
   /** Drops the buffered records and the position. The new position is looked up later, as `target` says. Returns the number of bytes freed. */
-  requireReset(target: ResetTarget): number {
+  requireReset(target: ResetTarget, lost: LostPosition | null = null): number {
     const freed = this.#drop();
+    this.lost = lost;
     this.epochs.begin(-1, -1);
     this.tracker.moveTo(-1);
     this.fetchOffset = -1;
@@ -282,6 +286,7 @@ export class AssignedPartition {
     this.isChecking = false;
     this.isOutOfRange = false;
     this.generation++;
+    this.lost = null;
     this.isResetting = false;
     this.isStarting = false;
     this.isFetching = false;

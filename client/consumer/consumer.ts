@@ -379,6 +379,11 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     return (await this.#cluster.metadata.waitForTopic(topic, deadlineMs, options.signal)).partitions;
   }
 
+  /** What the consumer's metadata says about a topic, such as its id. Sends no request. Null if it does not know it. */
+  topicInfo(topic: string): TopicInfo | null {
+    return this.#cluster.metadata.topic(topic) ?? null;
+  }
+
   /** Returns up to `pollRecordsMax` messages, or an empty list if none arrive within `timeoutMs`. */
   async poll(timeoutMs: number, options: { readonly signal?: AbortSignal } = {}): Promise<Message[]> {
     this.#checkOpen();

@@ -167,7 +167,7 @@ export class Fetcher {
     if (this.resetTarget(topic) === null) {
       this.freed(partition.seek(-1));
       this.#fail(clientError("CLIENT_NO_POSITION", `${message}, and autoOffsetReset is none`));
-    } else this.freed(partition.requireReset("earliest"));
+    } else this.freed(partition.requireReset("earliest", { offset: partition.position, isRecreated: true }));
     partition.tracker.startOffset = -1;
     return false;
   }
@@ -426,7 +426,7 @@ export class Fetcher {
       { topic: partition.topic, partition: partition.partition, offset: partition.fetchOffset },
       "the offset is out of range: the position is reset",
     );
-    this.freed(partition.requireReset(target));
+    this.freed(partition.requireReset(target, { offset: partition.fetchOffset, isRecreated: false }));
   }
 
   /** Where reading starts according to `autoOffsetReset`. Null for "none": the program has to decide. */
@@ -439,9 +439,9 @@ export class Fetcher {
   }
 
   async #reset(partitions: readonly AssignedPartition[]): Promise<void> {
-    const { isReadCommitted } = this.#options;
+    const { isReadCommitted, onGap } = this.#options;
     const options = { isReadCommitted, signal: this.#abort.signal };
-    const outcome = await lookUpPositions(this.#cluster, partitions, options);
+    const outcome = await lookUpPositions(this.#cluster, partitions, options, onGap);
     if (this.#closed) return;
     if (outcome instanceof KafkaError) this.#fail(outcome);
     else this.freed(outcome);

@@ -4,6 +4,7 @@ import { clientError } from "../base/errors.ts";
 import { type ClientOptions, checkedNumber, checkOptionNames } from "../connection/options.ts";
 import { type GroupOptions, type ResolvedGroupOptions, resolveGroupOptions } from "./group/options.ts";
 import type { ConsumerInterceptor } from "./interceptors.ts";
+import type { PositionGap } from "./position-gap.ts";
 
 /** "read_uncommitted" also reads messages of open and aborted transactions; "read_committed" does not. */
 export type IsolationLevel = "read_uncommitted" | "read_committed";
@@ -24,6 +25,11 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
   readonly autoOffsetReset?: AutoOffsetReset;
   /** Replaces `autoOffsetReset` for the topics with these names. */
   readonly autoOffsetResetByTopic?: Readonly<Record<string, "earliest" | "latest">>;
+  /**
+   * Called when the consumer has moved a position by itself, because the record there is gone or the topic was created
+   * again. It is called before any message behind the gap is handed out. If it throws, the error is logged.
+   */
+  readonly onGap?: (gap: PositionGap) => void;
   /** Whether to read messages of open and aborted transactions. Default "read_uncommitted", which reads them. */
   readonly isolationLevel?: IsolationLevel;
   /** The broker answers a fetch when it has this many bytes, or after fetchWaitMsMax. Default 1. */
@@ -58,6 +64,7 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
 const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof ClientOptions>, true>> = {
   autoOffsetReset: true,
   autoOffsetResetByTopic: true,
+  onGap: true,
   isolationLevel: true,
   fetchBytesMin: true,
   fetchWaitMsMax: true,
@@ -86,6 +93,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
 export interface ResolvedConsumerOptions {
   readonly autoOffsetReset: AutoOffsetReset;
   readonly autoOffsetResetByTopic: ReadonlyMap<string, "earliest" | "latest">;
+  readonly onGap: ConsumerOptions["onGap"];
   readonly isReadCommitted: boolean;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
@@ -137,6 +145,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
   return {
     autoOffsetReset,
     autoOffsetResetByTopic: resolveResetsByTopic(options),
+    onGap: options.onGap,
     isReadCommitted: isolation === "read_committed",
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),

@@ -5,6 +5,7 @@ import { KafkaError } from "../base/errors.ts";
 import { type LookupOptions, lookUpOffsets, offsetSpecs } from "../base/offset-lookup.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { AssignedPartition, ResetTarget } from "./assigned-partition.ts";
+import { gapBetween, type PositionGap } from "./position-gap.ts";
 
 /**
  * Looks up the offset at which each partition should continue, and sets the partition's position to it. Resolves with the number of buffered bytes dropped, or
@@ -14,6 +15,7 @@ export async function lookUpPositions(
   cluster: ClusterClient,
   partitions: readonly AssignedPartition[],
   options: LookupOptions,
+  onGap?: (gap: PositionGap) => void,
 ): Promise<number | KafkaError> {
   const { context, metadata } = cluster;
   const asked = partitions.map((partition) => ({
@@ -39,12 +41,19 @@ export async function lookUpPositions(
     let freedBytes = 0;
     asked.forEach(({ partition, generation, leaderEpoch }, index) => {
       if (partition.isRevoked || partition.generation !== generation) return;
+      const { lost } = partition;
       const at = missing.indexOf(questions[index]!);
       const found = at < 0 ? answers[index]! : ends[at]!;
       const beginning = beginnings[fromEnd.indexOf(questions[index]!)];
       if (beginning === undefined) freedBytes += partition.seek(found.offset, found.leaderEpoch, true);
       else freedBytes += partition.seek(Math.max(beginning.offset, found.offset - beforeEndOf(partition.reset)));
       partition.leaderEpochChecked = leaderEpoch;
+      const gap = lost === null ? null : gapBetween(partition, lost, partition.position);
+      try {
+        if (gap !== null) onGap?.(gap);
+      } catch (error) {
+        context.programLogger.warn({ error: String(error) }, "onGap has thrown");
+      }
     });
     return freedBytes;
   } catch (error) {

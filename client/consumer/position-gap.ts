@@ -1,0 +1,31 @@
+// What a consumer tells the program when it could not go on at its position, and has moved it by itself.
+import type { TopicPartitionInput } from "../base/records.ts";
+
+export interface PositionGap extends TopicPartitionInput {
+  /**
+   * `deleted`: retention or DeleteRecords has removed the record at `offset`. `recreated`: the topic was deleted and
+   * created again. `beyondEnd`: the partition ends before `offset`.
+   */
+  readonly reason: "deleted" | "recreated" | "beyondEnd";
+  /** Where the consumer should have gone on. */
+  readonly offset: number;
+  /** Where it goes on. */
+  readonly nextOffset: number;
+}
+
+/** A position that was given up, while the new one is being looked up. */
+export interface LostPosition {
+  readonly offset: number;
+  readonly isRecreated: boolean;
+}
+
+/** Null if the consumer goes on where it was after all. */
+export function gapBetween(
+  { partition, topic }: TopicPartitionInput,
+  { isRecreated, offset }: LostPosition,
+  nextOffset: number,
+): PositionGap | null {
+  if (!isRecreated && nextOffset === offset) return null;
+  const reason = isRecreated ? "recreated" : nextOffset > offset ? "deleted" : "beyondEnd";
+  return { topic, partition, reason, offset, nextOffset };
+}
