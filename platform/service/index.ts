@@ -27,7 +27,7 @@ export type { LoginExchange, ScramMechanism } from "./login/login-exchange.ts";
 export { RecentAnswer } from "./login/recent-answer.ts";
 export { authorizationOf, type User } from "./login/user.ts";
 export { MemoryNoticeBoard } from "./notices/memory-notice-board.ts";
-export type { Notice, NoticeBoard, NoticeInit } from "./notices/notice.ts";
+export type { Notice, NoticeBoard, NoticeInit, ShownNotice } from "./notices/notice.ts";
 export type { Access } from "./rights/audit.ts";
 export { type Owner, ownerIn } from "./rights/owners.ts";
 export { type Host, hostsIn, type PlaceRefusal, Places } from "./rights/places.ts";

@@ -6,6 +6,7 @@ import type { ConsumerOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "@blumfeld/core/base";
 import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
+import type { InputMarks } from "@blumfeld/service/notices";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
@@ -120,6 +121,8 @@ interface TaskContext<S extends PluginSettings> {
 export interface SourceTaskContext<S extends PluginSettings = PluginSettings> extends TaskContext<S> {
   /** The stored offsets of these source partitions, in the same order; null where there is none. */
   offsets(partitions: readonly Position[]): Promise<(Position | null)[]>;
+  /** For a source that reads Kafka topics, as the mirror does: what it remembers of them to find gaps. */
+  readonly inputMarks?: InputMarks;
   /** Lets the task decide where its producer's transactions end. Set only if the user chose `transaction.boundary=connector`. */
   readonly transaction?: { commit(): void; abort(): void };
   /** True if the task runs only to show a few records. It must then create and change nothing. It finds no stored offsets, and `commit` is never called. */
@@ -152,7 +155,10 @@ export interface SourceTask {
 
 /** What a task reports to the worker besides its records. */
 export interface TaskReport {
-  /** A sentence for the task's status, about something that needs attention although the task runs. Null if there is nothing. */
+  /**
+   * A sentence for the task's status, about something that needs attention although the task runs. Null if there is
+   * nothing. It is shown only while the task reports it, so a loss of data belongs in the context's `notices`.
+   */
   readonly notice: string | null;
   /** Figures for the worker's metrics. The names of the connector and the task are added to the labels. */
   readonly measures: readonly TaskMeasure[];

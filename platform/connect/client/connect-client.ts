@@ -1,5 +1,6 @@
 // Calls the REST API of a Connect worker: this project's, or one written in Java.
 import { basicAuthorization, callHttp, type HttpFetch } from "@blumfeld/host/http";
+import type { ShownNotice } from "@blumfeld/service/notices";
 
 export interface ConnectConnection {
   /** The address of any worker of the Connect cluster, such as `http://127.0.0.1:8083`. */
@@ -25,6 +26,8 @@ export interface ShownStatus {
   readonly type: string;
   readonly connector: PartStatus;
   readonly tasks: readonly (PartStatus & { readonly id: number })[];
+  /** Missing if there are none, and with Java's worker. */
+  readonly notices?: readonly ShownNotice[];
 }
 
 /** Thrown if the worker has refused a call, or could not be reached. */
@@ -88,6 +91,12 @@ export class ConnectClient {
 
   async status(connector: string): Promise<ShownStatus> {
     return (await this.call("GET", `${pathOf(connector)}/status`)) as ShownStatus;
+  }
+
+  /** Dismisses the notice with this subject or, with null, all stored ones. Resolves with their subjects. */
+  async dismissNotices(connector: string, subject: string | null): Promise<readonly string[]> {
+    const query = subject === null ? "" : `?${new URLSearchParams({ subject })}`;
+    return ((await this.call("DELETE", `${pathOf(connector)}/notices${query}`)) as { dismissed: string[] }).dismissed;
   }
 }
 

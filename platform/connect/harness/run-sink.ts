@@ -3,7 +3,7 @@
 //
 //   const run = await runSink(myConnector, { file: "out.txt" }, [{ value: "one" }, { value: "two" }]);
 //   expect(readFileSync("out.txt", "utf8")).toBe("one\ntwo\n");
-import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service";
+import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service/notices";
 import { type Config, RetriableError, type SinkConnector, type SinkTask } from "../api/connector.ts";
 import type { TopicPartition } from "../api/partition.ts";
 import type { SinkRecord } from "../api/record.ts";

@@ -3,7 +3,7 @@
 //
 //   const run = await runSource(myConnector, { url: "http://127.0.0.1:3000" }, { recordsMax: 3 });
 //   expect(run.records.map(({ value }) => value)).toEqual(["one", "two", "three"]);
-import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service";
+import { MemoryNoticeBoard, type Notice, type NoticeBoard } from "@blumfeld/service/notices";
 import type { Config, SourceConnector, SourceOffset, SourceTask } from "../api/connector.ts";
 import type { Position, SourceRecord } from "../api/record.ts";
 import type { PluginSettings } from "../api/settings.ts";

@@ -100,10 +100,14 @@ function userIfAny(request: { readonly user: User }): User | null {
   }
 }
 
-/** What the tasks report, of the connectors that the user may see. */
+/** What the tasks report, and the oldest stored notice, of the connectors that the user may see. */
 async function noticesFor(parts: RestParts, user: User | null): Promise<readonly string[]> {
   const { config, statuses } = parts.worker;
-  const notices = statuses.notices();
+  const stored = [...config.connectors.keys()].flatMap((connector) => {
+    const [oldest] = parts.worker.notices.of(connector);
+    return oldest === undefined ? [] : { connector, text: `${connector}: ${oldest.text}` };
+  });
+  const notices = [...statuses.notices(), ...stored];
   if (notices.length === 0 || user === null || (parts.asksForLogin && user.name === null)) return [];
   const rights = await parts.rights.of(user);
   return notices

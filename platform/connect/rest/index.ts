@@ -10,6 +10,7 @@ export { checkConfig } from "./configuring.ts";
 export { ConnectorLogs } from "./connector-logs.ts";
 export { Forwarding } from "./forwarding.ts";
 export { LoggerLevels, workerLoggers } from "./logger-levels.ts";
+export { declareNoticeMetrics } from "./notices.ts";
 export type { RestParts } from "./route.ts";
 
 export function declareRoutes(http: ServiceContext["http"], parts: RestParts): void {

@@ -1,11 +1,13 @@
 // Routes that show connectors and tasks. Every worker answers them itself.
 import { HttpError, type UserRights } from "@blumfeld/service";
+import { type ShownNotice, withTexts } from "@blumfeld/service/notices";
 import { existing } from "../herder/changes.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
 import type { Worker } from "../service/worker.ts";
 import type { Status } from "../topics/status-records.ts";
 import { jsonAnswer } from "./exact-json.ts";
+import { noticesOf, withRepair } from "./notices.ts";
 import { type Declare, isVisible, type RestParts, type RestRequest } from "./route.ts";
 import { type Shown, shownTo } from "./shown-secrets.ts";
 
@@ -55,7 +57,10 @@ export function declareReading(declare: Declare, parts: RestParts): void {
     const id = { connector: params.connector!, task: taskNumber(params.task!) };
     const status = worker.statuses.of(taskItem(id));
     if (status === null) throw new HttpError(404, `No status found for task ${id.connector}-${id.task}`);
-    return taskStatus(id.task, status, shown(params, rights));
+    return {
+      ...taskStatus(id.task, status, shown(params, rights)),
+      ...noticesField(parts, id.connector, rights, [id.task]),
+    };
   });
   show("/topics", (params) => {
     if (!parts.topicTracking.isOn)
@@ -96,9 +101,11 @@ export interface ShownStatus {
   readonly connector: ReturnType<typeof partStatus>;
   readonly tasks: readonly ReturnType<typeof taskStatus>[];
   readonly type: string;
+  readonly notices?: readonly ShownNotice[];
 }
 
-export function statusOf({ plugins, worker }: RestParts, name: string, rights: UserRights): ShownStatus {
+export function statusOf(parts: RestParts, name: string, rights: UserRights): ShownStatus {
+  const { plugins, worker } = parts;
   const status = worker.statuses.of(connectorItem(name));
   const entry = worker.config.connectors.get(name);
   if (status === null || entry === undefined) throw new HttpError(404, `No status found for connector ${name}`);
@@ -109,7 +116,19 @@ export function statusOf({ plugins, worker }: RestParts, name: string, rights: U
     connector: partStatus(status, shown),
     tasks: tasks.map((task) => taskStatus(task, worker.statuses.of(taskItem({ connector: name, task }))!, shown)),
     type: typeOf(plugins, entry.config),
+    ...noticesField(parts, name, rights),
   };
+}
+
+/** Without notices, a status is exactly that of Java's worker. */
+function noticesField(parts: RestParts, name: string, rights: UserRights, tasks?: readonly number[]) {
+  const { config, statuses } = parts.worker;
+  const notices = noticesOf(parts.worker, name, tasks);
+  if (notices.length === 0) return {};
+  const { text } = shownTo(rights, parts.plugins, config.connectors.get(name));
+  const visible = [...config.connectors.values()].filter((entry) => isVisible(parts, rights, entry.name));
+  const topicsOf = (connector: string) => statuses.topicsOf(connector);
+  return { notices: notices.map((notice) => withRepair(withTexts(notice, text), visible, topicsOf)) };
 }
 
 const partStatus = ({ state, trace, version, workerId }: Status, shown: Shown) => ({

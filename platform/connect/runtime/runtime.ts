@@ -13,13 +13,19 @@ export type TargetState = "STARTED" | "PAUSED" | "STOPPED";
 export type ConnectorState = "RUNNING" | "PAUSED" | "STOPPED" | "FAILED";
 export type TaskState = "RUNNING" | "PAUSED" | "FAILED";
 
+/** What a task reports about itself at the moment (`TaskReport.notice`), and since when it has reported anything. */
+export interface PassingNotice {
+  readonly text: string;
+  readonly sinceMs: number;
+}
+
 /**
  * The runtime calls these methods when something has changed. `trace` is the error with its stack, for the status topic and the REST API. A failed connector or
  * task may start again by itself; the trace then says when. It is RUNNING with a trace while it waits for another system that cannot be reached.
  */
 export interface RuntimeListener {
   onConnectorState(connector: string, state: ConnectorState, trace: string | null): void;
-  onTaskState(task: TaskId, state: TaskState, trace: string | null): void;
+  onTaskState(task: TaskId, state: TaskState, trace: string | null, notice?: PassingNotice): void;
   /** Called when a connector wants its tasks to get new configurations. */
   onTaskReconfiguration(connector: string): void;
   /** Called when a task uses a topic for the first time since the task was started. */

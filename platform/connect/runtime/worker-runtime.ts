@@ -5,7 +5,8 @@ import { Producer } from "@blumfeld/client";
 import { type Meter, timedOut, within } from "@blumfeld/core/base";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { FileDisk } from "@blumfeld/host/disk";
-import { MemoryNoticeBoard, type NoticeBoard, type Owner } from "@blumfeld/service";
+import type { Owner } from "@blumfeld/service";
+import { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
@@ -44,6 +45,8 @@ export interface RuntimeOptions
   readonly meter?: Meter;
   /** The pipelines that convert and transform the connectors' records. Default: those with the worker's plug-ins. */
   readonly pipelines?: WorkerParts["pipelines"];
+  /** Default: the notices are only in memory. */
+  readonly notices?: WorkerParts["notices"];
 }
 
 /** Reads the stored offsets, and resolves when connectors and tasks can start. */
@@ -60,7 +63,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
           onError: (error) => logger.error({ topic, err: error }, "the offsets topic is no longer read"),
         })
       : OffsetStore.in((onRecord) => openOffsetFile(new FileDisk(), file, onRecord));
-  const boards = new Map<string, NoticeBoard>();
+  const inMemory = NoticeStore.inDocument(null, { clock, logger });
   const parts: WorkerParts = {
     worker,
     settings,
@@ -70,10 +73,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
     plugins,
     pipelines: options.pipelines ?? createPipelines(worker, plugins),
     offsets,
-    noticesOf(connector) {
-      if (!boards.has(connector)) boards.set(connector, new MemoryNoticeBoard());
-      return boards.get(connector)!;
-    },
+    notices: options.notices ?? (async () => inMemory),
     logger,
     clock,
     timers,

@@ -1,9 +1,12 @@
 // Kafka Connect's worker as a service: its settings and REST API on any Kafka cluster. Several workers share the connectors, also with workers written in Java.
 
+import { FileDisk } from "@blumfeld/host/disk";
 import { defineService, type Service, type ServiceContext, type StartedService } from "@blumfeld/service";
+import { NoticeStore } from "@blumfeld/service/notices";
 import type { Config } from "../api/connector.ts";
 import {
   ConnectorLogs,
+  declareNoticeMetrics,
   declareRoutes,
   Forwarding,
   LoggerLevels,
@@ -15,6 +18,7 @@ import { ConnectorRights } from "../rights/connector-rights.ts";
 import { storageKinds } from "../settings/storage-topics.ts";
 import { type ConfigLog, ConfigMemory, openConfigTopic } from "./config-log.ts";
 import { createConnectors } from "./connector-files.ts";
+import { openNoticeFile } from "./notice-file.ts";
 import type { CreateRuntime, DryRun, PluginLibrary } from "./parts.ts";
 import { type ConnectSettings, connectSettings } from "./settings.ts";
 import { openStatusTopic, type StatusLog, statusMemory } from "./status-log.ts";
@@ -100,7 +104,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     // These parts are opened at the same time, because each of them waits for the cluster several times.
     const opening = [
       kept(closers, isAlone ? new ConfigMemory((record) => worker.onRecord(record)) : openConfigs(context, worker)),
-      kept(closers, isAlone ? statusMemory() : openStatuses(context)),
+      kept(closers, openStatuses(context, worker)),
       kept(
         closers,
         parts.createRuntime({
@@ -109,6 +113,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
           admin,
           connectorRights,
           listener: worker.listener,
+          notices: () => worker.currentNotices(),
           clock,
           random,
           timers,
@@ -148,6 +153,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       },
     };
     declareRoutes(context.http, rest);
+    declareNoticeMetrics(context.meter, worker);
     const joined = group.join();
     const files = settings.get("blumfeld.connector.files");
     void joined.then(() => createConnectors(files, rest, logger)).catch(context.fail);
@@ -172,6 +178,7 @@ function factsOf({ settings }: Context, url: string) {
   const { host } = new URL(url);
   return {
     workerId: host,
+    isAlone: settings.get("offset.storage.file.filename") !== null,
     isExactlyOnce: isExactlyOnce(settings),
     tracksTopics: settings.get("topic.tracking.enable"),
     sessionKeyMsMax: settings.get("inter.worker.key.ttl.ms"),
@@ -206,8 +213,14 @@ function openConfigs(context: Context, worker: Worker): Promise<ConfigLog> {
   });
 }
 
-function openStatuses({ cluster, fail, logger, settings }: Context): Promise<StatusLog> {
-  return openStatusTopic({ ...workerTopic("status", settings), client: cluster, logger, onError: fail });
+async function openStatuses({ clock, cluster, fail, logger, settings }: Context, worker: Worker): Promise<StatusLog> {
+  const options = { clock, logger, exists: (connector: string) => worker.config.connectors.has(connector) };
+  const file = settings.get("offset.storage.file.filename");
+  if (file === null)
+    return openStatusTopic({ ...workerTopic("status", settings), client: cluster, onError: fail }, options);
+  return statusMemory(
+    file === "" ? NoticeStore.inDocument(null, options) : openNoticeFile(new FileDisk(), file, options),
+  );
 }
 
 function groupOf(context: Context, worker: Worker, url: string, loggers: LoggerLevels): WorkerGroup {

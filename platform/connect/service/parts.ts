@@ -7,6 +7,7 @@ import type { Owner } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { Place } from "../api/place.ts";
 import type { ConnectorRights } from "../rights/connector-rights.ts";
+import type { CurrentNotices } from "../runtime/base/task-notices.ts";
 import type { ConnectRuntime, RuntimeListener } from "../runtime/runtime.ts";
 
 /** A plug-in, as GET /connector-plugins lists it. */
@@ -70,6 +71,7 @@ export interface RuntimeParts {
   readonly admin: Admin;
   readonly connectorRights: ConnectorRights;
   readonly listener: RuntimeListener;
+  readonly notices: CurrentNotices;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

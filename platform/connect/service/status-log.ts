@@ -1,7 +1,7 @@
-// The status topic: the state of every connector and task, and the topics that they use. Every worker writes what its own connectors and tasks do.
+// The status topic: the state of every connector and task, the topics that they use, and their notices. Every worker writes what its own connectors and tasks do.
 import type { ClientOptions, Message } from "@blumfeld/client";
-import type { Logger } from "@blumfeld/core/base";
 import { type CompactedTopic, TopicTable } from "@blumfeld/service";
+import { NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";
 import { connectorItem, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import {
   decodeStatusRecord,
@@ -56,6 +56,9 @@ export class Statuses {
 
 export interface StatusLog {
   readonly statuses: Statuses;
+  readonly notices: NoticeStore;
+  /** Resolves when `statuses` and `notices` have what other workers have written so far. */
+  readToEnd(): Promise<void>;
   /** Writes in the background. If a status cannot be written, the error is only logged, because the next status replaces the lost one. */
   write(records: readonly StatusRecord[]): void;
   /** Resolves when everything that was given to `write` is written, or has failed. */
@@ -65,21 +68,29 @@ export interface StatusLog {
 
 export interface StatusTopicOptions extends CompactedTopic {
   readonly client: ClientOptions;
-  readonly logger: Logger;
   onError(error: unknown): void;
 }
 
-export async function openStatusTopic({ logger, onError, ...topic }: StatusTopicOptions): Promise<StatusLog> {
+export async function openStatusTopic(
+  { onError, ...topic }: StatusTopicOptions,
+  options: NoticeStoreOptions,
+): Promise<StatusLog> {
+  const { logger } = options;
   const statuses = new Statuses();
+  const notices: NoticeStore = new NoticeStore((records) => table.write(records), options);
   const replay = (message: Message): void => {
-    const key = message.keyText();
-    const record = key === null ? null : decodeStatusRecord(key, message.valueText());
-    if (record !== null) statuses.replay(record);
+    const [key, value] = [message.keyText(), message.valueText()];
+    if (key === null) return;
+    const record = decodeStatusRecord(key, value);
+    if (record === null) notices.replay({ key, value });
+    else statuses.replay(record);
   };
   const table = await TopicTable.open({ ...topic, onRecord: replay, onError });
   const underWay = new Set<Promise<void>>();
   return {
     statuses,
+    notices,
+    readToEnd: () => table.readToEnd(),
     write: (records) => {
       if (records.length === 0) return;
       const written = table
@@ -89,21 +100,23 @@ export async function openStatusTopic({ logger, onError, ...topic }: StatusTopic
       underWay.add(written);
     },
     flush: async () => {
-      await Promise.all(underWay);
+      await Promise.all([...underWay, notices.flush()]);
     },
     close: () => table.close(),
   };
 }
 
 /** Keeps the statuses of connectors and tasks in memory, for a worker that runs alone and has no status topic. */
-export function statusMemory(): StatusLog {
+export function statusMemory(notices: NoticeStore): StatusLog {
   const statuses = new Statuses();
   return {
     statuses,
+    notices,
+    readToEnd: async () => {},
     write: (records) => {
       for (const record of records) statuses.replay(record);
     },
-    flush: async () => {},
+    flush: () => notices.flush(),
     close: async () => {},
   };
 }

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { NoticeStore } from "@blumfeld/service/notices";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Config } from "../api/connector.ts";
 import { changeConnector, deleteConnector } from "../herder/changes.ts";
@@ -35,7 +36,7 @@ async function startWorker(isExactlyOnce: boolean, sessionKeyMsMax = 3_600_000) 
   });
   const group = new LonelyGroup(worker, "http://here:8083/", systemClock);
   const runtime = new PretendedRuntime(worker.listener);
-  const statuses = statusMemory();
+  const statuses = statusMemory(NoticeStore.inDocument(null, { clock: systemClock, logger: silentLogger }));
   worker.begin(new ConfigMemory((record) => worker.onRecord(record)), statuses, runtime);
   await group.join();
   await worker.change(() => changeConnector("lines", config));

@@ -1,6 +1,7 @@
 // A worker of Kafka Connect: carries out what users request through the REST API, writes changed configurations to the config topic if it leads the group, and
 // keeps its share of the connectors and tasks running.
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import type { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
@@ -8,7 +9,7 @@ import { Membership } from "../herder/membership.ts";
 import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, connectorOf, isTask, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { OneAtATime, OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
-import type { ConnectRuntime, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
+import type { ConnectRuntime, PassingNotice, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { RunState, StatusRecord } from "../topics/status-records.ts";
 import type { ConfigLog } from "./config-log.ts";
@@ -20,6 +21,8 @@ import { canWork } from "./worker-health.ts";
 export interface WorkerFacts extends SessionKeyRules {
   /** This worker's address, as statuses contain it: HOST:PORT. */
   readonly workerId: string;
+  /** Standalone mode, where the connectors are created again after each start. */
+  readonly isAlone?: boolean;
   /** Whether old tasks of sources are fenced (`exactly.once.source.support=enabled`). */
   readonly isExactlyOnce: boolean;
   /** `topic.tracking.enable`: whether the status topic records which topics each connector uses. */
@@ -93,6 +96,16 @@ export class Worker {
     return this.#statusLog.statuses;
   }
 
+  get notices(): NoticeStore {
+    return this.#statusLog.notices;
+  }
+
+  /** Resolves with `notices`, when it has what other workers have stored so far. */
+  async currentNotices(): Promise<NoticeStore> {
+    await this.#statusLog.readToEnd();
+    return this.notices;
+  }
+
   /** Whether this worker leads the group. Only the leader writes changes of connectors to the config topic. */
   get isLeader(): boolean {
     return this.#isLeader;
@@ -114,7 +127,7 @@ export class Worker {
   get listener(): RuntimeListener {
     return {
       onConnectorState: (connector, state, trace) => this.#report(connectorItem(connector), state, trace),
-      onTaskState: (id, state, trace) => this.#report(taskItem(id), state, trace),
+      onTaskState: (id, state, trace, notice) => this.#report(taskItem(id), state, trace, notice),
       onTaskReconfiguration: (connector) => void this.#keeper.publishTasks(connector),
       onTopicUsed: (id, topic) => this.#noteTopic(id, topic),
     };
@@ -169,6 +182,8 @@ export class Worker {
     if (isLeader && !this.#isLeader) {
       await this.#configLog.lead();
       this.#isLeader = true;
+      // The previous leader may have ended right after a deletion, or may be one of Apache Kafka's.
+      if (this.#parts.facts.isAlone !== true) for (const owner of this.notices.owners) this.#forgetNotices(owner);
       this.#parts.logger.info({ generation }, "this worker leads: it writes the configurations for all of them");
     }
     this.#isLeader = isLeader;
@@ -257,6 +272,8 @@ export class Worker {
       await this.#fencings.run(connector, () => this.#fence(connector, () => 0));
     if (offsets === null) await this.#runtime.resetOffsets(connector, config, owner);
     else await this.#runtime.alterOffsets(connector, config, offsets, owner);
+    // The user has chosen where the connector goes on, so what lies before that is no gap.
+    await (await this.currentNotices()).forgetMarks(connector);
   }
 
   forgetTopics(connector: string): void {
@@ -283,12 +300,12 @@ export class Worker {
     this.#keeper.restart(own);
   }
 
-  #report(item: WorkItem, state: RunState, trace: string | null): void {
+  #report(item: WorkItem, state: RunState, trace: string | null, notice?: PassingNotice): void {
     const config = this.config.connectors.get(connectorOf(item))?.config;
     if (config === undefined) return;
     const version = this.#parts.connectorOf(config)?.version ?? null;
     const { workerId } = this.#parts.facts;
-    const status = { state, trace, workerId, generation: this.#generation, version };
+    const status = { state, trace, workerId, generation: this.#generation, version, ...(notice && { notice }) };
     this.#statusLog.write([recordOf(item, status)]);
   }
 
@@ -302,6 +319,8 @@ export class Worker {
     const exists = entry !== undefined && (taskOf(item)?.task ?? -1) < entry.taskConfigs.length;
     if (exists) this.#report(item, "UNASSIGNED", null);
     else this.#statusLog.write([recordOf(item, null)]);
+    // A task may have raised a notice that the leader had not read when it deleted the connector.
+    this.#forgetNotices(connectorOf(item));
   }
 
   /**
@@ -312,6 +331,16 @@ export class Worker {
     const tasks = this.statuses.tasksOf(connector).map((task) => taskItem({ connector, task }));
     this.#statusLog.write([connectorItem(connector), ...tasks].map((item) => recordOf(item, null)));
     this.forgetTopics(connector);
+    this.#forgetNotices(connector);
+  }
+
+  /** Does nothing if the connector exists. */
+  #forgetNotices(connector: string): void {
+    if (this.config.connectors.has(connector)) return;
+    const { logger } = this.#parts;
+    this.notices
+      .forget(connector)
+      .catch((err: unknown) => logger.warn({ connector, err }, "the notices of a deleted connector were not deleted"));
   }
 
   #noteTopic({ connector, task }: TaskId, topic: string): void {

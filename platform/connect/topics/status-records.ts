@@ -1,6 +1,6 @@
 // The records of the status topic (`status.storage.topic`), in Kafka Connect's format.
-import type { TaskId } from "../runtime/runtime.ts";
-import { jsonFields, type TopicRecord } from "./json-records.ts";
+import type { PassingNotice, TaskId } from "../runtime/runtime.ts";
+import { JsonFields, jsonFields, type TopicRecord } from "./json-records.ts";
 
 /** The state of a connector or a task, as the REST API shows it. Only connectors can be STOPPED. */
 export type RunState = "UNASSIGNED" | "RUNNING" | "PAUSED" | "FAILED" | "RESTARTING" | "STOPPED" | "DESTROYED";
@@ -15,6 +15,8 @@ export interface Status {
   readonly generation: number;
   /** The version of the connector's plug-in with which the connector or task runs. */
   readonly version: string | null;
+  /** Only Blumfeld's workers write and read this field. */
+  readonly notice?: PassingNotice;
 }
 
 /** Says that a task of the connector uses a topic. */
@@ -51,8 +53,8 @@ export function encodeStatusRecord(record: StatusRecord): TopicRecord {
       ? prefixes.connector + record.connector
       : `${prefixes.task}${record.id.connector}-${record.id.task}`;
   if (record.status === null) return { key, value: null };
-  const { generation, state, trace, version, workerId } = record.status;
-  return { key, value: JSON.stringify({ state, trace, worker_id: workerId, generation, version }) };
+  const { generation, notice, state, trace, version, workerId } = record.status;
+  return { key, value: JSON.stringify({ state, trace, worker_id: workerId, generation, version, notice }) };
 }
 
 /** Decodes a record of the status topic. Returns null if this version does not know the kind of record. Throws if a record of a known kind is damaged. */
@@ -82,8 +84,14 @@ function statusIn(value: string | null): Status | null {
     workerId: fields.text("worker_id"),
     generation: fields.count("generation"),
     version: fields.textOrNull("version"),
+    ...(fields.has("notice") && { notice: noticeIn(new JsonFields(fields.object("notice"))) }),
   };
 }
+
+const noticeIn = (fields: JsonFields): PassingNotice => ({
+  text: fields.text("text"),
+  sinceMs: fields.count("sinceMs"),
+});
 
 function usedTopicIn(topic: string, connector: string, value: string): UsedTopic {
   const { discoverTimestamp, task } = jsonFields(value).object("topic");

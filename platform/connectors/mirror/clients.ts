@@ -36,8 +36,9 @@ export function adminOf(from: ClientSource, cluster: Cluster): Admin {
 }
 
 /** A consumer that belongs to no group: the mirror stores its offsets itself. */
-export function consumerOf(from: ClientSource, cluster: Cluster): Consumer {
+export function consumerOf(from: ClientSource, cluster: Cluster, onGap?: ConsumerOptions["onGap"]): Consumer {
   return new Consumer({
+    onGap,
     ...common(from),
     ...consumerOptions(from.config, cluster),
     ...loginOf(from, cluster, "consumer"),

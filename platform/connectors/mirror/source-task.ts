@@ -1,12 +1,14 @@
 // Copies records from partitions of the source to the same partitions of the mirrored topics. Key, value, headers and timestamp stay as they are.
 import { type Consumer, KafkaError, type Message } from "@blumfeld/client";
 import {
+  ConsumerWatch,
   type Position,
   RetriableError,
   type SourceRecord,
   type SourceTask,
   type SourceTaskContext,
   schemaOf,
+  type TopicPartition,
   type WrittenPlace,
 } from "@blumfeld/connect";
 import { partitionsIn } from "./assignment.ts";
@@ -22,6 +24,8 @@ export const assignedPartitions = "task.assigned.partitions";
 
 /** One call of `poll` waits at most this long. */
 const pollMsMax = 1000;
+/** How often the task notes how far its consumer is, so that deleted transaction markers are not taken for a gap. */
+const markMs = 10_000;
 const bytes = schemaOf("bytes", { isOptional: true });
 
 /**
@@ -31,6 +35,8 @@ const bytes = schemaOf("bytes", { isOptional: true });
 interface Origin {
   readonly topic: string;
   readonly position: Position;
+  /** The offset after the last record that was read. */
+  recordsEnd: number;
 }
 
 export class MirrorSourceTask implements SourceTask {
@@ -40,11 +46,16 @@ export class MirrorSourceTask implements SourceTask {
   readonly #pollMs: number;
   readonly #syncs: SyncWriter | null;
   readonly #origins = new Map<string, Origin[]>();
+  readonly #watch: ConsumerWatch | null;
   #consumer: Consumer | null = null;
+  /** Messages that wait until the notice of a gap before them is stored. */
+  #held: readonly Message[] = [];
+  #markedMs = performance.now();
 
   constructor(context: SourceTaskContext<typeof sourceSettings>) {
-    const { settings } = context;
+    const { inputMarks, notices, settings } = context;
     this.#context = context;
+    this.#watch = notices && inputMarks ? new ConsumerWatch(notices, inputMarks, () => performance.now()) : null;
     this.#policy = policyFrom(settings);
     this.#alias = settings.get("source.cluster.alias");
     this.#pollMs = Math.min(pollMsMax, settings.get("consumer.poll.timeout.ms"));
@@ -63,8 +74,12 @@ export class MirrorSourceTask implements SourceTask {
     const { signal } = this.#context;
     try {
       this.#consumer ??= await this.#startReading();
-      const messages = await this.#consumer.poll(this.#pollMs, { signal });
-      return messages.map((message) => this.#recordOf(message));
+      if (performance.now() - this.#markedMs >= markMs) this.#markProgress(false);
+      if (this.#held.length === 0) this.#held = await this.#consumer.poll(this.#pollMs, { signal });
+      if (this.#watch?.isDue) await this.#noticeGaps(this.#watch, this.#consumer);
+      const records = this.#held.map((message) => this.#recordOf(message));
+      this.#held = [];
+      return records;
     } catch (error) {
       if (signal.aborted) return [];
       if (error instanceof KafkaError && error.retriable) throw new RetriableError(error.message, { cause: error });
@@ -84,27 +99,48 @@ export class MirrorSourceTask implements SourceTask {
   }
 
   async close(): Promise<void> {
+    this.#markProgress(true);
     await Promise.all([this.#consumer?.close(), this.#syncs?.close()]);
   }
 
   async #startReading(): Promise<Consumer> {
     const partitions = partitionsIn(this.#context.config[assignedPartitions] ?? "");
-    const stored = await this.#context.offsets(partitions.map((each) => sourcePosition(this.#alias, each)));
-    const consumer = consumerOf(this.#context, "source");
-    consumer.assign(
-      partitions.map((each, index) => {
-        const offset = nextOffset(stored[index]);
-        return offset === null ? each : { ...each, startAt: offset };
-      }),
-    );
+    const stored = await this.#storedOffsets(partitions);
+    const consumer = consumerOf(this.#context, "source", this.#watch?.onGap);
+    consumer.assign(partitions.map((each, at) => (stored[at] == null ? each : { ...each, startAt: stored[at] })));
+    this.#watch?.onAssigned(partitions);
     return consumer;
+  }
+
+  async #storedOffsets(partitions: readonly TopicPartition[]): Promise<(number | null)[]> {
+    const stored = await this.#context.offsets(partitions.map((each) => sourcePosition(this.#alias, each)));
+    return stored.map(nextOffset);
+  }
+
+  /** A topic that was created again is copied from its beginning, whatever offset the old one had. */
+  async #noticeGaps(watch: ConsumerWatch, consumer: Consumer): Promise<void> {
+    for (const { partition, topic } of await watch.settle(consumer, (wanted) => this.#storedOffsets(wanted))) {
+      consumer.seekToBeginning([{ topic, partition }]);
+      delete this.#origins.get(topic)?.[partition];
+      this.#held = this.#held.filter((message) => message.topic !== topic || message.partition !== partition);
+    }
+  }
+
+  #markProgress(isLast: boolean): void {
+    this.#markedMs = performance.now();
+    if (this.#consumer === null || this.#held.length > 0) return;
+    const progress = this.#consumer.assignment().map(({ partition, topic }) => {
+      return { topic, partition, offset: null, recordsEnd: this.#origins.get(topic)?.[partition]?.recordsEnd ?? null };
+    });
+    this.#watch?.advance(this.#consumer.positions(), progress, isLast);
   }
 
   #recordOf(message: Message): SourceRecord {
     const { headers, key, offset, partition, timestamp, value } = message;
-    const { position, topic } = this.#originOf(message);
+    const origin = this.#originOf(message);
+    origin.recordsEnd = offset + 1;
     return {
-      topic,
+      topic: origin.topic,
       partition,
       timestamp: timestamp < 0 ? null : timestamp,
       keySchema: bytes,
@@ -112,7 +148,7 @@ export class MirrorSourceTask implements SourceTask {
       valueSchema: bytes,
       value,
       headers: headers.map((header) => ({ name: header.key, schema: bytes, value: header.value })),
-      sourcePartition: position,
+      sourcePartition: origin.position,
       sourceOffset: { offset },
     };
   }
@@ -126,6 +162,7 @@ export class MirrorSourceTask implements SourceTask {
     ofTopic[partition] ??= {
       topic: this.#policy.remoteTopic(topic),
       position: sourcePosition(this.#alias, { topic, partition }),
+      recordsEnd: 0,
     };
     return ofTopic[partition];
   }

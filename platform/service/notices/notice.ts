@@ -27,3 +27,9 @@ export interface NoticeBoard {
   /** The notices that are neither withdrawn nor dismissed, the oldest first. */
   list(): readonly Notice[];
 }
+
+/** A notice as the routes show it. */
+export interface ShownNotice extends Notice {
+  /** Set if a task reports it only while its cause lasts. It is not stored, and cannot be dismissed. */
+  readonly isPassing?: true;
+}

@@ -27,6 +27,8 @@ export interface TaskControl {
   started(): void;
   /** Shows in the task's status that the task waits for another system, with the reason. Null: it no longer waits. */
   waiting(reason: string | null): void;
+  /** Shows what the task reports about itself in its status, until it reports something else. */
+  noticed(notice: string | null): void;
   onTopicUsed(topic: string): void;
 }
 

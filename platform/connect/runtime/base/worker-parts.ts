@@ -3,7 +3,7 @@
 import type { ClientOptions } from "@blumfeld/client";
 import type { Clock, Logger, Timers } from "@blumfeld/core/base";
 import { parseSettings, type Settings, SettingsRefused } from "@blumfeld/core/settings";
-import type { NoticeBoard, Owner } from "@blumfeld/service";
+import type { Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector } from "../../api/connector.ts";
 import type { Place } from "../../api/place.ts";
 import type { PluginSettings, SettingsOf } from "../../api/settings.ts";
@@ -24,6 +24,7 @@ import type { LoggedRecordErrors } from "../errors/record-errors.ts";
 import type { RestartLimits } from "../errors/restarts.ts";
 import type { TaskId } from "../runtime.ts";
 import type { OffsetStore } from "../source/offset-store.ts";
+import type { CurrentNotices } from "./task-notices.ts";
 
 export interface WorkerParts {
   /** The worker's properties, placeholders replaced. */
@@ -38,7 +39,7 @@ export interface WorkerParts {
   readonly plugins: PluginTable;
   readonly pipelines: Pipelines;
   readonly offsets: OffsetStore;
-  noticesOf(connector: string): NoticeBoard;
+  readonly notices: CurrentNotices;
   readonly logger: Logger;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -82,6 +82,23 @@ export class SinkOffsets {
     state.committed = offset;
   }
 
+  /** Call this when the partition's topic was created again. The offsets of the old one must not be committed. */
+  restart({ partition, topic }: TopicPartition): void {
+    const state = this.#partitions.get(keyOf(topic, partition));
+    if (state === undefined) return;
+    state.accepted = null;
+    state.committed = null;
+    this.#hasCommit.delete(state);
+  }
+
+  /** For each of these partitions that the task has: what it has committed, and the end of what `put` has accepted. */
+  progress(partitions: readonly TopicPartition[]) {
+    return partitions.flatMap(({ partition, topic }) => {
+      const state = this.#partitions.get(keyOf(topic, partition));
+      return state === undefined ? [] : { topic, partition, offset: state.committed, recordsEnd: state.accepted };
+    });
+  }
+
   /** The offsets for the task's `preCommit`: for each partition, the end of what `put` has accepted. */
   current(): Map<TopicPartition, number> {
     const offsets = new Map<TopicPartition, number>();

@@ -4,7 +4,9 @@
 //   a RetriableError     the partitions are paused, the consumer stays in its group, and `put` gets the same records again
 //   a failed flush       the partitions are read again from the committed offsets
 //   the end              flush, commit, close. What `put` has not accepted is not committed
+//   a gap in the input   its notice is stored before `put` gets a record behind it
 import type { Consumer, Message, Subscription } from "@blumfeld/client";
+import type { ConsumerWatch } from "@blumfeld/service/notices";
 import type { SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
 import type { SinkRecord } from "../../api/record.ts";
@@ -12,6 +14,7 @@ import type { SinkPipeline } from "../../pipeline/pipeline.ts";
 import { OneAtATime } from "../base/one-at-a-time.ts";
 import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
+import { throwRetriable } from "../base/task-notices.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
 import { SinkBatch } from "./sink-batch.ts";
@@ -20,6 +23,7 @@ import { SinkOffsets } from "./sink-offsets.ts";
 export interface SinkTaskParts {
   readonly control: TaskControl;
   readonly consumer: Consumer;
+  readonly watch: ConsumerWatch;
   readonly subscription: Subscription;
   readonly pipeline: SinkPipeline;
   readonly errors: RecordErrors;
@@ -46,6 +50,8 @@ export class SinkTaskRun {
   #batch: SinkBatch | null = null;
   /** The offsets that the task has requested with `seek`. The consumer seeks to them after the current call of the task has ended. */
   #seeks = new Map<TopicPartition, number>();
+  /** The offsets that the task has last chosen itself. */
+  readonly #sought = new Map<TopicPartition, number>();
   #failure: { readonly error: unknown } | null = null;
   /** The reports of refused records that are still being written, to the dead letter queue or the log. */
   readonly #reports = new Set<Promise<void>>();
@@ -134,6 +140,7 @@ export class SinkTaskRun {
     if (nowMs >= this.#nextCommitMs) {
       this.#nextCommitMs = nowMs + this.#parts.commitIntervalMs;
       await this.#calls.run(() => this.#commit());
+      this.#markProgress(this.#offsets.assignment, false);
     }
     if (control.isPaused !== this.#isPaused) {
       this.#setPaused(control.isPaused);
@@ -175,6 +182,11 @@ export class SinkTaskRun {
     const batch = this.#batch;
     // There is nothing to hand over if the group has taken the partitions away (`batch` is then null), or if the task has been told to end.
     if (batch === null || control.signal.aborted) return 0;
+    try {
+      if (this.#parts.watch.isDue) await this.#noticeGaps(task, batch);
+    } catch (error) {
+      return retrier.failed(error);
+    }
     this.#onTopics(batch);
     const records = await batch.records(pipeline, errors, this.#turns);
     if (records === null) return 0;
@@ -197,6 +209,32 @@ export class SinkTaskRun {
     this.#batch = null;
     this.#applySeeks();
     return 0;
+  }
+
+  async #noticeGaps(task: SinkTask, batch: SinkBatch): Promise<void> {
+    const { consumer, control, watch } = this.#parts;
+    if (watch.hasGaps) {
+      // A sink with offsets of its own may not have told them yet, and may be ahead of its group and of the gap.
+      await task.put([]);
+      batch.drop([...this.#seeks.keys()]);
+      this.#applySeeks();
+    }
+    const recreated = await watch.settle(consumer, async (partitions) => {
+      const committed = await consumer.committed(partitions, { signal: control.signal }).catch(throwRetriable);
+      // A sink that asks for offset 0 has nothing yet.
+      const sought = partitions.map((each) => this.#sought.get(this.#offsets.own([each])[0]!) || null);
+      return sought.map((offset, at) => committed[at]?.offset ?? offset);
+    });
+    for (const partition of recreated) this.#offsets.restart(partition);
+    if (recreated.length > 0) batch.note(this.#offsets);
+  }
+
+  #markProgress(partitions: readonly TopicPartition[], isLast: boolean): void {
+    const { consumer, watch } = this.#parts;
+    const progress = this.#offsets.progress(partitions);
+    // Records that were read but not accepted lie between the accepted ones and the consumer's position.
+    const isSettled = (this.#batch?.messageCount ?? 0) === 0;
+    watch.advance(isSettled ? consumer.positions() : [], progress, isLast);
   }
 
   /** Asks the task which offsets it has finished, and commits these. */
@@ -243,6 +281,7 @@ export class SinkTaskRun {
 
   async #open(partitions: readonly TopicPartition[]): Promise<void> {
     const own = this.#offsets.open(partitions);
+    this.#parts.watch.onAssigned(own);
     this.#parts.counts.partitions = this.#offsets.assignment.length;
     if (this.#isPaused) this.#parts.consumer.pause(own);
     await this.#guard(async () => {
@@ -267,12 +306,14 @@ export class SinkTaskRun {
     await this.#guard(async () => {
       if (isOwner && partitions.length > 0) await this.#commit();
     });
+    this.#markProgress(partitions, true);
     this.#batch?.drop(partitions);
     const closed = this.#offsets.close(partitions);
     this.#parts.counts.partitions = this.#offsets.assignment.length;
     for (const partition of closed) {
       this.#pausedByTask.delete(partition);
       this.#seeks.delete(partition);
+      this.#sought.delete(partition);
     }
     if (closed.length > 0) await this.#guard(async () => this.#task?.close?.(closed));
   }
@@ -300,6 +341,8 @@ export class SinkTaskRun {
     for (const [partition, offset] of seeks) {
       this.#parts.consumer.seek(partition, offset);
       this.#offsets.seeked(partition, offset);
+      this.#sought.set(partition, offset);
+      this.#parts.watch.onSeek(partition);
     }
   }
 

@@ -1,16 +1,13 @@
 // What a sink task may ask its worker: about its topics, its group, and its owner's rights.
-import { Admin, type Consumer, KafkaError } from "@blumfeld/client";
+import { Admin, type Consumer } from "@blumfeld/client";
 import { homeCatalog } from "@blumfeld/service";
-import { RetriableError, type SinkWorker } from "../../api/connector.ts";
+import type { SinkWorker } from "../../api/connector.ts";
 import { AllowedPlaces } from "../../settings/allowed-places.ts";
 import type { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
+import { throwRetriable } from "../base/task-notices.ts";
 import { taskClient, type WorkerParts } from "../base/worker-parts.ts";
 import { consumerAdminOptions } from "../clients/client-settings.ts";
-
-function rethrow(error: unknown): never {
-  throw error instanceof KafkaError && error.retriable ? new RetriableError(error.message, { cause: error }) : error;
-}
 
 export function sinkWorker(parts: WorkerParts, control: TaskControl, consumer: Consumer, closers: Closers): SinkWorker {
   const { actor, id, logger, signal } = control;
@@ -19,23 +16,23 @@ export function sinkWorker(parts: WorkerParts, control: TaskControl, consumer: C
   return {
     async describeTopics(names) {
       admin ??= new Admin(consumerAdminOptions(taskClient(parts, control, "adminclient", id, logger)));
-      const described = names.length === 0 ? [] : await admin.describeTopics(names).catch(rethrow);
+      const described = names.length === 0 ? [] : await admin.describeTopics(names).catch(throwRetriable);
       const existing = described.filter(({ error }) => error?.code !== "UNKNOWN_TOPIC_OR_PARTITION");
       return new Map(
         existing.map((topic) =>
           topic.error === null
             ? [topic.name, { id: topic.id, partitionCount: topic.partitions.length }]
-            : rethrow(topic.error),
+            : throwRetriable(topic.error),
         ),
       );
     },
     committed: async (partitions) =>
-      (await consumer.committed(partitions, { signal }).catch(rethrow)).map((one) => one?.offset ?? null),
+      (await consumer.committed(partitions, { signal }).catch(throwRetriable)).map((one) => one?.offset ?? null),
     async hasUnread(partitions) {
       const [ends, positions] = await Promise.all([
         consumer.endOffsets(partitions, { signal }),
         Promise.all(partitions.map((partition) => consumer.position(partition, { signal }))),
-      ]).catch(rethrow);
+      ]).catch(throwRetriable);
       return ends.map(({ offset }, at) => positions[at]! < offset);
     },
     async requirePlace(place) {

@@ -4,12 +4,14 @@ import { Admin, Consumer, Producer, type Subscription } from "@blumfeld/client";
 import { javaRegExp } from "@blumfeld/core/java";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { isBesideBroker, removePredecessors } from "@blumfeld/service";
+import { ConsumerWatch } from "@blumfeld/service/notices";
 import type { SinkConnector, SinkTaskContext } from "../../api/connector.ts";
 import type { SettingsOf } from "../../api/settings.ts";
 import { sinkConnectorSettings } from "../../settings/connector-settings.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
+import { taskNotices } from "../base/task-notices.ts";
 import { readSettings, recordErrorSettings, taskClient, type WorkerParts } from "../base/worker-parts.ts";
 import {
   adminOptions,
@@ -52,13 +54,17 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       );
     }
     const own = readSettings(connector.settings, config);
-    const consumer = new Consumer({ ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) });
+    const { inputMarks, notices } = await taskNotices(parts.notices, control);
+    const watch = new ConsumerWatch(notices, inputMarks, () => control.clock.monotonicMs());
+    const options = { ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) };
+    const consumer = new Consumer({ ...options, onGap: watch.onGap });
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
     const run = new SinkTaskRun({
       control,
       consumer,
+      watch,
       subscription: subscriptionOf(settings),
       pipeline,
       errors: errorsOf(settings, control, counts, deadLetters),
@@ -76,7 +82,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
-      notices: parts.noticesOf(id.connector),
+      notices,
       assignment: () => run.assignment(),
       seek: (partition, offset) => run.seek(partition, offset),
       pause: (partitions) => run.pause(partitions),

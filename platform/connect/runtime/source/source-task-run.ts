@@ -9,7 +9,7 @@ import { type SourcePipeline, StageError } from "../../pipeline/pipeline.ts";
 import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
-import { slowCallMs, type TaskRetrier } from "../errors/task-retrier.ts";
+import type { TaskRetrier } from "../errors/task-retrier.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
 import type { SourceTopics } from "./source-topics.ts";
 
@@ -30,7 +30,6 @@ export interface SourceTaskParts {
 export class SourceTaskRun {
   readonly #parts: SourceTaskParts;
   readonly #turns: Turns;
-  #notice: string | null = null;
 
   constructor(parts: SourceTaskParts) {
     this.#parts = parts;
@@ -58,28 +57,13 @@ export class SourceTaskRun {
     await this.#commit(await delivery.finish());
   }
 
-  /** Shows in the task's status what the task reports about the system from which it reads, such as that this system needs attention. */
-  #tellNotice(): void {
-    const notice = this.#parts.task.report?.().notice ?? null;
-    if (notice === this.#notice) return;
-    this.#notice = notice;
-    this.#parts.control.waiting(notice);
-  }
-
   async #pollOnce(): Promise<void> {
     const { control, counts, delivery, retrier, task } = this.#parts;
     const beganMs = control.clock.monotonicMs();
     const polled = await retrier.call(() => task.poll());
-    if (polled === null) {
-      // The poll has failed, and the task's status shows why. After the next successful poll, the status must show the task's notice again. `#tellNotice`
-      // updates the status only if the notice differs from `#notice`, so reset `#notice`.
-      this.#notice = null;
-      return;
-    }
+    if (polled === null) return;
     const tookMs = control.clock.monotonicMs() - beganMs;
-    // A slow poll has replaced the notice in the task's status too.
-    if (tookMs >= slowCallMs) this.#notice = null;
-    this.#tellNotice();
+    control.noticed(task.report?.().notice ?? null);
     if (polled.length === 0) return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);

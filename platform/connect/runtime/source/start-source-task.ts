@@ -6,6 +6,7 @@ import { sourceConnectorSettings } from "../../settings/connector-settings.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
+import { taskNotices } from "../base/task-notices.ts";
 import {
   isExactlyOnce,
   readSettings,
@@ -71,7 +72,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
-      notices: parts.noticesOf(id.connector),
+      ...(await taskNotices(parts.notices, control)),
       offsets: (partitions) => offsets.newest(partitions, control.signal),
       ...(transactionalId !== null && boundary.kind === "connector"
         ? { transaction: { commit: () => boundary.ask("commit"), abort: () => boundary.ask("abort") } }

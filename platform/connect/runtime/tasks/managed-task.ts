@@ -13,7 +13,7 @@ import type { Acting } from "../base/worker-parts.ts";
 import { inConnectTerms } from "../config/client-terms.ts";
 import { Secrets } from "../config/secrets.ts";
 import type { Restarts } from "../errors/restarts.ts";
-import type { RuntimeListener, TaskId } from "../runtime.ts";
+import type { PassingNotice, RuntimeListener, TaskId } from "../runtime.ts";
 
 export interface ManagedTaskOptions {
   readonly id: TaskId;
@@ -47,6 +47,7 @@ export class ManagedTask implements TaskControl {
   readonly #giveUp = new AbortController();
   #wake: (() => void)[] = [];
   #waitReason: string | null = null;
+  #notice: PassingNotice | null = null;
   #lastFailure: string | null = null;
   #forgetFailure: TimerHandle | null = null;
 
@@ -63,7 +64,7 @@ export class ManagedTask implements TaskControl {
   setPaused(isPaused: boolean): void {
     if (isPaused === this.#isPaused) return;
     this.#isPaused = isPaused;
-    if (this.#isStarted) this.#tell(isPaused ? "PAUSED" : "RUNNING", null);
+    if (this.#isStarted) this.#tell(isPaused ? "PAUSED" : "RUNNING", isPaused ? null : this.#noticeText);
     if (!isPaused) this.#wakeAll();
   }
 
@@ -130,6 +131,7 @@ export class ManagedTask implements TaskControl {
     this.#isStarted = true;
     this.logger.info(this.id, "the task has started");
     this.#waitReason = null;
+    this.#notice = null;
     this.#tell(this.#isPaused ? "PAUSED" : "RUNNING", this.#lastFailure);
     if (this.#lastFailure === null || this.signal.aborted) return;
     this.#forgetFailure = this.timers.after(failureShownMs, () => {
@@ -141,7 +143,14 @@ export class ManagedTask implements TaskControl {
   waiting(reason: string | null): void {
     this.#waitReason = reason;
     if (this.#isStarted && !this.#isPaused)
-      this.#tell("RUNNING", reason === null ? this.#lastFailure : this.secrets.hide(reason));
+      this.#tell("RUNNING", reason === null ? (this.#noticeText ?? this.#lastFailure) : this.secrets.hide(reason));
+  }
+
+  noticed(text: string | null): void {
+    if (text === (this.#notice?.text ?? null)) return;
+    this.#notice = text === null ? null : { text, sinceMs: this.#notice?.sinceMs ?? Math.round(this.clock.wallMs()) };
+    if (this.#isStarted && this.#isPaused) this.#tell("PAUSED", null);
+    else this.waiting(this.#waitReason);
   }
 
   onTopicUsed(topic: string): void {
@@ -215,8 +224,14 @@ export class ManagedTask implements TaskControl {
   }
 
   #tell(state: "RUNNING" | "PAUSED" | "FAILED", trace: string | null): void {
-    if (!this.#giveUp.signal.aborted)
-      this.#options.listener.onTaskState(this.id, state, trace && inConnectTerms(trace));
+    if (this.#giveUp.signal.aborted) return;
+    const notice =
+      state === "FAILED" || this.#notice === null ? undefined : { ...this.#notice, text: this.#noticeText! };
+    this.#options.listener.onTaskState(this.id, state, trace && inConnectTerms(trace), notice);
+  }
+
+  get #noticeText(): string | null {
+    return this.#notice === null ? null : this.secrets.hide(this.#notice.text);
   }
 
   #wakeAll(): void {

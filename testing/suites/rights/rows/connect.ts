@@ -100,6 +100,7 @@ export async function connectTable(world: World): Promise<Table> {
       }),
       "DELETE /connectors/:connector/offsets": whileStopped(),
       "PUT /connectors/:connector/topics/reset": { may: who.operators },
+      "DELETE /connectors/:connector/notices": { may: who.operators },
       // The worker of this test has no log levels.
       "GET /admin/loggers": { may: who.administrators },
       "GET /admin/loggers/:logger": { may: who.administrators, yes: 404 },

@@ -1,0 +1,211 @@
+// Tests notices with real workers on a running broker: what stores them, what shows them, and which gaps sinks find.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Admin, Producer } from "@blumfeld/client";
+import { startService } from "@blumfeld/service";
+import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { defineSink, defineSource, type NoticeBoard } from "../api/index.ts";
+import { ConnectClient } from "../client/index.ts";
+import { connectServiceOf } from "./index.ts";
+
+let broker: Subject;
+let admin: Admin;
+let producer: Producer;
+const soon = { timeout: 50_000, interval: 50 };
+vi.setConfig({ testTimeout: 120_000 });
+
+beforeAll(async () => {
+  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0 });
+  admin = new Admin({ bootstrapServers: broker.bootstrap });
+  producer = new Producer({ bootstrapServers: broker.bootstrap });
+}, startMsMax);
+afterAll(async () => {
+  await Promise.all([admin.close(), producer.close()]);
+  await broker.close();
+});
+
+const boards = new Map<string, NoticeBoard>();
+const reports = new Map<string, string>();
+/** For each sink: the offset of its next record, and how many notices it had at each record. */
+const sinks = new Map<string, { next: number | null; noticeCounts: number[] }>();
+const common = { version: "1", settings: {}, start: () => ({ taskConfigs: () => [{}] }) };
+
+const quietSource = defineSource({
+  ...common,
+  kind: "source",
+  name: "Quiet",
+  startTask({ connector, notices }) {
+    boards.set(connector, notices!);
+    return { poll: () => [], report: () => ({ notice: reports.get(connector) ?? null, measures: [] }) };
+  },
+});
+
+/** With `own=true` it keeps its offset itself, and commits none. */
+const countingSink = defineSink({
+  ...common,
+  kind: "sink",
+  name: "Counting",
+  startTask({ config, connector, notices, seek }) {
+    const state = sinks.get(connector) ?? { next: null, noticeCounts: [] };
+    sinks.set(connector, state);
+    return {
+      open(partitions) {
+        if (config.own === "true") for (const partition of partitions) seek(partition, state.next ?? 0);
+      },
+      put(records) {
+        for (const { offset } of records) {
+          state.next = offset + 1;
+          state.noticeCounts.push(notices!.list().length);
+        }
+      },
+      preCommit: async (offsets) => (config.own === "true" ? new Map() : offsets),
+    };
+  },
+});
+
+async function startWorker(group: string, properties: Record<string, string> = {}) {
+  const running = await startService(connectServiceOf([quietSource, countingSink]), {
+    bootstrapServers: broker.bootstrap,
+    port: 0,
+    properties: {
+      "group.id": group,
+      "config.storage.topic": `${group}-configs`,
+      "status.storage.topic": `${group}-status`,
+      "offset.storage.partitions": 1,
+      "key.converter": "StringConverter",
+      "value.converter": "StringConverter",
+      "scheduled.rebalance.max.delay.ms": 0,
+      "heartbeat.interval.ms": 100,
+      "offset.flush.interval.ms": 100,
+      ...properties,
+    },
+  });
+  const client = new ConnectClient({ url: running.url });
+  const until = (name: string, tasks: string[]) =>
+    vi.waitFor(async () => expect((await client.status(name)).tasks.map(({ state }) => state)).toEqual(tasks), soon);
+  return {
+    client,
+    async save(name: string, config: Record<string, string>) {
+      await vi.waitFor(() => client.call("PUT", `/connectors/${name}/config`, config), soon);
+      await until(name, ["RUNNING"]);
+    },
+    async whileStopped(name: string, work: () => Promise<unknown>) {
+      await client.call("PUT", `/connectors/${name}/stop`);
+      await until(name, []);
+      await vi.waitFor(
+        async () => expect((await admin.describeGroups([`connect-${name}`]))[0]!.members).toEqual([]),
+        soon,
+      );
+      await work();
+      await client.call("PUT", `/connectors/${name}/resume`);
+    },
+    notices: async (name: string) => (await client.status(name)).notices,
+    [Symbol.asyncDispose]: () => running.close(),
+  };
+}
+
+const source = { "connector.class": "Quiet", "database.password": "open-sesame" };
+const loss = { subject: "t/1?", kind: "missing", text: "rows are lost", table: "t", repair: "blum resync" } as const;
+
+test("a notice outlasts its worker and a new configuration, until it is dismissed or its connector deleted", async () => {
+  {
+    await using first = await startWorker("lasting");
+    await first.save("shop", source);
+    expect(await first.client.status("shop")).not.toHaveProperty("notices");
+    await boards.get("shop")!.raise(loss);
+    await boards.get("shop")!.raise({ subject: "other", kind: "doubtful", text: "open-sesame is wrong" });
+  }
+  boards.clear();
+  await using worker = await startWorker("lasting");
+  await worker.save("shop", { ...source, more: "1" });
+  const both = await worker.notices("shop");
+  expect(both).toContainEqual({ ...loss, sinceMs: expect.any(Number) });
+  expect(JSON.stringify(both)).toContain("[hidden] is wrong");
+  expect(await worker.client.call("GET", "/connectors/shop/tasks/0/status")).toMatchObject({ notices: both });
+  expect(await worker.client.call("GET", "/metrics")).toMatch(/^blumfeld_connect_notices\{.*"shop".*"missing".*\} 1$/m);
+  await using other = await startWorker("lasting");
+  expect(await other.client.dismissNotices("shop", loss.subject)).toEqual([loss.subject]);
+  await expect.poll(() => worker.notices("shop"), soon).toMatchObject([{ subject: "other" }]);
+  await vi.waitFor(() => worker.client.call("DELETE", "/connectors/shop"), soon);
+  await expect(worker.client.dismissNotices("shop", null)).rejects.toThrow("Unknown connector");
+  await worker.save("shop", source);
+  await expect.poll(() => worker.notices("shop"), soon).toBeUndefined();
+});
+
+test("a standalone worker keeps notices in a file, and shows what a task reports while it lasts", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "notices-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const properties = { "offset.storage.file.filename": join(folder, "offsets") };
+  {
+    await using first = await startWorker("alone", properties);
+    await first.save("alone", source);
+    await boards.get("alone")!.raise(loss);
+  }
+  await using worker = await startWorker("alone", properties);
+  await worker.save("alone", source);
+  reports.set("alone", "the log grows");
+  await expect
+    .poll(() => worker.notices("alone"), soon)
+    .toMatchObject([loss, { text: "the log grows", isPassing: true }]);
+  expect((await worker.client.status("alone")).tasks[0]!.trace).toBe("the log grows");
+  expect(await worker.client.dismissNotices("alone", null)).toEqual([loss.subject]);
+  reports.clear();
+  await expect.poll(() => worker.notices("alone"), soon).toBeUndefined();
+});
+
+const send = (topic: string, count: number) =>
+  producer.send(Array.from({ length: count }, () => ({ topic, value: "x" })));
+const deleteBefore = (topic: string, offset: number) =>
+  admin.deleteRecords([{ topic, partition: 0, beforeOffset: offset }]);
+const reached = (name: string, next: number) => expect.poll(() => sinks.get(name)?.next, soon).toBe(next);
+
+test.each(["committed", "own", "expired"])("a stopped sink with %s offsets notices deleted records", async (name) => {
+  await using worker = await startWorker(name);
+  await admin.createTopic({ name, partitions: 1 });
+  await send(name, 10);
+  await deleteBefore(name, 5);
+  await worker.save(name, { "connector.class": "Counting", topics: name, own: String(name === "own") });
+  await reached(name, 10);
+  await worker.whileStopped(name, async () => {
+    await send(name, 10);
+    await deleteBefore(name, 18);
+    if (name === "expired") await admin.deleteGroups([`connect-${name}`]);
+  });
+  await reached(name, 20);
+  expect(sinks.get(name)!.noticeCounts).toEqual([0, 0, 0, 0, 0, 1, 1]);
+  const text = expect.stringContaining(`offsets 10 to 17 of partition 0 of the topic ${name}`);
+  expect(await worker.notices(name)).toMatchObject([{ kind: "missing", text }]);
+});
+
+test("a deleted transaction marker is no gap, and a recreated topic is one, whether the sink runs or not", async () => {
+  const name = "again";
+  await using worker = await startWorker(name);
+  await admin.createTopic({ name, partitions: 1 });
+  await using writer = new Producer({ bootstrapServers: broker.bootstrap, transactionalId: name });
+  await writer.transaction((transaction) => transaction.send({ topic: name, value: "x" }));
+  await worker.save(name, {
+    "connector.class": "Counting",
+    topics: name,
+    "consumer.override.isolation.level": "read_committed",
+  });
+  await reached(name, 1);
+  await worker.whileStopped(name, () => deleteBefore(name, 2).then(() => send(name, 1)));
+  await reached(name, 3);
+  expect(await worker.notices(name)).toBeUndefined();
+  const recreate = async (count: number) => {
+    await admin.deleteTopic(name);
+    await admin.createTopic({ name, partitions: 1 });
+    await using fresh = new Producer({ bootstrapServers: broker.bootstrap });
+    await fresh.send(Array.from({ length: count }, () => ({ topic: name, value: "x" })));
+  };
+  const noticed = (offset: number) => [{ text: expect.stringMatching(`created again, .* up to offset ${offset}\\.`) }];
+  await worker.whileStopped(name, () => recreate(5));
+  await reached(name, 5);
+  expect(await worker.notices(name)).toMatchObject(noticed(3));
+  await worker.client.dismissNotices(name, null);
+  await recreate(7);
+  await reached(name, 7);
+  expect(await worker.notices(name)).toMatchObject(noticed(5));
+});

@@ -1,0 +1,99 @@
+// Finds the gaps in the input of a loop that polls a consumer. After each poll, and before it passes the records on,
+// the loop calls `settle` if the watch `isDue`. So a notice is stored before any offset behind its gap.
+import type { Consumer, PartitionOffset, PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import { uuidZero } from "@blumfeld/core/base";
+import { topicPartitionKey } from "@blumfeld/core/model";
+import { InputLedger, type InputMarks, type InputProgress, type OpenedInput } from "./input-ledger.ts";
+import type { NoticeBoard } from "./notice.ts";
+
+type Watched = Pick<Consumer, "assignment" | "progress" | "topicInfo">;
+type Offsets = (partitions: readonly TopicPartitionInput[]) => Promise<readonly (number | null)[]>;
+type Progress = Omit<InputProgress, "position">;
+
+const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicPartitionKey(topic, partition);
+
+export class ConsumerWatch {
+  readonly #ledger: InputLedger;
+  /** The assigned partitions that were not compared with their marks yet. That needs the response to a fetch. */
+  readonly #unopened = new Set<string>();
+  #gaps: PositionGap[] = [];
+
+  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number) {
+    this.#ledger = new InputLedger(board, marks, nowMs);
+  }
+
+  /** For the consumer's option `onGap`. */
+  readonly onGap = (gap: PositionGap): void => {
+    this.#gaps.push(gap);
+    if (gap.reason === "recreated") this.onAssigned([gap]);
+  };
+
+  get isDue(): boolean {
+    return this.#gaps.length > 0 || this.#unopened.size > 0;
+  }
+
+  get hasGaps(): boolean {
+    return this.#gaps.length > 0;
+  }
+
+  onAssigned(partitions: readonly TopicPartitionInput[]): void {
+    for (const partition of partitions) this.#unopened.add(nameOf(partition));
+  }
+
+  /** The reader wants to go on elsewhere. If there is a gap too, the consumer will meet it. */
+  onSeek(partition: TopicPartitionInput): void {
+    this.#gaps = this.#gaps.filter((gap) => gap.reason === "recreated" || nameOf(gap) !== nameOf(partition));
+  }
+
+  /**
+   * Stores the notices. `offsetsOf` returns the reader's own stored offsets. Resolves with the partitions of topics
+   * that were created again. After a rejection, the next call does what is left.
+   */
+  async settle(consumer: Watched, offsetsOf: Offsets): Promise<TopicPartitionInput[]> {
+    const fetched = consumer.assignment().flatMap((place) => this.#factsOf(consumer, place) ?? []);
+    const offsets = fetched.length === 0 ? [] : await offsetsOf(fetched);
+    const inputs = fetched.map((input, at): OpenedInput => ({ ...input, offset: offsets[at] ?? null }));
+    const recreated: TopicPartitionInput[] = await this.#ledger.open(inputs);
+    for (const input of inputs) this.#unopened.delete(nameOf(input));
+    const names = new Set(recreated.map(nameOf));
+    // Other gaps of these partitions come from offsets of the old topic.
+    this.#gaps = this.#gaps.filter((gap) => gap.reason === "recreated" || !names.has(nameOf(gap)));
+    for (const gap of this.#gaps.filter((one) => !this.#unopened.has(nameOf(one)))) {
+      await this.#ledger.onGap(gap);
+      this.#gaps = this.#gaps.filter((other) => other !== gap);
+    }
+    return recreated;
+  }
+
+  /**
+   * Notes how far the reader is in the partitions of `progress`. `reached`: the consumer's positions, if `progress`
+   * counts every record before them. `isLast`: the reader gives the partitions up.
+   */
+  advance(reached: readonly PartitionOffset[], progress: readonly Progress[], isLast: boolean): void {
+    const positions = new Map(reached.map((position) => [nameOf(position), position.offset]));
+    // The position has jumped over a gap that has no notice yet, so it proves nothing.
+    for (const name of [...this.#gaps.map(nameOf), ...this.#unopened]) positions.delete(name);
+    this.#ledger.advance(
+      progress.map((input) => ({ ...input, position: positions.get(nameOf(input)) ?? null })),
+      isLast,
+    );
+    if (!isLast) return;
+    const names = new Set(progress.map(nameOf));
+    for (const name of names) this.#unopened.delete(name);
+    this.#gaps = this.#gaps.filter((gap) => !names.has(nameOf(gap)));
+  }
+
+  /** Null unless the partition has to be opened, and can be. */
+  #factsOf(consumer: Watched, place: TopicPartitionInput): Omit<OpenedInput, "offset"> | null {
+    const [progress, topic] = [consumer.progress(place), consumer.topicInfo(place.topic)];
+    if (!this.#unopened.has(nameOf(place)) || progress === null || topic === null) return null;
+    // The last fetch may still be one of the old topic.
+    const restart = this.#gaps.find((gap) => gap.reason === "recreated" && nameOf(gap) === nameOf(place));
+    return {
+      ...place,
+      topicId: topic.id === uuidZero ? "" : topic.id,
+      partitionCount: topic.partitions.length,
+      firstOffset: restart?.nextOffset ?? progress.logStartOffset,
+    };
+  }
+}

@@ -1,0 +1,48 @@
+// The notices about gaps in the input of a sink, a mirror, a SQL job or a query. Each partition has its own, so that
+// tasks on different workers never overwrite each other's.
+import type { PositionGap } from "@blumfeld/client";
+import type { NoticeBoard } from "./notice.ts";
+
+/** How many ranges of offsets a notice names. Beyond that, it keeps the first ones and the latest. */
+const rangeCountMax = 8;
+const andOthers = " and others";
+const nextStep = "Write them to the topic again if their source still has them, and then dismiss this notice.";
+
+type Range = readonly [first: number, last: number];
+
+/** Resolves when the notice is stored. */
+export async function raiseGap(board: NoticeBoard, gap: PositionGap): Promise<void> {
+  const { nextOffset, offset, partition, reason, topic } = gap;
+  const place = `partition ${partition} of the topic ${topic}`;
+  if (reason === "deleted") {
+    const subject = `gap:${topic}-${partition}`;
+    const before = board.list().find((notice) => notice.subject === subject)?.text ?? "";
+    const ranges = rangesText(before, [offset, nextOffset - 1]);
+    const text = `Records are missing: offsets ${ranges} of ${place} were never read, because retention or a deletion of records came first. ${nextStep}`;
+    return board.raise({ subject, kind: "missing", text });
+  }
+  const subject = `recreated:${topic}-${partition}`;
+  const what =
+    reason === "recreated"
+      ? `the topic ${topic} was deleted and created again, when its partition ${partition} had been read up to offset ${offset}`
+      : `${place} ends before offset ${offset}, up to which it had been read, so the topic was created again or has lost its end`;
+  const text = `Records may be missing: ${what}. What came after that offset is lost, and what was made of the old records stays. Compare the result with its source, and then dismiss this notice.`;
+  await board.raise({ subject, kind: "missing", text });
+}
+
+/** Adds a range to those that the earlier text names. */
+function rangesText(before: string, added: Range): string {
+  const named = [...before.matchAll(/(\d+) to (\d+)/g)].map(([, first, last]): Range => [Number(first), Number(last)]);
+  const ranges: Range[] = [];
+  for (const [first, last] of [...named, added].sort((one, other) => one[0] - other[0])) {
+    const previous = ranges.at(-1);
+    if (previous === undefined || first > previous[1] + 1) ranges.push([first, last]);
+    else ranges[ranges.length - 1] = [previous[0], Math.max(previous[1], last)];
+  }
+  const left = ranges.splice(rangeCountMax - 1, Math.max(0, ranges.length - rangeCountMax));
+  const more = left.length > 0 || before.includes(andOthers) ? andOthers : "";
+  return ranges.map(([first, last]) => `${first} to ${last}`).join(", ") + more;
+}
+
+/** The topic that the notice of a gap is about. Null for any other notice. */
+export const topicOfGap = (subject: string): string | null => /^(?:gap|recreated):(.+)-\d+$/.exec(subject)?.[1] ?? null;

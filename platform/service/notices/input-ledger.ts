@@ -1,0 +1,163 @@
+// Decides whether the input of a reader has a gap, and raises the notice.
+//
+// A consumer sees a gap only if it has a position. But a group loses its offsets with the topic, and after
+// `offsets.retention.minutes`, and has none where it has never got a record. So a mark is stored for each partition.
+import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import { topicPartitionKey } from "@blumfeld/core/model";
+import { raiseGap } from "./gap-notices.ts";
+import type { NoticeBoard } from "./notice.ts";
+
+/** What a reader remembers of a partition. */
+export interface InputMark {
+  readonly topicId: string;
+  /** How many partitions the topic had at the reader's first start. Later ones have to be read from offset 0. */
+  readonly partitionCount: number;
+  /** Where the reader began at its first start. */
+  readonly start: number;
+  /** Up to where it is done. This may be older than its real offset, so it counts only if there is no other. */
+  readonly offset: number;
+  /** Offsets that the reader has passed without getting a record, such as those of transaction markers. */
+  readonly empty: readonly [from: number, until: number] | null;
+}
+
+/** The marks of one connector or query, by names such as `orders-0`. */
+export interface InputMarks {
+  get(name: string): InputMark | null;
+  /** Stores the marks in the background. */
+  set(marks: ReadonlyMap<string, InputMark>): void;
+}
+
+/** A partition that a reader begins to read. */
+export interface OpenedInput extends TopicPartitionInput {
+  /** Empty if the brokers have no ids. */
+  readonly topicId: string;
+  readonly partitionCount: number;
+  readonly firstOffset: number;
+  /** The reader's own stored offset. Null: it has none. */
+  readonly offset: number | null;
+}
+
+export interface InputProgress extends TopicPartitionInput {
+  /** The reader's stored offset. Null: it has stored none since it opened the partition. */
+  readonly offset: number | null;
+  /** The offset after the last record that it has got since then. Null: it has got none. */
+  readonly recordsEnd: number | null;
+  /** The position of its consumer. Null: unknown. */
+  readonly position: number | null;
+}
+
+/** The mark of a partition that never rests is stored this often. */
+const markAgeMsMax = 3_600_000;
+
+interface Followed {
+  mark: InputMark;
+  isStored: boolean;
+  storedMs: number;
+  /** Where the reader was at the last call of `advance`. */
+  reached: number | null;
+}
+
+const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicPartitionKey(topic, partition);
+
+export class InputLedger {
+  readonly #board: NoticeBoard;
+  readonly #marks: InputMarks;
+  readonly #nowMs: () => number;
+  readonly #followed = new Map<string, Followed>();
+
+  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number) {
+    this.#board = board;
+    this.#marks = marks;
+    this.#nowMs = nowMs;
+  }
+
+  /** Raises the notices for what has happened while nobody read. Resolves with the inputs whose topic is a new one. */
+  async open(inputs: readonly OpenedInput[]): Promise<OpenedInput[]> {
+    const recreated: OpenedInput[] = [];
+    const opened = new Map<string, InputMark>();
+    for (const input of inputs) {
+      const { firstOffset, partition, partitionCount, topic, topicId } = input;
+      let { offset } = input;
+      let mark = this.#markOf(input) ?? this.#newMark(input);
+      if (mark.topicId !== topicId && mark.topicId !== "" && topicId !== "") {
+        const gap = { topic, partition, offset: mark.offset, nextOffset: firstOffset };
+        await raiseGap(this.#board, { ...gap, reason: "recreated" });
+        recreated.push(input);
+        mark = { topicId, partitionCount, start: 0, offset: 0, empty: null };
+        offset = null;
+      }
+      if (offset === null)
+        await this.#raiseDeleted(mark, { topic, partition, offset: mark.offset, nextOffset: firstOffset });
+      opened.set(nameOf(input), { ...mark, topicId, offset: offset ?? Math.max(mark.offset, firstOffset) });
+    }
+    for (const [name, mark] of opened)
+      this.#followed.set(name, { mark, isStored: true, storedMs: this.#nowMs(), reached: null });
+    this.#marks.set(new Map([...opened].filter(([name, mark]) => !isSame(mark, this.#marks.get(name)))));
+    return recreated;
+  }
+
+  /** Raises the notice for a gap that the reader's consumer has met, unless no record is missing. */
+  async onGap(gap: PositionGap): Promise<void> {
+    const mark = this.#markOf(gap);
+    if (gap.reason === "deleted" && mark !== null) return this.#raiseDeleted(mark, gap);
+    await raiseGap(this.#board, gap);
+  }
+
+  /**
+   * Notes how far the reader is. A mark is stored when its partition has come to rest, and otherwise seldom, to keep
+   * the topic small. `isLast`: the reader gives these partitions up.
+   */
+  advance(progress: readonly InputProgress[], isLast: boolean): void {
+    const nowMs = this.#nowMs();
+    const due = new Map<string, InputMark>();
+    for (const input of progress) {
+      const name = nameOf(input);
+      const followed = this.#followed.get(name);
+      if (followed === undefined) continue;
+      const mark = advanced(followed.mark, input);
+      const reached = input.position ?? input.offset;
+      const isAtRest = reached === followed.reached;
+      followed.isStored &&= isSame(mark, followed.mark);
+      followed.mark = mark;
+      followed.reached = reached;
+      if (isLast) this.#followed.delete(name);
+      if (followed.isStored || !(isLast || isAtRest || nowMs - followed.storedMs >= markAgeMsMax)) continue;
+      followed.isStored = true;
+      followed.storedMs = nowMs;
+      due.set(name, mark);
+    }
+    this.#marks.set(due);
+  }
+
+  #markOf(input: TopicPartitionInput): InputMark | null {
+    return this.#followed.get(nameOf(input))?.mark ?? this.#marks.get(nameOf(input));
+  }
+
+  #newMark({ firstOffset, offset, partition, partitionCount, topic, topicId }: OpenedInput): InputMark {
+    const sibling = this.#markOf({ topic, partition: 0 });
+    const isAdded = sibling?.topicId === topicId && partition >= sibling.partitionCount;
+    const start = offset ?? (isAdded ? 0 : firstOffset);
+    return { topicId, partitionCount, start, offset: start, empty: null };
+  }
+
+  async #raiseDeleted({ empty, start }: InputMark, gap: Omit<PositionGap, "reason">): Promise<void> {
+    // A sink that has nothing yet may ask for offset 0 to get everything.
+    let offset = gap.offset === 0 ? start : gap.offset;
+    if (empty !== null && offset >= empty[0]) offset = Math.max(offset, empty[1]);
+    if (offset < gap.nextOffset) await raiseGap(this.#board, { ...gap, reason: "deleted", offset });
+  }
+}
+
+function advanced(mark: InputMark, { offset, position, recordsEnd }: InputProgress): InputMark {
+  const from = recordsEnd ?? mark.offset;
+  // A consumer that has moved back has not yet passed again what is known to be empty.
+  const isNew = position !== null && position > from && position >= (mark.empty?.[1] ?? 0);
+  const empty = isNew ? ([from, position] as const) : mark.empty;
+  return { ...mark, offset: offset ?? mark.offset, empty };
+}
+
+const isSame = (one: InputMark, other: InputMark | null): boolean =>
+  one.topicId === other?.topicId &&
+  one.offset === other.offset &&
+  one.empty?.[0] === other.empty?.[0] &&
+  one.empty?.[1] === other.empty?.[1];

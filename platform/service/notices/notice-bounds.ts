@@ -1,0 +1,46 @@
+// The bounds of notices. What is beyond them is shortened and never refused, because a refusal would hide a loss.
+import { createHash } from "node:crypto";
+import type { NoticeInit } from "./notice.ts";
+
+/** How many subjects a connector or query may have. One more notice stands for all further ones. */
+export const noticeCountMax = 200;
+export const textCharsMax = 2000;
+const nameCharsMax = 400;
+const overflowSubject = "more-notices";
+
+const cut = (text: string, charsMax: number): string =>
+  text.length <= charsMax ? text : `${text.slice(0, charsMax - 1)}…`;
+
+/** A long subject ends with its hash, so that two of them stay different. */
+export function boundedSubject(subject: string): string {
+  if (subject.length <= nameCharsMax) return subject;
+  const hash = createHash("sha256").update(subject).digest("hex").slice(0, 16);
+  return `${subject.slice(0, nameCharsMax - hash.length)}${hash}`;
+}
+
+/** Throws a TypeError if a plug-in has passed something else than a notice. */
+export function boundedNotice({ kind, repair, subject, table, text }: NoticeInit): NoticeInit {
+  if (typeof subject !== "string" || subject === "" || typeof text !== "string")
+    throw new TypeError(`the notice ${JSON.stringify(subject)} needs a subject and a text, both strings`);
+  if (kind !== "missing" && kind !== "doubtful")
+    throw new TypeError(`the notice ${subject} has the kind ${JSON.stringify(kind)}; use "missing" or "doubtful"`);
+  return {
+    subject: boundedSubject(subject),
+    kind,
+    text: cut(text, textCharsMax),
+    ...(typeof table === "string" && { table: cut(table, nameCharsMax) }),
+    // A shortened command would do something else.
+    ...(typeof repair === "string" && repair.length <= textCharsMax && { repair }),
+  };
+}
+
+/** Returns the notice if there is room for it beside `present`, and otherwise the one that stands for all further ones. */
+export function fittingNotice(notice: NoticeInit, present: ReadonlyMap<string, NoticeInit>): NoticeInit {
+  const overflow = present.get(overflowSubject);
+  if (present.has(notice.subject) || present.size - Number(overflow !== undefined) < noticeCountMax) return notice;
+  return boundedNotice({
+    subject: overflowSubject,
+    kind: overflow?.kind === "missing" ? "missing" : notice.kind,
+    text: `There are more than ${noticeCountMax} notices. The log has the others, and this is the latest: ${notice.text}`,
+  });
+}
