@@ -1,6 +1,6 @@
 // The options of a streams application that decide how its records are processed, such as serdes and error handlers. They apply on a cluster and in the test
 // driver.
-import type { Serde } from "@blumfeld/client";
+import type { PositionGap, Serde } from "@blumfeld/client";
 import type { ProcessorWrapper } from "./processors/processor-wrapper.ts";
 import type { BytesStoreSupplier } from "./stores/bytes-store.ts";
 import type { StoreType } from "./stores/options.ts";
@@ -84,6 +84,11 @@ export interface StreamsOptions {
   readonly processorWrapper?: ProcessorWrapper;
   /** Decides what happens after a record could not be decoded. Default: "fail". */
   readonly deserializationErrorHandler?: (record: UnreadableRecord) => ErrorDecision;
+  /**
+   * Called when records of an input are gone before the application has read them. The application waits for it, and
+   * then continues with the records that are left. If it throws, the application fails.
+   */
+  readonly lostInputHandler?: (gap: PositionGap) => Promise<void> | void;
   /** Decides what happens after a processor, or a function of the program, threw. Default: "fail". */
   readonly processingErrorHandler?: (record: FailedRecord) => ErrorDecision;
   /**

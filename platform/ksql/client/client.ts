@@ -2,6 +2,7 @@
 // sends it with each request.
 import { onAbort } from "@blumfeld/core/base";
 import { callHttp, HttpFailure, type HttpFetch, plainFetch, readBody } from "@blumfeld/host/http";
+import type { Notice } from "@blumfeld/service/notices";
 import { Lexer } from "@blumfeld/sql/reading";
 import { ksqlDialect } from "../syntax/dialect.ts";
 import { parseIn } from "../syntax/script.ts";
@@ -21,6 +22,11 @@ export interface KsqlClientOptions {
   readonly properties?: Strings | undefined;
   readonly variables?: Strings | undefined;
   readonly commandSequenceNumber?: number | null | undefined;
+}
+
+export interface QueryNotices {
+  readonly id: string;
+  readonly notices: readonly Notice[];
 }
 
 export interface Running {
@@ -71,6 +77,22 @@ export class KsqlClient {
     const info = (response.json() as { KsqlServerInfo?: ServerInfo } | undefined)?.KsqlServerInfo;
     if (info === undefined) throw strangeResponse(this.url, response.text());
     return info;
+  }
+
+  /** The persistent queries that the user may see, with their notices. */
+  async notices(signal?: AbortSignal): Promise<readonly QueryNotices[]> {
+    const response = await this.#call("/blumfeld/v1/notices", null, requestMsMax, signal);
+    const queries = (response.json() as { queries?: readonly QueryNotices[] } | undefined)?.queries;
+    if (queries === undefined) throw strangeResponse(this.url, response.text());
+    return queries;
+  }
+
+  /** Dismisses the notice of a query with this subject or, with null, all of them. Resolves with their subjects. */
+  async dismissNotices(id: string, subject: string | null, signal?: AbortSignal): Promise<readonly string[]> {
+    const query = subject === null ? "" : `?${new URLSearchParams({ subject })}`;
+    const path = `/blumfeld/v1/notices/${encodeURIComponent(id)}${query}`;
+    const response = await this.#call(path, null, requestMsMax, signal, "DELETE");
+    return (response.json() as { readonly dismissed: readonly string[] }).dismissed;
   }
 
   /** Runs one statement of any kind. Also rejects with an SqlError if a SET or a DEFINE cannot be parsed. */
@@ -146,13 +168,14 @@ export class KsqlClient {
     });
   }
 
-  async #call(path: string, body: string | null, timeoutMs: number | null, signal: AbortSignal | undefined) {
-    const request = {
-      method: body === null ? "GET" : "POST",
-      headers: this.#headers,
-      body,
-      redirect: "manual",
-    } as const;
+  async #call(
+    path: string,
+    body: string | null,
+    timeoutMs: number | null,
+    signal: AbortSignal | undefined,
+    method = body === null ? "GET" : "POST",
+  ) {
+    const request = { method, headers: this.#headers, body, redirect: "manual" } as const;
     const response = await callHttp(this.url + path, { ...request, fetch: this.#fetch, timeoutMs, signal }).catch(
       (error: unknown) => {
         throw error instanceof HttpFailure ? noResponse(this.url, error.message) : error;

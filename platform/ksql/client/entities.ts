@@ -1,4 +1,5 @@
 // The results of POST /ksql, as far as our tools read them. Older servers leave out the optional members.
+import type { Notice } from "@blumfeld/service/notices";
 
 export interface FieldSchema {
   readonly type: string;
@@ -40,6 +41,7 @@ export interface ListedQuery {
   readonly state?: string | null;
   readonly statusCount?: Readonly<Record<string, number>>;
   readonly skipped?: readonly Skipped[];
+  readonly notices?: readonly Notice[];
 }
 
 export interface OffsetSummary {
@@ -89,6 +91,7 @@ export interface QueryDescription {
   readonly consumerGroupId?: string | null;
   readonly state?: string | null;
   readonly skipped?: readonly Skipped[];
+  readonly notices?: readonly Notice[];
 }
 
 export interface ListedTopic {

@@ -12,7 +12,7 @@ import { performDeletions } from "../engine/index.ts";
 import { subjectsOf } from "../engine/topics.ts";
 import type { Functions } from "../functions/index.ts";
 import type { QueryRun } from "../plan/index.ts";
-import { applicationIdOf, commandTopicOf } from "./base/names.ts";
+import { applicationIdOf, commandTopicOf, noticeTopicOf } from "./base/names.ts";
 import { serverSettings } from "./base/server-settings.ts";
 import { checkProperty, defaultName, isPerQuery, type ServerProperties } from "./base/streams-settings.ts";
 import type { Changes } from "./changes.ts";
@@ -22,7 +22,7 @@ import { QueryReport } from "./queries/query-report.ts";
 import { closePush, clusterStatus, pushFacts, queryFacts, type Server } from "./service-facts.ts";
 import { topicsOf } from "./users/permissions.ts";
 import type { Producers } from "./users/producers.ts";
-import { groupOffsetsOf, listedTopics, UserCluster } from "./users/user-cluster.ts";
+import { groupOffsetsOf, listedTopics, topicExists, UserCluster } from "./users/user-cluster.ts";
 
 export interface BackendParts extends Server {
   readonly clusterId: string;
@@ -213,6 +213,10 @@ export class ClusterBackend implements Backend {
       for (const source of this.catalog.sources.values())
         if (source.isDerived && matchers.some((matches) => matches(source.topic)))
           await performDeletions({ deleteTopic: source.topic, deleteSubjects: subjectsOf(source) }, cluster);
+      await this.#server.queries.stopped();
+      await parts.notices.close();
+      const notices = noticeTopicOf(this.serviceId);
+      if (await topicExists(context.admin, notices)) await context.admin.deleteTopic(notices);
       await context.admin.deleteTopic(commandTopicOf(this.serviceId));
     } finally {
       context.end();

@@ -11,10 +11,12 @@ import { CommandLog } from "./commands/command-log.ts";
 import { headlessCatalog } from "./headless.ts";
 import { type Closing, serveStatements } from "./interactive.ts";
 import { declareMetrics, visibleMetrics } from "./metrics.ts";
+import { declareNoticeRoutes } from "./notice-routes.ts";
 import { Applications } from "./queries/applications.ts";
 import type { Parts } from "./queries/parts.ts";
 import { PersistentQueries } from "./queries/persistent-queries.ts";
 import { ProcessingLog } from "./queries/processing-log.ts";
+import { QueryNotices } from "./queries/query-notices.ts";
 import { StateFolder } from "./queries/state-folder.ts";
 import { functionsIn } from "./user-modules.ts";
 import { Neighbours } from "./users/neighbours.ts";
@@ -98,11 +100,14 @@ async function start(context: Context, closing: Closing): Promise<Omit<StartedSe
   const processingLog = new ProcessingLog(context, context.hasLogin);
   closing(processingLog);
   await processingLog.start();
+  const notices = new QueryNotices(context, known.serviceId);
+  closing(notices);
   const shared = {
     ...known,
     context,
     stateFolder,
     processingLog,
+    notices,
     clientId: `ksql-${stateFolder.id}`,
     permissions: new Permissions(context),
   };
@@ -110,6 +115,7 @@ async function start(context: Context, closing: Closing): Promise<Omit<StartedSe
   const queries = new PersistentQueries(parts);
   closing(queries);
   declareMetrics(parts, queries);
+  declareNoticeRoutes(parts, queries);
   const common: Omit<StartedService, "close"> = {
     trouble: () => (log.failure === null ? null : errorText(log.failure)),
     metricsFor: (user, text) => visibleMetrics(parts, queries, user, text),

@@ -1,10 +1,11 @@
 // The metrics of the persistent queries, and which of them a user may see.
 import type { User } from "@blumfeld/service";
+import { countsByKind } from "@blumfeld/service/notices";
 import type { Parts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
 import { topicsOf } from "./users/permissions.ts";
 
-export function declareMetrics({ context }: Parts, { runners }: PersistentQueries): void {
+export function declareMetrics({ context, notices }: Parts, { runners }: PersistentQueries): void {
   context.meter.collect(async (reading) => {
     const state = reading.gauge(
       "blumfeld_ksql_query_state",
@@ -15,7 +16,9 @@ export function declareMetrics({ context }: Parts, { runners }: PersistentQuerie
       "blumfeld_ksql_query_skipped_total",
       "Records that a query has skipped or changed, by reason.",
     );
+    const noticed = reading.gauge("blumfeld_ksql_query_notices", "Notices of a query, by kind: missing or doubtful.");
     for (const [query, runner] of runners) {
+      for (const [kind, count] of countsByKind(notices.of(runner.folder))) noticed(count, { query, kind });
       const facts = await runner.facts();
       for (const each of ["RUNNING", "PAUSED", "ERROR"]) state(Number(facts.state === each), { query, state: each });
       read(facts.processedCount, { query });

@@ -13,6 +13,7 @@ import { basicOf, startSecuredCluster } from "@blumfeld/testing/support/service/
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { KsqlClient, type RunningQuery } from "../client/index.ts";
 import { startKsql } from "../index.ts";
+import { noticeTopicOf } from "./base/names.ts";
 import { appendCommands, commandTopicOf, storedCatalog } from "./command-topic.ts";
 
 vi.setConfig({ testTimeout: 180_000 });
@@ -142,7 +143,7 @@ test("a server deletes what a killed one has left, and continues the numbers of 
 
   const { client } = await serve("left_");
   const others = async () => (await topicsWith("-left_")).filter((name) => !name.includes("TOTALS_70"));
-  await expect.poll(others, patiently).toEqual([commandTopicOf("left_"), unknown]);
+  await expect.poll(others, patiently).toEqual([commandTopicOf("left_"), noticeTopicOf("left_"), unknown]);
   await client.execute("CREATE STREAM copy WITH (KAFKA_TOPIC='left-copy') AS SELECT * FROM orders;");
   expect((await queriesOf(client)).map(({ id }) => id).sort()).toEqual(["CSAS_COPY_71", "CTAS_TOTALS_70"]);
 });

@@ -80,6 +80,7 @@ export async function queryFacts(
     queries.map(({ id }) => id),
   );
   const factsOf = ({ id }: PersistentQuery): QueryFacts => {
+    const folder = server.queries.runners.get(id)?.folder;
     const said = servers.flatMap(([, facts]) => facts?.queries[id] ?? []);
     return {
       groupId: applicationIdOf(server.parts.serviceId, id),
@@ -93,6 +94,7 @@ export async function queryFacts(
       errors: said.flatMap(({ errors }) => errors).sort((one, other) => one.timestamp - other.timestamp),
       processedCount: said.reduce((sum, { processedCount }) => sum + processedCount, 0),
       skipped: totalsOf(said.map(({ skipped }) => skipped)),
+      notices: folder === undefined ? [] : server.parts.notices.of(folder),
     };
   };
   return new Map(queries.map((query) => [query.id, factsOf(query)]));

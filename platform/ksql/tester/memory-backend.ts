@@ -38,6 +38,7 @@ export function memoryBackend(engine: MemoryEngine): Backend {
     errors: [],
     processedCount: 0,
     skipped: [],
+    notices: [],
   });
   let sequenceNumber = 0;
   const access: Access = {

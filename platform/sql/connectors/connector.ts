@@ -1,7 +1,9 @@
 // What a connector is: the code that reads and writes the tables whose option `connector` names it, such as `kafka` or `filesystem`. The planner asks a
 // connector what it can do with a table. A job opens the table with it, to read or write rows.
+import type { PositionGap } from "@blumfeld/client";
 import type { Config, SinkConnector, SinkWorker, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
+import type { NoticeBoard } from "@blumfeld/service/notices";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "../operators/index.ts";
 import type { SqlType } from "../types/type.ts";
@@ -112,6 +114,12 @@ export interface ConnectorHost {
   changed(reason: string, sample: string): void;
   /** Tells the user why nothing happens at the moment, for example that a server does not answer. */
   warn?(message: string): void;
+  /** Where a connector of Kafka Connect says that data of this table is missing or doubtful. */
+  readonly notices?: NoticeBoard | undefined;
+  /** Shows what a task of such a connector reports about itself. Null: it reports nothing any more. */
+  readonly onReport?: ((task: number, notice: string | null) => void) | undefined;
+  /** Raises the notice for a gap in a topic that the job reads. Resolves when it is stored. */
+  readonly onGap?: ((gap: PositionGap) => Promise<void>) | undefined;
   /** The login of the job's user, for tables that name the gateway's cluster and have none of their own. */
   readonly login?: ClusterLogin | undefined;
   /** Rejects if the job's user may not use this file. Missing: the job may use all files. */
@@ -152,6 +160,8 @@ export interface SourceOutput {
   deliver(split: string, position: number, push: (input: RowInput) => void): Promise<void>;
   /** Ends a split, such as a Kafka partition: no more rows will come from it. Resolves when the query has been told. */
   end(split: string): Promise<void>;
+  /** Numbers that each checkpoint stores beside the positions. Only the subtask that reads a split may set those about it. */
+  readonly notes?: { get(name: string): number | null; set(name: string, value: number): void };
   /** Missing: the source reads all splits. Otherwise it reads only those that belong to this subtask. */
   readonly share?: SourceShare | undefined;
 }
@@ -175,6 +185,8 @@ export interface Source {
     positionOf: (split: string) => number | null,
     saved: Uint8Array | null,
   ): Promise<ReadonlyMap<string, number>>;
+  /** Called in each subtask when a checkpoint begins. */
+  beforeCheckpoint?(): void;
   /** Called at each checkpoint. Returns what the source has to remember, besides the positions of its splits, to go on after a restart. */
   save?(): Uint8Array;
   /** Called when the checkpoint of the last `save` is stored. From then on the job never needs rows from before that checkpoint again. */

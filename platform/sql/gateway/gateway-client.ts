@@ -3,6 +3,7 @@
 import { backoffMs, sleep } from "@blumfeld/core/base";
 import { callHttp, type HttpFetch } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
+import type { ShownNotice } from "@blumfeld/service/notices";
 
 export interface GatewayColumn {
   readonly name: string;
@@ -36,6 +37,7 @@ export interface ListedJob extends Partial<JobFigures> {
   readonly name: string;
   readonly state: string;
   readonly "start-time": number;
+  readonly notices?: readonly ShownNotice[];
 }
 
 export interface GatewayClientOptions {
@@ -143,6 +145,17 @@ export async function listJobs(options: Pick<GatewayClientOptions, "fetch" | "ur
       "for the jobs of a Flink cluster, name the cluster's address, usually with port 8081, not that of its gateway",
     );
   return jobs;
+}
+
+/** Dismisses the notice of a job with this subject or, with null, all stored ones. Resolves with their subjects. */
+export async function dismissJobNotices(
+  options: Pick<GatewayClientOptions, "fetch" | "url">,
+  job: string,
+  subject: string | null,
+): Promise<readonly string[]> {
+  const query = subject === null ? "" : `?${new URLSearchParams({ subject })}`;
+  const answer = await call(options, "DELETE", `/jobs/${encodeURIComponent(job)}/notices${query}`);
+  return (answer as { readonly dismissed: readonly string[] }).dismissed;
 }
 
 const pageOf = ({ isQueryResult = false, jobID, resultKind, results }: ResultAnswer): GatewayPage => ({

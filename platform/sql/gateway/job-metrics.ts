@@ -1,11 +1,12 @@
 // The metrics of the gateway's jobs, and which of them a user may see.
 import type { Meter } from "@blumfeld/core/base";
+import { countsByKind } from "@blumfeld/service/notices";
 import type { JobStatus } from "../jobs/jobs.ts";
 
 const shownStates = ["RUNNING", "RESTARTING", "FAILED"] as const;
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
-/** Declares the metrics. Jobs that have finished or were stopped have none. */
+/** Declares the metrics. Jobs that have finished or were stopped have none, except for their notices. */
 export function declareJobMetrics(meter: Meter, statuses: () => readonly JobStatus[]): void {
   meter.collect(async (reading) => {
     const state = reading.gauge("blumfeld_sql_job_state", "1 for the state that a job has.");
@@ -15,10 +16,14 @@ export function declareJobMetrics(meter: Meter, statuses: () => readonly JobStat
     const pending = reading.gauge("blumfeld_sql_job_pending_records", "Records in Kafka that a job has yet to read.");
     const bytes = reading.gauge("blumfeld_sql_job_state_bytes", "Size of a job's state.");
     const checkpoints = reading.counter("blumfeld_sql_job_checkpoints_total", "Checkpoints that a job has completed.");
+    const notices = reading.gauge("blumfeld_sql_job_notices", "Notices of a job, by kind: missing or doubtful.");
     for (const job of statuses()) {
-      if (!shownStates.some((each) => each === job.state)) continue;
+      const isShown = shownStates.some((each) => each === job.state);
       // Prometheus has its own label `job`.
       const labels = { job_id: job.id, job_name: job.name };
+      if (isShown || job.notices.length > 0)
+        for (const [kind, count] of countsByKind(job.notices)) notices(count, { ...labels, kind });
+      if (!isShown) continue;
       for (const each of shownStates) state(Number(job.state === each), { ...labels, state: each });
       restarts(job.restarts, labels);
       rows(sumOf(job.sources.map((source) => source.rows)), labels);

@@ -8,7 +8,7 @@ import { outlineOf } from "./job-tables.ts";
 import type { JobAccess } from "./rights/job-access.ts";
 
 export interface JobRoute {
-  readonly method: "GET" | "PATCH" | "POST";
+  readonly method: "GET" | "PATCH" | "POST" | "DELETE";
   readonly path: string;
   readonly handle: (request: HttpRequest, jobs: Jobs, access: JobAccess) => unknown;
 }
@@ -76,6 +76,7 @@ function overviewOf(status: JobStatus, jobs: Jobs, nowMs: number) {
     ...outlineOf(jobs.find(status.id)),
     error: status.error,
     restarts: status.restarts,
+    notices: status.notices,
     "checkpoint-time": status.checkpoint.checkpointedMs || null,
   };
 }
@@ -142,6 +143,7 @@ function detailsOf(status: JobStatus, jobs: Jobs, nowMs: number) {
     "kept-checkpoint": status.keptCheckpoint,
     dropped: status.dropped,
     "changed-values": status.changedValues,
+    notices: status.notices,
   };
 }
 
@@ -227,6 +229,16 @@ export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
     method: "GET",
     path: "/jobs/:job/checkpoints",
     handle: describing(checkpointsOf),
+  },
+  {
+    // Flink has no such route. Without `subject`, it dismisses all stored notices.
+    method: "DELETE",
+    path: "/jobs/:job/notices",
+    async handle(request, jobs, access) {
+      const job = jobIn(request, jobs);
+      await access.alter(request.user, job, null);
+      return { dismissed: await job.notices.dismiss(request.query.get("subject")) };
+    },
   },
   {
     method: "PATCH",

@@ -26,6 +26,7 @@ const kinds = {
   counts: 7,
   timeZone: 8,
   ownership: 9,
+  notices: 10,
 } as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
@@ -132,6 +133,15 @@ export class Checkpoints {
 
   set ownership(ownership: StoredOwnership | null) {
     this.#store.write([ownershipChange(ownership)]);
+  }
+
+  /** The job's notices. They are stored at once, and not with the next checkpoint. */
+  get notices(): string | null {
+    return this.#store.get(keyOf(kinds.notices))?.toString() ?? null;
+  }
+
+  set notices(text: string) {
+    this.#store.write([{ key: keyOf(kinds.notices), value: Buffer.from(text) }]);
   }
 
   /** Stores what the next process needs to plan the job again. */

@@ -27,6 +27,7 @@ export interface JobHostOptions {
   readonly logger: Logger;
   readonly print: (line: string) => void;
   readonly onWarning?: (message: string) => void;
+  readonly onGap?: ConnectorHost["onGap"];
 }
 
 export interface JobCounts {
@@ -66,6 +67,7 @@ export class JobHost {
       },
       checkFile,
       gateway: options.gateway,
+      onGap: options.onGap,
       logger,
       timers,
       now: () => clock.wallMs(),

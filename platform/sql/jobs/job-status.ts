@@ -1,4 +1,5 @@
 // The status of a job: its state, its progress, its last error, and the rows that it has dropped.
+import type { ShownNotice } from "@blumfeld/service/notices";
 import type { JobProgress } from "./job-run.ts";
 import type { ReasonCount } from "./reason-counts.ts";
 import type { PlanStep } from "./runnable-plan.ts";
@@ -31,6 +32,8 @@ export interface JobStatus {
   readonly dropped: readonly DroppedRows[];
   /** The values that did not fit their columns and were read as other ones, such as null. Their rows were kept. */
   readonly changedValues: readonly ReasonCount[];
+  /** What is missing or doubtful in the job's input or results. */
+  readonly notices: readonly ShownNotice[];
   /** The folder with the last checkpoint of a job that has ended, from which a new job can begin; null if it was not kept. */
   readonly keptCheckpoint: string | null;
 }

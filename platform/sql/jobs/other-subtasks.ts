@@ -1,4 +1,5 @@
 // The first subtask's view of the other subtasks of a run: starts their threads, takes their part of each checkpoint, and collects their figures.
+import type { PositionGap } from "@blumfeld/client";
 import { type Logger, type Timers, unlessAborted, within } from "@blumfeld/core/base";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import type { ExchangeMessage, StateShare } from "../operators/index.ts";
@@ -25,6 +26,8 @@ export interface OtherSubtasksOptions {
   readonly logger: Logger;
   /** Gets the counts of the rows that another subtask has dropped, and of the values that it has changed. */
   readonly onCounts: (counts: JobCounts) => void;
+  /** Resolves when the notice for a gap that another subtask has met is stored. */
+  readonly onGap: (gap: PositionGap) => Promise<void>;
 }
 
 export interface FirstSubtask {
@@ -178,6 +181,11 @@ export class OtherSubtasks {
         this.#reading.delete(from);
         if (this.#reading.size === 0) this.#onAllIsRead();
         return;
+      case "gap":
+        return void this.#options.onGap(message.gap).then(
+          () => this.#first.signal.aborted || this.send(from, { kind: "noticed", id: message.id }),
+          (error: unknown) => this.#first.fail(error),
+        );
       case "warning": {
         const cause = message.cause === null ? {} : { err: receivedError(message.cause) };
         return this.#options.logger.warn({ id: this.#options.job.id, subtask: from, ...cause }, message.text);

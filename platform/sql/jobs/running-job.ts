@@ -7,6 +7,7 @@ import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.
 import { SqlError } from "../errors.ts";
 import { isRefusal } from "./job-guard.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
+import { JobNotices } from "./job-notices.ts";
 import { JobRun } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
@@ -16,6 +17,7 @@ export class RunningJob {
   readonly id: string;
   /** Resolves when the job has finished or was ended. Rejects with the last error if the job has failed and is not started again. */
   readonly done: Promise<void>;
+  readonly notices: JobNotices;
   readonly #options: JobsOptions;
   readonly #job: Omit<NewJob, "results">;
   readonly #startedMs: number;
@@ -67,8 +69,16 @@ export class RunningJob {
       checkFile,
       gateway: guard?.gateway ?? options.gateway,
       login: () => this.#login,
+      onGap: (gap) => this.notices.onGap(gap),
     });
     const { logger } = this.#host.connector;
+    this.notices = new JobNotices({
+      state: () => beginning.store.state,
+      clock,
+      logger: logger.child({ job: name, id }),
+      hide: (text) => this.withoutSecrets(text),
+      onWarning: options.onWarning,
+    });
     this.#startedMs = clock.wallMs();
     this.done = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
@@ -116,7 +126,7 @@ export class RunningJob {
   }
 
   get status(): JobStatus {
-    if (this.#last !== null) return this.#last;
+    if (this.#last !== null) return { ...this.#last, notices: this.notices.all };
     const run = this.#run;
     return {
       id: this.id,
@@ -136,6 +146,7 @@ export class RunningJob {
       stateBytes: this.#beginning.store.state.approximateBytes(),
       dropped: this.#host.dropped,
       changedValues: this.#host.changedValues,
+      notices: this.notices.all,
       keptCheckpoint: null,
     };
   }
@@ -153,6 +164,8 @@ export class RunningJob {
     if (this.#admission) await Promise.allSettled([this.#admission]);
     await this.#running().stop(() => this.#beginning.store.copyTo(folder));
     await this.#endRun();
+    // The savepoint has them, and so will the job that begins there.
+    this.notices.end(false);
     await this.#end("FINISHED");
     return folder;
   }
@@ -259,6 +272,7 @@ export class RunningJob {
         this.#ending.signal.throwIfAborted();
         await new Promise<void>((resolve) => void timers.nextTurn(resolve));
       });
+      if (copy !== null) this.notices.load();
       this.#hasBegun = true;
     } else if (this.#error instanceof StateWriteError) await store.reopen();
   }
@@ -294,6 +308,7 @@ export class RunningJob {
       );
     this.#hasProgressed ||= (this.#run?.progress.checkpoint ?? 0) > 0;
     const isForClient = this.#results !== null;
+    this.notices.end(!isForClient && (phase === "FINISHED" || phase === "FAILED"));
     this.#phase = phase;
     const { status } = this;
     const sources = status.sources.map((source) => ({ ...source, rowsPerSecond: 0, pendingRecords: null }));
@@ -368,13 +383,18 @@ export class RunningJob {
       isStoreTemporary: this.#beginning.store.isTemporary,
       forms,
       openSource: (source) =>
-        source.open?.(host) ?? connectors.of(source.table).source!(secrets.note(source.table), source.columns, host),
+        source.open?.(host) ??
+        connectors.of(source.table).source!(
+          secrets.note(source.table),
+          source.columns,
+          this.notices.hostOf(host, source.table),
+        ),
       openSink: (sink, number, ofRun) => {
         const sinkHost = { ...ofSink(number), ...ofRun };
         if (sink.open !== undefined) return sink.open(sinkHost);
         return sink.table === null
           ? this.#results!
-          : connectors.of(sink.table).sink!(secrets.note(sink.table), sinkHost);
+          : connectors.of(sink.table).sink!(secrets.note(sink.table), this.notices.hostOf(sinkHost, sink.table));
       },
       host,
       clock,
@@ -399,7 +419,7 @@ export class RunningJob {
     if (subtasks === undefined) return undefined;
     const job = { ...settings, id: this.id, name, timeZone, program: subtasks.program, login: this.#login?.data };
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
-    return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts };
+    return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts, onGap: this.notices.onGap };
   }
 }
 

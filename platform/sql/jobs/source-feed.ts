@@ -67,6 +67,12 @@ export class SourceFeed implements SourceOutput {
     this.share = subtask && { index: subtask.index, count: subtask.count, onOpened: () => this.#onOpened() };
   }
 
+  readonly notes = {
+    get: (name: string): number | null => this.#options.positions.get(`${this.#options.name} ${name}`) ?? null,
+    set: (name: string, value: number): void =>
+      void this.#options.positions.set(`${this.#options.name} ${name}`, value),
+  };
+
   get progress(): SourceProgress {
     const { nowMs, pendingRecords, plan } = this.#options;
     return {

@@ -1,5 +1,6 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
 
+import type { PositionGap } from "@blumfeld/client";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { type Place, SqlError, type Stage } from "../errors.ts";
 import { type ExchangeMessage, RowError, type StateShare, type Subtask } from "../operators/index.ts";
@@ -81,6 +82,9 @@ export type SubtaskMessage =
   | ({ readonly kind: "report"; readonly figures: SubtaskFigures } & JobCounts)
   | { readonly kind: "login"; readonly login: LoginData }
   | { readonly kind: "allIsRead" }
+  /** The first subtask stores the gap's notice, and then sends `noticed`. */
+  | { readonly kind: "gap"; readonly id: number; readonly gap: PositionGap }
+  | { readonly kind: "noticed"; readonly id: number }
   | { readonly kind: "warning"; readonly text: string; readonly cause: SentError | null }
   | { readonly kind: "failure"; readonly error: SentError };
 

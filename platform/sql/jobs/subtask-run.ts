@@ -167,6 +167,7 @@ export class SubtaskRun {
   pause(): () => void {
     const exchanges = this.#options.plan.divided?.exchanges;
     const open = this.#gate.close();
+    for (const { source } of this.sources.values()) source.beforeCheckpoint?.();
     if (exchanges !== undefined) exchanges.isDraining = true;
     return () => {
       if (exchanges !== undefined) exchanges.isDraining = false;

@@ -1,6 +1,7 @@
 // Runs a subtask that is not the first one of its job, in a thread of its own. It has neither sinks nor a state store: its results, and what it has changed in
 // its state, go to the first subtask.
-import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import type { PositionGap } from "@blumfeld/client";
+import { type Clock, type Logger, type Random, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "../operators/index.ts";
@@ -70,6 +71,8 @@ class ThreadSubtask {
   #resume: (() => void) | null = null;
   /** The changes of the present checkpoint that are not sent yet. */
   #changes: Iterator<Uint8Array> = [].values();
+  readonly #onNoticed = new Map<number, () => void>();
+  #gapCount = 0;
 
   constructor({ clock, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
     const { job, operatorNumbers, positions, saved, sourceNumbers, subtask } = begin;
@@ -87,6 +90,7 @@ class ThreadSubtask {
       random,
       logger: loggerOf(link),
       print() {},
+      onGap: (gap) => this.#tellGap(gap),
     });
     const plan = planned.createJob(this.#host.ofSubtask(subtask, job, []));
     this.#plan = plan;
@@ -138,6 +142,10 @@ class ThreadSubtask {
       case "login":
         this.#login!.data = message.login;
         return;
+      case "noticed":
+        this.#onNoticed.get(message.id)!();
+        this.#onNoticed.delete(message.id);
+        return;
       case "endSources":
         return this.#run.endSources();
     }
@@ -169,6 +177,13 @@ class ThreadSubtask {
         this.#run.memory.release();
         return null;
     }
+  }
+
+  #tellGap(gap: PositionGap): Promise<void> {
+    const id = this.#gapCount++;
+    const noticed = new Promise<void>((resolve) => this.#onNoticed.set(id, resolve));
+    this.#link.send(0, { kind: "gap", id, gap });
+    return unlessAborted(noticed, this.#abort.signal);
   }
 
   #report(): void {

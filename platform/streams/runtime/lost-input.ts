@@ -3,6 +3,7 @@
 import { type Consumer, KafkaError, LogTruncatedError, type TopicPartitionInput } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { StreamsError } from "../errors.ts";
+import type { StreamsOptions } from "../options.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
 import { alert } from "./alerts.ts";
 import { placeOf } from "./restore.ts";
@@ -19,6 +20,7 @@ export interface LostInputOptions {
   readonly running: TaskSet;
   readonly autoOffsetReset: OffsetReset;
   readonly logger: Logger;
+  readonly onGap?: StreamsOptions["lostInputHandler"];
 }
 
 export class LostInput {
@@ -37,6 +39,13 @@ export class LostInput {
     if (error instanceof LogTruncatedError) {
       for (const { divergentOffset, position, ...input } of error.truncations) {
         this.#report(input, `the log of ${placeOf(input)} has lost records before offset ${position} in an election`);
+        const gap = {
+          topic: input.topic,
+          partition: input.partition,
+          offset: position,
+          nextOffset: divergentOffset ?? 0,
+        };
+        await this.#options.onGap?.({ ...gap, reason: "beyondEnd" });
         if (divergentOffset === null) consumer.seekToBeginning([input]);
         else consumer.seek(input, divergentOffset, input);
       }
@@ -70,6 +79,8 @@ export class LostInput {
       // Nothing is lost. If the committed offset is ahead, another instance has the task, and this one is about to notice.
       return;
     }
+    const reason = offset < first ? "deleted" : "beyondEnd";
+    await this.#options.onGap?.({ topic: input.topic, partition: input.partition, reason, offset, nextOffset: first });
     consumer.seek(input, first);
   }
 

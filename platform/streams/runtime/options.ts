@@ -263,6 +263,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     cacheBytesMax: true,
     promiseTimeoutMs: true,
     deserializationErrorHandler: true,
+    lostInputHandler: true,
     processingErrorHandler: true,
     processorWrapper: true,
     productionErrorHandler: true,

@@ -1,6 +1,6 @@
 // What the REST API needs from the rest of a server. A server implements this on a cluster (server/), and tests do it
 // in memory (tester/). Refusals are an SqlError (status 400) or an HttpError.
-import type { User } from "@blumfeld/service";
+import type { Notice, User } from "@blumfeld/service";
 import type { Row } from "@blumfeld/sql/values";
 import type { Properties, QuerySettings } from "../../base/query-settings.ts";
 import type { Catalog, PersistentQuery } from "../../catalog/catalog.ts";
@@ -117,6 +117,8 @@ export interface QueryFacts {
   readonly processedCount: number;
   /** What it has skipped or changed in that time, by reason, each with its latest example. */
   readonly skipped: readonly { readonly reason: string; readonly count: number; readonly example: string }[];
+  /** The gaps in its input that nobody has dismissed. */
+  readonly notices: readonly Notice[];
 }
 
 export interface GroupOffsets {

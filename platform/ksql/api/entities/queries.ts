@@ -150,5 +150,6 @@ function described({ columns = [], facts, plan, topology, window, ...rest }: Kno
     consumerGroupId: facts?.groupId ?? "",
     state: facts ? stateOf(facts) : null,
     skipped: facts?.skipped ?? [],
+    ...(facts?.notices?.length ? { notices: facts.notices } : {}),
   };
 }

@@ -35,7 +35,7 @@ export function statusCountOf({ states }: Pick<QueryFacts, "states">): Record<st
   return counts;
 }
 
-/** A query as lists show it. `processedCount` and `skipped` are additions to ksqlDB's members. */
+/** A query as lists show it. `processedCount`, `skipped` and `notices` are additions to ksqlDB's members. */
 export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
   const sink = sinkOf(query);
   return {
@@ -48,5 +48,6 @@ export function queryEntry(query: PersistentQuery, facts: QueryFacts) {
     state: stateOf(facts),
     processedCount: facts.processedCount,
     skipped: facts.skipped,
+    ...(facts.notices.length > 0 && { notices: facts.notices }),
   };
 }

@@ -6,6 +6,7 @@ const prefixOf = (serviceId: string): string => `_confluent-ksql-${serviceId}`;
 export const commandTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_commands`;
 /** Holds the settings of a headless server's first start. */
 export const configTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_configs`;
+export const noticeTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_notices`;
 export const serversGroupOf = (serviceId: string): string => `${prefixOf(serviceId)}_blumfeld_servers`;
 /** ksqlDB's own command topic. Nothing here writes to it. */
 export const originalCommandTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_command_topic`;

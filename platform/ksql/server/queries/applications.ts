@@ -1,5 +1,5 @@
 // Makes the Streams application of a query, with the server's settings and memory.
-import type { PartitionOffset } from "@blumfeld/client";
+import type { PartitionOffset, PositionGap } from "@blumfeld/client";
 import type { User } from "@blumfeld/service";
 import { KafkaStreams, StreamsMemory, type Topology } from "@blumfeld/streams";
 import type { Properties, QuerySettings } from "../../base/query-settings.ts";
@@ -18,6 +18,7 @@ export interface ApplicationOptions {
   readonly sources: readonly Source[];
   readonly startOffsets: readonly PartitionOffset[] | undefined;
   readonly report: QueryReport;
+  readonly onGap: (gap: PositionGap) => Promise<void>;
   topology(run: QueryRun): Topology;
 }
 
@@ -82,6 +83,7 @@ export class Applications {
       memory: this.#memory[kind],
       logger: context.logger.child({ application: applicationId }),
       deserializationErrorHandler: report.unreadableHandler(sources, settings, registry),
+      lostInputHandler: options.onGap,
       productionErrorHandler: (record) => report.onUnwritten(record),
     });
   }

@@ -5,6 +5,7 @@ import type { Neighbours } from "../users/neighbours.ts";
 import type { Permissions } from "../users/permissions.ts";
 import type { Applications } from "./applications.ts";
 import type { ProcessingLog } from "./processing-log.ts";
+import type { QueryNotices } from "./query-notices.ts";
 import type { StateFolder } from "./state-folder.ts";
 
 export interface Parts {
@@ -14,6 +15,7 @@ export interface Parts {
   readonly clientId: string;
   readonly functions: Functions;
   readonly neighbours: Neighbours;
+  readonly notices: QueryNotices;
   readonly permissions: Permissions;
   readonly processingLog: ProcessingLog;
   readonly stateFolder: StateFolder;

@@ -18,11 +18,15 @@ export class PersistentQueries {
     this.#parts = parts;
   }
 
-  /** Deletes the state of the queries that have ended while the server was down. */
-  removeOldState(wanted: Wanted): Promise<void> {
-    return this.#parts.stateFolder.keepOnly(
-      new Set([...wanted.catalog.queries.keys()].map((id) => folderOf(id, wanted))),
-    );
+  /** Deletes the state and the notices of the queries that have ended while the server was down, and reads the others. */
+  async removeOldState(wanted: Wanted & Partial<Pick<History, "last">>): Promise<void> {
+    const { notices, stateFolder } = this.#parts;
+    const folders = new Set([...wanted.catalog.queries.keys()].map((id) => folderOf(id, wanted)));
+    // Another server may already run a query of a later command.
+    const { last = 0 } = wanted;
+    const hasEnded = (folder: string) => !folders.has(folder) && Number(folder.split(".").at(-1)) <= last;
+    await stateFolder.keepOnly(folders);
+    if (folders.size > 0) await notices.forget(hasEnded);
   }
 
   /** Returns whether a query has ended. */
@@ -57,8 +61,9 @@ export class PersistentQueries {
   }
 
   async #remove(runner: QueryRunner): Promise<void> {
-    const { context, stateFolder } = this.#parts;
+    const { context, notices, stateFolder } = this.#parts;
     await runner.stop();
+    await notices.forget((folder) => folder === runner.folder);
     await stateFolder
       .remove(runner.folder)
       .catch((err: unknown) =>

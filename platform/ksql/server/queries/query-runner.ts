@@ -1,5 +1,5 @@
 // Runs one persistent query on this server, as its owner, and restarts it with exponential backoff when it fails.
-import { backoffMs, sleep, unlessAborted } from "@blumfeld/core/base";
+import { backoffMs, sleep, unlessAborted, within } from "@blumfeld/core/base";
 import { HttpError, removePredecessors } from "@blumfeld/service";
 import type { KafkaStreams } from "@blumfeld/streams";
 import type { QueryFacts, QueryState } from "../../api/index.ts";
@@ -13,6 +13,7 @@ import { partitionsOf } from "../users/user-cluster.ts";
 import { closeMsMax, runToEnd } from "./applications.ts";
 import type { Parts } from "./parts.ts";
 import { textLengthMax } from "./processing-log.ts";
+import { QueryInputs } from "./query-inputs.ts";
 import { droppedAsSkipped, QueryReport, type Skipped, totalsOf } from "./query-report.ts";
 
 /** What one server says about a query. */
@@ -24,6 +25,7 @@ export interface Running {
   readonly query: PersistentQuery;
   readonly application: KafkaStreams;
   readonly table: StoredTable | null;
+  readonly inputs: QueryInputs;
 }
 
 /** After running this long, a query has recovered, and its next failure gets the first delay again. */
@@ -123,6 +125,8 @@ export class QueryRunner {
       (error) => lost.abort(error),
       () => permissions.requireQuery(user, query),
     );
+    const closed = new AbortController();
+    const followed = running.inputs.follow(closed.signal);
     try {
       signal.throwIfAborted();
       if (this.#isPaused) application.pause();
@@ -137,13 +141,14 @@ export class QueryRunner {
       await this.#countProcessed(running);
       this.running = null;
       this.#taskCounts.clear();
-      await application.close({ timeoutMs: closeMsMax });
+      await application.close({ timeoutMs: closeMsMax }).finally(() => closed.abort());
+      await within(context.timers, closeMsMax, followed);
       this.#dropped = totalsOf([this.#dropped, droppedAsSkipped(application.droppedRecords())]);
     }
   }
 
   async #create(query: PersistentQuery, signal: AbortSignal): Promise<Running> {
-    const { applications, clientId, context, functions, permissions } = this.#parts;
+    const { applications, clientId, context, functions, notices, permissions } = this.#parts;
     const user = context.owners.userOf(query.owner ?? null);
     const plan = runnablePlanOf(query, functions);
     const prepare = async () => {
@@ -152,8 +157,19 @@ export class QueryRunner {
       await removePredecessors(context.admin, this.#applicationId, (id) => id === clientId).catch((err: unknown) =>
         context.logger.debug({ err }, "members of an earlier process stay in the group until their sessions end"),
       );
+      const inputs = new QueryInputs({
+        context,
+        store: await notices.current(),
+        folder: this.folder,
+        admin: async () => user.admin(),
+        groupId: this.#applicationId,
+        topics: [...new Set(topicsOf(query, query.sources))],
+        startOffsets: query.startOffsets,
+      });
+      await inputs.compare();
+      return inputs;
     };
-    await unlessAborted(prepare(), signal);
+    const inputs = await unlessAborted(prepare(), signal);
     const application = await applications.create({
       kind: "persistent",
       applicationId: this.#applicationId,
@@ -163,9 +179,10 @@ export class QueryRunner {
       sources: query.sources.map((name) => query.inputs.sources.get(name)!),
       startOffsets: query.startOffsets,
       report: this.report,
+      onGap: inputs.onGap,
       topology: (run) => plan.topology(run),
     });
-    return { query, application, table: plan.table };
+    return { query, application, table: plan.table, inputs };
   }
 
   /** Tasks that read only repartition topics would count the records a second time. */

@@ -187,6 +187,13 @@ export class PushQueries {
       sources,
       startOffsets: await startOffsetsOf(await user.admin(), sources, settings),
       report: new QueryReport(context, processingLog, id),
+      // Only its client can be told, so the query ends, as one without an application does.
+      onGap: ({ offset, partition, topic }) =>
+        Promise.reject(
+          new Error(
+            `Records are missing from offset ${offset} of partition ${partition} of ${topic}. Run the query again`,
+          ),
+        ),
       topology: (run) => plan.topology(run, (row, isTombstone) => queue.add({ row, isTombstone })),
     });
     const remove = async () => {

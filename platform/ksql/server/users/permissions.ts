@@ -143,12 +143,13 @@ export class Permissions {
     // The query that has come with a source ends with it, whoever has replaced it.
     for (const id of dropSource === undefined ? [...terminate, ...pause, ...resume] : []) {
       const stored = history.catalog.queries.get(id);
-      if (stored !== undefined) await this.#requireControl(user, stored);
+      if (stored !== undefined) await this.requireControl(user, stored);
     }
     for (const access of accessesOf(command, effects)) this.#context.audit.access(user.name, access, true);
   }
 
-  async #requireControl(user: User, query: PersistentQuery): Promise<void> {
+  /** Rejects unless the user may pause, resume or terminate the query, or dismiss its notices. */
+  async requireControl(user: User, query: PersistentQuery): Promise<void> {
     const { rights } = this.#context;
     const owner = query.owner?.name ?? null;
     // With ALL, the refusal must not name a query that the user cannot see.

@@ -83,6 +83,7 @@ export class ConnectSink implements Sink {
       ...this.#running.taskSettings(this.#running.taskConfigs[0] ?? {}),
       logger,
       signal: this.#stop.signal,
+      notices: this.#host.notices,
       assignment: () => [this.#partition],
       seek() {},
       pause() {},

@@ -92,11 +92,12 @@ export class ConnectSource implements Source {
             ...running.taskSettings(own),
             logger,
             signal,
+            notices: this.#host.notices,
             offsets: async (partitions) => partitions.map((each) => this.#offsets.get(JSON.stringify(each)) ?? null),
           }),
         );
       }
-      await Promise.all(tasks.map((task, number) => this.#poll(task, splitOf(number), output, signal)));
+      await Promise.all(tasks.map((task, number) => this.#poll(task, number, output, signal)));
     } finally {
       await Promise.allSettled(tasks.map((task) => task.close?.()));
       await running.close();
@@ -113,14 +114,15 @@ export class ConnectSource implements Source {
     for (const { covered, stored } of this.#progress.values()) for (const each of covered.splice(0)) stored.push(each);
   }
 
-  async #poll(task: SourceTask, split: string, output: SourceOutput, signal: AbortSignal): Promise<void> {
+  async #poll(task: SourceTask, number: number, output: SourceOutput, signal: AbortSignal): Promise<void> {
+    const split = splitOf(number);
     const progress: TaskProgress = { delivered: [], covered: [], stored: [] };
     this.#progress.set(task, progress);
     let count = 0;
     while (!signal.aborted) {
       if (progress.stored.length > 0) await tellStored(task, progress);
       const records = await this.#polled(task, signal);
-      this.#tellNotices(task);
+      this.#tellNotices(task, number);
       if (records.length === 0 && "hasEnded" in task && task.hasEnded === true) return;
       if (records.length === 0) continue;
       count += records.length;
@@ -137,8 +139,10 @@ export class ConnectSource implements Source {
   }
 
   /** Passes on what a worker would show in the task's status, such as changes that the database's log does not have. */
-  #tellNotices(task: SourceTask): void {
-    for (const notice of task.report?.().notice?.split("\n") ?? []) {
+  #tellNotices(task: SourceTask, number: number): void {
+    const report = task.report?.().notice ?? null;
+    this.#host.onReport?.(number, report);
+    for (const notice of report?.split("\n") ?? []) {
       // A notice that only has other numbers, such as a growing lag, is not new.
       const subject = notice.replaceAll(/\d+/g, "");
       if (!this.#noticed.has(subject)) this.#host.warn?.(notice);

@@ -14,6 +14,7 @@ import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import type { Alignment } from "../watermark-options.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
+import { InputGaps } from "./input-gaps.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import type { BatchReader } from "./record-reader.ts";
 import { isReadBy, type Offsets, offsetsAt, splitName } from "./split-places.ts";
@@ -30,8 +31,11 @@ export class KafkaSource implements Source {
   /** Whether a source without an end has determined where it begins to read. Partitions that are found later are read from their beginning. */
   #hasBegun = false;
   #consumer: Consumer | null = null;
+  #gaps!: InputGaps;
   /** The offset at which this run has begun in each partition. */
   readonly #starts: Offsets = new Map();
+  /** The topics with which this run has begun. Their further partitions are new, so all their records are wanted. */
+  #knownTopics: ReadonlySet<string> = new Set();
   #hasReadAll = false;
   /** The partitions whose offsets are not committed to the consumer group yet, each with the offset of its next record. */
   readonly #read = new Map<string, TopicPartitionInput & { readonly offset: number }>();
@@ -45,12 +49,20 @@ export class KafkaSource implements Source {
   }
 
   async run(output: SourceOutput, signal: AbortSignal, saved: Uint8Array | null): Promise<void> {
-    await using consumer = new Consumer(this.#consumerOptions());
+    const endOf = (split: string): number => this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
+    const gaps = new InputGaps({ host: this.#host, output, signal, endOf });
+    this.#gaps = gaps;
+    await using consumer: Consumer = new Consumer({
+      ...this.#consumerOptions(),
+      onGap: (gap) => gaps.onGap(consumer, gap),
+    });
     await using admin = this.#newAdmin();
     const { share } = output;
     const isOwn = (partition: TopicPartitionInput): boolean => share === undefined || isReadBy(partition, share);
-    let partitions = (await unlessAborted(this.#firstPartitions(saved, admin, consumer), signal)).filter(isOwn);
+    const all = await unlessAborted(this.#firstPartitions(saved, admin, consumer), signal);
+    let partitions = all.filter(isOwn);
     consumer.assign(await this.#begin(partitions, consumer, admin, output));
+    this.#knownTopics = new Set(all.map(({ topic }) => topic));
     this.#hasBegun = this.#ends === null;
     this.#consumer = consumer;
     await share?.onOpened();
@@ -74,8 +86,9 @@ export class KafkaSource implements Source {
     if (this.#ends === null && this.#options.discoveryMs > 0) searchLater();
     const until = this.#ends === null ? undefined : this.#untilOf(partitions);
     try {
-      for await (const batch of consumer.batches(until === undefined ? { signal } : { signal, until }))
-        await this.#deliver(batch, output);
+      const reading = { signal: AbortSignal.any([signal, gaps.failed]), ...(until && { until }) };
+      for await (const batch of consumer.batches(reading)) await gaps.inOrder(() => this.#deliver(batch, output));
+      if (!signal.aborted) await gaps.settled();
       this.#hasReadAll = !signal.aborted;
     } finally {
       hasEnded = true;
@@ -148,6 +161,10 @@ export class KafkaSource implements Source {
     return position === undefined || end === undefined || position < end;
   }
 
+  beforeCheckpoint(): void {
+    if (this.#consumer !== null) this.#gaps.notePassed(this.#consumer);
+  }
+
   save(): Uint8Array {
     return Buffer.from(JSON.stringify(this.#ends === null ? (this.#hasBegun ? [] : null) : [...this.#ends]));
   }
@@ -185,7 +202,8 @@ export class KafkaSource implements Source {
     const options = consumerOptionsOf(this.#options.properties, this.#host.login);
     // The search for new partitions sees only what the consumer's metadata has.
     const metadataAgeMsMax = Math.min(options.metadataAgeMsMax ?? 300_000, this.#options.discoveryMs || 300_000);
-    return { ...options, metadataAgeMsMax, autoCommit: false };
+    // After a gap, the job goes on with the first record that is left, unless the table says otherwise.
+    return { ...options, autoOffsetReset: options.autoOffsetReset ?? "earliest", metadataAgeMsMax, autoCommit: false };
   }
 
   async #deliver(batch: MessageBatch, output: SourceOutput): Promise<void> {
@@ -215,12 +233,17 @@ export class KafkaSource implements Source {
       const offset = positions.get(split);
       if (typeof offset === "number") this.#read.set(split, { topic, partition, offset });
     }
-    const start = await this.#startsOf(partitions, (split) => positions.get(split)!, consumer, admin);
+    const start = await this.#startsOf(partitions, (split) => positions.get(split) ?? null, consumer, admin);
     // Tells the job the start offset of each new partition before the first row. Otherwise, a job that restarts before the first row would determine the start
     // offsets again, and could miss records that were written in the meantime. All start offsets are passed on at once, so that no checkpoint has only some of
     // them.
     await Promise.all([...start].map(([split, offset]) => output.deliver(split, offset, () => {})));
-    for (const [split, position] of positions) this.#starts.set(split, position ?? start.get(split)!);
+    for (const place of partitions) {
+      const split = splitName(place);
+      const offset = await this.#gaps.resumeAt(consumer, place, positions.get(split) ?? start.get(split)!);
+      this.#starts.set(split, offset);
+      if (this.#read.has(split)) this.#read.set(split, { ...place, offset });
+    }
     return partitions.map(({ partition, topic }) => ({
       topic,
       partition,
@@ -241,6 +264,11 @@ export class KafkaSource implements Source {
     const areAdded = this.#hasBegun || fresh.length < partitions.length;
     const start: KafkaTableOptions["start"] = areAdded ? { at: "earliest" } : this.#options.start;
     const offsets = await this.#offsetsAt(start, fresh, consumer, admin);
+    for (const { partition, topic } of fresh) {
+      const [sibling, nextOffset] = [splitName({ topic, partition: 0 }), offsets.get(splitName({ topic, partition }))!];
+      if (nextOffset > 0 && (positionOf(sibling) !== null || this.#knownTopics.has(topic)))
+        await this.#host.onGap?.({ topic, partition, reason: "deleted", offset: 0, nextOffset });
+    }
     if (start.at !== "offsets") return offsets;
     // As in Flink, a partition that the list leaves out begins at the group's offset, or else at its first record.
     const others = fresh.filter((each) => !start.offsets.some(({ partition }) => partition === each.partition));

@@ -147,7 +147,15 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const inputs = new TaskInputs(consumer, clock, bufferedRecordsMax, new RecordPreparation(definition, streams));
   const running = new TaskSet(clock, inputs, commits, processedRecords, group.lease);
   const { autoOffsetReset } = options;
-  const lostInput = new LostInput({ consumer, ends, group, running, autoOffsetReset, logger });
+  const lostInput = new LostInput({
+    consumer,
+    ends,
+    group,
+    running,
+    autoOffsetReset,
+    logger,
+    onGap: streams.lostInputHandler,
+  });
   const retention = new TombstoneRetention(admin);
   const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax, memory?.cacheBudget);
   const states = new TaskStates({

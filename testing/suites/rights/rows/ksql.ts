@@ -9,7 +9,7 @@ import { withdrawPermissions } from "./ksql-losses.ts";
 import { fromStart, ksql, mustRun, on, openPush, ownPrefix, type Scene, setScene } from "./ksql-scene.ts";
 import { changingRows, consoleRows, costlyRows, readingRows, type StatementRow } from "./ksql-statements.ts";
 
-const { administrators, members, owners, readers, users, writers } = who;
+const { administrators, members, operators, owners, readers, users, writers } = who;
 const shows = secrets.record.text;
 const pushed = "SELECT note FROM payroll EMIT CHANGES";
 const serviceId = "default_";
@@ -66,6 +66,8 @@ function routeRows(
     "POST /close-query": async () => ({ may: owners, no: 400, body: { queryId: await pushId() }, undo: closed }),
     // The pattern is invalid, so that the server goes on.
     "POST /ksql/terminate": { may: administrators, yes: 400, body: { deleteTopicList: ["("] } },
+    "GET /blumfeld/v1/notices": { may: users },
+    "DELETE /blumfeld/v1/notices/:query": { may: operators, values: { query: copyId } },
     "POST /blumfeld/v1/facts": async () => {
       await pushId();
       return { may: users, body: { serviceId, ids: [copyId, totalsId] } };

@@ -118,6 +118,7 @@ export async function sqlTable(world: World): Promise<Table> {
       ["", "/exceptions", "/checkpoints"].map((rest) => `GET /jobs/:job${rest}`),
       { may: who.operators },
     ),
+    "DELETE /jobs/:job/notices": { may: who.operators },
     "PATCH /jobs/:job": { may: who.operators, undo: restartJob },
     // The operator has no right on the folder.
     "POST /jobs/:job/savepoints": { may: who.owners, body: { "target-directory": folder } },

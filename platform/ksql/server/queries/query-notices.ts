@@ -1,0 +1,74 @@
+// The notices of the persistent queries, in a compacted topic that all servers of the service read. The topic is
+// created when the first query starts. A query is named by its folder, because its id may be used again.
+import { within } from "@blumfeld/core/base";
+import { TopicTable } from "@blumfeld/service";
+import { type Notice, NoticeStore } from "@blumfeld/service/notices";
+import { noticeTopicOf } from "../base/names.ts";
+import type { Context } from "../base/server-settings.ts";
+
+const flushMsMax = 3000;
+
+interface Opened {
+  readonly store: NoticeStore;
+  readonly table: TopicTable;
+}
+
+export class QueryNotices {
+  readonly #context: Context;
+  readonly #topic: string;
+  #opening: Promise<Opened> | null = null;
+  #store: NoticeStore | null = null;
+
+  constructor(context: Context, serviceId: string) {
+    this.#context = context;
+    this.#topic = noticeTopicOf(serviceId);
+  }
+
+  of(folder: string): Notice[] {
+    return this.#store?.of(folder) ?? [];
+  }
+
+  /** Resolves with the store, when it has what other servers have stored so far. */
+  async current(): Promise<NoticeStore> {
+    this.#opening ??= this.#open().catch((error: unknown) => {
+      this.#opening = null;
+      throw error;
+    });
+    const { store, table } = await this.#opening;
+    await table.readToEnd();
+    return store;
+  }
+
+  /** Deletes what is stored for the queries that have ended. A failure is logged: the next start deletes it. */
+  async forget(hasEnded: (folder: string) => boolean): Promise<void> {
+    try {
+      const store = await this.current();
+      await Promise.all(store.owners.filter(hasEnded).map((folder) => store.forget(folder)));
+    } catch (err) {
+      this.#context.logger.warn({ topic: this.#topic, err }, "the notices of ended queries cannot be deleted now");
+    }
+  }
+
+  async close(): Promise<void> {
+    const [opened] = await Promise.allSettled([this.#opening]);
+    if (opened.status === "rejected" || opened.value === null) return;
+    await within(this.#context.timers, flushMsMax, opened.value.store.flush());
+    await opened.value.table.close();
+  }
+
+  async #open(): Promise<Opened> {
+    const { clock, cluster, fail, logger, settings } = this.#context;
+    const replicas = settings.get("ksql.internal.topic.replicas");
+    const store: NoticeStore = new NoticeStore((records) => table.write(records), { clock, logger });
+    const table = await TopicTable.open({
+      client: { ...cluster, logger },
+      topic: this.#topic,
+      replicationFactor: replicas ?? 3,
+      replicationFactorMin: replicas ?? 1,
+      onRecord: (record) => store.replay({ key: record.keyText() ?? "", value: record.valueText() }),
+      onError: fail,
+    });
+    this.#store = store;
+    return { store, table };
+  }
+}

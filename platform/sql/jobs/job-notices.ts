@@ -1,0 +1,111 @@
+// The notices of a job. They are stored with its state, so they last as long as its checkpoints and savepoints do.
+import type { PositionGap } from "@blumfeld/client";
+import type { Clock, Logger } from "@blumfeld/core/base";
+import {
+  type NoticeBoard,
+  NoticeStore,
+  passingNotices,
+  raiseGap,
+  type ShownNotice,
+  withTexts,
+} from "@blumfeld/service/notices";
+import type { StateStore } from "@blumfeld/state";
+import type { ConnectedTable, ConnectorHost } from "../connectors/connector.ts";
+import { Checkpoints } from "./checkpoints.ts";
+
+export interface JobNoticesOptions {
+  /** The job's state, which may be opened again after a failed write. */
+  readonly state: () => StateStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly hide: (text: string) => string;
+  /** Called with each new text, for programs that show no log. */
+  readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+const owner = "job";
+
+export class JobNotices {
+  readonly #options: JobNoticesOptions;
+  readonly #reports = new Map<string, { readonly text: string; readonly sinceMs: number }>();
+  #store: NoticeStore;
+  #isEnded = false;
+
+  constructor(options: JobNoticesOptions) {
+    this.#options = options;
+    this.#store = this.#open(new Checkpoints(options.state()).notices);
+  }
+
+  get all(): ShownNotice[] {
+    const passing = [...this.#reports].flatMap(([subject, { sinceMs, text }]) =>
+      passingNotices(subject, text, sinceMs),
+    );
+    return [...this.#store.of(owner), ...passing];
+  }
+
+  /** Call this when a savepoint has been copied into the job's state. */
+  load(): void {
+    this.#store = this.#open(new Checkpoints(this.#options.state()).notices);
+  }
+
+  readonly onGap = (gap: PositionGap): Promise<void> => raiseGap(this.#boardOf(""), gap);
+
+  /** Returns the host with the notices of this table. Its getter `login` stays a getter. */
+  hostOf<Host extends ConnectorHost>(host: Host, { path }: Pick<ConnectedTable, "path">): Host {
+    const prefix = `${path.join(".")}:`;
+    const own: Pick<ConnectorHost, "notices" | "onReport"> = {
+      notices: this.#boardOf(prefix),
+      onReport: (task, text) => this.#report(`${prefix}task-${task}`, text),
+    };
+    return Object.defineProperties(own, Object.getOwnPropertyDescriptors(host)) as Host;
+  }
+
+  /** A board whose subjects begin with `prefix`. Repairs are left out: those of connectors name a Connect worker's. */
+  #boardOf(prefix: string): NoticeBoard {
+    const { hide, onWarning } = this.#options;
+    return {
+      raise: async ({ repair: _, ...given }) => {
+        const notice = withTexts({ ...given, subject: prefix + given.subject }, hide);
+        const isNew = !this.#store.of(owner).some(({ text }) => text === notice.text);
+        await this.#store.boardOf(owner).raise(notice);
+        if (isNew) onWarning?.(notice.text);
+      },
+      withdraw: async (subject) => void (await this.dismiss(prefix + subject)),
+      list: () =>
+        this.#store
+          .of(owner)
+          .flatMap((one) =>
+            one.subject.startsWith(prefix) ? { ...one, subject: one.subject.slice(prefix.length) } : [],
+          ),
+    };
+  }
+
+  /** Shows what a connector's task reports about itself, until it reports something else. */
+  #report(subject: string, text: string | null): void {
+    const { clock, hide } = this.#options;
+    const sinceMs = this.#reports.get(subject)?.sinceMs ?? Math.round(clock.wallMs());
+    if (text === null) this.#reports.delete(subject);
+    else this.#reports.set(subject, { text: hide(text), sinceMs });
+  }
+
+  /** Null dismisses all stored notices. Resolves with their subjects. */
+  async dismiss(subject: string | null): Promise<string[]> {
+    return (await this.#store.dismiss(owner, subject)).map((notice) => notice.subject);
+  }
+
+  /** Call this before the job's state is closed. `isShown`: whether the job that has ended still shows its notices. */
+  end(isShown: boolean): void {
+    this.#isEnded = true;
+    this.#reports.clear();
+    if (!isShown) this.#store = this.#open(null);
+  }
+
+  #open(text: string | null): NoticeStore {
+    const { clock, logger, state } = this.#options;
+    const save = (saved: string): void => {
+      if (!this.#isEnded) new Checkpoints(state()).notices = saved;
+    };
+    const flush = async (): Promise<void> => (this.#isEnded ? undefined : state().flush());
+    return NoticeStore.inDocument({ text, save, flush }, { clock, logger });
+  }
+}
