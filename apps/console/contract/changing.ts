@@ -2,6 +2,7 @@
 // applied for 10 minutes. Nothing is ever changed without one.
 
 import type { Failure, Place, Thing } from "./common.ts";
+import type { NoticeHolder } from "./notices.ts";
 import type { BrokenLine } from "./records.ts";
 import type { SettingsOwner } from "./settings.ts";
 import type { KsqlSession } from "./sql.ts";
@@ -83,6 +84,7 @@ export type Change =
   /** Runs ksqlDB's statements up to the last one that changes something. PAUSE, RESUME and TERMINATE are among these. */
   | { readonly kind: "ksql.run"; readonly statements: string; readonly session?: KsqlSession }
   | { readonly kind: "job.stop"; readonly id: string; readonly name: string }
+  | ({ readonly kind: "notice.dismiss"; readonly subject: string } & NoticeHolder)
   | { readonly kind: "connector.save"; readonly name: string; readonly config: Readonly<Record<string, string>> }
   | {
       readonly kind: "connector.act";

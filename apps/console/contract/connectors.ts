@@ -1,6 +1,7 @@
 // GET api/connectors, GET api/connector: the connectors of Kafka Connect.
 import type { Part, Permission } from "./common.ts";
-import type { Lag } from "./pipeline.ts";
+import type { DataNotice } from "./notices.ts";
+import type { Fault, Lag } from "./pipeline.ts";
 
 /** A row of the list of connectors; its key is `name`. */
 export interface ConnectorRow {
@@ -14,6 +15,8 @@ export interface ConnectorRow {
   readonly topics: readonly string[];
   /** The first line of the error that has stopped the connector or one of its tasks; null if none has failed. */
   readonly error: string | null;
+  /** Its notices in short; null if it has none. */
+  readonly notice: Fault | null;
   /** How many records a sink connector still has to read. */
   readonly behind: number | null;
   /** Records a second. For a source: all that are written to its topics. */
@@ -28,6 +31,7 @@ export interface ConnectorPage {
   /** Those of `row.topics` that exist and that the user may see, with the records that are written to them each second. */
   readonly topics: readonly { readonly name: string; readonly rate: number | null }[];
   readonly lag: Lag | null;
+  readonly notices: readonly DataNotice[];
   /** The principal with whose rights the connector runs. Null if the worker names none. */
   readonly owner: string | null;
   readonly tasks: readonly {

@@ -7,6 +7,7 @@ export type * from "./connectors.ts";
 export type * from "./groups.ts";
 export type * from "./ksql.ts";
 export * from "./mark.ts";
+export type * from "./notices.ts";
 export type * from "./overview.ts";
 export type * from "./pipeline.ts";
 export type * from "./records.ts";

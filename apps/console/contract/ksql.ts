@@ -1,4 +1,5 @@
 // GET api/ksql-queries, GET api/ksql-query: the queries that ksqlDB runs.
+import type { DataNotice } from "./notices.ts";
 import type { JobReasonCount } from "./sql.ts";
 
 export interface KsqlQueryRow {
@@ -13,6 +14,7 @@ export interface KsqlQueryRow {
   readonly errors: readonly { readonly atMs: number; readonly message: string }[];
   /** The records and values that the query has skipped. Null if the server does not count them. */
   readonly skipped: readonly JobReasonCount[] | null;
+  readonly notices: readonly DataNotice[];
 }
 
 export interface KsqlQueryList {

@@ -140,6 +140,8 @@ export interface RecordChange {
   readonly table: string | null;
   /** Whether the event has the row as it was. An update without it lists all fields, changed or not. */
   readonly hasBefore: boolean;
+  /** Set for a delete whose old row seems to have filler values beside its key. `fields` leaves them out. */
+  readonly isKeyOnly?: true;
   /** The first of the fields that differ, and how many differ. */
   readonly fields: readonly ChangedField[];
   readonly fieldCount: number;

@@ -1,4 +1,5 @@
 // POST api/query, GET api/jobs, GET api/job: run SQL on the cluster's topics, and show Flink SQL's jobs.
+import type { DataNotice } from "./notices.ts";
 
 /** `flink`: the SQL gateway runs the statements. `ksql`: ksqlDB does. */
 export type SqlDialect = "flink" | "ksql";
@@ -106,6 +107,7 @@ export interface JobPage {
   readonly dropped: readonly JobReasonCount[];
   /** The values that did not fit their columns and were read as other ones. Their rows were kept. */
   readonly changedValues: readonly JobReasonCount[];
+  readonly notices: readonly DataNotice[];
 }
 
 /** A table that a job reads. A job may read the same table more than once. */

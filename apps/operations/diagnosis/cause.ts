@@ -75,7 +75,7 @@ export interface GroupFacts {
 
 /** A committed offset that has not moved for this long stands still. Consumers commit every five seconds unless they are told otherwise. */
 export const stillMsMin = 20_000;
-const rebalancesMin = 5;
+export const rebalancesMin = 5;
 /** A lag of more seconds of reading than this is not explained by the commit interval. */
 const backlogSecondsMin = 7;
 const memberShareMin = 0.8;

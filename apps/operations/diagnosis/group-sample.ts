@@ -38,13 +38,13 @@ export function oldestOf(waiting: readonly Waiting[]): number | null {
   return ages.length === 0 ? null : Math.max(...ages);
 }
 
-/**
- * Whether a record has waited for two of the usual commit intervals: those of a Connect sink, of Kafka Streams, or of
- * a consumer.
- */
+/** Two of the usual commit intervals: those of a Connect sink, of Kafka Streams, or of a consumer. */
+export const lateMsMinOf = (group: string, isStreams: boolean): number =>
+  group.startsWith("connect-") ? 120_000 : isStreams ? 60_000 : 10_000;
+
+/** Whether a record has waited for two of the usual commit intervals. */
 export function isLate(group: string, waiting: readonly Waiting[], isStreams = false): boolean {
-  const lateMsMin = group.startsWith("connect-") ? 120_000 : isStreams ? 60_000 : 10_000;
-  return waiting.length > 0 && (oldestOf(waiting) ?? Infinity) >= lateMsMin;
+  return waiting.length > 0 && (oldestOf(waiting) ?? Infinity) >= lateMsMinOf(group, isStreams);
 }
 
 /** The partitions that are assigned to the members of `described` count even without a committed offset. */

@@ -112,6 +112,12 @@ export function ChangeTable({ change }: { change: RecordChange }) {
       )}
       {fieldCount > fields.length && <p class="muted small">And {many(fieldCount - fields.length, "more field")}.</p>}
       {isCompared(change) && fieldCount === 0 && <p class="muted small">No visible field has changed.</p>}
+      {change.isKeyOnly && (
+        <p class="muted small">
+          Only the key is listed, because the event's other fields look like filler values. PostgreSQL sends the whole
+          old row with REPLICA IDENTITY FULL.
+        </p>
+      )}
       {operation === "update" && !hasBefore && (
         <p class="muted small">
           The event lacks the old row, so all fields are listed. PostgreSQL sends it with REPLICA IDENTITY FULL.

@@ -14,6 +14,7 @@ const access = () => import("./access-plans.ts");
 const deletions = () => import("./deletion-plans.ts");
 const groups = () => import("./group-plans.ts");
 const ksql = () => import("./ksql-plans.ts");
+const notices = () => import("./notice-plans.ts");
 const replicas = () => import("./replica-plans.ts");
 const roles = () => import("./role-plans.ts");
 const sending = () => import("./send-plans.ts");
@@ -51,6 +52,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "sql.run": async () => (await sql()).planStatements,
   "ksql.run": async () => (await ksql()).planKsql,
   "job.stop": async () => (await sql()).planStopJob,
+  "notice.dismiss": async () => (await notices()).planDismissal,
   "connector.save": async () => (await services()).planConnector,
   "connector.act": async () => (await services()).planConnectorAction,
 };

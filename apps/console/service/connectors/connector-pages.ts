@@ -2,9 +2,10 @@
 import { createHash } from "node:crypto";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import { hiddenSecret, withoutSecret, withoutUrlSecrets } from "@blumfeld/core/base";
-import type { ConnectorPage, ConnectorRow, ConnectorState } from "../../contract/index.ts";
+import type { ConnectorPage, ConnectorRow, ConnectorState, DataNotice } from "../../contract/index.ts";
 import { partOf } from "../base/cached.ts";
 import { ConsoleError } from "../base/console-error.ts";
+import { noticeFault, shownNotices } from "../base/notices.ts";
 import { allowed } from "../base/permissions.ts";
 import type { UsageModel } from "../usage/usage-model.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
@@ -20,6 +21,7 @@ export interface Expanded {
     readonly connector: PartStatus;
     readonly tasks: readonly (PartStatus & { readonly id: number })[];
     readonly type: string;
+    readonly notices?: readonly DataNotice[];
   };
   readonly info?: {
     readonly config: Readonly<Record<string, string>>;
@@ -114,6 +116,7 @@ export function connectorRowOf(name: string, { info, status }: Expanded, view?: 
     failedTasks: tasks.filter(({ state }) => state === "FAILED").length,
     topics,
     error: trace === null ? null : firstLine(trace),
+    notice: noticeFault("it", shownNotices(status?.notices)),
     behind: type === "sink" ? (view?.groups.stateOf(groupOf(name, config))?.behind ?? null) : null,
     rate: null,
   };
@@ -149,6 +152,7 @@ export async function connectorPage(
   ]);
   return {
     ...withFlow(row, view, model),
+    notices: shownNotices(status.notices),
     owner: info.owner ?? null,
     tasks: status.tasks.map(({ id, state, trace, worker_id: worker }) => ({
       id,

@@ -1,5 +1,6 @@
 // Recognizes Debezium's change events, and finds out what each has changed.
 import type { ChangedField, RecordChange } from "../../contract/index.ts";
+import { withoutFillers } from "./filler-values.ts";
 import { isMembers, type Members, meantBy, meantText } from "./typed-values.ts";
 
 const operations: ReadonlyMap<unknown, RecordChange["operation"]> = new Map([
@@ -29,12 +30,16 @@ export function changeEventIn(value: unknown): ChangeEvent | null {
   return (operation === "truncate" ? source : (before ?? after)) === null ? null : { operation, before, after, source };
 }
 
-/** `cut` shortens the JSON of a field. */
+/** `cut` shortens the JSON of a field. `parts` returns what the record's value and key mean. */
 export function changeOf(
-  { after, before, operation, source }: ChangeEvent,
+  { after, before: written, operation, source }: ChangeEvent,
   fieldsMax: number,
   cut: (text: string) => string,
+  parts: () => readonly [value: unknown, key: unknown],
 ): RecordChange {
+  const mayBeFilled = operation === "delete" && written !== null && meantBy(source?.connector) === "postgresql";
+  const key = mayBeFilled ? withoutFillers(written, ...parts()) : null;
+  const before = key ?? written;
   const textIn = (row: Members | null, name: string): string | null =>
     row !== null && Object.hasOwn(row, name) ? meantText(row[name]) : null;
   const changed = Object.keys({ ...after, ...before })
@@ -45,6 +50,7 @@ export function changeOf(
     operation,
     table: cut(table) || null,
     hasBefore: before !== null,
+    ...(key !== null && { isKeyOnly: true }),
     fields: changed.slice(0, fieldsMax).map((field) => ({
       name: cut(field.name),
       before: field.before && cut(field.before),

@@ -175,6 +175,7 @@ export class Decoder {
   ): RecordRow {
     const record = this.masked(whole);
     const value = this.part(record, "value", choices.value);
+    const key = this.part(record, "key", choices.key);
     const event = value?.form === "json" && value.text.includes('"op"') ? changeEventIn(meaningOf(value)) : null;
     const shortened = (text: string): string =>
       text.length > limits.fieldChars ? `${cut(text, limits.fieldChars)}…` : text;
@@ -185,7 +186,7 @@ export class Decoder {
       timeMs: record.timeMs,
       timeBy: record.isAppendTime ? "broker" : "producer",
       isClockBack,
-      key: shownPart(this.part(record, "key", choices.key), record.key, limits.chars),
+      key: shownPart(key, record.key, limits.chars),
       value: shownPart(value, record.value, limits.chars),
       headers: record.headers.slice(0, limits.headers).map((header) => headerRow(header, limits.chars)),
       transaction: record.isTransactional
@@ -193,7 +194,10 @@ export class Decoder {
         : null,
       mark: record.mark,
       hits,
-      change: event === null ? undefined : changeOf(event, limits.fields, shortened),
+      change:
+        event === null
+          ? undefined
+          : changeOf(event, limits.fields, shortened, () => [meaningOf(value!), key && meaningOf(key)]),
     };
   }
 

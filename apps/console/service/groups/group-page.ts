@@ -1,6 +1,5 @@
 // `api/group`: one group of any type with all details: where it stands in each partition, who reads it, and why it is behind.
 import type { Admin, GroupOffset, ListedGroup } from "@blumfeld/client";
-import { causeOf, stillMsMin } from "@blumfeld/operations/diagnosis/cause";
 import { type OpenTransaction, openTransactionAt } from "@blumfeld/operations/diagnosis/open-transaction";
 import type {
   GroupHistory,
@@ -16,10 +15,11 @@ import { partOf, wholePart } from "../base/cached.ts";
 import { ConsoleError, failureOf } from "../base/console-error.ts";
 import { permissionsOf } from "../base/permissions.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
+import { watchedCause } from "../watch/group-cause.ts";
 import { groupTypeOf } from "../watch/group-list.ts";
 import { groupRow } from "../watch/group-watch.ts";
 import { partitionEnds } from "../watch/partition-ends.ts";
-import { streamsProgram } from "./streams-program.ts";
+import { inputsOf, streamsProgram } from "./streams-program.ts";
 import { keptOffsets } from "./undo.ts";
 
 interface Members {
@@ -36,7 +36,7 @@ export async function groupPage(view: ClusterView, id: string): Promise<GroupPag
   const type = groupTypeOf(listed.type);
   const [members, partitions, undo] = await Promise.all([
     partOf(view.parts, () => membersOf(admin, type, id)),
-    partOf(view.parts, () => partitionsOf(view, type, id), 3_000),
+    partOf(view.parts, () => partitionsOf(view, listed), 3_000),
     partOf(view.parts, () => keptOffsets(admin, id)),
   ]);
   const owners = new Map(
@@ -100,7 +100,9 @@ export async function membersOf(admin: Admin, type: GroupType, id: string): Prom
   if (type === "streams") {
     const [group] = await admin.describeStreamsGroups([id], options);
     if (group!.error !== null) throw group!.error;
-    const members = group!.members.map((member) => memberRow({ ...member, instanceId: null, assignment: [] }));
+    const members = group!.members.map((member) =>
+      memberRow({ ...member, instanceId: null, assignment: inputsOf(member.active, group!.subtopologies ?? []) }),
+    );
     return { coordinator: group!.coordinatorId, operations: null, members };
   }
   const [group] = await admin.describeGroups([id], { ...options, includeAuthorizedOperations: true });
@@ -135,7 +137,8 @@ export async function committedOffsets(admin: Admin, type: GroupType, id: string
   });
 }
 
-async function partitionsOf(view: ClusterView, type: GroupType, id: string): Promise<GroupPartition[]> {
+async function partitionsOf(view: ClusterView, listed: ListedGroup): Promise<GroupPartition[]> {
+  const [type, id] = [groupTypeOf(listed.type), listed.groupId];
   const { admin, clock } = view.parts;
   const committed = [...(await committedOffsets(admin, type, id))].sort((one, other) =>
     one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1,
@@ -164,7 +167,7 @@ async function partitionsOf(view: ClusterView, type: GroupType, id: string): Pro
     const next = place.end > place.offset ? view.groups.waiting.next(place) : null;
     const left = next === null ? 0 : Math.max(0, place.end - place.offset);
     const stillSinceMs = left === 0 ? null : view.groups.stillSince(id, topic, partition, offset);
-    const isStill = stillSinceMs !== null && nowMs - stillSinceMs >= stillMsMin;
+    const isStill = stillSinceMs !== null && nowMs - stillSinceMs >= view.groups.patienceMsOf(listed);
     const isHeld = left > 0 && stable[at]!.error === null && stable[at]!.offset <= place.offset;
     return {
       ...base,
@@ -196,7 +199,7 @@ function rowOf(
     (most, one) => (one.behindMs === null ? most : Math.max(most ?? 0, one.behindMs)),
     null,
   );
-  const cause = causeOf({
+  const facts = {
     nowMs,
     state: listed.state,
     emptySinceMs: groups.emptySinceMs(id),
@@ -216,7 +219,7 @@ function rowOf(
     partitionCount: partitions.length,
     written: groups.written.rate(id),
     done: groups.done.rate(id),
-  });
+  };
   return {
     ...row,
     members: members?.length ?? null,
@@ -224,8 +227,7 @@ function rowOf(
     behind: partitions.reduce((sum, one) => sum + (one.behind ?? 0), 0),
     behindMs: late.length === 0 ? 0 : behindMs,
     lost: partitions.reduce((sum, one) => sum + one.lost, 0),
-    // A group that is only seconds behind counts as keeping up, even if it seldom commits offsets.
-    cause: behindMs !== null && behindMs < stillMsMin ? null : cause,
+    cause: watchedCause(facts, behindMs, groups.patienceMsOf(listed)),
   };
 }
 

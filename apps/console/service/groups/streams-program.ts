@@ -1,6 +1,25 @@
 // A Kafka Streams program as a graph: topics, the subtopologies that read and write them, and the processes that run the tasks.
-import type { StreamsNode, StreamsProgram } from "../../contract/index.ts";
+import type { StreamsGroupDescription } from "@blumfeld/client";
+import type { Place, StreamsNode, StreamsProgram } from "../../contract/index.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
+
+type Subtopology = NonNullable<StreamsGroupDescription["subtopologies"]>[number];
+
+const sourcesOf = ({ repartitionSources = [], sourceTopics }: Subtopology): string[] => [
+  ...sourceTopics,
+  ...repartitionSources.map(({ name }) => name),
+];
+
+/** A task reads the partition with its number in each source topic of its subtopology. */
+export function inputsOf(
+  tasks: StreamsGroupDescription["members"][number]["active"],
+  subtopologies: readonly Subtopology[],
+): Place[] {
+  const sources = new Map(subtopologies.map((subtopology) => [subtopology.id, sourcesOf(subtopology)]));
+  return tasks.flatMap(({ partition, subtopology }) =>
+    (sources.get(subtopology) ?? []).map((topic) => ({ topic, partition })),
+  );
+}
 
 export async function streamsProgram(view: ClusterView, id: string): Promise<StreamsProgram> {
   const [group] = await view.admin.describeStreamsGroups([id], { timeoutMs: 5_000 });
@@ -40,8 +59,7 @@ export async function streamsProgram(view: ClusterView, id: string): Promise<Str
       behind: null,
       bytes: null,
     });
-    const sources = [...subtopology.sourceTopics, ...(subtopology.repartitionSources ?? []).map(({ name }) => name)];
-    for (const name of sources) edges.push({ from: topicNode(name), to: own });
+    for (const name of sourcesOf(subtopology)) edges.push({ from: topicNode(name), to: own });
     for (const name of subtopology.repartitionSinks ?? []) edges.push({ from: own, to: topicNode(name) });
     for (const { name } of subtopology.changelogTopics ?? []) edges.push({ from: own, to: topicNode(name) });
   }

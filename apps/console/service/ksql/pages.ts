@@ -3,6 +3,7 @@ import type { QueryDescription } from "@blumfeld/ksql/client";
 import { nameText } from "@blumfeld/ksql/syntax";
 import type { KsqlQueryList, KsqlQueryPage, KsqlQueryRow, SqlNames } from "../../contract/index.ts";
 import { ConsoleError } from "../base/console-error.ts";
+import { shownNotices } from "../base/notices.ts";
 import { type Asked, needed } from "../requests/router.ts";
 import { clientOf, serverOf, throwRefusal } from "./server.ts";
 
@@ -20,6 +21,7 @@ export function queryRowOf(query: QueryDescription): KsqlQueryRow {
     sink: query.sinks[0] ?? null,
     errors: errors.sort((one, other) => other.atMs - one.atMs),
     skipped: query.skipped?.map(({ count, example, reason }) => ({ reason, count, sample: example })) ?? null,
+    notices: shownNotices(query.notices),
   };
 }
 

@@ -6,9 +6,10 @@ import { adviceOf } from "@blumfeld/operations/diagnosis/cause-words";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";
 import { Cached, waitMsMax } from "../base/cached.ts";
+import { worstOf } from "../base/notices.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import { type UserSource, usageOf } from "../usage/usage.ts";
-import type { UsageModel } from "../usage/usage-model.ts";
+import { noticeFaultOf, type UsageModel } from "../usage/usage-model.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { shortened } from "./shortened-findings.ts";
 
@@ -84,6 +85,18 @@ function serviceFindings({ check, told: { error, value } }: UserSource): Finding
   return [...found, { level: "warning", check, text: error.message, nextStep: error.nextStep, about: null }];
 }
 
+/** One finding for each connector, job or query that has notices. Those about missing data come first. */
+function noticeFindings({ users }: UsageModel): Finding[] {
+  const found = users.flatMap((user): Finding[] => {
+    const fault = noticeFaultOf(user);
+    if (fault === null) return [];
+    const { repair } = worstOf(user.notices)!;
+    const nextStep = repair === undefined ? null : `\`${repair}\` repairs it`;
+    return [{ level: fault.level, check: "notices", text: fault.text, nextStep, about: user.about }];
+  });
+  return found.sort((one, other) => rank[one.level] - rank[other.level]);
+}
+
 async function findings(
   view: ClusterView,
   neighbours: Neighbours,
@@ -98,7 +111,12 @@ async function findings(
     usage.read(waitMs),
   ]);
   const model = usage.model;
-  const all = [...(own.value ?? []).map(findingOf), ...groupFindings(model), ...usage.sources.flatMap(serviceFindings)];
+  const all = [
+    ...(own.value ?? []).map(findingOf),
+    ...noticeFindings(model),
+    ...groupFindings(model),
+    ...usage.sources.flatMap(serviceFindings),
+  ];
   // Until each service has answered or failed, nobody can say that all is well.
   const reading = model.gaps.find(({ code }) => code === "READING");
   return reading === undefined ? { ...own, value: all } : { value: all, atMs: 0, error: own.error ?? reading };

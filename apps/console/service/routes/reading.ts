@@ -35,8 +35,14 @@ export function declareReading(router: Router): void {
   router.get("/api/topic", ({ neighbours, query, view }) => topicPage(view, neighbours, needed(query, "name")));
   router.get("/api/settings", ({ query, view }) => settingsPage(view, needed(query, "type"), needed(query, "name")));
   router.get("/api/compare", ({ query, view }) => comparedTopics(view, needed(query, "topics")));
-  router.get("/api/groups", ({ query, view }) => view.groupList(query.get("since")));
-  router.get("/api/group", ({ query, view }) => groupPage(view, needed(query, "id")));
+  router.get("/api/groups", ({ neighbours, query, view }) => {
+    usageOf(view, neighbours).learnCommitIntervals();
+    return view.groupList(query.get("since"));
+  });
+  router.get("/api/group", ({ neighbours, query, view }) => {
+    usageOf(view, neighbours).learnCommitIntervals();
+    return groupPage(view, needed(query, "id"));
+  });
   declareDiagnosis(router);
   router.get("/api/access", ({ view }) => accessPage(view));
   router.get("/api/who-can", ({ query, view }) =>

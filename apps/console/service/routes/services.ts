@@ -79,6 +79,7 @@ const fields: readonly (keyof ConnectorRow)[] = [
   "failedTasks",
   "topics",
   "error",
+  "notice",
   "behind",
   "rate",
 ];

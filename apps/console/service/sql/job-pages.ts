@@ -1,6 +1,7 @@
 // The jobs of the SQL gateway, read through Flink's REST API for jobs.
-import type { JobList, JobPage, JobRow, JobState } from "../../contract/index.ts";
+import type { DataNotice, JobList, JobPage, JobRow, JobState } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
+import { shownNotices } from "../base/notices.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { type Asked, needed } from "../requests/router.ts";
 import { gatewayOf, jobAnswer } from "./gateway.ts";
@@ -23,6 +24,7 @@ export interface FlinkJob {
   }[];
   readonly error?: string | null;
   readonly restarts?: number;
+  readonly notices?: readonly DataNotice[];
   readonly "checkpoint-time"?: number | null;
   readonly "rows-per-second"?: number;
   readonly "pending-records"?: number | null;
@@ -113,6 +115,7 @@ export async function jobPage(asked: Asked): Promise<JobPage> {
     })),
     dropped: job.dropped ?? [],
     changedValues: job["changed-values"] ?? [],
+    notices: shownNotices(job.notices),
   };
 }
 

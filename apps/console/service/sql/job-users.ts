@@ -1,5 +1,6 @@
 // The jobs of the SQL gateway as users of topics.
 import type { Fault } from "../../contract/index.ts";
+import { shownNotices } from "../base/notices.ts";
 import type { Target } from "../requests/neighbours.ts";
 import { systemOfTable } from "../usage/outer-systems.ts";
 import { faultOf, matching, type Told, type User, unique, userOf } from "../usage/user.ts";
@@ -24,7 +25,7 @@ export class JobUsers {
   }
 
   from(all: readonly FlinkJob[], topics: readonly string[], nowMs: number): Told {
-    const jobs = all.filter((job) => job["end-time"] < 0 || isUnmended(job, all, nowMs));
+    const jobs = all.filter((job) => job["end-time"] < 0 || job.notices?.length || isUnmended(job, all, nowMs));
     this.#restarts = new Map(
       jobs.map(({ jid, restarts: count = 0, state }) => {
         const before = this.#restarts.get(jid);
@@ -82,6 +83,7 @@ function jobUser(job: FlinkJob, fault: Fault | null, topics: readonly string[]):
     sources: systemsFor("read"),
     sinks: systemsFor("write"),
     fault,
+    notices: shownNotices(job.notices),
     rate: job["rows-per-second"] ?? null,
     lag: records === null ? null : { records, ms: null, bytes: null },
   });

@@ -1,6 +1,7 @@
 // The connectors of a Connect cluster as users of topics, and the worker itself with its three topics.
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import type { Lag } from "../../contract/index.ts";
+import { shownNotices } from "../base/notices.ts";
 import { connectorRowOf, type Expanded, groupOf } from "../connectors/connector-pages.ts";
 import { icebergTable, systemOfConnector } from "./outer-systems.ts";
 import { faultOf, matching, type OuterSystem, type Told, type User, unique, userOf } from "./user.ts";
@@ -9,6 +10,7 @@ type Config = Readonly<Record<string, string>>;
 
 /** Apache Kafka's worker tells the topics of one connector at a time. So many are asked for at once. */
 const callsAtOnceMax = 8;
+const workerCommitMs = 60_000;
 
 export async function connectorUsers(connect: ConnectClient, topics: readonly string[]): Promise<Told> {
   const [all, worker] = (await Promise.all([
@@ -68,6 +70,7 @@ export function connectorUser(
     about: { kind: "connector", name },
     idle: state === "RUNNING" || hasFailed ? null : state.toLowerCase(),
     fault: hasFailed ? faultOf("problem", "failed", `connector ${name} has stopped`, error) : null,
+    notices: shownNotices(expanded.status?.notices),
   } as const;
   if (type === "source")
     return userOf({
@@ -88,8 +91,20 @@ export function connectorUser(
     writes,
     deadLetters: writes[0] ?? null,
     groups: [groupOf(name, config)],
+    commitIntervalMs: commitIntervalOf(config),
     sinks: icebergTablesOf(common.id, config) ?? (system === null ? [] : [system]),
   });
+}
+
+/** A worker commits once a minute, and only what its sink has written. Some sinks write much more rarely. */
+function commitIntervalOf(config: Config): number {
+  const ofIceberg = config["connector.class"]?.includes("IcebergSink") ? "300000" : undefined;
+  const own = [
+    config["iceberg.control.commit.interval-ms"] ?? ofIceberg,
+    config["rotate.schedule.interval.ms"],
+    config["rotate.interval.ms"],
+  ];
+  return workerCommitMs + Math.max(0, ...own.map((ms) => Number(ms) || 0));
 }
 
 /** Null for other connectors than the Iceberg sink. */

@@ -15,7 +15,7 @@ export async function queryUsers(server: Target): Promise<Told> {
   const topicsOf = (names: readonly string[]): string[] => unique(names.flatMap((name) => topicOf.get(name) ?? []));
   const queries = entities.flatMap((one) => ("queryDescriptions" in one ? one.queryDescriptions : []));
   const users = queries.map((query) => {
-    const { errors, id, state } = queryRowOf(query);
+    const { errors, id, notices, state } = queryRowOf(query);
     return userOf({
       id: `query ${id}`,
       kind: "query",
@@ -26,6 +26,7 @@ export async function queryUsers(server: Target): Promise<Told> {
       writes: topicsOf(query.sinks),
       groups: query.consumerGroupId ? [query.consumerGroupId] : [],
       idle: state === "RUNNING" || state === "ERROR" ? null : state.toLowerCase(),
+      notices,
       fault:
         state === "ERROR" ? faultOf("problem", "failed", `ksqlDB's query ${id} has failed`, errors[0]?.message) : null,
     });

@@ -1,6 +1,7 @@
 // Who writes and reads what, at one moment and as one person may see it.
 import { levelOf } from "@blumfeld/operations/diagnosis/cause-words";
 import type { Failure, Fault, Lag, TopicUser, Use } from "../../contract/index.ts";
+import { noticeFault } from "../base/notices.ts";
 import { causeText } from "../watch/cause-text.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import type { GroupState } from "../watch/group-watch.ts";
@@ -29,6 +30,9 @@ const behindMsMin = 60_000;
 /** Connect commits the offsets of a sink once a minute, so the group of a sink that keeps up is that far behind. */
 const sinkBehindMsMin = 150_000;
 const uses = ["reads", "writes", "keeps"] as const;
+
+export const noticeFaultOf = ({ name, notices, role }: User): Fault | null =>
+  noticeFault(`${role} \`${name}\``, notices);
 
 export class UsageModel {
   readonly users: readonly User[];
@@ -110,7 +114,8 @@ export class UsageModel {
   }
 
   faultOf(user: User): Fault | null {
-    return user.fault ?? this.lagFaultOf(user);
+    const faults = [user.fault, noticeFaultOf(user), this.lagFaultOf(user)].filter((fault) => fault !== null);
+    return faults.find(({ level }) => level === "problem") ?? faults[0] ?? null;
   }
 
   lagFaultOf(user: User): Fault | null {

@@ -22,6 +22,7 @@ export interface UserSource {
 
 const servicesMsMax = 2_000;
 const registryMsMax = 300_000;
+const commitIntervalsMsMax = 15_000;
 const producersMsMax = 10_000;
 
 const known = new WeakMap<ClusterView, Usage>();
@@ -44,7 +45,9 @@ export class Usage {
       const told = new Cached(view.parts, async () => {
         const { described } = view.topics;
         if (described.isNew) await described.part(servicesMsMax);
-        return read(described.value?.topics.names ?? []);
+        const found = await read(described.value?.topics.names ?? []);
+        if (check === "connectors") view.groups.commitIntervalsMs = commitIntervalsOf(found);
+        return found;
       });
       return { check, what, told, ageMsMax: check === "schemas" ? registryMsMax : servicesMsMax };
     };
@@ -75,6 +78,11 @@ export class Usage {
       asksProducers && this.#producers.part(producersMsMax, waitMs),
     ]);
     return this.model;
+  }
+
+  /** Asks the Connect worker in the background how often its sinks commit, for the pages of groups. */
+  learnCommitIntervals(): void {
+    void this.sources.find(({ check }) => check === "connectors")?.told.part(commitIntervalsMsMax, 0);
   }
 
   /** Reads everything anew, for a plan that must not overlook a user who has just started. */
@@ -115,6 +123,11 @@ export class Usage {
     });
   }
 }
+
+const commitIntervalsOf = ({ users }: Told): Map<string, number> =>
+  new Map(
+    users.flatMap(({ commitIntervalMs: ms, groups }) => (ms === null ? [] : groups.map((id) => [id, ms] as const))),
+  );
 
 const missing = (what: string, failure: Failure): Failure => ({
   ...failure,

@@ -1,6 +1,6 @@
 // A user of topics, in the form that all sources of the model share: groups, producers, Connect, the SQL gateway and ksqlDB.
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
-import type { Fault, Lag, SystemKind, TableSubject, UserKind, UserName } from "../../contract/index.ts";
+import type { DataNotice, Fault, Lag, SystemKind, TableSubject, UserKind, UserName } from "../../contract/index.ts";
 
 export interface User extends UserName {
   readonly id: string;
@@ -18,6 +18,9 @@ export interface User extends UserName {
   readonly idle: string | null;
   /** What is wrong with the user itself. That its group is behind is no part of this. */
   readonly fault: Fault | null;
+  readonly notices: readonly DataNotice[];
+  /** How often it commits its offsets, if its settings say so. */
+  readonly commitIntervalMs: number | null;
   /** The figures that its service reports. Null: they follow from its groups and topics. */
   readonly rate: number | null;
   readonly lag: Lag | null;
@@ -52,6 +55,8 @@ export const userOf = (known: Pick<User, "id" | "kind" | "name" | "role"> & Part
   sinks: [],
   idle: null,
   fault: null,
+  notices: [],
+  commitIntervalMs: null,
   rate: null,
   lag: null,
   ...known,

@@ -1,12 +1,13 @@
 // What is known about all groups of a cluster: how far their offsets are from the ends of the partitions, how long they have stood still, and who reads which
 // topic.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { causeOf, type PartitionFacts, stillMsMin } from "@blumfeld/operations/diagnosis/cause";
+import type { PartitionFacts } from "@blumfeld/operations/diagnosis/cause";
 import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
 import { Cached, type CachedPorts } from "../base/cached.ts";
 import { notRead } from "../base/console-error.ts";
 import { CountHistory } from "../base/count-history.ts";
+import { patienceMsOf, watchedCause } from "./group-cause.ts";
 import { groupTypeOf, type ListedGroups, listGroups, type PlacedGroup } from "./group-list.ts";
 import { MemberCounts } from "./member-counts.ts";
 import type { TopicWatch } from "./topic-watch.ts";
@@ -73,6 +74,8 @@ export class GroupWatch {
   readonly behind = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly done = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
   readonly written = new CountHistory({ everyMs: 60_000, momentsMax: 61 });
+  /** How often the groups of sinks commit, as far as the console has asked their worker. */
+  commitIntervalsMs: ReadonlyMap<string, number> = new Map();
   readonly #admin: Admin;
   readonly #ports: CachedPorts;
   readonly #topics: TopicWatch;
@@ -132,6 +135,15 @@ export class GroupWatch {
   stillSince(group: string, topic: string, partition: number, offset: number): number | null {
     const still = this.#still.get(`${group}\n${topic}-${partition}`);
     return still?.offset === offset ? still.sinceMs : null;
+  }
+
+  /** For how long the group's offsets may stand still although it keeps up. */
+  patienceMsOf(listed: ListedGroup): number {
+    const { groupId } = listed;
+    return patienceMsOf(listed, {
+      isStreams: this.#members.isStreams(groupId),
+      intervalMs: this.commitIntervalsMs.get(groupId),
+    });
   }
 
   rebalancesOf(group: string): number {
@@ -291,19 +303,17 @@ export class GroupWatch {
     const { behind: left, committed: offset, partition, topic } = largestOf(behindPlaces);
     const next = this.waiting.next({ topic, partition, offset, end: offset + left });
     const behindMs = next === undefined ? null : next === null ? 0 : Math.max(0, nowMs - next.timeMs);
-    const cause =
-      behindMs !== null && behindMs < stillMsMin
-        ? null
-        : causeOf({
-            nowMs,
-            state: listed.state,
-            emptySinceMs: this.emptySinceMs(groupId),
-            rebalances: this.rebalancesOf(groupId),
-            behind: behindPlaces,
-            partitionCount: offsets.length,
-            written: this.written.rate(groupId),
-            done: this.done.rate(groupId),
-          });
+    const facts = {
+      nowMs,
+      state: listed.state,
+      emptySinceMs: this.emptySinceMs(groupId),
+      rebalances: this.rebalancesOf(groupId),
+      behind: behindPlaces,
+      partitionCount: offsets.length,
+      written: this.written.rate(groupId),
+      done: this.done.rate(groupId),
+    };
+    const cause = watchedCause(facts, behindMs, this.patienceMsOf(listed));
     return { listed, offsets, members, topics, behind, lost, behindMs, cause };
   }
 }

@@ -11,6 +11,7 @@ export class MemberCounts {
   readonly #admin: Admin;
   /** How many members each group has; null if the group could not be described. The group whose number was requested longest ago comes first. */
   readonly #counts = new Map<string, number | null>();
+  readonly #streams = new Set<string>();
 
   constructor(admin: Admin) {
     this.#admin = admin;
@@ -21,12 +22,18 @@ export class MemberCounts {
     return this.#counts.get(group) ?? null;
   }
 
+  /** Whether a classic group was seen with the assignor of Kafka Streams. */
+  isStreams(group: string): boolean {
+    return this.#streams.has(group);
+  }
+
   /** Counts the members of some of these groups: first of those that were never asked for, then of those that were asked for longest ago. */
   async read(groups: readonly PlacedGroup[]): Promise<void> {
     const running = new Map(
       groups.filter(({ state }) => state !== "Empty" && state !== "Dead").map((group) => [group.groupId, group]),
     );
     for (const name of this.#counts.keys()) if (!running.has(name)) this.#counts.delete(name);
+    for (const name of this.#streams) if (!running.has(name)) this.#streams.delete(name);
     const missing = [...running.keys()].filter((name) => !this.#counts.has(name));
     const requests = new Map<string, PlacedGroup[]>();
     for (const name of [...missing, ...this.#counts.keys()].slice(0, groupsMax)) {
@@ -37,6 +44,7 @@ export class MemberCounts {
     await Promise.all(
       [...requests.values()].map(async (asked) => {
         const described = await this.#describe(asked).catch(() => []);
+        for (const { groupId, protocolData } of described) if (protocolData === "stream") this.#streams.add(groupId);
         const found = new Map(
           described.filter(({ errorCode }) => errorCode === 0).map(({ groupId, members }) => [groupId, members.length]),
         );
@@ -52,10 +60,13 @@ export class MemberCounts {
   }
 
   /** Describes groups that have the same type and the same coordinator. */
-  async #describe(
-    groups: readonly PlacedGroup[],
-  ): Promise<
-    readonly { readonly errorCode: number; readonly groupId: string; readonly members: readonly unknown[] }[]
+  async #describe(groups: readonly PlacedGroup[]): Promise<
+    readonly {
+      readonly errorCode: number;
+      readonly groupId: string;
+      readonly members: readonly unknown[];
+      readonly protocolData?: string;
+    }[]
   > {
     const { brokerId: nodeId, type } = groups[0]!;
     const body = { groupIds: groups.map(({ groupId }) => groupId), includeAuthorizedOperations: false };

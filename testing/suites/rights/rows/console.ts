@@ -143,6 +143,7 @@ export async function consoleTable(world: World): Promise<Table> {
       change: () => ({ name: connectorName, config: sinkOf(world) }),
       undo: () => restoreConnector(world),
     },
+    "notice.dismiss": { may: who.operators, change: () => ({ of: "connector", name: connectorName, subject: "none" }) },
     "connector.act": {
       may: who.operators,
       change: () => ({ name: connectorName, action: "stop" }),

@@ -8,6 +8,7 @@ import { groupHref, topicHref } from "../../lib/things.ts";
 import { duration } from "../../lib/time.ts";
 import { Button } from "../../parts/button.tsx";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
+import { DataNotices } from "../../parts/data-notices.tsx";
 import { Icon } from "../../parts/icons.tsx";
 import { Menu } from "../../parts/menu.tsx";
 import { FailureNotice, Notice, PartState, Waiting } from "../../parts/notice.tsx";
@@ -38,8 +39,8 @@ export function ConnectorPage({ name }: { name: string }) {
         <span class="facts">
           {page !== undefined && (
             <>
-              <StateMark state={page.row.state} failedTasks={page.row.failedTasks} /> · {page.row.type} ·{" "}
-              {page.row.class.split(".").at(-1)}
+              <StateMark state={page.row.state} failedTasks={page.row.failedTasks} notice={page.row.notice} /> ·{" "}
+              {page.row.type} · {page.row.class.split(".").at(-1)}
               {page.owner !== null && ` · runs as ${page.owner}`}
             </>
           )}
@@ -119,6 +120,7 @@ function Details({ page, restart }: { page: Connector; restart: () => void }) {
           )}
         </Notice>
       )}
+      <DataNotices holder={{ of: "connector", name: page.row.name }} notices={page.notices} />
       {letters !== null && letters.count > 0 && (
         <Notice
           level="warn"

@@ -21,9 +21,20 @@ const states: Record<ConnectorState, [Level, string]> = {
   RUNNING: ["ok", "running"],
 };
 
-export function StateMark({ state, failedTasks = 0 }: { state: ConnectorState; failedTasks?: number }) {
-  const [level, words] =
-    failedTasks > 0 && state === "RUNNING" ? (["bad", "a task has failed"] as const) : states[state];
+interface StateMarkProps {
+  state: ConnectorState;
+  failedTasks?: number;
+  notice?: ConnectorRow["notice"];
+}
+
+function shownState({ state, failedTasks = 0, notice = null }: StateMarkProps): [Level, string] {
+  if (state !== "RUNNING") return states[state];
+  if (failedTasks > 0) return ["bad", "a task has failed"];
+  return notice === null ? states[state] : [notice.level === "problem" ? "bad" : "warn", notice.label];
+}
+
+export function StateMark(props: StateMarkProps) {
+  const [level, words] = shownState(props);
   return (
     <>
       <Mark level={level} /> {words}
@@ -46,7 +57,7 @@ const columns: readonly Column<ConnectorRow>[] = [
     id: "state",
     title: "State",
     width: "160px",
-    cell: (row) => <StateMark state={row.state} failedTasks={row.failedTasks} />,
+    cell: (row) => <StateMark state={row.state} failedTasks={row.failedTasks} notice={row.notice} />,
   },
   { id: "type", title: "Kind", width: "72px", priority: 3, cell: (row) => row.type },
   { id: "tasks", title: "Tasks", width: "64px", isRight: true, priority: 2, cell: (row) => row.tasks },
@@ -71,7 +82,10 @@ const columns: readonly Column<ConnectorRow>[] = [
     id: "error",
     title: "Last error",
     priority: 2,
-    cell: (row) => row.error !== null && <span title={row.error}>{row.error}</span>,
+    cell: (row) => {
+      const text = row.error ?? row.notice?.text;
+      return text !== undefined && <span title={text}>{text}</span>;
+    },
   },
 ];
 
@@ -80,7 +94,8 @@ const noRows: readonly ConnectorRow[] = [];
 export function ConnectorsPage() {
   const list = useList(connectorList);
   const { query } = useStore(address);
-  const isBad = (row: ConnectorRow): number => Number(row.state === "FAILED" || row.failedTasks > 0);
+  const isBad = (row: ConnectorRow): number =>
+    Number(row.state === "FAILED" || row.failedTasks > 0 || row.notice !== null);
   const order = useHeldOrder(
     list.rows ?? noRows,
     { nameOf: (row) => row.name, figureOf: isBad, isDown: true },

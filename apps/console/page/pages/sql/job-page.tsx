@@ -9,6 +9,7 @@ import { timeZone } from "../../lib/preferences.ts";
 import { useStore } from "../../lib/store.ts";
 import { ago, fullTime } from "../../lib/time.ts";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
+import { DataNotices } from "../../parts/data-notices.tsx";
 import { Graph } from "../../parts/graph.tsx";
 import { Empty, FailureNotice, Notice, Waiting } from "../../parts/notice.tsx";
 import { pipelineHref } from "../../parts/topic-users.tsx";
@@ -72,6 +73,7 @@ function Details({ job }: { job: Job }) {
           )}
         </Notice>
       )}
+      <DataNotices holder={{ of: "job", name: job.row.id }} notices={job.notices} />
       <section class="card">
         <header>
           <h2>Steps</h2>

@@ -7,6 +7,7 @@ import { timeZone } from "../../lib/preferences.ts";
 import { useStore } from "../../lib/store.ts";
 import { groupHref } from "../../lib/things.ts";
 import { fullTime } from "../../lib/time.ts";
+import { DataNotices } from "../../parts/data-notices.tsx";
 import { FailureNotice, Notice, Waiting } from "../../parts/notice.tsx";
 import { JobMark } from "./job-mark.tsx";
 import { Reasons, TextCard } from "./job-parts.tsx";
@@ -47,6 +48,7 @@ function Details({ query: { groupId, plan, row, servers, statement, topology } }
           <pre class="data trace whole">{message}</pre>
         </Notice>
       ))}
+      <DataNotices holder={{ of: "query", name: row.id }} notices={row.notices} />
       <Reasons counts={row.skipped ?? []} noun="time" fate="skipped" />
       <section class="card">
         <dl class="pairs">
