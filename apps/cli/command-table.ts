@@ -132,6 +132,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/connector.ts")).createConnectorCommand(io),
   },
   {
+    name: "notice",
+    summary: "list and dismiss notices about missing or doubtful data",
+    load: async (io) => (await import("./commands/notice.ts")).createNoticeCommand(io),
+  },
+  {
     name: "lake",
     summary: "topics as Apache Iceberg tables",
     load: async (io) => (await import("./lake/lake-command.ts")).createLakeCommand(io),

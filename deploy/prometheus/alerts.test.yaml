@@ -39,6 +39,25 @@ tests:
           - { labels: '{alertname="BlumfeldSqlJobFailing"}', value: 1 }
           - { labels: '{alertname="BlumfeldKsqlQueryFailed"}', value: 1 }
 
+  - name: a notice fires once for all workers until it is gone, and one that passes quickly does not
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_connect_notices{instance="a", connector="lake", kind="missing"}', values: 1x8 0 0 }
+      - { series: 'blumfeld_connect_notices{instance="b", connector="lake", kind="missing"}', values: 1x8 0 0 }
+      - { series: 'blumfeld_connect_notices{instance="a", connector="slow", kind="doubtful"}', values: 0 0 1 1 0x6 }
+      - { series: 'blumfeld_sql_job_notices{job_name="totals", kind="doubtful"}', values: 0x4 1x5 }
+      - { series: 'blumfeld_ksql_query_notices{query="COPY", kind="missing"}', values: 0x4 1x5 }
+    promql_expr_test:
+      - expr: count by (alertname, severity, connector) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="BlumfeldDataNotice", severity="critical", connector="lake"}', value: 1 }
+      - expr: count by (severity, connector, job_name, query) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{severity="warning", job_name="totals"}', value: 1 }
+          - { labels: '{severity="critical", query="COPY"}', value: 1 }
+
   - name: health checks and scrapes do not hide failed requests
     interval: 1m
     input_series:

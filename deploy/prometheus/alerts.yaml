@@ -222,6 +222,16 @@ groups:
         annotations:
           summary: "The ksqlDB query {{ $labels.query }} has failed"
           description: "EXPLAIN with its id shows the error."
+      - alert: BlumfeldDataNotice
+        expr: >-
+          max by (job, connector, job_name, query, kind) (
+            blumfeld_connect_notices or blumfeld_sql_job_notices or blumfeld_ksql_query_notices
+          ) > 0
+        for: 2m
+        labels: { severity: '{{ if eq $labels.kind "missing" }}critical{{ else }}warning{{ end }}' }
+        annotations:
+          summary: "Data of {{ $labels.connector }}{{ $labels.job_name }}{{ $labels.query }} is {{ $labels.kind }}"
+          description: "`blum notice list` shows the notice, and how to repair or dismiss it."
       - alert: BlumfeldBalancerObstructed
         expr: max by (job) (blumfeld_balancer_obstacles) > 0
         for: 1h

@@ -9,6 +9,7 @@ import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
 import { clientOf, type WorkerFlags, withWorker, workerUrl } from "../connect/worker-flags.ts";
+import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
 
 const examples = `
 Examples:
@@ -20,7 +21,9 @@ Examples:
   blum connector restart orders --failed        only what has failed
   blum connector offsets orders                 its committed offsets
   blum connector offsets orders --reset         from the beginning again; stop it first
-  blum connector new order-sink --kind sink     a plug-in of your own, in TypeScript`;
+  blum connector new order-sink --kind sink     a plug-in of your own, in TypeScript
+
+list and status have the exit code ${exitCode.drift} if they show a notice about missing or doubtful data.`;
 
 interface ConnectorFlags extends WorkerFlags {
   readonly json?: boolean;
@@ -97,26 +100,34 @@ export function createConnectorCommand(io: CliIo): Command {
 
 async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
   const connectors = await clientOf(io, flags).connectors();
-  const rows = connectors.map(({ connector, name, tasks, type }) => ({
+  const rows = connectors.map(({ connector, name, notices = [], tasks, type }) => ({
     name,
     type,
     state: connector.state,
     tasks: tasks.length,
     failed: tasks.filter(({ state }) => state === "FAILED").length,
     worker: connector.worker_id,
+    notices,
   }));
-  report(io, flags, rows, () =>
-    textTable(
-      [
-        { title: "NAME", cell: ({ name }) => name },
-        { title: "TYPE", cell: ({ type }) => type },
-        { title: "STATE", cell: ({ state }) => state },
-        { title: "TASKS", align: "right", cell: ({ tasks }) => tasks },
-        { title: "FAILED", align: "right", cell: ({ failed }) => failed },
-        { title: "WORKER", cell: ({ worker }) => worker },
-      ],
-      rows,
-    ),
+  const notices = rows.flatMap((row) => named(row.name, row.notices));
+  exitIfNoticed(notices);
+  report(
+    io,
+    flags,
+    rows,
+    () =>
+      textTable(
+        [
+          { title: "NAME", cell: ({ name }) => name },
+          { title: "TYPE", cell: ({ type }) => type },
+          { title: "STATE", cell: ({ state }) => state },
+          { title: "TASKS", align: "right", cell: ({ tasks }) => tasks },
+          { title: "FAILED", align: "right", cell: ({ failed }) => failed },
+          { title: "WORKER", cell: ({ worker }) => worker },
+          { title: "NOTICES", align: "right", cell: (row) => row.notices.length },
+        ],
+        rows,
+      ) + noticesText(notices),
   );
 }
 
@@ -170,9 +181,10 @@ async function validate(io: CliIo, files: readonly string[], flags: ConnectorFla
 async function status(io: CliIo, name: string, flags: ConnectorFlags): Promise<void> {
   const shown = await clientOf(io, flags).status(name);
   report(io, flags, shown, () => statusText(shown));
+  exitIfNoticed(shown.notices ?? []);
 }
 
-function statusText({ connector, name, tasks, type }: ShownStatus): string {
+function statusText({ connector, name, notices, tasks, type }: ShownStatus): string {
   const parts = [
     { part: `${name} (${type})`, ...connector },
     ...tasks.map((task) => ({ part: `task ${task.id}`, ...task })),
@@ -186,7 +198,7 @@ function statusText({ connector, name, tasks, type }: ShownStatus): string {
     parts,
   );
   const traces = parts.flatMap(({ part, trace }) => (trace === undefined ? [] : [`\n${part}: ${trace.trimEnd()}\n`]));
-  return table + traces.join("");
+  return table + traces.join("") + noticesText(named(name, notices));
 }
 
 interface LogLine {

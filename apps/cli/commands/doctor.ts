@@ -6,23 +6,25 @@ import { bootstrapOf, withAdmin, withConnection } from "@blumfeld/terminal/conne
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { findingLine, type SampleFlags, withSample } from "../diagnosis/sample-output.ts";
+import { checkNotices } from "../notices/notice-findings.ts";
+import { type NoticeFlags, withNoticeServices } from "../notices/notice-services.ts";
 
 const examples = `
 Examples:
   blum doctor
   blum doctor --bootstrap kafka.example:9092 --command-config admin.properties
   blum doctor --metrics 127.0.0.1:9400       open files and event loops too, which only a broker's metrics tell
+  blum doctor --gateway http://sql1:8084     the notices of SQL jobs too; workers and ksqlDB are found by their groups
 
 Exit code ${exitCode.failed} where there is a problem. Works with any Kafka cluster; nothing is changed.`;
 
-interface DoctorFlags extends SampleFlags {
+interface DoctorFlags extends SampleFlags, NoticeFlags {
   readonly metrics?: string;
 }
 
 export function createDoctorCommand(io: CliIo): Command {
-  return withConnection(
-    new Command("doctor").description("Check a cluster for problems, and show what to do about them."),
-  )
+  const doctor = new Command("doctor").description("Check a cluster for problems, and show what to do about them.");
+  return withNoticeServices(withConnection(doctor))
     .option("--metrics <host:port,…>", "the brokers' metrics pages, for what the protocol does not tell")
     .option("--sample <seconds>", "how long to watch the groups that are behind, if there are any", "6")
     .addHelpText("after", examples)
@@ -34,6 +36,7 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
     ...(await withSample(io, flags, (options) =>
       checkCluster(admin, bootstrapOf(io, flags), { ...options, auditsBucket: true }),
     )),
+    ...(await checkNotices(io, flags, admin)),
     ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
   ]);
   report(io, flags, { findings }, () => findings.map(findingLine).join(""));

@@ -6,13 +6,10 @@ import { Command } from "commander";
 import { createImportCommand } from "../ksql/import-command.ts";
 import { createMigrationsCommand } from "../ksql/migrations-command.ts";
 import type { ShellFlags } from "../ksql/run-shell.ts";
+import { ksqlDefault, ksqlVariable } from "../ksql/server-address.ts";
 import { createTestCommand } from "../ksql/test-command.ts";
 import { ksqlRow } from "../services/ksql-row.ts";
 import { createServiceCommand } from "../services/service-command.ts";
-
-const serverVariable = "BLUM_KSQL";
-/** Where `blum ksql start` and `blum start --with ksql` listen. */
-const serverDefault = "http://127.0.0.1:8088";
 
 const examples = `
 Examples:
@@ -30,7 +27,7 @@ export function createKsqlCommand(io: CliIo): Command {
   return new Command("ksql")
     .description("ksqlDB's language on topics.")
     .argument("[url-and-statements...]", "a server's URL, and statements to run; without statements, a prompt")
-    .option("--server <url>", `the server ($${serverVariable}; default ${serverDefault})`)
+    .option("--server <url>", `the server ($${ksqlVariable}; default ${ksqlDefault})`)
     .option("-e, --execute <statements>", "run these statements")
     .option("-f, --file <path>", "run a script; - stands for standard input")
     .option("-s, --set <name=value>", "a setting of the session; may be repeated", collect)
@@ -38,7 +35,7 @@ export function createKsqlCommand(io: CliIo): Command {
     .option("--json", "print each row and each other result as a line of JSON")
     .option("--output <format>", "TABULAR, or JSON, which is the same as --json")
     .option("-u, --user <name>", "log in as this user")
-    .option("-p, --password <password>", `the user's password ($${serverVariable}_PASSWORD)`)
+    .option("-p, --password <password>", `the user's password ($${ksqlVariable}_PASSWORD)`)
     .option("--config-file <file>", "a properties file with ssl.* settings, and settings of the session")
     .option(
       "--command-config <file>",
@@ -54,6 +51,6 @@ export function createKsqlCommand(io: CliIo): Command {
     .addHelpText("after", examples)
     .action(async (args: string[], flags: ShellFlags) => {
       const { runShell } = await import("../ksql/run-shell.ts");
-      await runShell(io, args, flags, io.environment[serverVariable] || serverDefault);
+      await runShell(io, args, flags, io.environment[ksqlVariable] || ksqlDefault);
     });
 }

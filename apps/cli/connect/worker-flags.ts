@@ -4,8 +4,8 @@ import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 
-const workerVariable = "BLUM_CONNECT";
-const workerDefault = "http://127.0.0.1:8083";
+export const workerVariable = "BLUM_CONNECT";
+export const workerDefault = "http://127.0.0.1:8083";
 
 export interface WorkerFlags {
   readonly worker?: string;
@@ -23,12 +23,11 @@ export const withWorker = (command: Command): Command =>
 export const workerUrl = ({ environment }: CliIo, flags: WorkerFlags): string =>
   flags.worker ?? environment[workerVariable] ?? workerDefault;
 
+export const workerLogin = ({ environment }: CliIo, flags: WorkerFlags) => ({
+  login: flags.workerUser ?? environment[`${workerVariable}_USER`],
+  token: flags.workerToken ?? environment[`${workerVariable}_TOKEN`],
+});
+
 export function clientOf(io: CliIo, flags: WorkerFlags, url = workerUrl(io, flags)): ConnectClient {
-  const { environment } = io;
-  return new ConnectClient({
-    url,
-    fetch: serviceFetch(io, flags, url),
-    login: flags.workerUser ?? environment[`${workerVariable}_USER`],
-    token: flags.workerToken ?? environment[`${workerVariable}_TOKEN`],
-  });
+  return new ConnectClient({ url, fetch: serviceFetch(io, flags, url), ...workerLogin(io, flags) });
 }

@@ -1,5 +1,6 @@
 // The text of DESCRIBE, EXPLAIN and SHOW QUERIES.
 import type { ListedQuery, QueryDescription, SourceDescription } from "@blumfeld/ksql/client";
+import { named, noticesText } from "../notices/notice-text.ts";
 import { fieldTable, joined, listing, oneLine, pairs, paragraph, section, table } from "./text-parts.ts";
 
 const skippedText = (queries: readonly Pick<ListedQuery, "id" | "skipped">[]): string =>
@@ -10,6 +11,9 @@ const skippedText = (queries: readonly Pick<ListedQuery, "id" | "skipped">[]): s
       skipped.map(({ count, example, reason }) => [id, count, reason, example]),
     ),
   );
+
+const noticesOf = (queries: readonly Pick<ListedQuery, "id" | "notices">[]): string =>
+  noticesText(queries.flatMap(({ id, notices }) => named(id, notices))).trim();
 
 function stateOf({ state, statusCount = {} }: ListedQuery): string {
   const counts = Object.entries(statusCount);
@@ -31,6 +35,7 @@ export const queriesText = (queries: readonly ListedQuery[]): string =>
       ]),
     ),
     skippedText(queries),
+    noticesOf(queries),
   ]);
 
 export function sourceText(source: SourceDescription): string {
@@ -65,6 +70,7 @@ export function sourceText(source: SourceDescription): string {
       [...queryRows("writes", writeQueries), ...queryRows("reads", readQueries)],
     ),
     skippedText([...writeQueries, ...readQueries]),
+    noticesOf([...writeQueries, ...readQueries]),
     section("Statistics", paragraph(`${source.statistics ?? ""}\n${source.errorStats ?? ""}`.trim())),
     listing("Offsets", ["group", "topic", "partition", "start", "end", "offset", "lag"], offsets),
   ]);
@@ -98,5 +104,6 @@ export function queryText(query: QueryDescription): string {
       section(`Error at ${new Date(timestamp).toISOString()} (${type})`, paragraph(errorMessage)),
     ),
     skippedText([query]),
+    noticesOf([query]),
   ]);
 }

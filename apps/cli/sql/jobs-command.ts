@@ -6,6 +6,7 @@ import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
+import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 
 interface JobsFlags extends ConnectionFlags {
@@ -22,6 +23,7 @@ const rowOf = (job: ListedJob) => ({
   watermarkMs: job.watermark ?? null,
   stateRecords: job["state-records"] ?? null,
   stateBytes: job["state-bytes"] ?? null,
+  notices: job.notices ?? [],
 });
 
 const shown = (figure: number | null, text: (figure: number) => string = String): string =>
@@ -55,5 +57,9 @@ export function createJobsCommand(io: CliIo): Command {
 async function run(io: CliIo, flags: JobsFlags): Promise<void> {
   const gateway = gatewayOf(io, flags);
   const rows = (await listJobs({ url: gateway, fetch: serviceFetch(io, flags, gateway) })).map(rowOf);
-  report(io, flags, rows, () => (rows.length === 0 ? `${gateway} has no jobs.\n` : textTable(columns, rows)));
+  const notices = rows.flatMap((row) => named(row.id, row.notices));
+  report(io, flags, rows, () =>
+    rows.length === 0 ? `${gateway} has no jobs.\n` : textTable(columns, rows) + noticesText(notices),
+  );
+  exitIfNoticed(notices);
 }

@@ -18,7 +18,7 @@ export interface ConnectionFlags {
 export const bootstrapVariable = "BLUM_BOOTSTRAP";
 export const commandConfigVariable = "BLUM_COMMAND_CONFIG";
 export const profileVariable = "BLUM_PROFILE";
-const bootstrapDefault = "127.0.0.1:9092";
+export const bootstrapDefault = "127.0.0.1:9092";
 const timeoutSecondsDefault = 30;
 
 /** Adds the options for the connection, which all commands that use a cluster have. */

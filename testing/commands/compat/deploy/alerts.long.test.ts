@@ -146,6 +146,14 @@ test("faults of connectors, jobs, queries and their records", async () => {
   await fires("MqttMessagesLost", "", publish);
 });
 
+test("a sink whose records were deleted before it read them", async () => {
+  await shell("blum topic create gaps --partitions 1; seq 3 | blum produce gaps");
+  await shell("blum consume gaps --group connect-gaps --from beginning --count 1");
+  await shell("blum topic truncate gaps --before 2 --yes");
+  await sink("gaps", { topics: "gaps", "value.converter": "org.apache.kafka.connect.storage.StringConverter" });
+  await fires("DataNotice", 'connector="gaps", severity="critical"');
+});
+
 test("a group that is an hour behind", async () => {
   await shell("blum topic create old");
   const record = { value: { type: "JSON", data: 1 }, timestamp: new Date(Date.now() - 3_600_000).toISOString() };

@@ -1,0 +1,105 @@
+// `blum notice`: lists and dismisses the notices of connectors, SQL jobs and ksqlDB's queries.
+import { commandConfigVariable, profileVariable } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { Command, Option } from "commander";
+import {
+  type Holder,
+  type HolderKind,
+  holderKinds,
+  type NoticeFlags,
+  type NoticeSurvey,
+  servicesOf,
+  survey,
+  withNoticeServices,
+} from "../notices/notice-services.ts";
+import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
+
+const examples = `
+Examples:
+  blum notice list                              of all connectors, jobs and queries
+  blum notice list lake-events --json
+  blum notice dismiss lake-events gap:events-0  the list prints this command for each notice
+  blum notice dismiss lake-events --all
+
+A list has the exit code ${exitCode.drift} if it shows a notice. If flags name services, only those are asked.`;
+
+interface Flags extends NoticeFlags {
+  readonly all?: boolean;
+  readonly of?: HolderKind;
+}
+
+export function createNoticeCommand(io: CliIo): Command {
+  const notice = new Command("notice")
+    .description("Notices: what connectors, SQL jobs and queries know to be missing or doubtful.")
+    .addHelpText("after", examples);
+  const add = (text: string, description: string): Command =>
+    withNoticeServices(notice.command(text).description(description))
+      .addOption(new Option("--of <kind>", "only those of this kind").choices(holderKinds))
+      .option(
+        "--command-config <file>",
+        `take the login and the certificates from this file ($${commandConfigVariable})`,
+      )
+      .option("--profile <name>", `take them from a cluster saved with \`blum profile\` ($${profileVariable})`)
+      .option("--json", "the result as JSON, for programs");
+  add("list [name]", "all notices, or those of one connector, job or query").action(
+    (name: string | undefined, flags: Flags) => list(io, name, flags),
+  );
+  add("dismiss <name> [subject]", "remove a notice whose cause is repaired or accepted")
+    .option("--all", "all notices of this connector, job or query")
+    .action((name: string, subject: string | undefined, flags: Flags) => dismiss(io, name, subject ?? null, flags));
+  return notice;
+}
+
+async function ask(io: CliIo, flags: Flags): Promise<NoticeSurvey> {
+  const services = servicesOf(io, flags).filter(({ kind }) => kind === (flags.of ?? kind));
+  const found = await survey(io, flags, services);
+  for (const { message, service } of found.failures)
+    io.error(`${plainText(`the notices of ${service.url} are unknown: ${message}`)}\n`);
+  if (found.answeredCount > 0) return found;
+  throw new CliFailure(
+    `no service has responded at ${services.map(({ url }) => url).join(", ") || "any address"}`,
+    "name a Connect worker with --worker, a SQL gateway with --gateway, or a ksqlDB server with --ksql",
+  );
+}
+
+function withName(holders: readonly Holder[], name: string): Holder[] {
+  const found = holders.filter((holder) => holder.name === name || holder.title === name);
+  if (found.length > 0) return found;
+  throw new CliFailure(`there is no connector, job or query ${name}`, "`blum notice list` shows those with notices");
+}
+
+async function list(io: CliIo, name: string | undefined, flags: Flags): Promise<void> {
+  const { failures, holders } = await ask(io, flags);
+  const rows = (name === undefined ? holders : withName(holders, name)).flatMap((holder) =>
+    named(holder.name, holder.notices).map((notice) => ({ of: holder.kind, ...notice })),
+  );
+  report(io, flags, rows, () => (rows.length === 0 ? "no notices\n" : noticesText(rows).slice(1)));
+  if (failures.length > 0) process.exitCode = exitCode.failed;
+  else exitIfNoticed(rows);
+}
+
+async function dismiss(io: CliIo, name: string, subject: string | null, flags: Flags): Promise<void> {
+  if ((subject === null) !== (flags.all === true))
+    throw new CliFailure("name either a subject or --all", "`blum notice list` prints the command", exitCode.usage);
+  const isWanted = (notice: Holder["notices"][number]): boolean => notice.subject === (subject ?? notice.subject);
+  const holders = withName((await ask(io, flags)).holders, name).filter(({ notices }) => notices.some(isWanted));
+  if (holders.length > 1)
+    throw new CliFailure(
+      `${name} may be ${holders.map((holder) => `the ${holder.kind} ${holder.name}`).join(" or ")}`,
+      "choose one with --of, or by its id",
+      exitCode.usage,
+    );
+  const dismissed = (await holders[0]?.dismiss(subject)) ?? [];
+  if (dismissed.length === 0 && holders[0]?.notices.some((notice) => isWanted(notice) && notice.isPassing))
+    throw new CliFailure(
+      `a task of ${name} reports this while it lasts, so it cannot be dismissed`,
+      "remove its cause",
+    );
+  if (dismissed.length === 0 && subject !== null)
+    throw new CliFailure(`${name} has no notice ${subject}`, "`blum notice list` shows the subjects");
+  report(io, flags, { name, dismissed }, () =>
+    dismissed.length === 0 ? "no notices\n" : dismissed.map((one) => `dismissed ${plainText(one)}\n`).join(""),
+  );
+}

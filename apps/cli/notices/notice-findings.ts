@@ -1,0 +1,92 @@
+// The doctor's check of notices. It finds the cluster's Connect workers and ksqlDB servers by their groups.
+import type { Admin } from "@blumfeld/client";
+import { decodeWorkerState } from "@blumfeld/connect/client";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { type Finding, ok, problem, warning } from "@blumfeld/operations/base/finding";
+import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { addresses, type Holder, type NoticeFlags, type NoticeService, servicesOf, survey } from "./notice-services.ts";
+import { dismissCommand, headOf, named } from "./notice-text.ts";
+
+const check = "notices";
+const groupsMax = 20;
+const noticesShownMax = 5;
+const briefly = { timeoutMs: 5000 };
+
+export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<Finding[]> {
+  const given = servicesOf(io, flags);
+  const findings: Finding[] = [];
+  const found = await servicesIn(admin).catch((error: Error) => {
+    findings.push(
+      warning(check, `the services were not looked for: ${error.message}`, "name them with --worker and --ksql"),
+    );
+    return [];
+  });
+  const isIn = (services: readonly NoticeService[], { kind }: NoticeService) =>
+    services.some((one) => one.kind === kind);
+  const chosen = given.filter(({ origin }) => origin === "named");
+  const known = [...chosen, ...found.filter((service) => !isIn(chosen, service))];
+  // What listens on this machine's usual ports belongs to the cluster on this machine's usual port.
+  const isUsual = bootstrapOf(io, flags).replace(/^localhost:/, "127.0.0.1:") === bootstrapDefault;
+  const usual = isUsual ? given.filter((service) => !isIn(known, service)) : [];
+  const { answeredCount, failures, holders } = await survey(io, flags, [...known, ...usual]);
+  findings.push(...holders.flatMap(findingsOf));
+  for (const { message, service } of failures)
+    findings.push(
+      warning(
+        check,
+        `the notices of ${service.url} are unknown: ${message}`,
+        `name an address that you can reach, and may use, with --${addresses[service.kind].flag}`,
+      ),
+    );
+  if (findings.length > 0 || answeredCount === 0) return findings;
+  return [ok(check, `none of ${holders.length} connectors, jobs and queries has a notice`)];
+}
+
+/** Those about missing data come first, so that they are never among the ones left out. */
+function findingsOf({ kind, name, notices }: Holder): Finding[] {
+  const all = named(name, notices).sort(
+    (one, other) => Number(other.kind === "missing") - Number(one.kind === "missing"),
+  );
+  const findings = all.slice(0, noticesShownMax).map((notice) => {
+    const dismiss = dismissCommand(notice);
+    const steps = [
+      notice.repair && `\`${notice.repair}\` repairs it`,
+      dismiss && `\`${dismiss}\` dismisses the notice`,
+    ];
+    const nextStep = steps.filter(Boolean).join("; ") || "the notice ends with its cause";
+    return (notice.kind === "missing" ? problem : warning)(
+      check,
+      `${kind} ${headOf(notice)}: ${notice.text}`,
+      nextStep,
+    );
+  });
+  const moreCount = all.length - findings.length;
+  if (moreCount === 0) return findings;
+  return [...findings, warning(check, `${kind} ${name} has ${moreCount} more notices`, "`blum notice list` shows all")];
+}
+
+/** One address for each group of workers or servers. Any of its members answers for all. */
+async function servicesIn(admin: Admin): Promise<NoticeService[]> {
+  const groups = (await admin.listGroups()).filter(({ protocolType }) =>
+    /^(connect|blumfeld-ksql)$/.test(protocolType),
+  );
+  if (groups.length === 0) return [];
+  const described = await admin.describeGroups(
+    groups.slice(0, groupsMax).map(({ groupId }) => groupId),
+    briefly,
+  );
+  const services = described.map(
+    async ({ coordinatorId: nodeId, error, groupId, members }): Promise<NoticeService[]> => {
+      if (error !== null) throw error;
+      if (members.length === 0) return [];
+      const [group] = (await admin.request({ nodeId }, ApiKey.DescribeGroups, { groups: [groupId] }, briefly)).groups;
+      const metadata = Buffer.from(group?.members[0]?.memberMetadata ?? []);
+      if (metadata.length === 0) throw new Error(`the group ${groupId} is rebalancing`);
+      return group!.protocolType === "connect"
+        ? [{ kind: "connector", url: decodeWorkerState(metadata).url, origin: "found" }]
+        : [{ kind: "query", url: metadata.toString(), origin: "found" }];
+    },
+  );
+  return (await Promise.all(services)).flat();
+}

@@ -1,0 +1,105 @@
+// The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
+import { ConnectClient } from "@blumfeld/connect/client";
+import type { HttpFetch } from "@blumfeld/host/http";
+import { KsqlClient } from "@blumfeld/ksql/client";
+import type { ShownNotice } from "@blumfeld/service/notices";
+import { dismissJobNotices, listJobs } from "@blumfeld/sql/client";
+import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import type { CliIo } from "@blumfeld/terminal/io";
+import type { Command } from "commander";
+import { type WorkerFlags, withWorker, workerDefault, workerLogin, workerVariable } from "../connect/worker-flags.ts";
+import { ksqlDefault, ksqlVariable } from "../ksql/server-address.ts";
+import { gatewayDefault, gatewayVariable } from "../sql/gateway-address.ts";
+
+export interface NoticeFlags extends WorkerFlags, ConnectionFlags {
+  readonly gateway?: string;
+  readonly ksql?: string;
+}
+
+export const holderKinds = ["connector", "job", "query"] as const;
+export type HolderKind = (typeof holderKinds)[number];
+
+/** A connector, job or query. */
+export interface Holder {
+  readonly kind: HolderKind;
+  /** The name of a connector, or the id of a job or query. */
+  readonly name: string;
+  /** The name of a job. */
+  readonly title?: string;
+  readonly notices: readonly ShownNotice[];
+  /** Null dismisses all stored notices. Resolves with their subjects. */
+  dismiss(subject: string | null): Promise<readonly string[]>;
+}
+
+export interface NoticeService {
+  readonly kind: HolderKind;
+  readonly url: string;
+  /** `found`: the service's group in the cluster has named it. `default`: it may well not exist. */
+  readonly origin: "named" | "found" | "default";
+}
+
+export interface NoticeSurvey {
+  readonly holders: readonly Holder[];
+  readonly answeredCount: number;
+  readonly failures: readonly { readonly service: NoticeService; readonly message: string }[];
+}
+
+const answerMsMax = 15_000;
+
+export const addresses = {
+  connector: { flag: "worker", variable: workerVariable, usual: workerDefault },
+  job: { flag: "gateway", variable: gatewayVariable, usual: gatewayDefault },
+  query: { flag: "ksql", variable: ksqlVariable, usual: ksqlDefault },
+} as const;
+
+export const withNoticeServices = (command: Command): Command =>
+  withWorker(command)
+    .option("--gateway <url>", `a SQL gateway ($${gatewayVariable}; default ${gatewayDefault})`)
+    .option("--ksql <url>", `a ksqlDB server ($${ksqlVariable}; default ${ksqlDefault})`);
+
+/** The services that flags name. Without any such flag, those of the environment, and the defaults for the rest. */
+export function servicesOf({ environment }: CliIo, flags: NoticeFlags): NoticeService[] {
+  const hasFlags = holderKinds.some((kind) => flags[addresses[kind].flag] !== undefined);
+  return holderKinds.flatMap((kind): NoticeService[] => {
+    const { flag, usual, variable } = addresses[kind];
+    const url = hasFlags ? flags[flag] : environment[variable];
+    if (url) return [{ kind, url, origin: "named" }];
+    return hasFlags ? [] : [{ kind, url: usual, origin: "default" }];
+  });
+}
+
+/** Asks all services at once. It is no failure that nothing responds at a default address. */
+export async function survey(io: CliIo, flags: NoticeFlags, services: readonly NoticeService[]): Promise<NoticeSurvey> {
+  const results = await Promise.allSettled(services.map((service) => holdersOf(io, flags, service)));
+  const failures = results.flatMap((result, at) => {
+    if (result.status === "fulfilled") return [];
+    const { message, status } = result.reason as { readonly message: string; readonly status?: number | null };
+    return services[at]!.origin === "default" && !status ? [] : [{ service: services[at]!, message }];
+  });
+  const answers = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  return { holders: answers.flat(), answeredCount: answers.length, failures };
+}
+
+async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: NoticeService): Promise<Holder[]> {
+  const unbounded = serviceFetch(io, flags, url);
+  const fetch: HttpFetch = (address, init) => {
+    const signal = AbortSignal.any([AbortSignal.timeout(answerMsMax), ...(init.signal ? [init.signal] : [])]);
+    return unbounded(address, { ...init, signal });
+  };
+  if (kind === "job")
+    return (await listJobs({ url, fetch })).map(({ jid, name: title, notices = [] }) => {
+      return { kind, name: jid, title, notices, dismiss: (subject) => dismissJobNotices({ url, fetch }, jid, subject) };
+    });
+  if (kind === "query") {
+    const server = new KsqlClient({ url, fetch });
+    return (await server.notices()).map(({ id, notices }) => {
+      return { kind, name: id, notices, dismiss: (subject) => server.dismissNotices(id, subject) };
+    });
+  }
+  // Whoever may create a group can name any address there, so such an address does not get the worker's login.
+  const worker = new ConnectClient({ url, fetch, ...(origin !== "found" && workerLogin(io, flags)) });
+  return (await worker.connectors()).map(({ name, notices = [] }) => {
+    return { kind, name, notices, dismiss: (subject) => worker.dismissNotices(name, subject) };
+  });
+}
