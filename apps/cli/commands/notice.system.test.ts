@@ -90,7 +90,8 @@ async function send(first: number, last: number, transactionalId?: string): Prom
 
 const deleteBefore = (beforeOffset: number) => admin.deleteRecords([{ topic: "events", partition: 0, beforeOffset }]);
 const table = (topic: string): string =>
-  `(n INT) WITH ('connector' = 'kafka', 'topic' = '${topic}', 'properties.bootstrap.servers' = '${broker.bootstrap}', 'scan.startup.mode' = 'earliest-offset', 'format' = 'json')`;
+  `(n INT) WITH ('connector' = 'kafka', 'topic' = '${topic}', 'properties.bootstrap.servers' = '${broker.bootstrap}',
+    'scan.startup.mode' = 'earliest-offset', 'format' = 'json')`;
 const ofEach = (text: string) =>
   ["connector", "job", "query"].map((of) => ({ of, kind: "missing", text: expect.stringContaining(text) }));
 
@@ -105,7 +106,8 @@ test("a first start and a deleted transaction marker are no gap", async () => {
     await using services = await startServices();
     const sink = { "connector.class": "FileStreamSink", topics: "events", file: copy };
     await vi.waitFor(() => new ConnectClient(services.worker).call("PUT", "/connectors/copy/config", sink), soon);
-    const script = `CREATE TABLE a ${table("events")}; CREATE TABLE b ${table("by-job")}; INSERT INTO b SELECT n FROM a`;
+    const script = `CREATE TABLE a ${table("events")}; CREATE TABLE b ${table("by-job")};
+      INSERT INTO b SELECT n FROM a`;
     expect(
       (
         await services.blum(

@@ -109,7 +109,7 @@ async function startWorker(group: string, properties: Record<string, string> = {
 const source = { "connector.class": "Quiet", "database.password": "open-sesame" };
 const loss = { subject: "t/1?", kind: "missing", text: "rows are lost", table: "t", repair: "blum resync" } as const;
 
-test("a notice outlasts its worker and a new configuration, until it is dismissed or its connector deleted", async () => {
+test("a notice outlasts a restart and a new configuration, but not a dismissal or its connector", async () => {
   {
     await using first = await startWorker("lasting");
     await first.save("shop", source);

@@ -1,4 +1,5 @@
-// The status topic: the state of every connector and task, the topics that they use, and their notices. Every worker writes what its own connectors and tasks do.
+// The status topic: the state of every connector and task, the topics that they use, and their notices. Every
+// worker writes what its own connectors and tasks do.
 import type { ClientOptions, Message } from "@blumfeld/client";
 import { type CompactedTopic, TopicTable } from "@blumfeld/service";
 import { NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";

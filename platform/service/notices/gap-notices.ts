@@ -18,15 +18,21 @@ export async function raiseGap(board: NoticeBoard, gap: PositionGap): Promise<vo
     const subject = `gap:${topic}-${partition}`;
     const before = board.list().find((notice) => notice.subject === subject)?.text ?? "";
     const ranges = rangesText(before, [offset, nextOffset - 1]);
-    const text = `Records are missing: offsets ${ranges} of ${place} were never read, because retention or a deletion of records came first. ${nextStep}`;
+    const text =
+      `Records are missing: offsets ${ranges} of ${place} were never read, ` +
+      `because retention or a deletion of records came first. ${nextStep}`;
     return board.raise({ subject, kind: "missing", text });
   }
   const subject = `recreated:${topic}-${partition}`;
   const what =
     reason === "recreated"
-      ? `the topic ${topic} was deleted and created again, when its partition ${partition} had been read up to offset ${offset}`
-      : `${place} ends before offset ${offset}, up to which it had been read, so the topic was created again or has lost its end`;
-  const text = `Records may be missing: ${what}. What came after that offset is lost, and what was made of the old records stays. Compare the result with its source, and then dismiss this notice.`;
+      ? `the topic ${topic} was deleted and created again, ` +
+        `when its partition ${partition} had been read up to offset ${offset}`
+      : `${place} ends before offset ${offset}, up to which it had been read, ` +
+        "so the topic was created again or has lost its end";
+  const text =
+    `Records may be missing: ${what}. What came after that offset is lost, and what was made of the old records ` +
+    "stays. Compare the result with its source, and then dismiss this notice.";
   await board.raise({ subject, kind: "missing", text });
 }
 

@@ -34,13 +34,13 @@ export function boundedNotice({ kind, repair, subject, table, text }: NoticeInit
   };
 }
 
-/** Returns the notice if there is room for it beside `present`, and otherwise the one that stands for all further ones. */
+/** Returns the notice if it fits beside `present`, and otherwise the one that stands for all further ones. */
 export function fittingNotice(notice: NoticeInit, present: ReadonlyMap<string, NoticeInit>): NoticeInit {
   const overflow = present.get(overflowSubject);
   if (present.has(notice.subject) || present.size - Number(overflow !== undefined) < noticeCountMax) return notice;
   return boundedNotice({
     subject: overflowSubject,
     kind: overflow?.kind === "missing" ? "missing" : notice.kind,
-    text: `There are more than ${noticeCountMax} notices. The log has the others, and this is the latest: ${notice.text}`,
+    text: `There are more than ${noticeCountMax} notices. The log has the others. The latest: ${notice.text}`,
   });
 }

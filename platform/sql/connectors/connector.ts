@@ -160,7 +160,7 @@ export interface SourceOutput {
   deliver(split: string, position: number, push: (input: RowInput) => void): Promise<void>;
   /** Ends a split, such as a Kafka partition: no more rows will come from it. Resolves when the query has been told. */
   end(split: string): Promise<void>;
-  /** Numbers that each checkpoint stores beside the positions. Only the subtask that reads a split may set those about it. */
+  /** Numbers that each checkpoint stores beside the positions. Only a split's own subtask sets those about it. */
   readonly notes?: { get(name: string): number | null; set(name: string, value: number): void };
   /** Missing: the source reads all splits. Otherwise it reads only those that belong to this subtask. */
   readonly share?: SourceShare | undefined;

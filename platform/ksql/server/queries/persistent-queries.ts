@@ -18,7 +18,7 @@ export class PersistentQueries {
     this.#parts = parts;
   }
 
-  /** Deletes the state and the notices of the queries that have ended while the server was down, and reads the others. */
+  /** Deletes the state and notices of queries that have ended while the server was down. Reads the other notices. */
   async removeOldState(wanted: Wanted & Partial<Pick<History, "last">>): Promise<void> {
     const { notices, stateFolder } = this.#parts;
     const folders = new Set([...wanted.catalog.queries.keys()].map((id) => folderOf(id, wanted)));
