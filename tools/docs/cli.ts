@@ -63,8 +63,7 @@ Generated from the commands' own help by \`npm run codegen\`.
 
 - Results go to standard output: tables for people, \`--json\` for programs. What went wrong goes to standard error, with
   the next step.
-- Exit codes: 0 done, 1 failed, 2 called wrongly, 3 a plan or a [notice](notices.md) shows a difference,
-  130 interrupted twice.
+- Exit codes: 0 done, 1 failed or shows a [notice](notices.md), 2 called wrongly, 130 interrupted twice.
 - The commands work with any Kafka cluster. \`--bootstrap HOST:PORT\` or \`BLUM_BOOTSTRAP\` names it; 127.0.0.1:9092
   without either.
 - \`blum completion bash|zsh|fish\` prints what a shell needs to complete commands and options.

@@ -144,7 +144,7 @@ test("deleted records are named everywhere, also after a restart, until their no
   const gap = "offsets 10 to 14 of partition 0 of the topic events";
   const all = await services.notices();
   expect(all).toMatchObject(ofEach(gap));
-  const shown = { text: expect.stringContaining(gap), code: 3 };
+  const shown = { text: expect.stringContaining(gap), code: 1 };
   for (const command of ["notice list", "connector list", "connector list --json", "connector status copy", "sql jobs"])
     expect(await blum(...command.split(" ")), command).toEqual(shown);
   expect((await blum("ksql", "SHOW QUERIES;")).text).toContain(gap);

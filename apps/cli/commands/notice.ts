@@ -23,7 +23,7 @@ Examples:
   blum notice dismiss lake-events gap:events-0  the list prints this command for each notice
   blum notice dismiss lake-events --all
 
-A list has the exit code ${exitCode.drift} if it shows a notice. If flags name services, only those are asked.`;
+A list has the exit code ${exitCode.failed} if it shows a notice. If flags name services, only those are asked.`;
 
 interface Flags extends NoticeFlags {
   readonly all?: boolean;
@@ -77,7 +77,7 @@ async function list(io: CliIo, name: string | undefined, flags: Flags): Promise<
   );
   report(io, flags, rows, () => (rows.length === 0 ? "no notices\n" : noticesText(rows).slice(1)));
   if (failures.length > 0) process.exitCode = exitCode.failed;
-  else exitIfNoticed(rows);
+  exitIfNoticed(rows);
 }
 
 async function dismiss(io: CliIo, name: string, subject: string | null, flags: Flags): Promise<void> {

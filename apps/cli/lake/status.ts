@@ -30,12 +30,12 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
   const configs = Object.fromEntries(Object.entries(all).map(([name, { info }]) => [name, info?.config ?? {}]));
   const noticesOf = (connector: string) =>
     (all[connector]?.status?.notices ?? []).map((one) => ({ ...one, connector }));
-  /** What the source of a topic says about its table holds for the copy too. */
+  /** What the source of a topic says about its table, or about all tables, holds for the copy too. */
   const ofSource = (topic: string) => {
     const source = sourceOf(topic, configs);
     return source === null
       ? []
-      : noticesOf(source.connector).filter(({ table }) => table && topic.endsWith(`.${table}`));
+      : noticesOf(source.connector).filter(({ table }) => !table || topic.endsWith(`.${table}`));
   };
   return Object.entries(all).flatMap(([name, { info, status }]) => {
     if (!info?.config["connector.class"]?.includes("IcebergSink")) return [];

@@ -37,7 +37,6 @@ export function noticesText(notices: readonly NamedNotice[]): string {
   return blocks.join("");
 }
 
-/** A copy that differs from its source has the exit code of a cluster that differs from its plan. */
 export function exitIfNoticed(notices: readonly unknown[]): void {
-  if (notices.length > 0) process.exitCode = exitCode.drift;
+  if (notices.length > 0) process.exitCode = exitCode.failed;
 }
