@@ -33,5 +33,6 @@ export function remoteStorageFrom(settings: BrokerSettings, disk: Disk): RemoteS
     region: text("storage.s3.region"),
     credentials: accessKeyId === null || secretAccessKey === null ? null : { accessKeyId, secretAccessKey },
     isPathStyle: text("storage.s3.path.style.access.enabled") === "true",
+    sendsChecksums: text("storage.aws.checksum.check.enabled") === "true",
   });
 }

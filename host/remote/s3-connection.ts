@@ -1,5 +1,6 @@
 // The connection to a bucket of Amazon S3 or of another server with the S3 API. Loads the S3 library at the first request, so that programs without remote
 // storage never load it. After a temporary failure the library sends a request again, except uploads from a stream.
+import { createHash } from "node:crypto";
 import type { S3Client } from "@aws-sdk/client-s3";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 
@@ -15,6 +16,14 @@ export interface S3Place {
   readonly credentials: { readonly accessKeyId: string; readonly secretAccessKey: string } | null;
   /** Whether the bucket is part of the path instead of the host name, as most servers other than Amazon's need it. */
   readonly isPathStyle: boolean;
+  /** Whether every upload has the header Content-MD5. Otherwise uploads get it once the server has asked for it. */
+  readonly sendsChecksums?: boolean;
+}
+
+export interface ListedObject {
+  readonly key: string;
+  readonly bytes: number;
+  readonly modifiedMs: number;
 }
 
 /** How many times a request is tried at most. */
@@ -45,11 +54,13 @@ export class S3Connection {
   /** The abort controllers of the running operations, one for each. */
   private readonly underWay = new Set<AbortController>();
   private isClosed = false;
+  private sendsChecksums: boolean;
 
   /** `isLean`: whether to use `leanAgents`. Then pass each chunk of a body to `freeChunk`. */
   constructor(at: S3Place, isLean = false) {
     this.isLean = isLean;
     this.at = at;
+    this.sendsChecksums = at.sendsChecksums === true;
     this.place = `s3://${at.bucket}/${at.prefix}`;
   }
 
@@ -76,7 +87,7 @@ export class S3Connection {
         logger: quiet,
         // Some servers and proxies never send "100 Continue", and the S3 library would wait for it as long as for a response.
         expectContinueHeader: false,
-        // Do not add checksums: records have their own, and older servers refuse requests with the checksums of the S3 library.
+        // Older servers refuse requests with the checksums of the S3 library. All take Content-MD5: see `upload`.
         requestChecksumCalculation: "WHEN_REQUIRED",
         responseChecksumValidation: "WHEN_REQUIRED",
         requestHandler: { connectionTimeout: connectMsMax, socketTimeout: silentMsMax, ...agents },
@@ -109,21 +120,56 @@ export class S3Connection {
     }
   }
 
-  /** One page of the objects whose keys begin with `prefix` and come after `after`. */
-  list(prefix: string, after: string | null): Promise<{ key: string; bytes: number; modifiedMs: number }[]> {
-    return this.run("list", prefix, async ({ client, library, stop }) => {
-      const { Bucket, Key: Prefix } = this.named(prefix);
-      const start = after === null ? {} : { StartAfter: this.named(after).Key };
-      const answer = await client.send(new library.ListObjectsV2Command({ Bucket, Prefix, ...start }), {
-        abortSignal: stop.signal,
-      });
-      const skipped = Prefix.length - prefix.length;
-      return (answer.Contents ?? []).map(({ Key, LastModified, Size }) => ({
+  /**
+   * Calls `send` with the checksum's header if uploads need one. A bucket with Object Lock refuses an upload without
+   * it, which is then sent again. `pieces` returns the upload's bytes.
+   */
+  async upload<Result>(
+    pieces: () => Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    send: (checksum: { readonly ContentMD5?: string }) => Promise<Result>,
+  ): Promise<Result> {
+    if (!this.sendsChecksums)
+      try {
+        return await send({});
+      } catch (error) {
+        const { $metadata: answer, message } = error as AnsweredError;
+        if (answer?.httpStatusCode !== 400 || !/content-?md5|checksum/i.test(message)) throw error;
+        this.sendsChecksums = true;
+      }
+    const hash = createHash("md5");
+    for await (const piece of pieces()) hash.update(piece);
+    return send({ ContentMD5: hash.digest("base64") });
+  }
+
+  /** The first objects whose keys begin with `prefix` and come after `after`. Empty only if there are none. */
+  async list(prefix: string, after: string | null): Promise<ListedObject[]> {
+    for await (const page of this.pages(prefix, after)) if (page.length > 0) return page;
+    return [];
+  }
+
+  /** All pages of a listing. Any of them may be short or empty, so only the server can say which is the last. */
+  async *pages(prefix: string, after: string | null): AsyncGenerator<ListedObject[], void, undefined> {
+    const { Bucket, Key: Prefix } = this.named(prefix);
+    const skipped = Prefix.length - prefix.length;
+    const first = after === null ? {} : { StartAfter: this.named(after).Key };
+    for (let token: string | undefined; ; ) {
+      const start = token === undefined ? first : { ContinuationToken: token };
+      const answer = await this.run("list", prefix, ({ client, library, stop }) =>
+        client.send(new library.ListObjectsV2Command({ Bucket, Prefix, ...start }), { abortSignal: stop.signal }),
+      );
+      yield (answer.Contents ?? []).map(({ Key, LastModified, Size }) => ({
         key: Key!.slice(skipped),
         bytes: Size ?? 0,
         modifiedMs: Number(LastModified),
       }));
-    });
+      const next = answer.NextContinuationToken;
+      if (!(answer.IsTruncated ?? Boolean(next))) return;
+      if (!next || next === token)
+        throw new RemoteStorageError(
+          `cannot list ${this.place}${prefix}: the listing is truncated, but has no new continuation token; the server must support ListObjectsV2`,
+        );
+      token = next;
+    }
   }
 
   close(): void {
@@ -138,3 +184,12 @@ export class S3Connection {
 
 /** An error of the S3 library, with the HTTP status if there was an answer. */
 export type AnsweredError = Error & { $metadata?: { httpStatusCode?: number } };
+
+/** The codes with the status 400 whose cause may go away: a broken transfer, old credentials, too many requests. */
+const passingCodes = /Timeout|IncompleteBody|BadDigest|Token|Expired|Throttl|SlowDown|^KMS\./i;
+
+/** Whether the server has called a request invalid, so that the same request will never succeed. */
+export function isInvalidRequest(error: unknown): boolean {
+  const cause = error instanceof RemoteStorageError ? (error.cause as AnsweredError | undefined) : undefined;
+  return cause?.$metadata?.httpStatusCode === 400 && !passingCodes.test(cause.name);
+}

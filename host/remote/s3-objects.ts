@@ -28,8 +28,12 @@ export class S3Objects {
   /** Writes an object with one request. */
   put(key: string, bytes: Uint8Array, headers: ObjectHeaders = {}): Promise<void> {
     return this.connection.run("write", key, async ({ client, library, stop }) => {
-      const command = new library.PutObjectCommand({ ...headers, ...this.connection.named(key), Body: bytes });
-      const { ETag } = await client.send(command, { abortSignal: stop.signal });
+      const input = { ...headers, ...this.connection.named(key), Body: bytes };
+      const { ETag } = await this.connection.upload(
+        () => [bytes],
+        (checksum) =>
+          client.send(new library.PutObjectCommand({ ...input, ...checksum }), { abortSignal: stop.signal }),
+      );
       if (ETag === undefined) await this.expectStored(key, bytes.length);
     });
   }
@@ -52,9 +56,12 @@ export class S3Objects {
   /** Sends the part with this number, from 1 on. Returns its tag, which `complete` needs. All parts but the last have at least 5 MiB. */
   putPart(key: string, upload: UploadId, part: number, bytes: Uint8Array): Promise<string> {
     return this.connection.run("write", key, async ({ client, library, stop }) => {
-      const target = { ...this.connection.named(key), UploadId: upload, PartNumber: part };
-      const command = new library.UploadPartCommand({ ...target, Body: bytes });
-      const { ETag } = await client.send(command, { abortSignal: stop.signal });
+      const target = { ...this.connection.named(key), UploadId: upload, PartNumber: part, Body: bytes };
+      const { ETag } = await this.connection.upload(
+        () => [bytes],
+        (checksum) =>
+          client.send(new library.UploadPartCommand({ ...target, ...checksum }), { abortSignal: stop.signal }),
+      );
       if (ETag === undefined) throw foreignAnswer();
       return ETag;
     });
@@ -88,7 +95,7 @@ export class S3Objects {
     });
   }
 
-  /** At most 1000 objects whose keys begin with `prefix` and come after `after`, in the order of their keys. */
+  /** At most 1000 objects whose keys begin with `prefix` and come after `after`, in the order of their keys. Empty only at the end. */
   list(prefix: string, after: string | null): Promise<readonly S3Listed[]> {
     return this.connection.list(prefix, after).then((page) => page.map(({ bytes, key }) => ({ key, bytes })));
   }

@@ -31,7 +31,10 @@ export class S3Storage implements RemoteStorage {
         for (let attempt = 1; ; attempt++) {
           stop.signal.throwIfAborted();
           try {
-            return await this.upload(operation, key, source);
+            return await this.connection.upload(
+              () => checkedPieces(source),
+              (checksum) => this.upload(operation, key, source, checksum),
+            );
           } catch (error) {
             if (attempt === s3AttemptsMax || stop.signal.aborted || !mayPass(error)) throw error;
           }
@@ -45,7 +48,13 @@ export class S3Storage implements RemoteStorage {
     });
   }
 
-  private async upload({ client, library, stop }: S3Operation, key: string, source: RemoteSource): Promise<void> {
+  private async upload(
+    { client, library, stop }: S3Operation,
+    key: string,
+    source: RemoteSource,
+    checksum: { readonly ContentMD5?: string },
+  ): Promise<void> {
+    stop.signal.throwIfAborted();
     const Body =
       source.sizeBytes === 0
         ? Buffer.alloc(0)
@@ -63,6 +72,7 @@ export class S3Storage implements RemoteStorage {
     try {
       const command = new library.PutObjectCommand({
         ...this.connection.named(key),
+        ...checksum,
         Body,
         ContentLength: source.sizeBytes,
       });
@@ -135,12 +145,7 @@ export class S3Storage implements RemoteStorage {
   }
 
   async *list(folder: string): ReturnType<RemoteStorage["list"]> {
-    for (
-      let page = await this.connection.list(folder, null);
-      page.length > 0;
-      page = await this.connection.list(folder, page.at(-1)!.key)
-    )
-      yield* page;
+    for await (const page of this.connection.pages(folder, null)) yield* page;
   }
 
   modifiedMsOf(key: string): Promise<number> {
@@ -172,6 +177,15 @@ function mayPass(error: unknown): boolean {
   const status = answer?.httpStatusCode;
   if (status === undefined) return name !== "CredentialsProviderError";
   return status >= 500 || status === 408 || status === 429 || name === "RequestTimeout";
+}
+
+/** The bytes for a checksum, which is sent before them. So a source is read twice. */
+async function* checkedPieces(source: RemoteSource): AsyncGenerator<Buffer> {
+  try {
+    yield* source.bytes ? [source.bytes] : piecesOf(source);
+  } catch (error) {
+    throw new SourceFailure(error);
+  }
 }
 
 async function* piecesOf(source: RemoteSource): AsyncGenerator<Buffer> {

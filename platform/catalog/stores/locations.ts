@@ -35,6 +35,7 @@ export function bucketPlaceOf(location: string, properties: Properties): S3Place
     credentials:
       accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : null,
     isPathStyle: (properties["s3.path-style-access"]?.toLowerCase() ?? String(endpoint !== null)) === "true",
+    ...(properties["s3.checksum-enabled"]?.toLowerCase() === "true" && { sendsChecksums: true }),
   };
 }
 

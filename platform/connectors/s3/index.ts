@@ -21,7 +21,8 @@ export const s3Sink = defineSink({
       import("@blumfeld/host/remote"),
       import("./sink/task.ts"),
     ]);
-    const place = placeFrom(context.settings, process.env);
+    const sendsChecksums = context.settings.get("s3.send.digest")?.toLowerCase() === "true";
+    const place = { ...placeFrom(context.settings, process.env), sendsChecksums };
     return new S3SinkTask(await planFrom(context.settings, context.logger), new S3Objects(place), context);
   },
 });

@@ -3,7 +3,7 @@
 import type { SinkRecord } from "@blumfeld/connect";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { ObjectUpload } from "@blumfeld/host/remote";
-import type { ObjectEncoder, ObjectFormat } from "../formats/format.ts";
+import { type ObjectEncoder, type ObjectFormat, UnfitValue } from "../formats/format.ts";
 import { objectKey, type SinkPlan, type StoredPart } from "./plan.ts";
 import { partOf } from "./record-parts.ts";
 
@@ -24,6 +24,9 @@ export class OpenObject {
 
   /** Opens the objects that begin with the record `first`. Throws an UnfitValue if a format cannot hold records with the schema of this record. */
   constructor(plan: SinkPlan, objects: S3Objects, first: SinkRecord, folder: string) {
+    // A transform can take the topic from a field.
+    if (/(^|[/\\])\.\.([/\\]|$)/.test(first.topic))
+      throw new UnfitValue(`has the topic ${JSON.stringify(first.topic)}, which leads out of topics.dir`);
     this.#plan = plan;
     this.#objects = objects;
     this.#firstOffset = first.original.offset;

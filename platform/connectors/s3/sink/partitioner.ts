@@ -49,7 +49,9 @@ export function partitionerFor(options: PartitionerOptions): Partitioner {
       folder:
         record.value === null
           ? ""
-          : fields.map((name) => `${name}=${folderText(fieldAt(record.value, name), name)}`).join(delimiter),
+          : fields
+              .map((name) => `${name}=${escaped(folderText(fieldAt(record.value, name), name), delimiter)}`)
+              .join(delimiter),
       timeMs: timeOf(record, nowMs),
     });
   const format = dateFormatter(options.pathFormat, jodaTime);
@@ -110,4 +112,17 @@ function folderText(value: unknown, name: string): string {
   if (typeof value === "object" && value !== null && !(value instanceof Decimal))
     throw new UnfitValue(`has more than a single value in the field ${name} (partition.field.name)`);
   return String(value);
+}
+
+/**
+ * Keeps a value inside the name of one folder, with the escapes of Hive. Only values that would leave the name or be
+ * taken for an escape are changed, so the folders of all others, such as times, have the values as they are.
+ */
+function escaped(text: string, delimiter: string): string {
+  if (!/[\p{Cc}%/\\]/u.test(text) && (delimiter === "" || !text.includes(delimiter))) return text;
+  return text.replace(/./gsu, (character) =>
+    /[\p{Cc}"#%'*/:=?\\{[\]^]/u.test(character) || delimiter.includes(character)
+      ? Buffer.from(character).toString("hex").toUpperCase().replace(/../g, "%$&")
+      : character,
+  );
 }

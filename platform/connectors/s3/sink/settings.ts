@@ -38,6 +38,11 @@ export const sinkSettings = definePluginSettings({
     upload,
   ),
   "s3.sse.kms.key.id": pluginSetting(string("", low), "The key for `s3.ssea.name=aws:kms`.", upload),
+  "s3.send.digest": pluginSetting(
+    string(null, low),
+    "`true`: every upload has the header Content-MD5. Default: uploads get it once the bucket has asked for it, as one with Object Lock does.",
+    upload,
+  ),
   "s3.acl.canned": pluginSetting(
     string(null, low),
     "A ready-made access rule for new objects, such as `bucket-owner-full-control`.",
@@ -188,7 +193,6 @@ export const sinkSettings = definePluginSettings({
     upload,
   ),
   ...needlessSettings({
-    "s3.send.digest": "the connection already protects what is sent",
     "s3.elastic.buffer.enable": "memory is only taken for bytes that wait to be uploaded",
     "s3.elastic.buffer.init.capacity": "memory is only taken for bytes that wait to be uploaded",
     "retry.backoff.ms": "the waits grow by themselves",

@@ -1,0 +1,69 @@
+// What S3's API allows a server to do: empty pages in a listing, and uploads that need a checksum.
+import { createHash } from "node:crypto";
+import { bytesSource } from "@blumfeld/core/tiering";
+import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { isInvalidRequest, S3Objects, S3Storage } from "./index.ts";
+
+async function bucket(respond: Parameters<typeof startHttpServer>[0], sendsChecksums = false) {
+  const server = await startHttpServer(respond);
+  const credentials = { accessKeyId: "who", secretAccessKey: "what" };
+  const place = { bucket: "b", prefix: "", endpoint: server.url, region: null, credentials, isPathStyle: true };
+  const [objects, storage] = [new S3Objects({ ...place, sendsChecksums }), new S3Storage({ ...place, sendsChecksums })];
+  onTestFinished(async () => {
+    objects.close();
+    storage.close();
+    await server[Symbol.asyncDispose]();
+  });
+  return { objects, storage };
+}
+
+const page = (keys: readonly string[], token: string | null): string =>
+  `<ListBucketResult><IsTruncated>${token !== null}</IsTruncated>
+  ${token ? `<NextContinuationToken>${token}</NextContinuationToken>` : ""}
+  ${keys.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`).join("")}</ListBucketResult>`;
+
+test("a listing goes on after empty pages", async () => {
+  const pages = [[], ["a"], [], [], ["b"], []];
+  const { objects, storage } = await bucket(({ url }, response) => {
+    const query = new URL(url!, "http://bucket").searchParams;
+    const at = Number(query.get("continuation-token") ?? { a: 2, b: 5 }[query.get("start-after") ?? ""] ?? 0);
+    response.end(page(pages[at]!, at + 1 < pages.length ? String(at + 1) : null));
+  });
+  const keys = [];
+  for await (const { key } of storage.list("")) keys.push(key);
+  expect(keys).toEqual(["a", "b"]);
+  const lists = await Promise.all([null, "a", "b"].map((after) => objects.list("", after)));
+  expect(lists).toMatchObject([[{ key: "a" }], [{ key: "b" }], []]);
+});
+
+test.each(["", "same"])("a truncated listing with the token '%s' is an error", async (token) => {
+  const { objects } = await bucket((_, response) => void response.end(page([], token)));
+  await expect(objects.list("", null)).rejects.toThrow("no new continuation token");
+});
+
+test.each([true, false])("every writer sends a checksum: from the start %s, or else when asked", async (isSet) => {
+  let refusedCount = 0;
+  const { objects, storage } = await bucket(({ headers }, response, body) => {
+    if (headers["content-md5"] === createHash("md5").update(body).digest("base64"))
+      return void response.writeHead(200, { etag: '"1"' }).end();
+    refusedCount++;
+    response.writeHead(400).end("<Error><Code>InvalidRequest</Code><Message>Content-MD5 is required</Message></Error>");
+  }, isSet);
+  const { readLater, sizeBytes } = bytesSource(Buffer.from("segment"));
+  await objects.putPart("a", "upload", 1, Buffer.from("part"));
+  await objects.put("b", Buffer.from("whole"));
+  await storage.put("c", { readLater, sizeBytes });
+  expect(refusedCount).toBe(isSet ? 0 : 2);
+});
+
+test.each([
+  [400, "InvalidArgument", true],
+  [400, "ExpiredToken", false],
+  [403, "AccessDenied", false],
+])("status %i with %s is an invalid request: %s", async (status, code, expected) => {
+  const { objects } = await bucket(
+    (_, response) => void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`),
+  );
+  expect(await objects.put("a", Buffer.of(1)).catch(isInvalidRequest)).toBe(expected);
+});
