@@ -142,7 +142,7 @@ test("enums and oneofs of a file that others have written are read and written",
   // The payload's message type is the second one of the file. Serializers write this as a list with one index, which is 1. The length of the list and the index
   // are written as Protobuf's sint32, which doubles positive numbers, so both bytes are 2.
   const bytes = Buffer.concat([prefix, Buffer.of(2, 2), payload]);
-  const running = converter();
+  const running = converter({ "unsigned.handling.mode": "long" });
   await running.prepareRead?.(bytes, { topic: "parcels" });
   const read = running.toData(bytes, { topic: "parcels" });
   expect(read.value).toEqual({
@@ -169,6 +169,39 @@ test("enums and oneofs of a file that others have written are read and written",
   const known = { ...(read.value as object), history: ["NEW", "SENT"] };
   const again = await throughKafka(running, "parcels-again", { schema: read.schema, value: known });
   expect(again).toEqual({ schema: read.schema, value: known });
+});
+
+describe("an unsigned number from 2^63 on", () => {
+  const text = `syntax = "proto3"; import "google/protobuf/wrappers.proto";
+message Span { uint64 one = 1; repeated fixed64 many = 2; map<uint64, string> keys = 3; google.protobuf.UInt64Value boxed = 4; }`;
+  const large = 2n ** 63n;
+
+  async function read(message: object, config: Readonly<Record<string, string>> = {}) {
+    const { body } = fixture.ask("POST", "/subjects/spans-value/versions", { schema: text, schemaType: "PROTOBUF" });
+    const prefix = Buffer.alloc(6);
+    prefix.writeInt32BE((body as { readonly id: number }).id, 1);
+    const bytes = Buffer.concat([prefix, protobufFormat.parse(text, []).codec({ message: "Span" }).encode(message)]);
+    const running = converter(config);
+    await running.prepareRead?.(bytes, { topic: "spans" });
+    return running.toData(bytes, { topic: "spans" }).value;
+  }
+
+  test("is refused, wherever it is", async () => {
+    expect(await read({ one: large - 1n })).toMatchObject({ one: large - 1n });
+    for (const message of [{ one: large }, { many: [large] }, { keys: { [`${large}`]: "a" } }, { boxed: large }])
+      await expect(read(message)).rejects.toThrow(`Span.${Object.keys(message)[0]} has the value ${large}`);
+  });
+
+  test("is a decimal on request", async () => {
+    const exact = new Decimal(large, 0);
+    const message = { one: large, many: [large], keys: { [`${large}`]: "a" }, boxed: large };
+    expect(await read(message, { "unsigned.handling.mode": "precise" })).toEqual({
+      one: exact,
+      many: [exact],
+      keys: new Map([[exact, "a"]]),
+      boxed: { value: exact },
+    });
+  });
 });
 
 describe("refused", () => {

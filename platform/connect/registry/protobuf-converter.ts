@@ -1,8 +1,9 @@
 // io.confluent.connect.protobuf.ProtobufConverter: data as Protobuf, with .proto files in a Schema Registry.
-import { bool, low, medium, otherOptions } from "@blumfeld/core/model/settings";
+import { bool, low, medium, oneOfAnyCase, otherOptions, string } from "@blumfeld/core/model/settings";
 import { builtInVersion } from "../api/built-in-version.ts";
 import { defineConverter } from "../api/conversion.ts";
 import { definePluginSettings, pluginSetting } from "../api/settings.ts";
+import type { UnsignedMode } from "./protobuf-names.ts";
 import { registryConverter } from "./registry-converter.ts";
 import { registrySettings } from "./settings.ts";
 
@@ -36,6 +37,10 @@ const settings = definePluginSettings({
   "connect.meta.data": pluginSetting(
     bool(true, low),
     "Whether a field keeps the name of its type, such as `io.debezium.time.MicroTimestamp`, as an option.",
+  ),
+  "unsigned.handling.mode": pluginSetting(
+    string("fail", medium, oneOfAnyCase("fail", "precise", "long")),
+    "How `uint64` and `fixed64` are read. fail: as an int64, and a record with a value from 2^63 on is refused. precise: as a Decimal. long: as an int64, in which such a value is negative.",
   ),
   ...otherOptions({
     refused: {
@@ -73,6 +78,7 @@ export const protobufConverter = defineConverter({
       isUnwrapped: given.get("wrapper.for.raw.primitives"),
       omitsUnionIndex: !given.get("generate.index.for.unions"),
       omitsTypeNames: !given.get("connect.meta.data"),
+      unsignedMode: given.get("unsigned.handling.mode").toLowerCase() as UnsignedMode,
       writesZeros:
         given.isGiven("optional.for.nullables") &&
         !given.get("optional.for.nullables") &&

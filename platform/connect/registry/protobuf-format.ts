@@ -52,7 +52,12 @@ export function protobufMapping(options: ProtobufOptions): FormatMapping {
     writerFor(schema, registered) {
       const file = registered as ProtobufSchema;
       const message = messageFor(file, schema.name);
-      const wanted = protobufReading(file, message, { ...options, hasWrappers: true, isUnwrapped: true }).schema;
+      const wanted = protobufReading(file, message, {
+        ...options,
+        hasWrappers: true,
+        isUnwrapped: true,
+        unsignedMode: "long",
+      }).schema;
       // Whether a field can be null is for the encoder to say.
       const nullable = changedSchema(wanted, (part) => ({ ...part, isOptional: true }));
       const fitted = projection(schema, nullable, { omitsMissing: true });

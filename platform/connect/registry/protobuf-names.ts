@@ -21,6 +21,9 @@ export const protobufParameters = {
 /** A struct that stands for a oneof has a name that begins with this text. The oneof's name follows. */
 export const unionPrefix = `${confluentNamespace}.Union.`;
 
+/** An int64 that refuses values from 2^63 on, a Decimal, or an int64 in which these values are negative. */
+export type UnsignedMode = "fail" | "precise" | "long";
+
 /** The settings of the converter that affect how schemas are translated between Connect and Protobuf. */
 export interface ProtobufMappingOptions {
   /** `enhanced.protobuf.schema.support`: whether the names of Connect's schemas begin with the name of the Protobuf package. */
@@ -35,6 +38,8 @@ export interface ProtobufMappingOptions {
   readonly isScrubbed: boolean;
   /** `generate.index.for.unions=false`: the field for a oneof has the oneof's name, without a number. */
   readonly omitsUnionIndex?: boolean;
+  /** `unsigned.handling.mode`: how `uint64` and `fixed64` are read. Default: `long`. */
+  readonly unsignedMode?: UnsignedMode;
 }
 
 /** How a .proto file differs from the one that Confluent's converter writes. */

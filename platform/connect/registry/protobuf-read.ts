@@ -56,17 +56,43 @@ export function protobufReading(
 ): ProtobufReading {
   const reader = new ProtobufReader(file, options);
   return options.isUnwrapped && isWrapper.test(message.typeName)
-    ? scalarReading(message.fields[0]!.scalar!)
+    ? scalarReading(message.fields[0]!.scalar!, message.fields[0]!, options)
     : reader.message(message, []);
 }
 
-function scalarReading(scalar: number, params: Readonly<Record<string, string>> = {}): ProtobufReading {
+const int64Max = 2n ** 63n - 1n;
+
+/** Connect has no unsigned integers. `field` is the field that has the value, for messages. */
+function unsignedRead(field: ProtobufField, { unsignedMode }: ProtobufMappingOptions): Read {
+  if (unsignedMode !== "fail") return reads.int64!;
+  return (given) => {
+    const value = BigInt(given as bigint | string);
+    if (value <= int64Max) return value;
+    throw new DataError(
+      `the field ${field.parent.name}.${field.name} has the value ${value}, which an int64 cannot hold; set the converter's unsigned.handling.mode to precise for a decimal, or to long for a negative number`,
+    );
+  };
+}
+
+function scalarReading(
+  scalar: number,
+  field: ProtobufField,
+  options: ProtobufMappingOptions,
+  params: Readonly<Record<string, string>> = {},
+): ProtobufReading {
   const { name, type } = scalars[scalar]!;
+  const isUnsigned = name === "uint64" || name === "fixed64";
+  if (isUnsigned && options.unsignedMode === "precise")
+    return {
+      schema: decimal(0, { parameters: { "connect.decimal.precision": "20" } }),
+      read: (value) => new Decimal(BigInt(value as bigint | string), 0),
+    };
   const small = params[fieldParams.type];
   const own = type === "int32" && (small === "int8" || small === "int16") ? small : type;
   const isPlain = own !== type || name === type || !/^(int32|int64)$/.test(type);
   const parameters = isPlain ? {} : { parameters: { [protobufParameters.type]: name } };
-  return { schema: { type: own, isOptional: false, ...parameters }, read: reads[type] ?? same };
+  const read = isUnsigned ? unsignedRead(field, options) : (reads[type] ?? same);
+  return { schema: { type: own, isOptional: false, ...parameters }, read };
 }
 
 class ProtobufReader {
@@ -182,8 +208,8 @@ class ProtobufReader {
         read: (value) => (value as readonly unknown[]).map(read),
       };
     if (field.fieldKind !== "map") return { read, schema };
-    const key = scalarReading(field.mapKey);
-    const readKey = keyReaders[key.schema.type] ?? same;
+    const key = scalarReading(field.mapKey, field, this.#options);
+    const readKey = keyReaders[key.schema.type] ?? key.read;
     const part = ({ parameters, ...rest }: Schema, tag: string): Schema => ({
       ...rest,
       isOptional: true,
@@ -208,11 +234,11 @@ class ProtobufReader {
   #single(field: ProtobufField, outer: readonly Message[]): ProtobufReading {
     if (field.enum !== undefined) return this.#enum(field.enum);
     const { message } = field;
-    if (message === undefined) return scalarReading(field.scalar!, this.#file.paramsOf(field));
+    if (message === undefined) return scalarReading(field.scalar!, field, this.#options, this.#file.paramsOf(field));
     const logical = logicalReadings[message.typeName];
     if (logical !== undefined) return logical(this.#file.paramsOf(field));
     if (!isWrapper.test(message.typeName)) return this.message(message, outer);
-    const single = scalarReading(message.fields[0]!.scalar!, this.#file.paramsOf(field));
+    const single = scalarReading(message.fields[0]!.scalar!, field, this.#options, this.#file.paramsOf(field));
     if (this.#options.hasWrappers) return single;
     // This is one of Google's wrapper messages, such as Int32Value, and the codec returns only the value in it. Without `wrapper.for.nullables` such a message
     // is a struct in Connect, like any other message. So the value is put back into a struct.
@@ -265,7 +291,6 @@ function withTypeName(schema: Schema, params: Readonly<Record<string, string>>):
 
 const keyReaders: Partial<Record<SchemaType, (name: string) => unknown>> = {
   int32: Number,
-  int64: (name) => BigInt.asIntN(64, BigInt(name)),
   boolean: (name) => name === "true",
 };
 

@@ -8,7 +8,13 @@ import { ownText } from "./own-text.ts";
 const shownMax = 60;
 
 /** What is read instead of the value. */
-export type Replacement = "null" | "false" | "its whole part" | "its lowest bits" | "a value with fewer digits";
+export type Replacement =
+  | "null"
+  | "false"
+  | "its whole part"
+  | "its lowest bits"
+  | "a negative number"
+  | "a value with fewer digits";
 
 /**
  * Makes the function that counts one value, given as its text. `column` is a path such as `buyer.age`. The reason never has the value in it, so that all values

@@ -5,7 +5,7 @@ import { type Field, isCharacter, type SqlType, typeText } from "../../types/ind
 import { momentOf, timestampOf } from "../../values/calendar.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
 import { whole } from "../../values/whole.ts";
-import { smallIntegerReader } from "../base/changed-values.ts";
+import { changeCounter, decimalParser, smallIntegerReader } from "../base/changed-values.ts";
 import { stringifyValue } from "../base/stringify-value.ts";
 import type { FormatTable } from "../format.ts";
 
@@ -57,9 +57,15 @@ function fromField(type: SqlType, table: Table, column: string, field: ProtobufF
     case "INT":
       return withEnumNumbers(field, (value) => value as Value);
     case "BIGINT":
-      return withEnumNumbers(field, (value) =>
-        typeof value === "bigint" ? whole(BigInt.asIntN(64, value)) : (value as number),
-      );
+      return withEnumNumbers(field, bigintReader(table, column, type));
+    case "DECIMAL": {
+      const parse = decimalParser(table, column, type);
+      return (value) => {
+        const read = typeof value === "bigint" || typeof value === "number" ? parse(String(value)) : undefined;
+        if (read !== undefined) return read;
+        throw new SqlError("run", `the column ${column} is ${typeText(type)}, but its field in Protobuf has no number`);
+      };
+    }
     case "TIMESTAMP":
     case "TIMESTAMP_LTZ":
       return (value) => {
@@ -72,7 +78,7 @@ function fromField(type: SqlType, table: Table, column: string, field: ProtobufF
     }
     case "MAP": {
       const convert = orNull(fromField(type.value, table, `${column}[]`, field));
-      const keyOf = fromKey(type.key);
+      const keyOf = fromKey(type.key, table, `a key of ${column}`);
       return (value) => ({
         keys: Object.keys(value as object).map(keyOf),
         values: Object.values(value as object).map(convert),
@@ -94,11 +100,23 @@ function fromField(type: SqlType, table: Table, column: string, field: ProtobufF
   }
 }
 
+/** As in Flink, a `uint64` or `fixed64` from 2^63 on is negative in a BIGINT. It is counted. */
+function bigintReader(table: Table, column: string, type: SqlType): FromField {
+  const count = changeCounter(table, column, type, "a negative number");
+  return (value) => {
+    if (typeof value !== "bigint") return value as number;
+    const signed = BigInt.asIntN(64, value);
+    if (signed !== value) count(String(value));
+    return whole(signed);
+  };
+}
+
 /** Makes the function that converts a key of a map. The decoded message has every key as text. */
-function fromKey(type: SqlType): (key: string) => Value {
+function fromKey(type: SqlType, table: Table, column: string): (key: string) => Value {
   if (isCharacter(type)) return (key) => key;
   if (type.kind === "BOOLEAN") return (key) => key === "true";
-  return (key) => whole(BigInt.asIntN(64, BigInt(key)));
+  const read = bigintReader(table, column, type);
+  return (key) => read(BigInt(key));
 }
 
 const orNull =
@@ -149,6 +167,8 @@ function toField(type: SqlType): ToField {
     }
     case "ROW":
       return messageOfRow(type.fields) as ToField;
+    case "DECIMAL":
+      throw new SqlError("validate", `Protobuf has no form for ${typeText(type)}; convert the column to another type`);
     default:
       return (value) => value;
   }
