@@ -3,7 +3,8 @@ import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { TextDecoder } from "node:util";
 import { parseExactly } from "@blumfeld/connect/data";
-import { parse } from "csv-parse";
+import { type CsvError, type Options, parse } from "csv-parse";
+import { parse as parseWhole } from "csv-parse/sync";
 import { jsonText } from "../base/json.ts";
 import { type Row, schemaIn } from "./schemas.ts";
 import type { CsvSettings, FolderSettings } from "./settings.ts";
@@ -56,20 +57,20 @@ export async function* csvRows(path: string, settings: CsvSettings): AsyncGenera
   const [delimiter, skipped] = await layoutOf(path, settings);
   const quote = settings.get("csv.quote.char");
   const nulls = settings.get("csv.null.field.indicator").toUpperCase();
-  const parser = parse({
+  const mark = settings.get("csv.ignore.quotations") ? null : String.fromCharCode(quote);
+  const options: Options = {
     delimiter,
-    from_line: skipped + 1,
     record_delimiter: ["\r\n", "\n", "\r"],
     max_record_size: rowCharsMax,
     relax_column_count: true,
-    relax_quotes: true,
     ltrim: delimiter.trim() !== "",
-    quote: settings.get("csv.ignore.quotations") ? false : String.fromCharCode(quote),
+    quote: mark ?? false,
     escape: String.fromCharCode(settings.get("csv.escape.char") || quote),
     cast:
       nulls !== "NEITHER" &&
       ((cell, { quoting }) => (cell === "" && nulls !== (quoting ? "EMPTY_SEPARATORS" : "EMPTY_QUOTES") ? null : cell)),
-  });
+  };
+  const parser = parse({ ...options, from_line: skipped + 1, relax_quotes: true, raw: true });
   const source = Readable.from(textOf(path, settings.get("file.charset")));
   source.on("error", (error) => parser.destroy(error)).pipe(parser.on("close", () => source.destroy()));
   const known = schemaIn(settings.get("value.schema"))?.fields?.map(({ name }) => name);
@@ -79,7 +80,8 @@ export async function* csvRows(path: string, settings: CsvSettings): AsyncGenera
       : (known?.find((each) => each.toLowerCase() === name.toLowerCase()) ?? name);
   const hint = "correct the file, or set csv.skip.lines if a title precedes the table";
   let names: string[] | undefined;
-  for await (const cells of parser as AsyncIterable<(string | null)[]>) {
+  for await (const { raw, record: cells } of parser as AsyncIterable<{ raw: string; record: (string | null)[] }>) {
+    if (mark !== null && cells.some((cell) => cell?.startsWith(mark) && /[\r\n]/.test(cell))) checkQuotes(raw, options);
     if (cells.every((cell) => !cell?.trim())) continue;
     if (names === undefined && settings.get("csv.first.row.as.header")) {
       names = cells.map((cell) => spelled(cell?.trim() ?? ""));
@@ -98,6 +100,21 @@ export async function* csvRows(path: string, settings: CsvSettings): AsyncGenera
     if (names.slice(cells.length).some(Boolean))
       throw new Error(`the row has ${cells.length} cells instead of ${names.length}; ${hint}`);
     yield row;
+  }
+}
+
+/**
+ * A stray quotation mark, as in `"big" box`, is kept as text. But one that is not closed in its line takes the rows up
+ * to the next mark for its cell. So a row with such a cell must follow RFC 4180.
+ */
+function checkQuotes(row: string, options: Options): void {
+  try {
+    parseWhole(row, options);
+  } catch (cause) {
+    if (!(cause instanceof Error) || !/QUOTE/.test((cause as CsvError).code)) throw cause;
+    throw new Error("a quotation mark is not closed in its row; correct the file, or set csv.ignore.quotations=true", {
+      cause,
+    });
   }
 }
 

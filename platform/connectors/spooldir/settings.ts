@@ -14,7 +14,11 @@ export const folderSettings = {
   "error.path": needed("Where invalid files go.", folder),
   "halt.on.error": flag(true, "Whether an invalid file fails the task."),
   "cleanup.policy": choice(["MOVE", "MOVEBYDATE", "DELETE", "NONE"], "What happens to a finished file."),
-  "file.minimum.age.ms": count(0, 0, "How long a file must be unchanged before it is read."),
+  "file.minimum.age.ms": count(
+    0,
+    0,
+    "How long a file must be unchanged before it is read. Not set: a file that is written in the folder waits for 10 or 24 times empty.poll.wait.ms.",
+  ),
   "file.charset": text("UTF-8", "The encoding of files without a byte order mark."),
   "batch.size": count(1000, 1, "The most records of one poll."),
   "empty.poll.wait.ms": count(500, 1, "The wait when there is no file, up to a second."),

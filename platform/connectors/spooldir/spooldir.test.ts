@@ -1,7 +1,17 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  closeSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Config, connectorPlaces, Decimal, logicalNames, runSource } from "@blumfeld/connect";
+import { type Config, connectorPlaces, Decimal, logicalNames, MemoryNoticeBoard, runSource } from "@blumfeld/connect";
 import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { spoolDirCsvSource as csv, spoolDirJsonSource as json } from "./index.ts";
@@ -70,6 +80,46 @@ test("a file stays until Kafka has it, is continued, and is told from a new one 
   writeFileSync(join(config["input.path"], "a"), "n\n3\n");
   expect((await runSource(csv, config, { offsets })).records).toMatchObject([{ value: { n: "3" } }]);
   expect(readdirSync(config["finished.path"])).toEqual(["a", "a.1"]);
+});
+
+test.runIf(process.platform === "linux").each([
+  [csv, "n\n25", "000\n"],
+  [json, '{"n":25', "000}"],
+])("a file that its writer has open is left alone (%#)", async (source, start, rest) => {
+  const config = folderWith(start, { "file.minimum.age.ms": "0" });
+  const writer = openSync(join(config["input.path"], "a"), "a");
+  const early = await runSource(source, config);
+  writeSync(writer, rest);
+  closeSync(writer);
+  expect(early.records).toEqual([]);
+  expect((await runSource(source, config)).records).toMatchObject([{ value: { n: "25000" } }]);
+});
+
+test("a file that grows after it has left the folder gets a notice", async () => {
+  const config = folderWith("n\n25");
+  const notices = new MemoryNoticeBoard();
+  await using lab = await startSource(
+    { ...csv, startTask: (context) => csv.startTask({ ...context, notices } as never) },
+    config,
+  );
+  const [record] = await lab.read(1);
+  lab.task.committed?.(record!, null);
+  await lab.read(1);
+  appendFileSync(join(config["finished.path"], "a"), "000\n");
+  await lab.read(1);
+  expect(notices.list()).toMatchObject([{ kind: "missing", text: expect.stringContaining("grew after its 4 bytes") }]);
+});
+
+test("a quotation mark that is not closed does not join rows", async () => {
+  const config = folderWith('id,name\n4,"24 inch\n5,cable\n6,"big" box\n', { "halt.on.error": "false" });
+  const { notices, records } = await runSource(csv, config);
+  expect([records, readdirSync(config["error.path"])]).toEqual([[], ["a"]]);
+  expect(notices).toMatchObject([{ subject: "file:a", kind: "missing" }]);
+  const valid = folderWith('title\r\nid,name\r\n4,"""big""\r\nbox"\r\n5,24" screen\r\n6,"big" box\r\n', {
+    "csv.skip.lines": "1",
+  });
+  const names = (await runSource(csv, valid)).records.map(({ value }) => (value as { name: string }).name);
+  expect(names).toEqual(['"big"\r\nbox', '24" screen', '"big" box']);
 });
 
 test("the owner must be allowed to write all three folders", () => {

@@ -1,0 +1,109 @@
+// Tells whether somebody may still write to a file of the input folder, and notices it if somebody did after all.
+import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { basename } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import type { NoticeBoard } from "@blumfeld/connect";
+
+/** Tells a file from an earlier one of the same name. */
+export const versionOf = (stats: Stats | undefined): string => `${stats?.size}@${stats?.mtimeMs}`;
+
+/** A write sets both times. A rename, and an upload that restores the file's time at its end, set only `ctime`. */
+export const isWrittenInPlace = ({ ctimeMs, mtimeMs }: Stats): boolean => ctimeMs === mtimeMs;
+
+/** Runs a look into /proc. Processes and descriptors vanish at any moment, and those of other users are closed to us. */
+function ifVisible<Result>(look: () => Result): Result | null {
+  try {
+    return look();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    return null;
+  }
+}
+
+/** Finds the files that a process has open for writing. It sees only what Linux shows to the worker's user. */
+export class OpenFiles {
+  /** For each file that was found open, the link in /proc that has shown it. */
+  #links = new Map<string, string>();
+
+  /** Returns the paths of those files that are open. */
+  async among(files: ReadonlyMap<string, Stats>): Promise<ReadonlySet<string>> {
+    const writes = (link: string, { dev, ino }: Stats): boolean =>
+      ifVisible(() => {
+        const target = statSync(link);
+        return target.ino === ino && target.dev === dev && (lstatSync(link).mode & 0o200) !== 0;
+      }) === true;
+    this.#links = new Map([...this.#links].filter(([path, link]) => files.has(path) && writes(link, files.get(path)!)));
+    // A process in a container has other paths, but the same name for the file.
+    const unknown = new Map(
+      [...files.keys()].filter((path) => !this.#links.has(path)).map((path) => [basename(path), path]),
+    );
+    for (const process of unknown.size === 0 ? [] : (ifVisible(() => readdirSync("/proc")) ?? [])) {
+      if (!/^\d+$/.test(process)) continue;
+      for (const descriptor of ifVisible(() => readdirSync(`/proc/${process}/fd`)) ?? []) {
+        const link = `/proc/${process}/fd/${descriptor}`;
+        const path = unknown.get(basename(ifVisible(() => readlinkSync(link)) ?? ""));
+        if (path !== undefined && writes(link, files.get(path)!)) this.#links.set(path, link);
+      }
+      await setImmediate();
+    }
+    return new Set(this.#links.keys());
+  }
+}
+
+/** Whether the file ends as a whole row does: with a line break, or a closing brace or bracket. Also in UTF-16. */
+export async function endsWhole(path: string, { size }: Stats): Promise<boolean> {
+  const file = await open(path);
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(2), 0, 2, Math.max(0, size - 2));
+    return /[\n\r}\]]$/.test(buffer.toString("latin1", 0, bytesRead).replaceAll("\0", ""));
+  } finally {
+    await file.close();
+  }
+}
+
+const watchedFilesMax = 64;
+const watchMs = 10 * 60_000;
+
+/** Watches finished files for a while. A writer that has one open goes on writing after it was moved or deleted. */
+export class FinishedFiles {
+  readonly #notices: NoticeBoard | undefined;
+  readonly #files: { path: string; bytes: number; handle: FileHandle; untilMs: number }[] = [];
+
+  constructor(notices: NoticeBoard | undefined) {
+    this.#notices = notices;
+  }
+
+  /** Call this before the file leaves the folder. `bytes`: how many were read. */
+  async add(path: string, bytes: number): Promise<void> {
+    if (this.#files.length === watchedFilesMax) await this.#check(0, true);
+    this.#files.push({ path, bytes, handle: await open(path), untilMs: performance.now() + watchMs });
+  }
+
+  async check(): Promise<void> {
+    for (let at = this.#files.length - 1; at >= 0; at--)
+      await this.#check(at, performance.now() > this.#files[at]!.untilMs);
+  }
+
+  async close(): Promise<void> {
+    for (const { handle } of this.#files.splice(0)) await handle.close();
+  }
+
+  async #check(at: number, isLast: boolean): Promise<void> {
+    const { bytes, handle, path } = this.#files[at]!;
+    const size = await handle.stat().then(
+      (stats) => stats.size,
+      // On NFS, a file that another machine has deleted is gone for its readers too.
+      (error: NodeJS.ErrnoException) => (error.code === "ESTALE" ? bytes : Promise.reject(error)),
+    );
+    if (size > bytes)
+      await this.#notices?.raise({
+        subject: `file:${basename(path)}`,
+        kind: "missing",
+        text: `${path} grew after its ${bytes} bytes were read, so its later rows are missing, and the last one that was sent may be cut off. Put the whole file into the folder again. Upload files under another name and rename them, or raise file.minimum.age.ms.`,
+      });
+    if (size <= bytes && !isLast) return;
+    this.#files.splice(at, 1);
+    await handle.close();
+  }
+}
