@@ -12,6 +12,7 @@ interface Shown {
 
 interface Tried {
   readonly record: Shown;
+  readonly cost?: string;
   readonly steps: readonly {
     readonly name: string;
     readonly record: Shown | null;
@@ -47,6 +48,8 @@ function formatRecords(records: readonly Tried[]): string {
     }),
     ...(written === undefined ? [] : [`   to Kafka: ${plainText(writtenText(written))}`]),
   ]);
+  const { cost } = records[0]!;
+  if (cost !== undefined) lines.push(`note: ${plainText(cost)}`);
   return `the transforms' results for ${records.length} records\n${lines.join("\n")}\n`;
 }
 

@@ -76,6 +76,8 @@ export interface SourceConnector<S extends PluginSettings = PluginSettings> exte
   canDefineTransactionBoundaries?(settings: SettingsOf<S>): boolean;
   /** Settings that replace the user's in a dry run, so that the connector changes nothing and finds records soon. */
   readonly dryRunSettings?: Config;
+  /** Says in a sentence what a dry run spends in the other system, if reading there is not free. Null: nothing. */
+  dryRunCost?(config: Config): string | null;
   /** Checks offsets that a user wants to store. Throws if they are wrong. */
   checkOffsets?(offsets: readonly SourceOffset[], config: Config): Promise<void> | void;
 }

@@ -38,6 +38,8 @@ export interface TriedRecord {
   readonly steps: readonly DryRunStep[];
   /** What a source would write to Kafka. Absent for a sink, after a transform has dropped or refused the record, and with a Schema Registry. */
   readonly written?: WrittenRecord;
+  /** What reading the records has spent in the source's system. Only the first record has it. */
+  readonly cost?: string;
 }
 
 /** Tries a configuration as `owner`. If it fails, for example because a database refuses the login, throws an HttpError with the reason. */
@@ -64,6 +66,8 @@ export async function dryRun(
       connector.kind === "source"
         ? await trySource(options, await sourceSamples(connector, config, secrets.logger(logger), actor?.ownerLogin))
         : await trySink(options, await sinkSamples(config, actor?.cluster ?? cluster));
+    const cost = connector.kind === "source" ? connector.dryRunCost?.(config) : null;
+    if (cost && tried.length > 0) tried[0] = { ...tried[0]!, cost };
     return JSON.parse(JSON.stringify(tried), (_, part: unknown) =>
       typeof part === "string" ? secrets.hide(part) : part,
     );

@@ -125,7 +125,7 @@ class FileSourceTask implements SourceTask {
     if (this.#file === null) return false;
     const name = this.#partition.filename;
     if (name !== undefined && !(await this.#isSameFile(this.#file, lines.readPosition))) {
-      this.#beginAnew(name, lines);
+      await this.#beginAnew(name, lines);
       return true;
     }
     const bytes = this.#memory ?? Buffer.allocUnsafeSlow(this.#readBytes);
@@ -153,8 +153,14 @@ class FileSourceTask implements SourceTask {
     return stored === null || this.#start.checksum(position) === stored;
   }
 
-  #beginAnew(name: string, lines: LineReader): void {
-    const { connector, logger } = this.#context;
+  async #beginAnew(name: string, lines: LineReader): Promise<void> {
+    const { connector, logger, notices } = this.#context;
+    if (lines.restBytes > 0)
+      await notices?.raise({
+        subject: "unfinished-line",
+        kind: "missing",
+        text: `${name} was replaced or emptied while its last line had no end. That line, ${lines.restBytes} bytes from byte ${lines.readPosition - lines.restBytes} on, was not sent. Send it from the former file if you have that.`,
+      });
     logger.info(
       { connector, file: name, unfinishedLineBytes: lines.restBytes },
       "the file was replaced or emptied; it is read from its beginning",
@@ -177,7 +183,7 @@ class FileSourceTask implements SourceTask {
     // Some files of the operating system always report the size 0. Without the comparison with 0, they would be read from the beginning again and again.
     const isCut = own.size > 0 && own.size < lines.readPosition;
     if (!isOther && !isCut) return;
-    this.#beginAnew(name, lines);
+    await this.#beginAnew(name, lines);
     if (!isOther) return;
     this.#file = null;
     await file.close();
@@ -187,6 +193,10 @@ class FileSourceTask implements SourceTask {
     const { connector, logger } = this.#context;
     const file = this.#partition.filename;
     try {
+      if (this.#context.isDryRun === true && (file === undefined || !(await stat(file)).isFile()))
+        throw new Error(
+          `${file ?? "standard input"} is not a regular file, so a dry run would use up its lines; try the configuration with a file`,
+        );
       return await open(file ?? `/dev/fd/${standardInput}`);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;

@@ -29,6 +29,10 @@ export const httpSource = defineSource({
   version: "1.0.0",
   settings: sourceSettings,
   validate: sourceProblems,
+  dryRunCost: (config) =>
+    /post/i.test(config["http.request.method"] ?? "")
+      ? "The dry run has sent one POST request. If the API hands out each record only once, the connector will not get those of that response."
+      : null,
   start: () => ({ taskConfigs: () => [{}] }),
   async startTask(context) {
     const { settings } = context;
@@ -68,6 +72,7 @@ class HttpSourceTask implements SourceTask {
   readonly #entities: readonly Entity[];
   readonly #client: HttpClient;
   readonly #login: Login;
+  #hasRequested = false;
 
   constructor(context: Context, entities: readonly Entity[]) {
     const { config, settings, signal } = context;
@@ -84,11 +89,15 @@ class HttpSourceTask implements SourceTask {
   }
 
   async poll(): Promise<SourceRecord[]> {
-    const { logger, settings, signal } = this.#context;
+    const { isDryRun, logger, settings, signal } = this.#context;
+    // A POST may take what it returns out of the other system.
+    const isOnce = isDryRun === true && /post/i.test(settings.get("http.request.method"));
+    if (isOnce && this.#hasRequested) return [];
     const entity = this.#entities.reduce((one, other) => (other.dueMs < one.dueMs ? other : one));
     const waitMs = Math.ceil(entity.dueMs - performance.now());
     if (waitMs > 0) await sleep(systemTimers, Math.min(waitMs, 1000), signal);
     if (waitMs > 1000) return [];
+    this.#hasRequested = true;
     const response = await this.#request(entity).catch((error: Error) => error);
     if (signal.aborted) return [];
     const isAway = response instanceof Error;
@@ -99,7 +108,7 @@ class HttpSourceTask implements SourceTask {
     }
     const error = `${new URL(settings.get("url")).origin} ${isAway ? `failed: ${response.message}` : `responded with ${response.status}: ${response.text().slice(0, 500)}`}`;
     const mayRetry = isAway || hasStatus(parseStatusCodes(settings.get("retry.on.status.codes"))!, response.status);
-    if (!mayRetry || ++entity.failures > settings.get("max.retries")) throw new Error(error);
+    if (isOnce || !mayRetry || ++entity.failures > settings.get("max.retries")) throw new Error(error);
     logger.warn({ error }, "the request will be repeated");
     const firstMs = settings.get("retry.backoff.ms");
     const ownMs = /^constant/i.test(settings.get("retry.backoff.policy"))

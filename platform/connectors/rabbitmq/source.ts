@@ -1,70 +1,155 @@
 // The RabbitMQ source. A message is acknowledged only when Kafka has its record.
-import { defineSource, type Header, pluginSetting, type SourceRecord, schemaOf } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
+import { createHash } from "node:crypto";
+import {
+  defineSource,
+  type Header,
+  type NoticeInit,
+  pluginSetting,
+  type SourceRecord,
+  type SourceTask,
+  type SourceTaskContext,
+  schemaOf,
+} from "@blumfeld/connect";
 import { high, list, required } from "@blumfeld/core/settings";
-import { systemTimers } from "@blumfeld/host/process";
 import type { Message } from "amqplib";
+import { Change } from "../base/change.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { count, flag, needed } from "../base/short-settings.ts";
 import { connect, connectionSettings, places } from "./connection.ts";
+import { returnCountOf, subscribe } from "./deliveries.ts";
+import { samplesOf } from "./samples.ts";
 
 const [keySchema, valueSchema] = [schemaOf("string", { isOptional: true }), schemaOf("bytes")];
 const prefetchDefault = 1000;
+/** From how many returns on a message gets a notice: half of RabbitMQ's default limit. */
+const returnsNoticedMin = 10;
+
+const sourceSettings = {
+  "kafka.topic": needed("The topic.", { leadsTo: "topic" }),
+  "rabbitmq.queue": pluginSetting(list(required, high), "The queues to read."),
+  "rabbitmq.prefetch.count": count(0, 0, `The most unacknowledged messages of a queue. 0 means ${prefetchDefault}.`),
+  "rabbitmq.prefetch.global": flag(false, "Whether that bound is for all queues together."),
+  "rabbitmq.rounded.headers.allowed": flag(false, "Whether a number beyond 2^53 in a header may lose its last digits."),
+  "batch.size": count(1024, 1, "The most records of one poll."),
+  "backoff.time.ms": count(100, 1, "The wait when there is no message."),
+  ...connectionSettings,
+};
+type Context = SourceTaskContext<typeof sourceSettings>;
 
 export const rabbitmqSource = defineSource({
   kind: "source",
   name: "RabbitMQSource",
   otherNames: ["io.confluent.connect.rabbitmq.RabbitMQSourceConnector"],
   version: "1.0.0",
-  settings: {
-    "kafka.topic": needed("The topic.", { leadsTo: "topic" }),
-    "rabbitmq.queue": pluginSetting(list(required, high), "The queues to read."),
-    "rabbitmq.prefetch.count": count(0, 0, `The most unacknowledged messages of a queue. 0 means ${prefetchDefault}.`),
-    "rabbitmq.prefetch.global": flag(false, "Whether that bound is for all queues together."),
-    "rabbitmq.rounded.headers.allowed": flag(
-      false,
-      "Whether a number beyond 2^53 in a header may lose its last digits.",
-    ),
-    "batch.size": count(1024, 1, "The most records of one poll."),
-    "backoff.time.ms": count(100, 1, "The wait when there is no message."),
-    ...connectionSettings,
-  },
+  settings: sourceSettings,
   places,
   exactlyOnceSupport: () => false,
+  dryRunCost: () =>
+    "The messages shown are back in their queue, marked as redelivered. A quorum queue counts that as one delivery of each, and drops a message at its delivery limit, which is 20 by default.",
   start: () => sameTasks,
-  async startTask({ config, isDryRun, settings, signal }) {
-    const waiting: SourceRecord[] = [];
-    let failure: string | null = null;
-    const mayRound = settings.get("rabbitmq.rounded.headers.allowed");
-    const link = await connect(settings, config, async (channel) => {
-      await channel.prefetch(
-        settings.get("rabbitmq.prefetch.count") || prefetchDefault,
-        settings.get("rabbitmq.prefetch.global"),
-      );
-      for (const queue of settings.get("rabbitmq.queue"))
-        await channel.consume(queue, (message) => {
-          if (message === null)
-            failure = `RabbitMQ has cancelled the consumer of ${queue}; check that the queue exists`;
-          else if (!mayRound && isRounded(message.properties.headers))
-            failure = `a message of ${queue} has a header with a number beyond 2^53, which the driver rounds; send it as a string, or set rabbitmq.rounded.headers.allowed=true`;
-          else if (failure === null) waiting.push(recordOf(settings.get("kafka.topic"), queue, message));
-        });
-    });
-    return {
-      async poll() {
-        link.check();
-        if (failure !== null && waiting.length === 0) throw new Error(failure);
-        if (waiting.length === 0) await sleep(systemTimers, Math.min(1000, settings.get("backoff.time.ms")), signal);
-        return waiting.splice(0, settings.get("batch.size"));
-      },
-      committed({ sourceOffset }) {
-        // RabbitMQ delivers a message again that can no longer be acknowledged.
-        if (!isDryRun && link.isUsable()) link.channel.ack({ fields: sourceOffset } as unknown as Message);
-      },
-      close: link.close,
-    };
-  },
+  startTask: (context) => (context.isDryRun === true ? startDryRun(context) : startReading(context)),
 });
+
+async function startReading({ config, notices, settings, signal }: Context): Promise<SourceTask> {
+  const waiting: SourceRecord[] = [];
+  /** The notices of the messages that are close to the delivery limit, by their delivery tags. */
+  const endangered = new Map<unknown, NoticeInit>();
+  const repaired: string[] = [];
+  const arrival = new Change();
+  let failure: string | null = null;
+  const onMessage = (queue: string, message: Message | null): boolean => {
+    arrival.notify();
+    if (message === null) failure = `RabbitMQ has cancelled the consumer of ${queue}; check that the queue exists`;
+    else {
+      if (returnCountOf(message) >= returnsNoticedMin)
+        endangered.set(message.fields.deliveryTag, limitNotice(queue, message));
+      failure ??= problemOf(queue, message, settings);
+      if (failure === null) waiting.push(recordOf(settings.get("kafka.topic"), queue, message));
+    }
+    return failure === null;
+  };
+  const link = await connect(settings, config, async (channel) => {
+    const [queues, prefetch] = [
+      settings.get("rabbitmq.queue"),
+      settings.get("rabbitmq.prefetch.count") || prefetchDefault,
+    ];
+    const onError = (error: unknown): void => {
+      failure ??= `RabbitMQ does not let the task go on consuming: ${(error as Error).message}`;
+    };
+    if (!settings.get("rabbitmq.prefetch.global")) return subscribe(channel, queues, { prefetch, onMessage, onError });
+    // Quorum queues refuse a global prefetch count, and other queues count no deliveries.
+    await channel.prefetch(prefetch, true);
+    for (const queue of queues) await channel.consume(queue, (message) => onMessage(queue, message));
+  });
+  return {
+    async poll() {
+      link.check();
+      if (waiting.length === 0 && failure === null)
+        await arrival.wait(Math.min(1000, settings.get("backoff.time.ms")), signal);
+      const records = waiting.splice(0, settings.get("batch.size"));
+      for (const notice of [...endangered.values()]) await notices?.raise(notice);
+      for (const subject of repaired.splice(0)) await notices?.withdraw(subject);
+      if (failure !== null && records.length === 0) throw new Error(failure);
+      return records;
+    },
+    committed({ sourceOffset }) {
+      // RabbitMQ delivers a message again that can no longer be acknowledged.
+      if (!link.isUsable()) return;
+      link.channel.ack({ fields: sourceOffset } as unknown as Message);
+      const notice = endangered.get(sourceOffset.deliveryTag);
+      if (notice !== undefined) repaired.push(notice.subject);
+      endangered.delete(sourceOffset.deliveryTag);
+    },
+    close: link.close,
+  };
+}
+
+/** The subject names the message, so that the notice stays if RabbitMQ drops it and the next one arrives. */
+function limitNotice(queue: string, message: Message): NoticeInit {
+  const digest = createHash("sha256").update(message.content).digest("hex").slice(0, 12);
+  return {
+    subject: `delivery-limit:${queue}:${digest}`,
+    kind: "doubtful",
+    text: `A message of the queue ${queue} has come back ${returnCountOf(message)} times, and Kafka does not have it. RabbitMQ drops it at the queue's delivery limit, which is 20 by default. Remove the cause of the task's failures before you restart it, or look for the message in the queue's dead letter exchange.`,
+  };
+}
+
+async function startDryRun({ config, settings, signal }: Context): Promise<SourceTask> {
+  const link = await connect(settings, config, async () => {});
+  const login = JSON.stringify(
+    Object.entries(config)
+      .filter(([name]) => name.startsWith("rabbitmq."))
+      .sort(),
+  );
+  async function* records(): AsyncGenerator<SourceRecord | null, void> {
+    while (!signal.aborted) {
+      let count = 0;
+      for (const queue of settings.get("rabbitmq.queue"))
+        for await (const message of samplesOf(link.channel, queue, login, signal)) {
+          const problem = problemOf(queue, message, settings);
+          if (problem !== null) throw new Error(problem);
+          count++;
+          yield recordOf(settings.get("kafka.topic"), queue, message);
+        }
+      if (count > 0) return;
+      yield null;
+    }
+  }
+  const samples = records();
+  return {
+    async poll() {
+      const { value } = await samples.next();
+      return value ? [value] : [];
+    },
+    close: link.close,
+  };
+}
+
+function problemOf(queue: string, { properties }: Message, settings: Context["settings"]): string | null {
+  return settings.get("rabbitmq.rounded.headers.allowed") || !isRounded(properties.headers)
+    ? null
+    : `a message of ${queue} has a header with a number beyond 2^53, which the driver rounds; send it as a string, or set rabbitmq.rounded.headers.allowed=true`;
+}
 
 function isRounded(value: unknown): boolean {
   if (typeof value === "number") return Math.abs(value) >= 2 ** 53 && Math.abs(value) <= 2 ** 63;

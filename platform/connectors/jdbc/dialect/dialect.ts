@@ -96,6 +96,8 @@ export interface Dialect extends NameRules {
   readonly canRepeatKeys: boolean;
   /** The statement that checks deferred constraints before the commit; null if there is none. */
   readonly checkDeferred: string | null;
+  /** The statement after which a session refuses to write. */
+  readonly readOnly: string;
   /** Shortens the name of a column to the length that the database allows. */
   shortName(name: string): string;
   /** Returns SQL's placeholder for the parameter with this index, counted from 0. `compared`: the column with which the parameter is compared. */

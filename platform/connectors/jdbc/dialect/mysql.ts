@@ -37,6 +37,7 @@ export function mysql(url: DatabaseUrl): Dialect {
     yearMax: 9999,
     specialFloats: [],
     canRepeatKeys: true,
+    readOnly: "SET SESSION TRANSACTION READ ONLY",
     checkDeferred: null,
     shortName: (name) => name.slice(0, 64),
     parameter: (_index, compared) => (compared === undefined ? "?" : comparedParameter(compared)),

@@ -34,6 +34,7 @@ export function postgresql(url: DatabaseUrl): Dialect {
     yearMax: null,
     specialFloats: [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
     canRepeatKeys: false,
+    readOnly: "SET default_transaction_read_only = on",
     checkDeferred: "SET CONSTRAINTS ALL IMMEDIATE",
     // A name has at most 63 bytes. The server cuts it off after the last character that fits.
     shortName: (name) => name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(63)).read),

@@ -37,6 +37,7 @@ export function sqlite(url: DatabaseUrl): Dialect {
     // SQLite stores NULL for NaN.
     specialFloats: [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY],
     canRepeatKeys: true,
+    readOnly: "PRAGMA query_only = 1",
     checkDeferred: null,
     shortName: (name) => name,
     parameter: () => "?",

@@ -88,7 +88,11 @@ class JdbcSourceTask implements SourceTask {
 
   async #read(reader: TableReader): Promise<SourceRecord[]> {
     try {
-      this.#session ??= await this.#dialect.connect("source");
+      if (this.#session === null) {
+        this.#session = await this.#dialect.connect("source");
+        // The user's query may delete what it returns, or call a function that writes.
+        if (this.#context.isDryRun === true) await this.#session.run(this.#dialect.readOnly);
+      }
       return await reader.read(this.#session);
     } catch (error) {
       reader.forget();

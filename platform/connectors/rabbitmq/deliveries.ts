@@ -1,0 +1,48 @@
+// Takes messages from queues without using up their deliveries. A quorum queue counts how often a message was handed
+// out and came back, and drops it at its delivery limit, which is 20 unless the queue has another.
+import type { Channel, Message } from "amqplib";
+
+export type QueueChannel = Pick<Channel, "cancel" | "checkQueue" | "consume" | "prefetch">;
+
+/** How often a quorum queue has got this message back. 0 for other queues. */
+export function returnCountOf({ fields, properties }: Message): number {
+  return fields.redelivered ? Number(properties.headers?.["x-delivery-count"] ?? 0) : 0;
+}
+
+/** A message that came back once was in flight at an ordinary restart. More often means that tasks keep failing. */
+const returnsHarmlessMax = 1;
+
+export interface Subscription {
+  readonly prefetch: number;
+  /** Gets null if RabbitMQ has cancelled the consumer. Returns false if the task fails at the message. */
+  onMessage(queue: string, message: Message | null): boolean;
+  onError(error: unknown): void;
+}
+
+/**
+ * Consumes each queue one message at a time, until one arrives that has not come back repeatedly. So a task that fails
+ * again and again spends the deliveries of the message at which it fails, and not of all that wait behind it.
+ */
+export async function subscribe(channel: QueueChannel, queues: readonly string[], own: Subscription): Promise<void> {
+  // A prefetch count applies to the consumers that begin after it, so the steps of two queues must not mix.
+  let start = (): void => {};
+  let steps = new Promise<void>((resolve) => {
+    start = resolve;
+  });
+  const widen = async (queue: string, consumerTag: string): Promise<void> => {
+    await channel.cancel(consumerTag);
+    await channel.prefetch(own.prefetch);
+    await channel.consume(queue, (message) => own.onMessage(queue, message));
+  };
+  await channel.prefetch(1);
+  for (const queue of queues) {
+    let isNarrow = own.prefetch > 1;
+    await channel.consume(queue, (message) => {
+      if (!own.onMessage(queue, message) || message === null) return;
+      if (!isNarrow || returnCountOf(message) > returnsHarmlessMax) return;
+      isNarrow = false;
+      steps = steps.then(() => widen(queue, message.fields.consumerTag!)).catch(own.onError);
+    });
+  }
+  start();
+}
