@@ -95,7 +95,7 @@ export class S3Objects {
     });
   }
 
-  /** At most 1000 objects whose keys begin with `prefix` and come after `after`, in the order of their keys. Empty only at the end. */
+  /** The first objects, at most 1000, whose keys begin with `prefix` and come after `after`. Empty only at the end. */
   list(prefix: string, after: string | null): Promise<readonly S3Listed[]> {
     return this.connection.list(prefix, after).then((page) => page.map(({ bytes, key }) => ({ key, bytes })));
   }

@@ -74,7 +74,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       settings.get("rabbitmq.prefetch.count") || prefetchDefault,
     ];
     const onError = (error: unknown): void => {
-      failure ??= `RabbitMQ does not let the task go on consuming: ${(error as Error).message}`;
+      failure ??= `RabbitMQ does not let the task continue to consume: ${(error as Error).message}`;
     };
     if (!settings.get("rabbitmq.prefetch.global")) return subscribe(channel, queues, { prefetch, onMessage, onError });
     // Quorum queues refuse a global prefetch count, and other queues count no deliveries.

@@ -11,7 +11,7 @@ export const versionOf = (stats: Stats | undefined): string => `${stats?.size}@$
 /** A write sets both times. A rename, and an upload that restores the file's time at its end, set only `ctime`. */
 export const isWrittenInPlace = ({ ctimeMs, mtimeMs }: Stats): boolean => ctimeMs === mtimeMs;
 
-/** Runs a look into /proc. Processes and descriptors vanish at any moment, and those of other users are closed to us. */
+/** Looks into /proc. Processes and descriptors vanish at any moment, and those of other users are closed to us. */
 function ifVisible<Result>(look: () => Result): Result | null {
   try {
     return look();

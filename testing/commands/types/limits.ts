@@ -134,6 +134,8 @@ export const limits: readonly Limit[] = [
   ),
 
   refused("Protobuf: NULL in an array, or the time 24:00", protobuf, column(/\[\], with null|end of day/)),
+  // Only other producers write these types, so no way of this check has them.
+  refused("Protobuf: `uint64` and `fixed64` from 2^63 on", () => false),
   refused(
     "PostgreSQL as the sink: the character U+0000, a time outside of one day",
     sink(/^PostgreSQL/),
