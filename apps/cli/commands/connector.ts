@@ -5,11 +5,11 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { Command, Option } from "commander";
+import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
 import { clientOf, type WorkerFlags, withWorker, workerUrl } from "../connect/worker-flags.ts";
-import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
 
 const examples = `
 Examples:

@@ -4,6 +4,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command, Option } from "commander";
+import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
 import {
   type Holder,
   type HolderKind,
@@ -14,7 +15,6 @@ import {
   survey,
   withNoticeServices,
 } from "../notices/notice-services.ts";
-import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
 
 const examples = `
 Examples:

@@ -1,6 +1,6 @@
 // The text of DESCRIBE, EXPLAIN and SHOW QUERIES.
 import type { ListedQuery, QueryDescription, SourceDescription } from "@blumfeld/ksql/client";
-import { named, noticesText } from "../notices/notice-text.ts";
+import { named, noticesText } from "../base/notice-text.ts";
 import { fieldTable, joined, listing, oneLine, pairs, paragraph, section, table } from "./text-parts.ts";
 
 const skippedText = (queries: readonly Pick<ListedQuery, "id" | "skipped">[]): string =>

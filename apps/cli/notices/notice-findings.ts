@@ -5,8 +5,8 @@ import { ApiKey } from "@blumfeld/core/protocol";
 import { type Finding, ok, problem, warning } from "@blumfeld/operations/base/finding";
 import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { dismissCommand, headOf, named } from "../base/notice-text.ts";
 import { addresses, type Holder, type NoticeFlags, type NoticeService, servicesOf, survey } from "./notice-services.ts";
-import { dismissCommand, headOf, named } from "./notice-text.ts";
 
 const check = "notices";
 const groupsMax = 20;

@@ -6,7 +6,7 @@ import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
-import { exitIfNoticed, named, noticesText } from "../notices/notice-text.ts";
+import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 
 interface JobsFlags extends ConnectionFlags {

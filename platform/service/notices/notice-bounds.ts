@@ -21,7 +21,7 @@ export function boundedSubject(subject: string): string {
 /** Throws a TypeError if a plug-in has passed something else than a notice. */
 export function boundedNotice({ kind, repair, subject, table, text }: NoticeInit): NoticeInit {
   if (typeof subject !== "string" || subject === "" || typeof text !== "string")
-    throw new TypeError(`the notice ${JSON.stringify(subject)} needs a subject and a text, both strings`);
+    throw new TypeError(`the notice ${JSON.stringify(subject)} needs the strings subject and text`);
   if (kind !== "missing" && kind !== "doubtful")
     throw new TypeError(`the notice ${subject} has the kind ${JSON.stringify(kind)}; use "missing" or "doubtful"`);
   return {
