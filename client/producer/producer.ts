@@ -256,8 +256,18 @@ export class Producer implements AsyncDisposable {
     return isCommit ? "committed" : "aborted";
   }
 
-  /** The partitions of a topic, with their leaders and replicas. Waits for the topic's metadata. */
-  async partitionsFor(topic: string, { signal }: WaitOptions = {}): Promise<TopicInfo["partitions"]> {
+  /**
+   * The partitions of a topic, with their leaders and replicas. Waits for the topic's metadata. With `refresh`, it asks
+   * the cluster first, so that records can go to partitions that were just added.
+   */
+  async partitionsFor(
+    topic: string,
+    { refresh = false, signal }: WaitOptions & { readonly refresh?: boolean } = {},
+  ): Promise<TopicInfo["partitions"]> {
+    if (refresh) {
+      this.#cluster.metadata.touch(topic);
+      await unlessAborted(this.#cluster.metadata.refresh(), signal);
+    }
     const { clock, options } = this.#cluster.context;
     const info = await this.#cluster.metadata.waitForTopic(topic, clock.monotonicMs() + options.apiTimeoutMs, signal);
     return info.partitions;
