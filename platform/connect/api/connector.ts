@@ -10,6 +10,7 @@ import type { InputMarks } from "@blumfeld/service/notices";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
+import type { SourceDestinations, TableResyncs } from "./resync.ts";
 import type { ConfigProblem, PluginSettings, SettingsOf } from "./settings.ts";
 
 /** The settings of a connector, task or worker, as the user wrote them, but with placeholders such as `${file:…}` replaced by their values. */
@@ -127,6 +128,8 @@ export interface SourceTaskContext<S extends PluginSettings = PluginSettings> ex
   readonly inputMarks?: InputMarks;
   /** Lets the task decide where its producer's transactions end. Set only if the user chose `transaction.boundary=connector`. */
   readonly transaction?: { commit(): void; abort(): void };
+  /** Missing if the records go to no topics, as in a SQL job. */
+  readonly destinations?: SourceDestinations;
   /** True if the task runs only to show a few records. It must then create and change nothing. It finds no stored offsets, and `commit` is never called. */
   readonly isDryRun?: boolean;
 }
@@ -152,6 +155,8 @@ export interface SourceTask {
    * it must return immediately.
    */
   report?(): TaskReport;
+  /** Set if the task can read single tables again (`blum resync`). */
+  readonly resyncs?: TableResyncs;
   close?(): Promise<void> | void;
 }
 

@@ -36,4 +36,5 @@ export * from "./conversion.ts";
 export type { TopicPartition } from "./partition.ts";
 export * from "./place.ts";
 export * from "./record.ts";
+export * from "./resync.ts";
 export * from "./settings.ts";

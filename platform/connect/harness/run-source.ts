@@ -54,6 +54,7 @@ export async function runSource<S extends PluginSettings>(
         logger,
         signal: stop.signal,
         notices,
+        destinations: { topicOf: ({ topic }) => topic, isCompacted: async () => false },
         offsets: async (partitions) =>
           partitions.map((wanted) => stored.find(({ partition }) => sameValue(partition, wanted))?.offset ?? null),
       });

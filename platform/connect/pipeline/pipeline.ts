@@ -33,6 +33,8 @@ export type Converted<Result> = Result | null | Promise<Result | null>;
 export interface SourcePipeline {
   /** Applies the transforms, then the converters. */
   toKafka(record: SourceRecord): Converted<ProducerRecord>;
+  /** The record's topic after the transforms; null if one drops it. No converter sees the record. */
+  topicOf?(record: SourceRecord): string | null;
   close?(): Promise<void> | void;
 }
 

@@ -42,6 +42,10 @@ class RunningSourcePipeline implements SourcePipeline {
       : waiting.then(() => writeRecord(this.#converters, transformed, context));
   }
 
+  topicOf(record: SourceRecord): string | null {
+    return applyTransforms(this.#transforms, record)?.topic ?? null;
+  }
+
   /** Fetches what the converters need for this record, such as a schema's id. Null if nothing is missing. */
   #prepare(record: SourceRecord, context: ConverterContext): Promise<void> | null {
     const { key, value } = this.#converters;

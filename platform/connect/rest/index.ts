@@ -3,6 +3,7 @@ import type { ServiceContext } from "@blumfeld/service";
 import { declareAbout, declareInternal, declareLoggers } from "./about.ts";
 import { declareChanging } from "./changing.ts";
 import { declareReading } from "./reading.ts";
+import { declareResyncs } from "./resyncs.ts";
 import { declarer, type RestParts } from "./route.ts";
 
 export { metricsFor } from "./about.ts";
@@ -18,6 +19,7 @@ export function declareRoutes(http: ServiceContext["http"], parts: RestParts): v
   declareAbout(declare, parts);
   declareReading(declare, parts);
   declareChanging(declare, parts);
+  declareResyncs(declare, parts);
   declareLoggers(declare, parts);
   declareInternal(declare, parts);
 }

@@ -12,7 +12,10 @@ export function noticesOf(worker: Worker, connector: string, tasks?: readonly nu
     const notice = worker.statuses.of(taskItem({ connector, task }))?.notice;
     return notice === undefined ? [] : passingNotices(`task-${task}`, notice.text, notice.sinceMs);
   });
-  return [...worker.notices.of(connector), ...passing];
+  const stored = worker.notices.of(connector);
+  // A task may repeat a stored notice in its report, for tools that show only the status's trace.
+  const texts = new Set(stored.map(({ text }) => text));
+  return [...stored, ...passing.filter(({ text }) => !texts.has(text))];
 }
 
 /** Adds the command that reads a table again, if the notice is about a gap in the topic of one of these connectors. */

@@ -2,6 +2,7 @@
 // runs them and reports their state.
 import type { Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
+import type { TableResyncs } from "../api/resync.ts";
 
 export interface TaskId {
   readonly connector: string;
@@ -72,6 +73,8 @@ export interface ConnectRuntime {
   stopConnector(name: string): Promise<void>;
   startTask(start: TaskStart): Promise<void>;
   setTaskTarget(id: TaskId, target: "STARTED" | "PAUSED"): Promise<void>;
+  /** How a task of this worker reads tables again. `none`: its connector cannot. */
+  resyncsOf?(id: TaskId): TableResyncs | "none" | "not running";
   /** Commits what these tasks have done, and ends them within `task.shutdown.graceful.timeout.ms`. */
   stopTasks(ids: readonly TaskId[]): Promise<void>;
   /**

@@ -8,6 +8,7 @@ import { FileDisk } from "@blumfeld/host/disk";
 import type { Owner } from "@blumfeld/service";
 import { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
+import type { TableResyncs } from "../api/resync.ts";
 import { createPipelines } from "../pipeline/index.ts";
 import type { PluginTable } from "../plugins/index.ts";
 import { runtimeSettings } from "../settings/runtime-settings.ts";
@@ -154,6 +155,11 @@ class WorkerRuntime implements ConnectRuntime {
 
   async setTaskTarget(id: TaskId, target: "STARTED" | "PAUSED"): Promise<void> {
     this.#tasks.get(keyOf(id))?.task.setPaused(target === "PAUSED");
+  }
+
+  resyncsOf(id: TaskId): TableResyncs | "none" | "not running" {
+    const running = this.#tasks.get(keyOf(id));
+    return running?.task.isRunning === true ? (running.counts.resyncs ?? "none") : "not running";
   }
 
   async stopTasks(ids: readonly TaskId[]): Promise<void> {

@@ -1,5 +1,6 @@
 // The figures that a task counts for its metrics.
 import type { TaskMeasure } from "../../api/connector.ts";
+import type { TableResyncs } from "../../api/resync.ts";
 
 /** What a task counts about its errors, under the names of Kafka Connect's task-error-metrics. */
 export interface ErrorCounts {
@@ -36,6 +37,8 @@ export class TaskCounts {
   activeOf: () => number = () => this.active;
   /** Returns the metrics that the connector itself reports for this task. */
   measuresOf: () => readonly TaskMeasure[] = () => [];
+  /** The source task's readings of single tables. Null if it has no such thing. */
+  resyncs: TableResyncs | null = null;
   partitions = 0;
   offsetCommits = 0;
   offsetCommitFailures = 0;

@@ -10,6 +10,8 @@ export interface ConvertedBatch {
   readonly converted: readonly ProducerRecord[];
   /** The indexes in `polled`, ascending, of the records that are not in `converted`: those that were dropped or skipped. */
   readonly dropped: readonly number[];
+  /** For the records that go to every partition: how many of `converted` each has become, by its index in `polled`. */
+  readonly copyCounts?: ReadonlyMap<number, number> | undefined;
 }
 
 export interface SourceDelivery {
@@ -66,16 +68,18 @@ export const noOffsets: readonly SourceOffset[] = [];
  * has one entry for each converted record: its partition and offset, or why Kafka refused it.
  */
 export function placesOf(
-  { dropped, polled }: ConvertedBatch,
+  { copyCounts, dropped, polled }: ConvertedBatch,
   results: readonly (WrittenPlace | Error)[],
 ): (WrittenPlace | null)[] {
   let droppedCount = 0;
+  let next = 0;
   return polled.map((_, index) => {
     if (dropped[droppedCount] === index) {
       droppedCount++;
       return null;
     }
-    const result = results[index - droppedCount];
+    const result = results[next];
+    next += copyCounts?.get(index) ?? 1;
     return result === undefined || result instanceof Error ? null : result;
   });
 }

@@ -81,6 +81,7 @@ export class SourceTaskRun {
     const { control, errors, pipeline, topics } = this.#parts;
     const converted: ProducerRecord[] = [];
     const dropped: number[] = [];
+    let copyCounts: Map<number, number> | undefined;
     this.#turns.begin();
     for (let index = 0; index < polled.length; index++) {
       const record = polled[index]!;
@@ -95,7 +96,12 @@ export class SourceTaskRun {
         else {
           const found = topics.ensure(message.topic);
           if (found !== null) await found;
-          converted.push(message);
+          if (record.isForEveryPartition !== true) converted.push(message);
+          else {
+            const count = await topics.partitionCount(message.topic);
+            for (let partition = 0; partition < count; partition++) converted.push({ ...message, partition });
+            copyCounts = (copyCounts ?? new Map()).set(index, count);
+          }
         }
       } catch (error) {
         if (control.signal.aborted) return null;
@@ -108,7 +114,7 @@ export class SourceTaskRun {
       const turn = this.#turns.next();
       if (turn !== null) await turn;
     }
-    return { polled, converted, dropped };
+    return { polled, converted, dropped, copyCounts };
   }
 
   /** Tells the task that these offsets are stored in Kafka. The other system may then forget the data before them. */

@@ -1,5 +1,6 @@
 // Makes sure that a source's topics exist before their first records are sent. A producer without a time limit would wait for a missing topic forever.
 import { type Admin, KafkaError, type Producer } from "@blumfeld/client";
+import { RetriableError } from "../../api/connector.ts";
 import type { TopicCreation } from "./topic-creation.ts";
 
 export interface SourceTopicsOptions {
@@ -25,6 +26,31 @@ export class SourceTopics {
     if (topic === this.#last) return null;
     this.#last = topic;
     return this.#known.has(topic) ? null : this.#find(topic);
+  }
+
+  /** How many partitions the topic has now. By itself, the producer learns of new ones only minutes later. */
+  async partitionCount(topic: string): Promise<number> {
+    const { producer, signal } = this.#options;
+    return (await producer.partitionsFor(topic, { refresh: true, signal })).length;
+  }
+
+  /** False also if the connector may not see the topic's settings: Kafka's refusal of a record then tells. */
+  async isCompacted(topic: string): Promise<boolean> {
+    try {
+      return await this.#isCompacted(topic);
+    } catch (cause) {
+      if (!(cause instanceof KafkaError && cause.retriable)) throw cause;
+      throw new RetriableError(`the settings of the topic ${topic} cannot be read: ${cause.message}`, { cause });
+    }
+  }
+
+  async #isCompacted(topic: string): Promise<boolean> {
+    if (!this.#known.has(topic)) await this.#find(topic);
+    const resources = [{ type: "topic", name: topic }] as const;
+    const [described] = await this.#options.admin().describeConfigs(resources, { keys: ["cleanup.policy"] });
+    const { entries, error } = described!;
+    if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
+    return entries.some(({ name, value }) => name === "cleanup.policy" && value?.includes("compact") === true);
   }
 
   async #find(topic: string): Promise<void> {

@@ -64,6 +64,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     closers.add(() => delivery.close());
     await delivery.open();
     counts.activeOf = () => delivery.activeCount;
+    const topics = topicsOf(start, control, producer, closers);
     const context: SourceTaskContext = {
       connector: id.connector,
       task: id.task,
@@ -74,6 +75,10 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       signal: control.signal,
       ...(await taskNotices(parts.notices, control)),
       offsets: (partitions) => offsets.newest(partitions, control.signal),
+      destinations: {
+        topicOf: (record) => (pipeline.topicOf === undefined ? record.topic : pipeline.topicOf(record)),
+        isCompacted: (topic) => topics.isCompacted(topic),
+      },
       ...(transactionalId !== null && boundary.kind === "connector"
         ? { transaction: { commit: () => boundary.ask("commit"), abort: () => boundary.ask("abort") } }
         : {}),
@@ -81,13 +86,13 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const task = await connector.startTask(context);
     closers.add(() => task.close?.());
     if (task.report !== undefined) counts.measuresOf = () => task.report!().measures;
+    counts.resyncs = task.resyncs ?? null;
     if (task.committed !== undefined) {
       listener.wantsRecords = true;
       listener.onCommitted = (records, places) => {
         for (const [index, record] of records.entries()) task.committed!(record, places[index] ?? null);
       };
     }
-    const topics = topicsOf(start, control, producer, closers);
     const errors = errorsOf(settings, control, counts);
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());

@@ -101,6 +101,9 @@ export async function connectTable(world: World): Promise<Table> {
       "DELETE /connectors/:connector/offsets": whileStopped(),
       "PUT /connectors/:connector/topics/reset": { may: who.operators },
       "DELETE /connectors/:connector/notices": { may: who.operators },
+      // The connector of this test is a sink, which reads no tables.
+      "GET /connectors/:connector/resyncs": { may: who.operators, yes: 400 },
+      "POST /connectors/:connector/resyncs": { may: who.owners, yes: 400, body: { table: "public.pay" } },
       // The worker of this test has no log levels.
       "GET /admin/loggers": { may: who.administrators },
       "GET /admin/loggers/:logger": { may: who.administrators, yes: 404 },
