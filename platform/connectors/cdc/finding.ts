@@ -1,4 +1,5 @@
 // What `blum cdc check` reports about a database.
+import type { TableId } from "./table.ts";
 
 export interface DatabaseFinding {
   /** How serious the finding is. `problem`: the connector cannot run with this database, or would lose changes. */
@@ -10,11 +11,15 @@ export interface DatabaseFinding {
   readonly nextStep: string | null;
   /** SQL statements with which the user can solve the problem. Empty if there are none. */
   readonly sql: readonly string[];
+  /** Set if the finding is about tables whose records have no key. */
+  readonly keyless?: readonly TableId[];
 }
 
 export interface DatabaseCheckOptions {
   /** The tables that a connector is to read, as in `table.include.list`. Default: all. */
   readonly tables?: string;
+  /** Whether the connector makes a publication of its own, for which PostgreSQL wants the tables' owner. */
+  readonly publishes?: boolean;
 }
 
 /** Checks whether a database is ready for a connector. Changes nothing. Throws if the database cannot be reached. */

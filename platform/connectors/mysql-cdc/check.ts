@@ -139,7 +139,13 @@ async function checkKeys(connection: ServerConnection, tables: readonly TableNam
   if (keyless.length === 0) return fine("keys", `all ${tables.length} tables have a key`);
   const more = keyless.length > tablesShownMax ? ` and ${keyless.length - tablesShownMax} more` : "";
   const names = keyless.slice(0, tablesShownMax).map(quoteTable).join(", ");
-  return lacking("warning", "keys", `records of ${names}${more} have no key, so compaction cannot be used for them`, {
-    nextStep: "Add a primary key, or choose columns with message.key.columns",
-  });
+  const finding = lacking(
+    "warning",
+    "keys",
+    `records of ${names}${more} have no key, so compaction cannot be used for them`,
+    {
+      nextStep: "Add a primary key, or choose columns with message.key.columns",
+    },
+  );
+  return { ...finding, keyless: keyless.map(idOf) };
 }

@@ -1,6 +1,6 @@
 // The connectors for MySQL and MariaDB. Both read the binlog with the same code. As in Debezium, their records name different connectors.
 import { defineSource, type SourceConnector } from "@blumfeld/connect";
-import { capturePlaces, unusedSettings } from "../cdc/index.ts";
+import { capturePlaces, unusedSettings, withResyncDefaults } from "../cdc/index.ts";
 import type { HistoryTopic } from "./history/history-topic.ts";
 import { loginFrom } from "./reader/login-settings.ts";
 import { unusedMysqlSettings } from "./reader/other-options.ts";
@@ -35,7 +35,8 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
       "snapshot.delay.ms": "0",
       "include.schema.changes": "false",
     },
-    async startTask({ config, isDryRun = false, logger, offsets, ownerLogin, settings: values, signal, task }) {
+    async startTask({ isDryRun = false, logger, offsets, ownerLogin, settings: values, task, ...context }) {
+      const config = withResyncDefaults(context.config);
       const [{ startChangeTask }, { MysqlReader }] = await Promise.all([
         import("../cdc/task/change-task.ts"),
         import("./reader/change-reader.ts"),
@@ -57,7 +58,7 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
         nowMs: Date.now,
         nowNs: () => startNs + process.hrtime.bigint(),
       });
-      return startChangeTask({ reader, config, logger, from: from ?? null, signal });
+      return startChangeTask({ ...context, reader, config, logger, from: from ?? null });
     },
   });
 }

@@ -13,9 +13,9 @@ import { namesOf, TableCatalog, type TableFacts } from "./catalog/tables.ts";
 
 const keptBytesNoticed = 1024 ** 3;
 
-export const checkPostgres: DatabaseCheck = async (url, { tables: included }) => {
+export const checkPostgres: DatabaseCheck = async (url, { publishes = false, tables: included }) => {
   const config = {
-    "database.hostname": url.hostname || "localhost",
+    "database.hostname": url.hostname.replace(/^\[(.*)\]$/, "$1") || "localhost",
     "database.port": url.port || "5432",
     "database.user": decodeURIComponent(url.username) || "postgres",
     "database.password": decodeURIComponent(url.password),
@@ -33,12 +33,13 @@ export const checkPostgres: DatabaseCheck = async (url, { tables: included }) =>
     const tables = [...new Set([false, true].flatMap((isViaRoot) => chooseTables(all, { ...choosing, isViaRoot })))];
     return [
       ...(await checkServer(session)),
-      ...(await checkUser(session, tables)),
+      ...(await checkUser(session, tables, publishes)),
+      ...(publishes ? await checkOwner(session, tables) : []),
       ...(await checkRowSecurity(session, tables)),
-      ...(await checkPublications(session, tables)),
+      ...(publishes ? [] : await checkPublications(session, tables)),
       ...checkTables(tables),
-      ...(await checkOldRows(catalog, tables)),
-      ...(await checkSlots(session)),
+      ...(publishes ? checkKeyless(tables) : []),
+      ...(publishes ? [] : [...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))]),
     ];
   } finally {
     await session.close();
@@ -88,7 +89,11 @@ async function checkServer(session: Session): Promise<DatabaseFinding[]> {
   return findings;
 }
 
-async function checkUser(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+async function checkUser(
+  session: Session,
+  tables: readonly TableFacts[],
+  publishes: boolean,
+): Promise<DatabaseFinding[]> {
   const [user] = await session.query(
     `SELECT rolname AS name, (rolreplication OR rolsuper)::text AS replicates, rolsuper::text AS super,
        has_database_privilege(current_database(), 'CREATE')::text AS creates, current_database() AS database
@@ -119,7 +124,7 @@ async function checkUser(session: Session, tables: readonly TableFacts[]): Promi
           ]),
         }),
   );
-  if (user?.super !== "true") {
+  if (user?.super !== "true" && !publishes) {
     const list = tables.map((table) => `${quoted(table.namespace)}.${quoted(table.name)}`).join(", ");
     const existing = await session.query<{ name: string }>("SELECT pubname AS name FROM pg_catalog.pg_publication");
     if (existing.length === 0)
@@ -137,6 +142,39 @@ async function checkUser(session: Session, tables: readonly TableFacts[]): Promi
       );
   }
   return findings;
+}
+
+/** Whether the user may create a publication, and add these tables to it. */
+async function checkOwner(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {
+  const [user] = await session.query<Record<"name" | "database" | "creates", string>>(
+    "SELECT current_user AS name, current_database() AS database, has_database_privilege(current_database(), 'CREATE')::text AS creates",
+  );
+  const foreign = await session.query<Record<"oid" | "owner", string>>(
+    `SELECT oid::text AS oid, pg_get_userbyid(relowner) AS owner FROM pg_catalog.pg_class
+     WHERE oid = ANY ($1::oid[]) AND NOT pg_has_role(relowner, 'USAGE')`,
+    [`{${tables.map(({ oid }) => oid).join(",")}}`],
+  );
+  const { creates, database, name } = user!;
+  const findings: DatabaseFinding[] = [];
+  if (creates !== "true") {
+    const sql = [`GRANT CREATE ON DATABASE ${quoted(database)} TO ${quoted(name)};`];
+    findings.push(lacking("problem", "publication", `${name} may not create a publication`, { sql }));
+  }
+  if (foreign.length === 0) return findings;
+  const oids = new Set(foreign.map(({ oid }) => Number(oid)));
+  const owners = [...new Set(foreign.map(({ owner }) => owner))].join(", ");
+  const text = `only their owner may publish ${namesOf(tables.filter(({ oid }) => oids.has(oid)))}`;
+  const nextStep = `Connect as the owner (${owners}) or a member of that role, or leave the tables out with --tables`;
+  return [...findings, lacking("problem", "publication", text, { nextStep })];
+}
+
+function checkKeyless(tables: readonly TableFacts[]): DatabaseFinding[] {
+  const keyless = tables.filter(({ key }) => key.length === 0).map(({ name, namespace }) => ({ namespace, name }));
+  if (keyless.length === 0) return [];
+  const finding = lacking("warning", "keys", `records of ${namesOf(keyless)} have no key`, {
+    nextStep: "Add a primary key",
+  });
+  return [{ ...finding, keyless }];
 }
 
 async function checkRowSecurity(session: Session, tables: readonly TableFacts[]): Promise<DatabaseFinding[]> {

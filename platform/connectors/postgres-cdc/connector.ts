@@ -1,7 +1,7 @@
 // The connector for changes in a PostgreSQL database. It always has one task.
 
 import { defineSource } from "@blumfeld/connect";
-import { capturePlaces, unusedSettings } from "../cdc/index.ts";
+import { capturePlaces, unusedSettings, withResyncDefaults } from "../cdc/index.ts";
 import { passwordPlaces } from "../jdbc/base/machine-password.ts";
 import { readPosition } from "./base/position.ts";
 import { postgresProblems, postgresSettings, unusedPostgresSettings } from "./base/settings.ts";
@@ -18,7 +18,8 @@ export const postgresCdc = defineSource({
     ...(config["database.password"]?.trim() ? [] : passwordPlaces("database.password")),
   ],
   start: () => ({ taskConfigs: () => [{}] }),
-  async startTask({ config, isDryRun = false, logger, offsets, ownerLogin, signal, task }) {
+  async startTask({ isDryRun = false, logger, offsets, ownerLogin, task, ...context }) {
+    const config = withResyncDefaults(context.config);
     const [{ startChangeTask }, { PostgresReader }] = await Promise.all([
       import("../cdc/task/change-task.ts"),
       import("./reader.ts"),
@@ -27,7 +28,7 @@ export const postgresCdc = defineSource({
     const unused = unusedSettings(config, unusedPostgresSettings);
     if (Object.keys(unused).length > 0) logger.warn({ settings: unused }, "some settings have no effect here");
     const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun });
-    return startChangeTask({ reader, config, logger, from, signal });
+    return startChangeTask({ ...context, reader, config, logger, from });
   },
   exactlyOnceSupport: () => true,
   checkOffsets(offsets) {

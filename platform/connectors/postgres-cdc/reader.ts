@@ -25,12 +25,14 @@ import { type Publication, readPublication } from "./catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { followLog } from "./reading/follow-log.ts";
 import { Outbox } from "./reading/outbox.ts";
+import { tableRecordsOf } from "./reading/read-again.ts";
 import { chosenTables, type Running, withSignalTable } from "./reading/running.ts";
 import { noticeSetup } from "./reading/setup-notices.ts";
 import {
   type CreatedSlot,
   createSlot,
   identitySql,
+  mayBeShared,
   publicationSql,
   type SlotFacts,
   slotFacts,
@@ -38,7 +40,8 @@ import {
 import { locksAtOnce, TableAltered } from "./reading/snapshot-guard.ts";
 import { readFirst } from "./reading/snapshots.ts";
 import { PostgresSource } from "./reading/source.ts";
-import { type StartPlan, startPlan } from "./reading/start-plan.ts";
+import { lossOf, type StartPlan, startPlan } from "./reading/start-plan.ts";
+import { TableWatch } from "./reading/table-watch.ts";
 import { Upkeep } from "./reading/upkeep.ts";
 
 export interface PostgresReaderOptions {
@@ -105,10 +108,14 @@ export class PostgresReader implements ChangeReader {
       throw new Error(
         `blumfeld.outbox.table is ${outbox}, which the connector does not read, so its rows would be deleted unsent; add it to table.include.list`,
       );
-    await this.#prepare(running, publication, tables);
     const stored = readPosition(run.from);
+    const watch = new TableWatch(running);
+    run.resyncs.open(tableRecordsOf(running));
+    // This look comes before the publication is changed, so that it shows which tables the publication has lacked.
+    if (stored?.isUnfinished === false) await watch.check();
+    await this.#prepare(running, publication, tables);
     const slot = await slotFacts(session, this.#slot);
-    const plan = startPlan({ config, stored, slot, hasStarted: this.#hasStarted });
+    const plan = await this.#plan(running, watch, stored, slot);
     if (plan.isFollowed) await noticeSetup(running);
     // The slot's facts were read after the tables, so they tell a place in the log at which the tables had these keys.
     running.catalog.keys.expect((slot?.confirmedLsn ?? 0n) + BigInt(slot?.lagBytes ?? 0), tables);
@@ -119,7 +126,7 @@ export class PostgresReader implements ChangeReader {
     let from: StoredPosition | null = stored;
     if (plan.reads === "snapshot") {
       await sleep(systemTimers, Number(config["snapshot.delay.ms"] ?? 0), signal);
-      const end = await readFirst(running, tables, { created, slot }).catch(async (error: unknown) => {
+      const end = await readFirst(running, tables, { created, slot, watch }).catch(async (error: unknown) => {
         // No row has been sent, so a new slot can begin exactly where the next snapshot ends.
         if (error instanceof TableAltered && created !== null && locksAtOnce(running)) await this.#dropNewSlot(session);
         throw error;
@@ -129,22 +136,47 @@ export class PostgresReader implements ChangeReader {
       await sleep(systemTimers, Number(config["streaming.delay.ms"] ?? 0), signal);
     } else {
       const start = created?.lsn ?? slot?.confirmedLsn ?? 0n;
-      records.startAt(run.from ?? snapshotOffset({ lsn: start, timeUs: 0n, txId: null, visible: null }, true));
+      const fresh = snapshotOffset({ lsn: start, timeUs: 0n, txId: null, visible: null }, true);
+      const offset = plan.loss === null ? (run.from ?? fresh) : fresh;
+      if (plan.loss !== null) from = null;
+      await watch.check();
+      records.startAt(offset);
+      run.queue.lastOffset = offset;
     }
     if (signal.aborted || !plan.isFollowed) return;
     this.#hasStarted = true;
     signal.removeEventListener("abort", stop);
     await followLog({
       running,
+      watch,
       replication: this.#replication!,
       from,
       offset: run.from,
       onStream: (stream, changes) => {
-        const upkeep = new Upkeep(running, stream, changes);
+        const upkeep = new Upkeep(running, stream, changes, watch);
         this.#upkeep = upkeep;
         return () => upkeep.work();
       },
     });
+  }
+
+  /** Decides how the run begins, and reports it for each table if the log after the stored offset is gone. */
+  async #plan(
+    { config, resyncs }: Running,
+    watch: TableWatch,
+    stored: StoredPosition | null,
+    slot: SlotFacts | null,
+  ): Promise<StartPlan & { readonly loss: string | null }> {
+    const loss = stored === null || stored.isUnfinished ? null : lossOf(config, slot, stored);
+    let plan: StartPlan;
+    try {
+      plan = startPlan({ config, stored, slot, hasStarted: this.#hasStarted, isAutomatic: resyncs.isAutomatic });
+    } catch (error) {
+      if (loss !== null) await watch.onLogLost(`${loss}. The connector goes on with blumfeld.resync.mode=auto`);
+      throw error;
+    }
+    if (loss !== null && plan.isFollowed) await watch.onLogLost(loss);
+    return { ...plan, loss };
   }
 
   async #connect(run: ReaderRun): Promise<Running> {
@@ -189,14 +221,22 @@ export class PostgresReader implements ChangeReader {
     const { catalog, choice, config } = running;
     if (!isFiltered(config) || publication?.isForAllTables === true) return chosenTables(running);
     const isViaRoot = isOn(config, "publish.via.partition.root") || publication?.isViaRoot === true;
-    return chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication: null });
+    const has = (table: TableId): boolean => choice.has(table);
+    const tables = chooseTables(await catalog.all(), { has, isViaRoot, publication: null });
+    // Publishing a table without a key would make the updates and deletes of its application fail.
+    const isHarmless = ({ hasIdentity, oid }: TableFacts): boolean =>
+      hasIdentity === true || publication?.tables.has(oid) === true;
+    return running.resyncs.isAutomatic
+      ? tables.filter((table) => isHarmless(table) || identitySql(config, [table]).length > 0)
+      : tables;
   }
 
   /** Creates or changes the publication, and sets the tables' replica identities. */
   async #prepare(running: Running, publication: Publication | null, tables: readonly TableFacts[]): Promise<void> {
     const { config, logger, session } = running;
     const published = await withSignalTable(running, tables);
-    const statements = [...publicationSql(publication, config, published), ...identitySql(config, tables)];
+    const isShared = await mayBeShared(session, this.#slot);
+    const statements = [...publicationSql(publication, config, published, isShared), ...identitySql(config, tables)];
     for (const statement of statements) {
       logger.info({ statement }, "the connector prepares the database");
       await session.query(statement);

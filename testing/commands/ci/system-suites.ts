@@ -8,7 +8,7 @@ const services = ["registry", "connect", "sql", "ksql", "catalog", "rest-proxy",
 
 /** By the suite's folder in testing/suites. */
 export const foldersBySuite: Readonly<Record<string, readonly string[]>> = {
-  cdc: ["cdc", "postgres-cdc", "mysql-cdc"].map((name) => `platform/connectors/${name}`),
+  cdc: ["cdc", "postgres-cdc", "mysql-cdc", "mongodb"].map((name) => `platform/connectors/${name}`),
   ci: [".ci", ".github", "testing/commands"],
   client: ["client", "platform/kafkajs", "apps/operations", "apps/testkit", "core/delivery", "broker/delivery"],
   connect: ["platform/connect", "platform/connectors/jdbc", "platform/connectors/s3", "platform/file-formats"],

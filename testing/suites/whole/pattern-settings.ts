@@ -26,7 +26,7 @@ import {
 import { choiceFrom } from "@blumfeld/connectors/mirror/choice.ts";
 import { nameFilter } from "@blumfeld/connectors/mirror/name-filter.ts";
 import { checkpointSettings, sourceSettings } from "@blumfeld/connectors/mirror/settings.ts";
-import { chooser as mongodbChooser } from "@blumfeld/connectors/mongodb/cdc/task.ts";
+import { chooser as mongodbChooser } from "@blumfeld/connectors/mongodb/cdc/reader.ts";
 import { GtidSources } from "@blumfeld/connectors/mysql-cdc/position/gtid-sources.ts";
 import { topicAndKeys } from "@blumfeld/connectors/s3/source/source.ts";
 import { namePattern } from "@blumfeld/connectors/spooldir/task.ts";

@@ -1,5 +1,5 @@
 // `message.key.columns`: chooses the columns that make up a record's key, in place of the table's own key.
-import { type Table, tableText } from "../table.ts";
+import { type Table, type TableId, tableText } from "../table.ts";
 import { NamePatterns, splitPatterns } from "./patterns.ts";
 
 interface Entry {
@@ -25,12 +25,17 @@ export class KeyChoice {
     });
   }
 
+  /** The columns that the setting names for a table, as it writes them. Null if it does not name the table. */
+  chosenFor(table: TableId): readonly string[] | null {
+    return this.#entries.find(({ tables }) => tables.matches(tableText(table)))?.columns ?? null;
+  }
+
   /** The names of the key's columns, in order. Throws if the settings name a column that the table does not have. */
   of(table: Table): readonly string[] {
     const name = tableText(table.id);
-    const entry = this.#entries.find(({ tables }) => tables.matches(name));
-    if (entry === undefined) return table.keyColumns;
-    return entry.columns.map((wanted) => {
+    const chosen = this.chosenFor(table.id);
+    if (chosen === null) return table.keyColumns;
+    return chosen.map((wanted) => {
       const found =
         table.columns.find((column) => column.name === wanted) ??
         table.columns.find((column) => column.name.toLowerCase() === wanted.toLowerCase());

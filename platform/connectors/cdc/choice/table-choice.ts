@@ -41,3 +41,10 @@ export class TableChoice {
     return this.#namespacesIncluded.isEmpty || this.#namespacesIncluded.matches(namespace);
   }
 }
+
+/** A text that changes with the include and exclude lists of these parts, such as `table`. */
+export function choiceText(config: Config, parts: readonly string[]): string {
+  return JSON.stringify(
+    parts.flatMap((part) => [`${part}.include.list`, `${part}.exclude.list`].map((name) => config[name] ?? "")),
+  );
+}

@@ -1,6 +1,7 @@
 // Makes Debezium's records of the changes that a database's connector hands over. One change may give several records: a delete also a tombstone, a change of
 // the key a delete and an insert.
 import { type Config, type Header, type Position, type SourceRecord, schemaOf } from "@blumfeld/connect";
+import { keptByTruncate } from "../resync/losses.ts";
 import { usesTransform } from "../settings/rules.ts";
 import { type Row, type Table, tableText } from "../table.ts";
 import { Notices } from "../task/notices.ts";
@@ -87,7 +88,7 @@ export class ChangeRecords {
     if (this.#skipped.has("t"))
       this.#truncateLoss =
         written === undefined && formerly === undefined
-          ? "by default it gives no record (skipped.operations=none sends one)"
+          ? "by default it gives no record (skipped.operations=none sends one, and with skipped.operations=t this is not reported)"
           : null;
     else
       this.#truncateLoss = usesTransform(config, "ExtractNewRecordState")
@@ -114,16 +115,28 @@ export class ChangeRecords {
       if (this.#skipsUnchanged && format.isSame(before, after)) return records;
     }
     if (op === "t" && this.#truncateLoss !== null)
-      this.#notices.set(
-        `truncate ${tableText(table.id)}`,
-        `${tableText(table.id)} was emptied by TRUNCATE, but consumers of ${format.topic} still have its rows: ${this.#truncateLoss}. Remove the rows there, and use DELETE in future. With skipped.operations=t this is not reported.`,
-      );
+      this.#notices.lose(keptByTruncate(table.id, format.topic, this.#truncateLoss));
     if (this.#skipped.has(op)) return records;
-    const key = op === "t" || change.isKeyUnknown === true ? null : format.key((after ?? before)!);
+    if (op === "t")
+      return this.#placed(
+        [{ ...this.#envelope(change, format, null, this.headers), isForEveryPartition: true }],
+        change.offset,
+      );
+    const key = change.isKeyUnknown === true ? null : format.key((after ?? before)!);
     records.push(this.#envelope(change, format, key, this.headers));
     if (op === "d" && this.#hasTombstones && change.isKeyUnknown !== true)
       records.push(this.#record(format, key, null, this.headers));
     return this.#placed(records, change.offset);
+  }
+
+  /**
+   * Returns a record of a table that is read again: a row, or with null the truncate record before the rows. It belongs
+   * to no transaction, `skipped.operations` does not apply to it, and the reading gives it its offset.
+   */
+  ofReading(table: Table, row: Row | null, source: Fields): SourceRecord {
+    const format = this.formats.of(table);
+    const change = { op: row === null ? "t" : "r", table, before: null, after: row, source, offset: {} } as const;
+    return this.#envelope(change, format, row === null ? null : format.key(row), this.headers, null);
   }
 
   /**
@@ -147,6 +160,7 @@ export class ChangeRecords {
     format: TableFormat,
     key: Fields | null,
     headers: readonly Header[],
+    transactions = this.transactions,
   ): SourceRecord {
     const nowNs = this.#nowNs();
     const nowUs = nowNs / 1000n;
@@ -157,7 +171,7 @@ export class ChangeRecords {
         before: before === null ? null : format.row(before),
         after: after === null ? null : format.row(after),
         source,
-        transaction: this.transactions?.next(tableText(table.id)) ?? null,
+        transaction: transactions?.next(tableText(table.id)) ?? null,
         op,
         ts_ms: nowUs / 1000n,
         ts_us: nowUs,

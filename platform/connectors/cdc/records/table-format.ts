@@ -84,7 +84,8 @@ export class TableFormats {
       );
     else this.#topics.set(topic, table.id);
     const schemaName = (end: string): string => adjustedName(`${topic}.${end}`, this.#schemaNames);
-    const keyNames = this.#keys.of(table);
+    // A table that is gone has no columns, and only a truncate record.
+    const keyNames = table.columns.length === 0 ? [] : this.#keys.of(table);
     const keys = keyNames.map((name) => this.#keyPart(table, name));
     const values = table.columns.flatMap((column, index) => this.#valuePart(table, column, index) ?? []);
     checkFieldNames(table, keys);

@@ -17,6 +17,7 @@ import {
 } from "@blumfeld/core/settings";
 import { timePrecisionModes } from "../types/time-types.ts";
 import { otherCommonOptions } from "./other-options.ts";
+import { resyncSettings } from "./resync-mode.ts";
 
 type Display = Parameters<typeof declare>[2];
 export const display = (
@@ -75,6 +76,7 @@ export const timePrecisionSetting = (fallback: (typeof timePrecisionModes)[numbe
 
 export const commonSettings = definePluginSettings({
   ...otherCommonOptions,
+  ...resyncSettings,
   "topic.prefix": pluginSetting(
     string(required, high),
     "The beginning of all topics' names. It also names the connector in its records and offsets, so do not change it later.",

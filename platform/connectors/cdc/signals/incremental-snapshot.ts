@@ -244,10 +244,8 @@ export class IncrementalSnapshot {
       return;
     }
     logger.error({ table, err: error }, "the incremental snapshot skips a table");
-    this.#options.notices?.set(
-      `stale ${table}`,
-      `The incremental snapshot has skipped ${table ?? "a table"}: ${(error as Error).message}. Then send the signal again.`,
-    );
+    const text = `The incremental snapshot has skipped ${table}: ${(error as Error).message}. Then send the signal again.`;
+    if (table !== null) this.#options.notices?.lose({ table, about: "signal", needs: "rows", kind: "doubtful", text });
     this.#window = null;
     this.#nextTable();
     this.#continue();

@@ -1,7 +1,17 @@
 // The source task of all connectors for change data capture: runs a reader in the background, gives its records to the Connect worker, and tells the reader
 // which offsets Kafka has stored.
-import type { Config, Position, SourceOffset, SourceRecord, SourceTask, TaskReport } from "@blumfeld/connect";
+import type {
+  Config,
+  Position,
+  SourceOffset,
+  SourceRecord,
+  SourceTask,
+  SourceTaskContext,
+  TaskReport,
+} from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
+import { withoutState } from "../resync/capture-state.ts";
+import { Resyncs } from "../resync/resyncs.ts";
 import { Notices } from "./notices.ts";
 import { RecordQueue } from "./record-queue.ts";
 
@@ -24,6 +34,7 @@ export interface ChangeReader {
 export interface ReaderRun {
   readonly queue: RecordQueue;
   readonly notices: Notices;
+  readonly resyncs: Resyncs;
   readonly from: Position | null;
   readonly signal: AbortSignal;
   /**
@@ -33,7 +44,7 @@ export interface ReaderRun {
   readonly connected: () => void;
 }
 
-export interface ChangeTaskOptions {
+export interface ChangeTaskOptions extends Partial<Pick<SourceTaskContext, "connector" | "destinations" | "notices">> {
   readonly reader: ChangeReader;
   readonly config: Config;
   /** Gets the notices of the reader. */
@@ -54,6 +65,7 @@ export function startChangeTask(options: ChangeTaskOptions): SourceTask {
 }
 
 class ChangeTask implements SourceTask {
+  readonly resyncs: Resyncs;
   readonly #options: ChangeTaskOptions;
   readonly #queue: RecordQueue;
   readonly #notices: Notices;
@@ -61,15 +73,17 @@ class ChangeTask implements SourceTask {
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
   #failure: { readonly error: unknown } | null = null;
+  /** Records that were taken from the queue by a poll that has failed. */
+  #taken: readonly SourceRecord[] | null = null;
   #hasReadAll = false;
   /** Whether the reader has nothing more to read, as after `snapshot.mode=initial_only`, and all records were polled. */
   hasEnded = false;
 
   constructor(options: ChangeTaskOptions) {
-    const { config, from } = options;
+    const { config, connector = "", destinations, from, logger, notices: board } = options;
     this.#options = options;
-    this.#from = from;
-    this.#notices = new Notices(options.logger);
+    this.#from = withoutState(from);
+    this.#notices = new Notices(logger, board && { board, connector: destinations === undefined ? null : connector });
     const number = (name: string, fallback: number): number => Number(config[name]?.trim() || fallback);
     this.#queue = new RecordQueue({
       batchMax: number("max.batch.size", 2048),
@@ -77,23 +91,28 @@ class ChangeTask implements SourceTask {
       batchBytesMax,
       bytesMax: number("max.queue.size.in.bytes", 0) || queueBytesMax,
     });
+    this.#queue.lastOffset = this.#from;
+    const [queue, notices] = [this.#queue, this.#notices];
+    this.resyncs = new Resyncs({ config, from, queue, notices, destinations, logger });
   }
 
   async poll(): Promise<readonly SourceRecord[]> {
     const { signal } = this.#options;
+    this.resyncs.onPolledAgain();
     this.#run ??= this.#start();
     await this.#run.connected;
     const hasReadAll = this.#hasReadAll;
-    const records = await this.#queue.take(pollMsMax, signal);
-    const last = records.at(-1);
-    if (last !== undefined) {
-      this.#from = last.sourceOffset;
-      return records;
-    }
+    this.#taken ??= await this.#queue.take(pollMsMax, signal);
+    const taken = await this.resyncs.withoutRefusedTruncates(this.#taken);
+    // No offset may pass a loss before its notice is stored.
+    await this.#notices.store();
+    this.#taken = null;
+    if (taken.length > 0) return this.resyncs.withState(taken);
     // A failure is reported only now, when the worker has got all records that were read before it. So the next run begins after these records.
     this.hasEnded = hasReadAll;
-    if (this.#failure === null) return records;
+    if (this.#failure === null || this.#queue.recordCount > 0) return taken;
     const { error } = this.#failure;
+    this.#from = this.#queue.lastOffset;
     this.#failure = null;
     this.#run = null;
     throw error;
@@ -132,8 +151,9 @@ class ChangeTask implements SourceTask {
     };
     if (signal.aborted) end();
     signal.addEventListener("abort", end, { once: true });
+    const [queue, notices, resyncs] = [this.#queue, this.#notices, this.resyncs];
     const done = reader
-      .run({ queue: this.#queue, notices: this.#notices, from: this.#from, signal: stop.signal, connected })
+      .run({ queue, notices, resyncs, from: this.#from, signal: stop.signal, connected })
       .then(() => {
         this.#hasReadAll = !stop.signal.aborted;
       })
@@ -142,6 +162,7 @@ class ChangeTask implements SourceTask {
       })
       .finally(() => {
         signal.removeEventListener("abort", end);
+        resyncs.detach();
         connected();
         this.#queue.wake();
       });

@@ -1,19 +1,36 @@
 // What a running connector has to tell its user without failing. Each notice is logged once and shown in the task's
-// status until it is withdrawn or the task ends.
-import type { Logger } from "@blumfeld/core/base";
+// status. A condition, which the connector can find again, ends with the task. A loss is also stored on the connector's
+// board, until the table is read again.
+import { type NoticeBoard, RetriableError } from "@blumfeld/connect";
+import { type Logger, shellWord } from "@blumfeld/core/base";
+import type { Loss } from "../resync/losses.ts";
 
 const shownMax = 10;
 
+export interface NoticeStore {
+  readonly board: NoticeBoard;
+  /** The connector's name, for the command that repairs a loss. Null if no worker runs it. */
+  readonly connector: string | null;
+}
+
+const prefixOf = (table: string, needs: Loss["needs"]): string => `${needs} of ${JSON.stringify(table)}: `;
+
 export class Notices {
   readonly #logger: Pick<Logger, "warn"> | undefined;
+  readonly #store: NoticeStore | undefined;
   readonly #bySubject = new Map<string, string>();
+  /** The subjects of the losses that this task has put on the board. */
+  readonly #stored = new Set<string>();
+  /** The changes of the board that are still to be made, by subject. Null withdraws. */
+  readonly #unstored = new Map<string, Loss | null>();
   #text: string | null = null;
 
-  constructor(logger?: Pick<Logger, "warn">) {
+  constructor(logger?: Pick<Logger, "warn">, store?: NoticeStore) {
     this.#logger = logger;
+    this.#store = store;
   }
 
-  /** Replaces the notice about a subject. Null withdraws it. */
+  /** Replaces the notice about a condition. Null withdraws it. */
   set(subject: string, text: string | null): void {
     if ((this.#bySubject.get(subject) ?? null) === text) return;
     if (text === null) this.#bySubject.delete(subject);
@@ -25,6 +42,70 @@ export class Notices {
     const rest = this.#bySubject.size - shown.length;
     if (rest > 0) shown.push(`The worker's log has ${rest} more of these warnings.`);
     this.#text = shown.length === 0 ? null : shown.join("\n");
+  }
+
+  /** Reports a loss. The task stores it before it gives the worker another record. */
+  lose(loss: Loss): void {
+    const subject = prefixOf(loss.table, loss.needs) + loss.about;
+    if (loss.kind === "possible" || this.#bySubject.get(subject) === loss.text) return;
+    this.set(subject, loss.text);
+    if (this.#store !== undefined) this.#unstored.set(subject, loss);
+  }
+
+  /** Whether a loss of the same table and about the same thing stands. */
+  has({ about, needs, table }: Loss): boolean {
+    const subject = prefixOf(table, needs) + about;
+    return this.#bySubject.has(subject) || this.#store?.board.list().some((each) => each.subject === subject) === true;
+  }
+
+  /** Withdraws the losses of a table that need this repair, also those of earlier tasks. With `about`, only that one. */
+  repair(table: string, needs: Loss["needs"], about?: string): void {
+    const prefix = prefixOf(table, needs);
+    const onBoard = this.#store?.board.list().map(({ subject }) => subject) ?? [];
+    for (const subject of new Set([...this.#bySubject.keys(), ...onBoard])) {
+      if (about === undefined ? !subject.startsWith(prefix) : subject !== prefix + about) continue;
+      this.set(subject, null);
+      this.#stored.delete(subject);
+      if (this.#store !== undefined) this.#unstored.set(subject, null);
+    }
+  }
+
+  /** Resolves when the board has all losses. New ones come first, so that a crash leaves too many and never too few. */
+  async store(): Promise<void> {
+    this.#forgetDismissed();
+    while (this.#unstored.size > 0) {
+      const changes = [...this.#unstored];
+      try {
+        await Promise.all(changes.map(([subject, loss]) => loss && this.#write(subject, loss)));
+        await Promise.all(changes.map(([subject, loss]) => loss ?? this.#write(subject, null)));
+      } catch (cause) {
+        throw new RetriableError(`a notice cannot be stored: ${(cause as Error).message}`, { cause });
+      }
+    }
+  }
+
+  async #write(subject: string, loss: Loss | null): Promise<void> {
+    const { board, connector } = this.#store!;
+    if (loss === null) await board.withdraw(subject);
+    else {
+      const { table, text } = loss;
+      const repair = connector === null ? {} : { repair: `blum resync ${shellWord(connector)} ${shellWord(table)}` };
+      await board.raise({ subject, kind: loss.kind === "missing" ? "missing" : "doubtful", text, table, ...repair });
+    }
+    if (this.#unstored.get(subject) !== loss) return;
+    this.#unstored.delete(subject);
+    if (loss !== null) this.#stored.add(subject);
+  }
+
+  /** A loss that a user has dismissed leaves the task's status too, and is reported anew if it happens again. */
+  #forgetDismissed(): void {
+    if (this.#stored.size === 0) return;
+    const onBoard = new Set(this.#store!.board.list().map(({ subject }) => subject));
+    for (const subject of this.#stored)
+      if (!onBoard.has(subject) && !this.#unstored.has(subject)) {
+        this.#stored.delete(subject);
+        this.set(subject, null);
+      }
   }
 
   /** The notices, one in each line. Null if there are none. */

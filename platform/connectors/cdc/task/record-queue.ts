@@ -1,6 +1,6 @@
 // The queue between the reader, which adds a task's records, and the Connect worker, which polls for them. Its limits bound the memory: while it is full, the
 // reader waits.
-import type { SourceRecord } from "@blumfeld/connect";
+import type { Position, SourceRecord } from "@blumfeld/connect";
 
 export interface QueueLimits {
   /** `max.batch.size`: how many records a poll returns at most. */
@@ -24,7 +24,14 @@ interface Group {
 /** Replaces a group of records that the worker has taken, so that the records do not stay in memory. */
 const takenGroup: Group = { records: [], bytes: 0 };
 
+/** Sees the records of the log before the queue does, and passes on with `push` those that are to be sent now. */
+export type Detour = (records: readonly SourceRecord[], bytes: number) => Promise<void> | null;
+
 export class RecordQueue {
+  /** Set while a table is read again. */
+  detour: Detour | null = null;
+  /** How far the reader has come. Records that are not from the log get this offset. Null: nothing is read yet. */
+  lastOffset: Position | null = null;
   readonly #limits: QueueLimits;
   #groups: Group[] = [];
   #first = 0;
@@ -48,6 +55,12 @@ export class RecordQueue {
    * queue is full: wait for it before you add more.
    */
   add(records: readonly SourceRecord[], bytes: number): Promise<void> | null {
+    if (records.length > 0) this.lastOffset = records[records.length - 1]!.sourceOffset;
+    return this.detour === null ? this.push(records, bytes) : this.detour(records, bytes);
+  }
+
+  /** Like `add`, for records that take no detour and do not move `lastOffset`. */
+  push(records: readonly SourceRecord[], bytes: number): Promise<void> | null {
     if (this.#isClosed) return null;
     if (records.length > 0) {
       this.#groups.push({ records, bytes });

@@ -15,7 +15,7 @@ import { contextHeaders } from "../../cdc/records/context-headers.ts";
 import { adjustedName, type NameAdjustment, TopicNames } from "../../cdc/records/names.ts";
 import { type SnapshotMark, SourceBlock } from "../../cdc/records/source-block.ts";
 import type { Namespace } from "../base/follow.ts";
-import { type JsonStyle, type Raw, relaxed } from "../base/raw-document.ts";
+import { type JsonStyle, type Raw, rawOf, relaxed } from "../base/raw-document.ts";
 import { excludedPaths, inEvent, without } from "./excluded-fields.ts";
 import type { cdcSettings } from "./settings.ts";
 
@@ -142,6 +142,17 @@ export class DocumentRecords {
       sourcePartition: this.partition,
       sourceOffset,
     };
+  }
+
+  /** A record of a collection that is read again at `timeMs`: a document, or with null the truncate record. */
+  ofReading(namespace: Namespace, document: Raw | null, timeMs: number): SourceRecord {
+    const record = this.record("r", document ?? rawOf([]), namespace, {});
+    const own = { collection: namespace.coll, ord: 0, lsid: null, txnNumber: null, wallTime: null };
+    const timeUs = BigInt(timeMs) * 1000n;
+    const source = this.#source.fill(own, { db: namespace.db, sequence: null, snapshot: "incremental", timeUs });
+    const value = { ...(record.value as object), source };
+    if (document !== null) return { ...record, value };
+    return { ...record, keySchema: null, key: null, value: { ...value, op: "t", after: null } };
   }
 
   #format({ coll, db }: Namespace) {

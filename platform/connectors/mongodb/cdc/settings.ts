@@ -1,6 +1,7 @@
 // The settings of Debezium's MongoDB connector.
 import { definePluginSettings, pluginSetting } from "@blumfeld/connect";
 import { high, otherOptions, password, required, string } from "@blumfeld/core/settings";
+import { resyncSettings } from "../../cdc/settings/resync-mode.ts";
 import { choice, count, flag, pemFiles, text } from "../base/settings.ts";
 
 const oneBatch = "the task reads one batch ahead, on one connection";
@@ -61,6 +62,7 @@ export const cdcSettings = definePluginSettings({
   "schema.name.adjustment.mode": choice(["none", "avro", "avro_unicode"], "How schema names are made valid for Avro."),
   "extended.headers.enabled": flag(true, "Whether headers name the connector."),
   "field.exclude.list": text("", "Fields that no record has, as database.collection.field."),
+  ...resyncSettings,
   ...otherOptions({
     renamed: {
       "mongodb.name": "topic.prefix",
@@ -84,7 +86,7 @@ export const cdcSettings = definePluginSettings({
       "snapshot.collection.filter.overrides*": ["drop records with the transform Filter"],
       "snapshot.mode.*": ["choose a snapshot.mode", "false"],
       "*.delay.ms": ["create the connector paused", "0"],
-      "signal.*": ["reset the connector's offsets for a new snapshot", "source", "5000"],
+      "signal.*": ["use blum resync to read a collection again", "source", "5000"],
       "notification.*": ["read the connector's status"],
       "provide.transaction.metadata": ["group records by source.lsid and source.txnNumber", "false"],
       "event.processing.failure.handling.mode": ["use errors.tolerance", "fail"],

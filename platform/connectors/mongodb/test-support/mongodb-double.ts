@@ -128,6 +128,7 @@ export class MongodbDouble implements AsyncDisposable {
   async #run(command: Document): Promise<Document> {
     const namespaces = [...this.#collections.keys()].map((namespace) => namespace.split(/\.(.*)/));
     if (command.ping) return { operationTime: new Timestamp({ t: this.#events.length, i: 1 }) };
+    if (command.count) return { n: this.documents(`${command.$db}.${command.count}`).length };
     if (command.listDatabases)
       return { databases: [...new Set(namespaces.map(([db]) => db))].map((name) => ({ name })) };
     if (command.listCollections) {

@@ -2,6 +2,7 @@
 // may read the same statement again.
 import {
   type ColumnDefinition,
+  type ColumnMoves,
   sameName,
   type TableDefinition,
   type TableName,
@@ -21,6 +22,7 @@ import { type IndexDefinition, indexesOf, primaryName, withIndexes } from "./uni
 export interface Alteration {
   readonly table: TableDefinition;
   readonly newName: TableName | null;
+  readonly moves: ColumnMoves;
 }
 
 export interface AlterContext extends Pick<ColumnContext, "hasExplicitTimestamps"> {
@@ -41,7 +43,7 @@ export function alterTable(
     reader.skipItem();
     if (!reader.accept(",") && !reader.isAtEnd) reader.skip();
   }
-  return { table: change.result(), newName: change.newName };
+  return { table: change.result(), newName: change.newName, moves: change.moves };
 }
 
 /**
@@ -77,6 +79,8 @@ class TableChange {
   readonly #dropped = new Set<string>();
   readonly #newNames = new Map<string, string>();
   readonly #newDefaults = new Map<string, string | null>();
+  readonly #defaulted = new Set<string>();
+  readonly #computed = new Set<string>();
   #rowEnd: Pick<TableDefinition, "rowEndColumn"> = {};
   /** The character set to which CONVERT TO changes all columns with text. */
   #converted: string | null = null;
@@ -89,6 +93,10 @@ class TableChange {
     this.#table = table;
     this.#context = context;
     this.#options = { charsetName: table.charsetName, comment: table.comment };
+  }
+
+  get moves(): ColumnMoves {
+    return { dropped: this.#dropped, newNames: this.#newNames, defaulted: this.#defaulted, computed: this.#computed };
   }
 
   result(): TableDefinition {
@@ -207,7 +215,11 @@ class TableChange {
   /** Reads the definition of a column, and its place (FIRST or AFTER). */
   #define(reader: TokenReader, old: string | null, name: string, isConditional: boolean): void {
     const context = { charsetName: charsetOfTable, hasExplicitTimestamps: this.#context.hasExplicitTimestamps };
+    const words = reader.copy();
     const { column, isRowEnd, key } = readColumnDefinition(name, reader, context);
+    for (; !words.isAtEnd && words.next !== reader.next; words.take())
+      if (words.next.key === "DEFAULT" && words.later(1).key !== "NULL") this.#defaulted.add(keyOf(name));
+      else if (words.next.key === "AS") this.#computed.add(keyOf(name));
     const isIgnored = isConditional && this.#isOld(old ?? name) === (old === null);
     if (key !== null && !isIgnored) this.#newIndexes.push({ kind: key, name: null, columns: [name] });
     if (isRowEnd) this.#rowEnd = { rowEndColumn: name };

@@ -1,6 +1,6 @@
 // Applies an SQL statement of the binlog to the tables that the connector knows, and returns what the statement has changed.
 import type { Catalog } from "../tables/catalog.ts";
-import { sameName, type TableDefinition, type TableName } from "../tables/definitions.ts";
+import { type ColumnMoves, sameName, type TableDefinition, type TableName } from "../tables/definitions.ts";
 import { alterTable } from "./alter-table.ts";
 import { type Dialect, tokensOf } from "./lexer.ts";
 import { calledNames, changedTables, readTableName, rowWords } from "./row-statements.ts";
@@ -18,6 +18,8 @@ export interface StatementContext {
   readonly charsetNow?: ((database: string) => string | undefined) | undefined;
   /** `explicit_defaults_for_timestamp`: whether a TIMESTAMP column that says neither NULL nor NOT NULL may be null. */
   readonly hasExplicitTimestamps: boolean;
+  /** Called for an ALTER TABLE. */
+  readonly onMoves?: ((moves: ColumnMoves) => void) | undefined;
 }
 
 export type TableChange =
@@ -244,7 +246,8 @@ class Statement {
       hasExplicitTimestamps,
       databaseCharset: this.#charsetOf(name.database),
     };
-    const { newName, table } = alterTable(old, reader, context, () => this.#tableName());
+    const { moves, newName, table } = alterTable(old, reader, context, () => this.#tableName());
+    this.#context.onMoves?.(moves);
     if (newName === null) this.#catalog.set(table);
     return [
       this.#change(

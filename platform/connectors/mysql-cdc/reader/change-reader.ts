@@ -6,7 +6,8 @@ import type { ChangeReader, ReaderRun } from "../../cdc/index.ts";
 import { type HistoryTopic, historyTopic, noHistory } from "../history/history-topic.ts";
 import type { LogStart } from "../position/log-position.ts";
 import { explained } from "./problems.ts";
-import { type MysqlReaderOptions, Run } from "./run.ts";
+import { Run } from "./run.ts";
+import type { MysqlReaderOptions } from "./run-parts.ts";
 import { Sessions } from "./sessions.ts";
 
 export class MysqlReader implements ChangeReader {

@@ -14,4 +14,4 @@ export function failed(mode: FailureMode, message: string, logger: Logger, cause
 
 /** How to go on after a change that the binlog does not have in full. */
 export const repairStep =
-  "and start a new snapshot, or pass the change with event.processing.failure.handling.mode=warn and read the table again with an incremental snapshot";
+  "and start a new snapshot, or pass the change with event.processing.failure.handling.mode=warn and read the table again with blum resync";

@@ -1,7 +1,14 @@
 // Makes records of the binlog's events. Also keeps the position in the binlog up to date, and the definitions of the tables.
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
-import type { ChangeRecords, ColumnRules, RecordQueue, SchemaChangeRecords, TableChoice } from "../../cdc/index.ts";
+import type {
+  ChangeRecords,
+  ColumnRules,
+  Loss,
+  RecordQueue,
+  SchemaChangeRecords,
+  TableChoice,
+} from "../../cdc/index.ts";
 import type { BinlogEvent, EventHeader } from "../binlog/events.ts";
 import type { GtidEvent } from "../binlog/gtid-events.ts";
 import type { QueryEvent } from "../binlog/query-event.ts";
@@ -10,6 +17,7 @@ import type { TableMap } from "../binlog/table-map.ts";
 import type { GtidSources } from "../position/gtid-sources.ts";
 import { LogPosition, type LogStart } from "../position/log-position.ts";
 import { requestPositionMax } from "../protocol/binlog-request.ts";
+import type { ColumnMoves } from "../tables/definitions.ts";
 import { boundaryOf } from "../transactions/boundaries.ts";
 import { CommittedEvents } from "../transactions/committed-events.ts";
 import type { Transaction } from "../transactions/transaction.ts";
@@ -25,6 +33,7 @@ import type { Signals } from "./signals.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
 import { checkRowStatement, effectsOf, recordsOf } from "./statement-records.ts";
 import type { StoredPrograms } from "./stored-programs.ts";
+import type { TableWatch } from "./table-watch.ts";
 
 export interface LogReaderOptions {
   readonly facts: ServerFacts;
@@ -56,6 +65,9 @@ export interface LogReaderOptions {
   readonly programs: Pick<StoredPrograms, "forget" | "tablesBehind">;
   /** Tells the user, in the task's status, of something that the topics lack. */
   readonly notify: (notice: string) => void;
+  /** Reports something that a table's topic lacks for good. */
+  readonly lose?: (loss: Loss) => void;
+  readonly watch?: Pick<TableWatch, "onStatement">;
   readonly signals: Signals | null;
   readonly logger: Logger;
   readonly nowMs: () => number;
@@ -138,6 +150,11 @@ export class LogReader {
   /** When the event that was read last was made, in seconds since 1970. Null if the connector has read everything that the server has. */
   get newestSeconds(): number | null {
     return this.#newestSeconds;
+  }
+
+  /** Where in the present binlog file the last event has ended. */
+  get readEnd(): number {
+    return this.#lastEnd;
   }
 
   get lastOffset(): Position | null {
@@ -304,10 +321,12 @@ export class LogReader {
     const { nowMs, records, signals, store } = this.#options;
     const { position } = this;
     const isRepeated = this.#isOpen && this.#skipped !== null && position.eventsDone < this.#skipped.events;
-    const effects = isRepeated ? [] : effectsOf(sql, body, this.#options);
+    const moves: ColumnMoves[] = [];
+    const effects = isRepeated ? [] : effectsOf(sql, body, this.#options, (found) => moves.push(found));
     for (const effect of effects)
       if (effect.kind === "rows" && !this.#isLeftOut) await checkRowStatement(effect, this.#options);
     signals?.onStatement(effects);
+    await this.#options.watch?.onStatement(effects, moves[0]);
     const made: SourceRecord[] = [];
     const place = { ...this.placeOf(header, start), query: null };
     // `at` is the position from which the new table definitions apply. It is stored in the schema history. After a restart, the connector may continue at the

@@ -41,7 +41,7 @@ export function explained(error: unknown, start: LogStart | null): unknown {
   const place =
     start.gtids === null ? `${start.file}:${start.position}` : `${start.file}:${start.position} (GTIDs ${start.gtids})`;
   return new LogRemoved(
-    `the server cannot continue after ${place}: it has removed this part of its binlog, or never had it. Changes since then are lost for this connector. Set snapshot.mode=when_needed for a new snapshot, and binlog_expire_logs_seconds in the server to more than the longest pause. The server says: ${error.message}`,
+    `the server cannot continue after ${place}: it has removed this part of its binlog, or never had it. Changes since then are lost for this connector. Set snapshot.mode=when_needed or blumfeld.resync.mode=auto for a new snapshot, and binlog_expire_logs_seconds in the server to more than the longest pause. The server says: ${error.message}`,
     { cause: error },
   );
 }

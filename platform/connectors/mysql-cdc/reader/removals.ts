@@ -2,7 +2,7 @@
 // were deleted meanwhile. The binlog does: its deletions are sent before the snapshot's rows, so the last record of each
 // key is right. They keep the earlier offset, so another interruption sends them again.
 import type { Position, SourceRecord } from "@blumfeld/connect";
-import { tableText } from "../../cdc/index.ts";
+import { staleRows, tableText } from "../../cdc/index.ts";
 import { isAtOrBefore, type LogStart, readOffset } from "../position/log-position.ts";
 import type { TableName } from "../tables/definitions.ts";
 import { LogReader, type LogReaderOptions } from "./log-reader.ts";
@@ -22,14 +22,16 @@ export interface RemovalsRange {
 
 /** `options.store` must be empty, and must not write to the schema history. */
 export async function sendRemovals(sessions: Sessions, options: LogReaderOptions, range: RemovalsRange): Promise<void> {
-  const { facts, hasQueries, notify, queue, store } = options;
+  const { facts, hasQueries, lose, queue, store } = options;
   const { earlier, end, tables } = range;
   const start = readOffset(earlier);
   if (isAtOrBefore(end, start, facts.isMariadb)) return;
-  const giveUp = (reason: string): void =>
-    notify(
-      `rows that were deleted between ${start.file}:${start.position} and the new snapshot may stay in the topics, because ${reason}; in copies of the tables, remove the rows that the new snapshot has not sent`,
-    );
+  const giveUp = (reason: string): void => {
+    for (const id of tables.map(idOf)) {
+      const text = `Rows of ${tableText(id)} that were deleted between ${start.file}:${start.position} and the new snapshot may stay in its topic, because ${reason}.`;
+      lose?.(staleRows(id, "log", text, "doubtful"));
+    }
+  };
   if (!(await store.restore(start))) return giveUp("the schema history has no definitions for that position");
   const names = new Set(tables.map((table) => tableText(idOf(table))));
   const reader = new LogReader(

@@ -1,6 +1,6 @@
 // Makes records of the changed rows in the binlog's events, and acts on new rows of the signal table.
 import type { SourceRecord } from "@blumfeld/connect";
-import type { Row, Table } from "../../cdc/index.ts";
+import { changeSkipped, type Row, type Table } from "../../cdc/index.ts";
 import type { EventHeader } from "../binlog/events.ts";
 import type { RowChange, RowsEvent } from "../binlog/rows.ts";
 import type { TableMap } from "../binlog/table-map.ts";
@@ -56,10 +56,10 @@ export class RowRecords {
     const definition = store.catalog.table(name);
     if (definition === null && facts.isMariadb && isSequence(map)) return null;
     if (definition === null)
-      return this.#onUnknown(`${map.database}.${map.table} has no definition in the schema history`, header);
+      return this.#onUnknown(`${map.database}.${map.table} has no definition in the schema history`, header, map);
     if (this.#checked.get(definition) !== map) {
       const mismatch = typeMismatch(map, definition);
-      if (mismatch !== null) return this.#onUnknown(mismatch, header);
+      if (mismatch !== null) return this.#onUnknown(mismatch, header, map);
       this.#checked.set(definition, map);
       const wait = this.#options.formats.prepare(definition);
       if (wait !== null) return wait.then(async () => void (await this.onRows(event, map, at)));
@@ -67,10 +67,11 @@ export class RowRecords {
     let rows: readonly (RowChange | null)[];
     try {
       const found = presentRows(event.rows(map), map, definition, facts.isMariadb);
-      if (typeof found === "string") return this.#onUnknown(found, header);
+      if (typeof found === "string") return this.#onUnknown(found, header, map);
       rows = found;
     } catch (error) {
       const place = `rows of ${map.database}.${map.table} at ${this.#log.position.file}:${start}`;
+      if (onFailure === "warn") this.#onSkipped(map);
       return failed(onFailure, `${place} cannot be read: ${(error as Error).message}`, logger, error);
     }
     if (event.isIncomplete === true && isCaptured) return this.#addIncomplete(rows, definition, at, isSignal);
@@ -169,7 +170,14 @@ export class RowRecords {
     return wait;
   }
 
-  #onUnknown(problem: string, header: EventHeader): null {
+  #onSkipped({ database, table }: TableMap): void {
+    this.#options.lose?.(
+      changeSkipped(idOf({ database, name: table }), "it cannot be read, and the worker's log says why"),
+    );
+  }
+
+  #onUnknown(problem: string, header: EventHeader, map: TableMap): null {
+    if (this.#options.onUnknownTable === "warn") this.#onSkipped(map);
     const place = `${this.#log.position.file}:${header.endPosition}`;
     return failed(
       this.#options.onUnknownTable,

@@ -196,7 +196,7 @@ const ownSettings = definePluginSettings({
   ),
   "schema.history.internal.store.only.captured.tables.ddl": pluginSetting(
     bool(false, low),
-    "Whether the history has only the tables that the connector reads. Others cannot be added later without a snapshot.",
+    "Whether the history has only the tables that the connector reads. A table that is added later must not have been altered since the stored offset.",
     history("Store only DDL that modifies tables that are captured based on include/exclude lists"),
   ),
   "schema.history.internal.store.only.captured.databases.ddl": pluginSetting(

@@ -22,6 +22,8 @@ export interface SnapshotLockOptions {
   readonly isUnlocked: boolean;
   /** The connection on which the lock is to stay after the snapshot has begun. Null: it is released at once. */
   readonly locker: ServerConnection | null;
+  /** Whether the whole server is locked only if the user may not lock `tables`. Default: the other way round. */
+  readonly locksOnlyTables?: boolean;
   readonly lockTimeoutMs: number;
   readonly logger: Logger;
 }
@@ -87,17 +89,23 @@ export async function currentStart(
   };
 }
 
-async function lock(locker: ServerConnection, { lockTimeoutMs, logger, tables }: SnapshotLockOptions): Promise<void> {
+async function lock(locker: ServerConnection, options: SnapshotLockOptions): Promise<void> {
+  const { lockTimeoutMs, locksOnlyTables = false, logger, tables } = options;
+  const lockTables = async (): Promise<void> => {
+    if (tables.length > 0)
+      await locker.query(`LOCK TABLES ${tables.map((table) => `${quoteTable(table)} READ`).join(", ")}`);
+  };
+  const lockServer = async (): Promise<void> => void (await locker.query("FLUSH TABLES WITH READ LOCK"));
   await locker.query(`SET SESSION lock_wait_timeout=${Math.max(1, Math.ceil(lockTimeoutMs / 1000))}`);
   try {
-    return void (await locker.query("FLUSH TABLES WITH READ LOCK"));
+    return await (locksOnlyTables ? lockTables() : lockServer());
   } catch (error) {
     if (!(error instanceof ServerError) || !deniedNumbers.has(error.number)) throw error;
+    if (locksOnlyTables) return lockServer();
     logger.info(
       {},
       "the user may not lock the whole server (privilege RELOAD), so the snapshot locks the tables that it reads",
     );
   }
-  if (tables.length > 0)
-    await locker.query(`LOCK TABLES ${tables.map((table) => `${quoteTable(table)} READ`).join(", ")}`);
+  await lockTables();
 }

@@ -54,6 +54,8 @@ export interface SnapshotOptions {
   readonly isLockKept: boolean;
   /** Sends the deletions of rows of `tables` that earlier records may lack, up to the snapshot's position `end`. */
   readonly sendRemovals: (tables: readonly TableName[], end: LogStart) => Promise<void>;
+  /** Called when the store has the definitions, with the tables whose rows are read next. */
+  readonly onTables: (tables: readonly TableName[]) => Promise<void>;
   readonly lockTimeoutMs: number;
   /** Whether the schema history gets the definitions of all tables, and not only of those that the connector reads. */
   readonly wantsAllDefinitions: boolean;
@@ -63,7 +65,7 @@ export interface SnapshotOptions {
 }
 
 /** The number of MySQL's error for reading a table whose definition has changed since the transaction began. */
-const definitionChanged = 1412;
+export const definitionChanged = 1412;
 const again = "the snapshot begins again, because";
 
 export class Snapshot {
@@ -98,6 +100,7 @@ export class Snapshot {
         rowsOf === null
           ? []
           : captured.filter(({ database, name }) => rowsOf.isEmpty || rowsOf.matches(`${database}.${name}`));
+      await this.#options.onTables(wanted);
       if (wanted.length > 0) await this.#options.sendRemovals(wanted, start);
       await this.#sendSchema(changes, start, offset, rowsOf === null);
       await this.#readTables(reader, this.#ordered(wanted), start, offset);
@@ -312,7 +315,7 @@ class SnapshotRows {
   }
 }
 
-function rowBytes(row: Row): number {
+export function rowBytes(row: Row): number {
   let bytes = 512;
   for (const value of row)
     bytes += typeof value === "string" ? value.length * 2 : Buffer.isBuffer(value) ? value.length : 16;

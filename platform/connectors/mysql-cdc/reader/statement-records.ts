@@ -1,9 +1,10 @@
 // Applies the binlog's statements that change tables' definitions or empty tables, and makes records of them.
 import type { Position, SourceRecord } from "@blumfeld/connect";
+import { changeSkipped } from "../../cdc/index.ts";
 import type { QueryEvent } from "../binlog/query-event.ts";
 import { applyStatement, type RowStatement, type SchemaChange, type StatementEffect } from "../ddl/statements.ts";
 import { shownChanges } from "../history/history-record.ts";
-import type { TableName } from "../tables/definitions.ts";
+import type { ColumnMoves, TableName } from "../tables/definitions.ts";
 import { failed, repairStep } from "./failure.ts";
 import type { LogReaderOptions } from "./log-reader.ts";
 import { idOf, isBuiltIn } from "./schema-store.ts";
@@ -18,6 +19,7 @@ export function effectsOf(
   sql: string,
   { database, session }: QueryEvent,
   { facts, ignoredStatements, logger, programs, skipsUnreadableStatements, store }: LogReaderOptions,
+  onMoves?: (moves: ColumnMoves) => void,
 ): StatementEffect[] {
   const charsetOf = (collation: number | null): string | null => facts.charsets.get(collation ?? -1) ?? null;
   if (session.isWithoutEffect === true || ignoredStatements?.some((pattern) => pattern.test(sql))) return [];
@@ -26,6 +28,7 @@ export function effectsOf(
   try {
     return applyStatement(sql, store.catalog, {
       database,
+      onMoves,
       dialect: dialectOf(facts, session.sqlMode),
       serverCharset: charsetOf(session.serverCollation),
       charsetNow: (name) => facts.databases?.get(name)?.[0],
@@ -53,6 +56,7 @@ export async function checkRowStatement(statement: RowStatement, options: LogRea
   const way = named === undefined ? ", through a view, trigger or stored function" : "";
   const problem = `${table.database}.${table.name} was changed by a statement whose rows are not in the binlog${way}`;
   failed(onFailure, `${problem}; set binlog_format=ROW for all programs that write, ${repairStep}`, logger);
+  if (onFailure === "warn") options.lose?.(changeSkipped(idOf(table), "the binlog has it as a statement"));
 }
 
 export interface StatementPlace {
@@ -63,16 +67,10 @@ export interface StatementPlace {
 
 export function recordsOf(effect: StatementEffect, at: StatementPlace, options: LogReaderOptions): SourceRecord[] {
   if (effect.kind === "schema") return schemaRecordsOf(effect, at, options);
-  if (effect.kind === "rows") return [];
-  const { choice, formats, notify, records, source, store } = options;
+  if (effect.kind === "rows" || effect.kind === "moved") return [];
+  const { choice, formats, records, source, store } = options;
   const { database, name } = effect.table;
   if (!choice.has(idOf(effect.table))) return [];
-  if (effect.kind === "moved") {
-    notify(
-      `${effect.operation} has removed or added rows of ${database}.${name}, which the binlog does not have, so its topic lacks these changes; do the same in copies of the table, or empty them and read the table again with an incremental snapshot`,
-    );
-    return [];
-  }
   const definition = store.catalog.table(effect.table);
   if (definition === null) return [];
   return records.of({

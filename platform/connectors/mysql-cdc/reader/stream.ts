@@ -27,13 +27,13 @@ export interface StreamOptions {
    * Called each time the events that have arrived are handled; the server's heartbeat events count too. If it returns a promise, the next events wait for that.
    */
   readonly onPause: () => Promise<void> | null;
-  /** Called when the first events have arrived. */
-  readonly onStart: () => void;
+  /** Called each time events have arrived, before they are handled. */
+  readonly onEvents: () => void;
 }
 
 /** Follows the binlog until the connection ends. That is always an error, because the server should wait for new events. */
 export async function streamLog(options: StreamOptions): Promise<never> {
-  const { connection, logger, onPause, onStart, reader, serverId, silenceMsMax, start } = options;
+  const { connection, logger, onEvents, onPause, reader, serverId, silenceMsMax, start } = options;
   const hasChecksums = await prepare(options);
   await register(connection, serverId);
   const byGtid = start.gtids !== null;
@@ -48,10 +48,10 @@ export async function streamLog(options: StreamOptions): Promise<never> {
       "a server cannot be asked for a position beyond 4 GiB, so it sends the whole file; the connector skips what it has read",
     );
   const decoder = new EventDecoder(hasChecksums);
-  for (let isFirst = true; ; isFirst = false) {
+  for (;;) {
     const { done, value } = await unlessSilent(connection, silenceMsMax, events.next());
     if (done) throw new ConnectionLost("the server has ended its binlog");
-    if (isFirst) onStart();
+    onEvents();
     for (const bytes of value) {
       const wait = reader.onEvent(decoder.decode(bytes));
       if (wait !== null) await wait;

@@ -48,4 +48,15 @@ export interface TableDefinition extends TableName {
   readonly rowEndColumn?: string;
 }
 
+/** What an ALTER TABLE does to columns that the two definitions of the table do not show. Names are in lower case. */
+export interface ColumnMoves {
+  readonly dropped: ReadonlySet<string>;
+  /** The new names, as they are written, by the old ones. */
+  readonly newNames: ReadonlyMap<string, string>;
+  /** The columns that the statement defines with a default other than NULL, which may be an expression. */
+  readonly defaulted: ReadonlySet<string>;
+  /** The columns that it defines as generated ones. */
+  readonly computed: ReadonlySet<string>;
+}
+
 export const sameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();

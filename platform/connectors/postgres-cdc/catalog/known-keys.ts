@@ -32,6 +32,8 @@ function entryOf({ columns, hasPrimaryKey, identity, key }: TableFacts): Entry {
 export class KnownKeys {
   #entries = new Map<number, Entry>();
   #ahead: { readonly lsn: bigint; readonly entries: Map<number, Entry> } | null = null;
+  /** The tables that have lost their keys, each with a place in the log from which on it has none. */
+  readonly #keyless = new Map<number, bigint>();
   readonly #announced = new Set<number>();
   #position: Position | null = null;
 
@@ -46,11 +48,24 @@ export class KnownKeys {
     this.#ahead = { lsn, entries: new Map(tables.map((table) => [table.oid, entryOf(table)])) };
   }
 
+  /** Tells that a table has no key at this place in the log. */
+  expectNone(lsn: bigint, oid: number): void {
+    this.#keyless.set(oid, lsn);
+  }
+
   onReached(lsn: bigint): void {
-    if (this.#ahead === null || lsn < this.#ahead.lsn) return;
-    this.#entries = this.#ahead.entries;
-    this.#ahead = null;
-    this.#position = null;
+    if (this.#ahead !== null && lsn >= this.#ahead.lsn) {
+      this.#entries = this.#ahead.entries;
+      this.#ahead = null;
+      this.#position = null;
+    }
+    if (this.#keyless.size === 0) return;
+    for (const [oid, from] of this.#keyless) {
+      if (lsn < from) continue;
+      this.#keyless.delete(oid);
+      this.#entries.set(oid, { key: [], isLogged: false });
+      this.#position = null;
+    }
   }
 
   /** The key of a table whose columns the transaction `xid` announces. `facts`: null if the table has been dropped. */

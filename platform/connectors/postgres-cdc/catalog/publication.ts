@@ -17,6 +17,8 @@ export interface Publication {
   /** `publish_generated_columns`, from PostgreSQL 18 on. */
   readonly hasGenerated: boolean;
   readonly publishes: Readonly<Record<"insert" | "update" | "delete" | "truncate", boolean>>;
+  /** Whether some of `tables` are partitions. */
+  readonly hasPartitions?: boolean;
   /** The tables under whose names changes are sent, by their OIDs. */
   readonly tables: ReadonlyMap<number, PublishedTable>;
 }
@@ -29,8 +31,8 @@ export async function readPublication(session: Session, name: string): Promise<P
   );
   if (found === undefined) return null;
   const facts = JSON.parse(found.facts) as Readonly<Record<string, unknown>>;
-  const rows = await session.query<{ oid: string; columns: string | null; filter: string | null }>(
-    `SELECT c.oid, to_jsonb(t)->>'rowfilter' AS filter,
+  const rows = await session.query<{ oid: string; columns: string | null; filter: string | null; part: string }>(
+    `SELECT c.oid, c.relispartition::text AS part, to_jsonb(t)->>'rowfilter' AS filter,
        CASE WHEN to_jsonb(r)->>'prattrs' IS NOT NULL THEN to_jsonb(t)->>'attnames' END AS columns
      FROM pg_catalog.pg_publication_tables t JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname
      JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename
@@ -44,6 +46,7 @@ export async function readPublication(session: Session, name: string): Promise<P
     isForAllTables: isOn("alltables"),
     isViaRoot: isOn("viaroot"),
     hasGenerated: facts.pubgencols === "s",
+    hasPartitions: rows.some(({ part }) => part === "true"),
     publishes: {
       insert: isOn("insert"),
       update: isOn("update"),

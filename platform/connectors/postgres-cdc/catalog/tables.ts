@@ -2,7 +2,7 @@
 import { type Column, type Table, type TableId, tableText } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import type { ValueModes } from "../base/settings.ts";
-import type { TypeCatalog, TypeName } from "../base/type-catalog.ts";
+import { TypeCatalog, type TypeName } from "../base/type-catalog.ts";
 import { isBefore } from "../base/visible-transactions.ts";
 import type { RelationMessage } from "../replication/pgoutput.ts";
 import { defaultOf } from "../values/default-values.ts";
@@ -29,6 +29,8 @@ export interface TableFacts extends TableOutline {
    * nothing.
    */
   readonly identity: string;
+  /** See `hasIdentitySql`. */
+  readonly hasIdentity?: boolean;
   readonly hasPrimaryKey: boolean;
   /** How many rows the table has, by the database's estimate. */
   readonly rowCount: number;
@@ -48,8 +50,6 @@ export interface LoggedTable extends Table {
   readonly isKeyDeferrable?: boolean;
   /** The columns whose defaults were set after the change. */
   readonly laterDefaults?: readonly string[];
-  /** Why the records that were sent before no longer match the table, as the beginning of a sentence. */
-  readonly staleness?: string | null;
 }
 
 const idOf = ({ name, namespace }: TableFacts): TableId => ({ name, namespace });
@@ -57,26 +57,33 @@ const idOf = ({ name, namespace }: TableFacts): TableId => ({ name, namespace })
 /** The fields of `TableOutline`, for `json_build_object`. */
 export const outlineSql = `'oid', c.oid::int8, 'namespace', n.nspname, 'name', c.relname, 'kind', c.relkind,
   'parent', (SELECT inhparent::int8 FROM pg_catalog.pg_inherits WHERE inhrelid = c.oid AND c.relispartition)`;
+/** Whether the log can name the rows of the table `c`. Otherwise a published table refuses updates and deletes. */
+export const hasIdentitySql = `c.relreplident = 'f' OR EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indimmediate
+  AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident))`;
 export const notBuiltInSql = "n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%'";
 
-// The query for tables with their columns and keys. If a table has no primary key, a unique index without nulls serves as its key.
-const tablesQuery = (generated: string, keyCount: string): string => `
+/** Joins the index `k` of the key of the table `c`. Without a primary key, a unique index without nulls serves as one. */
+export const keyJoinSql = (version: number): string => `LEFT JOIN LATERAL (
+  SELECT i.indkey, ${version >= 110_000 ? "i.indnkeyatts" : "i.indnatts"} AS keys, i.xmin::text::int8 AS xid, i.indimmediate FROM pg_catalog.pg_index i
+  WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL
+    AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute o WHERE o.attrelid = c.oid AND o.attnum = ANY (i.indkey) AND NOT o.attnotnull)
+  ORDER BY i.indisprimary DESC, i.indexrelid LIMIT 1) k ON true`;
+export const keyNamesSql = `coalesce((SELECT json_agg(a.attname ORDER BY p.place) FROM unnest(k.indkey) WITH ORDINALITY p (number, place)
+    JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number WHERE p.place <= k.keys), '[]')`;
+
+// The query for tables with their columns and keys.
+const tablesQuery = (version: number): string => `
 SELECT json_build_object(${outlineSql}, 'keyXid', k.xid, 'isKeyDeferrable', k.indimmediate IS FALSE,
-  'identity', c.relreplident, 'rowCount', greatest(c.reltuples, 0)::int8,
+  'identity', c.relreplident, 'hasIdentity', ${hasIdentitySql}, 'rowCount', greatest(c.reltuples, 0)::int8,
   'hasPrimaryKey', EXISTS (SELECT FROM pg_catalog.pg_index i WHERE i.indrelid = c.oid AND i.indisprimary),
   'columns', coalesce((SELECT json_agg(json_build_object('name', a.attname, 'type', a.atttypid::int8, 'modifier', a.atttypmod, 'isRequired', a.attnotnull,
-      'generated', ${generated}, 'default', pg_catalog.pg_get_expr(d.adbin, d.adrelid), 'defaultXid', d.xmin::text::int8,
+      'generated', ${version >= 120_000 ? "a.attgenerated" : "''"}, 'default', pg_catalog.pg_get_expr(d.adbin, d.adrelid), 'defaultXid', d.xmin::text::int8,
       'comment', pg_catalog.col_description(c.oid, a.attnum)) ORDER BY a.attnum)
     FROM pg_catalog.pg_attribute a LEFT JOIN pg_catalog.pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum
     WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped), '[]'),
-  'key', coalesce((SELECT json_agg(a.attname ORDER BY p.place) FROM unnest(k.indkey) WITH ORDINALITY p (number, place)
-    JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number WHERE p.place <= k.keys), '[]')) AS facts
+  'key', ${keyNamesSql}) AS facts
 FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-LEFT JOIN LATERAL (
-  SELECT i.indkey, ${keyCount} AS keys, i.xmin::text::int8 AS xid, i.indimmediate FROM pg_catalog.pg_index i
-  WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL
-    AND NOT EXISTS (SELECT FROM pg_catalog.pg_attribute o WHERE o.attrelid = c.oid AND o.attnum = ANY (i.indkey) AND NOT o.attnotnull)
-  ORDER BY i.indisprimary DESC, i.indexrelid LIMIT 1) k ON true
+${keyJoinSql(version)}
 WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p'`;
 
 export interface TableCatalogOptions {
@@ -97,17 +104,22 @@ export class TableCatalog {
    * of it.
    */
   readonly #known = new Map<number, Table>();
-  /** The OID of the table that had each name last. */
-  readonly #owners = new Map<string, number>();
 
   constructor(options: TableCatalogOptions) {
     this.#options = options;
     this.keys = options.keys ?? new KnownKeys();
-    const { version } = options.session;
-    this.#query = tablesQuery(
-      version >= 120_000 ? "a.attgenerated" : "''",
-      version >= 110_000 ? "i.indnkeyatts" : "i.indnatts",
-    );
+    this.#query = tablesQuery(options.session.version);
+  }
+
+  /** A catalog that asks through another connection, and shares nothing with this one. */
+  on(session: Session): TableCatalog {
+    return new TableCatalog({ ...this.#options, session, types: new TypeCatalog(session), keys: new KnownKeys() });
+  }
+
+  /** Null if there is no table with this OID. */
+  async one(oid: number): Promise<TableFacts | null> {
+    const rows = await this.#options.session.query<{ facts: string }>(`${this.#query} AND c.oid = $1`, [String(oid)]);
+    return rows[0] === undefined ? null : (JSON.parse(rows[0].facts) as TableFacts);
   }
 
   /** All tables whose changes are in the write-ahead log, in the order of their names, without PostgreSQL's own tables. */
@@ -123,7 +135,7 @@ export class TableCatalog {
     await this.#options.types.load(facts.columns.map(({ type }) => type));
     const columns = facts.columns.map((column) => ({ column, facts: column }));
     const table = this.#table(idOf(facts), facts.key, columns);
-    if (!this.#known.has(facts.oid)) this.#remember(facts.oid, table);
+    if (!this.#known.has(facts.oid)) this.#known.set(facts.oid, table);
     return table;
   }
 
@@ -137,14 +149,13 @@ export class TableCatalog {
    * come from the catalog or, if the table has been dropped, from what the connector last knew of it.
    */
   async ofRelation(relation: RelationMessage, xid: number): Promise<LoggedTable> {
-    const { session, types } = this.#options;
+    const { types } = this.#options;
     const { columns, oid } = relation;
     await types.load(
       columns.map(({ type }) => type),
       { isFresh: true },
     );
-    const rows = await session.query<{ facts: string }>(`${this.#query} AND c.oid = $1`, [String(oid)]);
-    const facts = rows[0] === undefined ? null : (JSON.parse(rows[0].facts) as TableFacts);
+    const facts = await this.one(oid);
     const before = this.#known.get(oid);
     const { key, untilXid } = this.keys.of(relation, facts, xid);
     const table = this.#table(
@@ -153,33 +164,14 @@ export class TableCatalog {
       columns.map((column) => ({ column, facts: facts?.columns.find(({ name }) => name === column.name) ?? null })),
       before,
     );
-    const staleness = this.#staleness(oid, table);
-    this.#remember(oid, table);
+    this.#known.set(oid, table);
     const later = facts?.columns.filter(({ defaultXid }) => defaultXid !== null && isBefore(xid, defaultXid)) ?? [];
     return {
       ...table,
       keyUntilXid: untilXid,
       isKeyDeferrable: facts?.isKeyDeferrable === true,
       laterDefaults: later.map(({ name }) => name),
-      staleness,
     };
-  }
-
-  #remember(oid: number, table: Table): void {
-    this.#known.set(oid, table);
-    this.#owners.set(tableText(table.id), oid);
-  }
-
-  #staleness(oid: number, table: Table): string | null {
-    const [name, before] = [tableText(table.id), this.#known.get(oid)];
-    if ((this.#owners.get(name) ?? oid) !== oid) return `${name} was replaced by another table`;
-    if (before === undefined) return null;
-    if (tableText(before.id) !== name) return `${tableText(before.id)} was renamed to ${name}`;
-    const kinds = new Map(before.columns.map((column) => [column.name, kindOf(column)]));
-    const retyped = table.columns.filter((column) => (kinds.get(column.name) ?? kindOf(column)) !== kindOf(column));
-    return retyped.length === 0
-      ? null
-      : `The type of ${retyped.map((each) => each.name).join(", ")} in ${name} was changed`;
   }
 
   #table(
@@ -228,12 +220,6 @@ export class TableCatalog {
   static nameOf(table: TableId): string {
     return tableText(table);
   }
-}
-
-/** A change of a column's type within one kind, such as from `int` to `bigint`, keeps its values. */
-function kindOf({ type: { schema }, typeName }: Column): string {
-  if (/^INT\d$/.test(typeName)) return "integer";
-  return schema.type === "string" && /^$|\.Enum$/.test(schema.name ?? "") ? "string" : typeName;
 }
 
 /**

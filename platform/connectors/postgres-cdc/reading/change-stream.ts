@@ -4,6 +4,7 @@ import type { Logger } from "@blumfeld/core/base";
 import {
   type Change,
   type ChangeRecords,
+  changeSkipped,
   hasSameColumns,
   type IncrementalSnapshot,
   Notices,
@@ -24,7 +25,7 @@ import { decodeMessage, type Message, type TextRow } from "../replication/pgoutp
 import { markPrefix } from "./chunks.ts";
 import { LogicalMessages } from "./logical-messages.ts";
 import { allowNulls, fillFrom, lacksAny, missingOf, type Relation, relationOf } from "./relation.ts";
-import { noticeDeferredKey, noticeRelation, noticeUnloggedKey } from "./relation-notices.ts";
+import { noticeDeferredKey, noticeUnloggedKey } from "./relation-notices.ts";
 import type { PostgresSource } from "./source.ts";
 import type { WantedValues } from "./unchanged-values.ts";
 import type { UnseenCommits } from "./unseen-commits.ts";
@@ -60,6 +61,8 @@ export interface ChangeStreamOptions {
   readonly from: StoredPosition | null;
   /** Called with the place of each commit, before the changes of its transaction. */
   readonly onReached?: (lsn: bigint) => void;
+  /** Called when the log announces a table, unless the snapshot has seen the transaction. The next message waits. */
+  readonly onRelation?: (relation: MessageOf<"relation">, xid: number) => Promise<void>;
   /** Called for each new row of the signal table that is no mark of an incremental snapshot. If it returns a promise, the next message waits for that. */
   readonly onSignal: (id: string, type: string, data: string | null) => Promise<void> | null;
 }
@@ -96,6 +99,7 @@ export class ChangeStream {
   /** When the last transaction was committed, in microseconds since 1970. */
   #timeUs = 0n;
   #bytes = 0;
+  #expected: { readonly lsn: bigint; readonly onReached: (lsn: bigint) => void } | null = null;
 
   constructor(options: ChangeStreamOptions) {
     const { config, from, records, source } = options;
@@ -131,14 +135,40 @@ export class ChangeStream {
     return this.#options.records.place(this.#offset(lsn, "NOOP"));
   }
 
+  /** Calls `onReached` with the first place between two transactions that is not before `lsn`. */
+  expect(lsn: bigint, onReached: (lsn: bigint) => void): void {
+    this.#expected = { lsn, onReached };
+  }
+
+  /** Lets the next changes of a table have the key that it has now, as the rows of a reading do. */
+  renewKey(oid: number): void {
+    const relation = this.#relations.get(oid);
+    if (relation !== undefined) relation.isOutdated = true;
+  }
+
+  /** Call this between two transactions, with the place up to which all changes were sent. */
+  onBoundary(lsn: bigint): void {
+    const expected = this.#expected;
+    if (expected === null || lsn < expected.lsn) return;
+    this.#expected = null;
+    // Later changes have this place in `source.sequence`, also after a restart.
+    this.#commitLsn = lsn;
+    this.#options.onReached?.(lsn);
+    this.#options.queue.lastOffset = this.idleOffset(lsn);
+    expected.onReached(lsn);
+  }
+
   onMessage(bytes: Buffer, start: number, lsn: bigint): Promise<void> | null {
     const message = decodeMessage(bytes, start);
     this.#bytes = bytes.length - start;
     switch (message.kind) {
       case "begin":
         return this.#onBegin(message, lsn);
-      case "commit":
-        return this.#onCommit(message);
+      case "commit": {
+        const room = this.#onCommit(message);
+        this.onBoundary(message.endLsn);
+        return room;
+      }
       case "relation":
         return this.#onRelation(message);
       case "origin":
@@ -191,7 +221,9 @@ export class ChangeStream {
 
   async #onRelation(message: MessageOf<"relation">): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
-    const table = await catalog.ofRelation(message, this.#transaction?.xid ?? 0);
+    const { isSkipped = false, xid = 0 } = this.#transaction ?? {};
+    if (!isSkipped) await this.#options.onRelation?.(message, xid);
+    const table = await catalog.ofRelation(message, xid);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);
     const name = tableText(table.id);
@@ -199,7 +231,6 @@ export class ChangeStream {
     const roles = { isChosen, isSignal: name === this.#signalTable, isOutbox: name === this.#outboxTable };
     const relation = relationOf(message, table, isChosen ? this.#formatOf(table) : null, roles);
     this.#relations.set(message.oid, relation);
-    noticeRelation(this.#notices, relation);
   }
 
   /** Null if the table can have no records. Each of its changes then fails, or is left out as the settings say. */
@@ -240,7 +271,7 @@ export class ChangeStream {
     const relation = this.#relationOf(message.oid);
     const xid = this.#transaction?.xid ?? 0;
     const { keyUntilXid } = relation.table;
-    if (keyUntilXid !== undefined && isBefore(keyUntilXid, xid))
+    if (relation.isOutdated === true || (keyUntilXid !== undefined && isBefore(keyUntilXid, xid)))
       return this.#onRelation(relation.message).then(() => this.#onChange(message, lsn) ?? undefined);
     if (message.kind !== "delete") allowNulls(relation, message.row);
     if (message.kind === "insert")
@@ -334,8 +365,9 @@ export class ChangeStream {
           `a change of ${table} cannot be read: ${(error as Error).message}. Leave the column out with column.exclude.list, or set event.processing.failure.handling.mode=warn to skip such changes`,
           { cause: error },
         );
-      if (this.#failureMode === "warn")
-        this.#options.logger.warn({ table, err: error }, "a change cannot be read and is skipped");
+      if (this.#failureMode !== "warn") return [];
+      this.#options.logger.warn({ table, err: error }, "a change cannot be read and is skipped");
+      this.#notices.lose(changeSkipped(change.table.id, "it cannot be read, and the worker's log says why"));
       return [];
     }
   }

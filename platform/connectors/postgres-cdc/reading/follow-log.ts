@@ -20,14 +20,17 @@ import type { TableFacts } from "../catalog/tables.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { postgresChunks } from "./chunks.ts";
+import { readAgain } from "./read-again.ts";
 import { chosenTables, type Running } from "./running.ts";
 import { requireAllRows } from "./snapshot-guard.ts";
 import { readForSignal } from "./snapshots.ts";
+import type { TableWatch } from "./table-watch.ts";
 import { fetchUnchanged } from "./unchanged-values.ts";
 import { UnseenCommits } from "./unseen-commits.ts";
 
 export interface Following {
   readonly running: Running;
+  readonly watch: TableWatch;
   /**
    * The connection for the replication protocol. It stays open when the task ends, so that the connector can still confirm to the database how far it has read
    * the log.
@@ -43,7 +46,7 @@ export interface Following {
 const tickMs = 1000;
 
 /** Follows the write-ahead log. Resolves when `running.signal` aborts. */
-export async function followLog({ from, offset, onStream, replication, running }: Following): Promise<void> {
+export async function followLog({ from, offset, onStream, replication, running, watch }: Following): Promise<void> {
   const { config, logger, signal } = running;
   let fail: (error: unknown) => void = () => {};
   const failed = new Promise<never>((_, reject) => {
@@ -58,6 +61,7 @@ export async function followLog({ from, offset, onStream, replication, running }
     commits,
     from,
     onReached: (lsn) => running.catalog.keys.onReached(lsn),
+    onRelation: (relation, xid) => watch.onRelation(relation, xid),
     fetch: (wanted) => fetchUnchanged(running, wanted),
     onSignal: (id, type, data) => answerSignal(running, snapshot, commits, { id, type, data }),
   });
@@ -69,6 +73,10 @@ export async function followLog({ from, offset, onStream, replication, running }
   const streaming = stream.run(`START_REPLICATION SLOT ${quoted(slot)} LOGICAL ${start} (${streamOptions(running)})`);
   const work = onStream(stream, changes);
   if (offset !== null) snapshot.restore(offset);
+  running.resyncs.attach({
+    read: (id, reading) => readAgain({ running, watch, stream, changes, commits }, id, reading),
+    fail,
+  });
   const channels = openSignalChannels({
     ownerLogin: running.ownerLogin,
     config,
@@ -78,12 +86,14 @@ export async function followLog({ from, offset, onStream, replication, running }
   });
   const stop = (): void => stream.stop();
   signal.addEventListener("abort", stop, { once: true });
+  if (signal.aborted) stop();
   const timer = setInterval(() => void work().catch(fail), tickMs);
   try {
     await Promise.race([streaming, failed]);
   } finally {
     clearInterval(timer);
     signal.removeEventListener("abort", stop);
+    running.resyncs.detach();
     snapshot.close();
     await channels.close();
   }
@@ -120,7 +130,7 @@ function incrementalSnapshot(
       filterOf: (table) => factsOf.get(table)?.filter ?? null,
       async onTable({ condition, table }) {
         await requireAllRows(session, [factsOf.get(table)!]);
-        if (condition === null) notices.set(`stale ${tableText(table.id)}`, null);
+        if (condition === null) notices.repair(tableText(table.id), "rows");
       },
     }),
   });

@@ -6,6 +6,8 @@ import type { RelationMessage, TextRow } from "../replication/pgoutput.ts";
 export interface Relation {
   readonly message: RelationMessage;
   table: LoggedTable;
+  /** Set if the table's key has to be decided anew before its next change. */
+  isOutdated?: boolean;
   /** Whether the settings choose the table, so that its changes become records. */
   readonly isChosen: boolean;
   readonly isSignal: boolean;

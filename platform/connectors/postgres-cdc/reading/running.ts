@@ -5,7 +5,7 @@ import type { ChangeRecords, ReaderRun, TableChoice } from "../../cdc/index.ts";
 import type { Database, Session } from "../base/database.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
 import { chooseTables } from "../catalog/partitions.ts";
-import { readPublication } from "../catalog/publication.ts";
+import { type Publication, readPublication } from "../catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
 import type { PostgresSource } from "./source.ts";
 
@@ -28,14 +28,16 @@ export interface Running extends ReaderRun {
 export async function chosenTables({ catalog, choice, config, session }: Running): Promise<TableFacts[]> {
   const publication = await readPublication(session, publicationOf(config));
   const isViaRoot = isOn(config, "publish.via.partition.root");
-  return chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication }).map(
-    (table) => {
-      const { columns = null, filter = null } = publication?.tables.get(table.oid) ?? {};
-      const isSent = (name: string): boolean => columns?.includes(name) ?? true;
-      const key = table.key.every(isSent) ? table.key : [];
-      return { ...table, filter, key, columns: table.columns.filter(({ name }) => isSent(name)) };
-    },
-  );
+  const chosen = chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication });
+  return chosen.map((table) => asPublished(table, publication));
+}
+
+/** The table with the columns and the rows that the publication sends. */
+export function asPublished(table: TableFacts, publication: Publication | null): TableFacts {
+  const { columns = null, filter = null } = publication?.tables.get(table.oid) ?? {};
+  const isSent = (name: string): boolean => columns?.includes(name) ?? true;
+  const key = table.key.every(isSent) ? table.key : [];
+  return { ...table, filter, key, columns: table.columns.filter(({ name }) => isSent(name)) };
 }
 
 /**

@@ -2,7 +2,7 @@
 // changes the connector gets.
 import type { Config } from "@blumfeld/connect";
 import type { Client } from "pg";
-import { NamePatterns } from "../../cdc/index.ts";
+import { isResyncAutomatic, NamePatterns } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { parseLsn } from "../base/lsn.ts";
 import { isOn, publicationOf } from "../base/settings.ts";
@@ -73,10 +73,26 @@ export async function createSlot(
 }
 
 /**
- * The SQL statements after which the publication has exactly these tables. Empty if it has them already. `found`: the
- * publication as it is. Its column lists and row filters stay.
+ * Whether another reader may use the connector's publication. PostgreSQL does not know which slot reads which
+ * publication, so any other slot of the database counts. Before the connector has its slot, so does one yet to be made.
  */
-export function publicationSql(found: Publication | null, config: Config, tables: readonly TableFacts[]): string[] {
+export async function mayBeShared(session: Session, slot: string): Promise<boolean> {
+  const slots = await session.query<{ name: string }>(
+    "SELECT slot_name AS name FROM pg_catalog.pg_replication_slots WHERE database = current_database() AND plugin = 'pgoutput'",
+  );
+  return slots.length !== 1 || slots[0]!.name !== slot;
+}
+
+/**
+ * The SQL statements after which the publication has these tables. Empty if it has them already. `found`: the
+ * publication as it is. Its column lists and row filters stay. Other tables are removed unless it `isShared`.
+ */
+export function publicationSql(
+  found: Publication | null,
+  config: Config,
+  tables: readonly TableFacts[],
+  isShared = false,
+): string[] {
   const name = publicationOf(config);
   const mode = (config["publication.autocreate.mode"] ?? "all_tables").trim().toLowerCase();
   if (mode === "disabled") {
@@ -87,7 +103,9 @@ export function publicationSql(found: Publication | null, config: Config, tables
   const viaRoot = isOn(config, "publish.via.partition.root") ? " WITH (publish_via_partition_root = true)" : "";
   if (found === null) {
     if (mode === "all_tables") return [`CREATE PUBLICATION ${quoted(name)} FOR ALL TABLES${viaRoot}`];
-    if (mode === "no_tables") return [`CREATE PUBLICATION ${quoted(name)}${viaRoot}`];
+    // A connector that looks after its tables by itself may begin before the first one exists.
+    if (mode === "no_tables" || (tables.length === 0 && isResyncAutomatic(config)))
+      return [`CREATE PUBLICATION ${quoted(name)}${viaRoot}`];
     if (tables.length === 0)
       throw new Error(
         "publication.autocreate.mode=filtered, and no table is chosen; correct table.include.list, or create the tables first. A partitioned table needs publish.via.partition.root=true, or its partitions in the list",
@@ -103,10 +121,14 @@ export function publicationSql(found: Publication | null, config: Config, tables
     return `${tableSql(table)}${list}${filter === null ? "" : ` WHERE (${filter})`}`;
   });
   const needsRoot = !found.isViaRoot && tables.some(({ kind }) => kind === "p");
-  return [
-    ...(needsRoot ? [`${alter} (publish_via_partition_root = true)`] : []),
-    ...(isSame ? [] : [`${alter} TABLE ${entries.join(", ")}`]),
-  ];
+  const root = needsRoot ? [`${alter} (publish_via_partition_root = true)`] : [];
+  if (!isShared) return [...root, ...(isSame ? [] : [`${alter} TABLE ${entries.join(", ")}`])];
+  if (needsRoot && found.hasPartitions === true)
+    throw new Error(
+      `the publication ${name} sends changes under the names of partitions, and another slot may read it; set another publication.name`,
+    );
+  const added = tables.filter(({ oid }) => !found.tables.has(oid)).map((table) => `ONLY ${tableSql(table)}`);
+  return [...root, ...(added.length === 0 ? [] : [`ALTER PUBLICATION ${quoted(name)} ADD TABLE ${added.join(", ")}`])];
 }
 
 const identities: Readonly<Record<string, string>> = { default: "d", full: "f", nothing: "n" };

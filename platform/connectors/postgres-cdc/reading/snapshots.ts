@@ -1,6 +1,6 @@
 // Reads whole tables: in the first snapshot, and in those that a signal asks for, during which the connector reads no changes from the write-ahead log.
 import type { Position } from "@blumfeld/connect";
-import { NamePatterns, type SnapshotRequest } from "../../cdc/index.ts";
+import { type Loss, NamePatterns, type SnapshotRequest } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { snapshotOffset } from "../base/position.ts";
 import { isFiltered } from "../base/settings.ts";
@@ -12,9 +12,17 @@ import { chosenTables, type Running } from "./running.ts";
 import type { CreatedSlot, SlotFacts } from "./slot.ts";
 import { readTables, type SnapshotRow } from "./snapshot.ts";
 import { checkRowSecurity, holdTables, locksAtOnce, TableAltered } from "./snapshot-guard.ts";
+import type { TableWatch } from "./table-watch.ts";
 
-const readOnly = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
+export const readOnly = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 const attemptsMax = 3;
+
+interface FirstSnapshot {
+  readonly created: CreatedSlot | null;
+  readonly slot: SlotFacts | null;
+  /** Gets the tables as the snapshot sees them. Missing in a dry run. */
+  readonly watch?: TableWatch;
+}
 
 /**
  * Takes the first snapshot. Returns the offset at which the connector then continues in the write-ahead log.
@@ -27,7 +35,7 @@ const attemptsMax = 3;
 export async function readFirst(
   running: Running,
   prepared: readonly TableFacts[],
-  { created, slot }: { readonly created: CreatedSlot | null; readonly slot: SlotFacts | null },
+  { created, slot, watch }: FirstSnapshot,
 ): Promise<Position> {
   const { queue, records, session, signal } = running;
   await session.query(readOnly);
@@ -36,6 +44,7 @@ export async function readFirst(
   const tables = (await chosenTables(running)).filter(
     ({ oid }) => !isFiltered(running.config) || prepared.some((table) => table.oid === oid),
   );
+  await watch?.check({ isSnapshot: true });
   const visible = created === null && slot !== null ? now.visible : null;
   const place = { lsn: created?.lsn ?? slot?.confirmedLsn ?? now.lsn, timeUs: now.timeUs, txId: now.txId, visible };
   const offset = snapshotOffset(place, false);
@@ -92,7 +101,7 @@ async function readRequested(
  * Returns the moment whose data the transaction sees, in all forms that are needed: as a place in the write-ahead log, a time and a set of transactions. Call
  * this before the transaction reads anything, because its first query may determine this moment.
  */
-async function momentOf(session: Session) {
+export async function momentOf(session: Session) {
   const lsn = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END";
   const [row] = await session.query<Record<"lsn" | "seen" | "us", string>>(
     `SELECT (${lsn} - '0/0')::text AS lsn, txid_current_snapshot()::text AS seen, (extract(epoch FROM clock_timestamp()) * 1000000)::int8::text AS us`,
@@ -107,6 +116,11 @@ async function momentOf(session: Session) {
     txId: Number((BigInt(seen.split(":")[1]!) - 1n) & 0xffffffffn),
     visible: VisibleTransactions.parse(`${seen}/${at}`),
   };
+}
+
+export function lacksColumns(table: string, columns: readonly string[]): Loss {
+  const text = `The query in snapshot.select.statement.overrides.${table} lacks ${columns.join(", ")}, so the snapshot's records have null or zero there. Add them to the query, or to column.exclude.list.`;
+  return { table, about: "query", needs: "rows", kind: "missing", text };
 }
 
 function ordered({ config }: Running, tables: readonly TableFacts[]): readonly TableFacts[] {
@@ -147,13 +161,9 @@ async function readAll(
     const table = TableCatalog.nameOf(facts);
     if (!locksAtOnce(running)) await holdTables(running, outside, [facts]);
     logger.info({ table, number }, "the snapshot reads a table");
-    if (!conditions.has(table)) notices.set(`stale ${table}`, null);
+    if (!conditions.has(table)) notices.repair(table, "rows");
   };
-  const onMissing = (table: string, columns: readonly string[]): void =>
-    notices.set(
-      `stale ${table}`,
-      `The query in snapshot.select.statement.overrides.${table} lacks ${columns.join(", ")}, so the snapshot's records have null or zero there. Add them to the query, or to column.exclude.list.`,
-    );
+  const onMissing = (table: string, columns: readonly string[]): void => notices.lose(lacksColumns(table, columns));
   try {
     await checkRowSecurity(running, outside, tables);
     if (locksAtOnce(running)) await holdTables(running, outside, tables);

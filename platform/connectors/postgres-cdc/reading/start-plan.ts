@@ -18,10 +18,12 @@ export interface StartFacts {
   readonly slot: SlotFacts | null;
   /** Whether an earlier run of the same task has got past its snapshot, so that this run only connects again. */
   readonly hasStarted: boolean;
+  /** Whether the connector reads tables again by itself (`blumfeld.resync.mode=auto`). */
+  readonly isAutomatic?: boolean;
 }
 
 /** Decides how the run begins. If changes would be lost, throws an error that says what to do. */
-export function startPlan({ config, hasStarted, slot, stored }: StartFacts): StartPlan {
+export function startPlan({ config, hasStarted, isAutomatic = false, slot, stored }: StartFacts): StartPlan {
   const mode = (config["snapshot.mode"] ?? "initial").trim().toLowerCase();
   const name = config["slot.name"] ?? "debezium";
   const isConfigured = mode === "configuration_based";
@@ -38,12 +40,14 @@ export function startPlan({ config, hasStarted, slot, stored }: StartFacts): Sta
   if (!isFollowed) return { reads: "nothing", isFollowed, slot: "none" };
   if (isNew) return { reads: "log", isFollowed, slot: created };
 
-  const loss = lossOf(slot, stored, name, /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? ""));
+  const loss = lossOf(config, slot, stored);
   if (loss === null) return { reads: "log", isFollowed, slot: "keep" };
+  const renewed = { isFollowed, slot: slot === null ? "create" : "replace" } as const;
+  if (isAutomatic) return { reads: "log", ...renewed };
   if (mode === "when_needed" || mode === "always" || (isConfigured && configured("snapshot.on.data.error")))
-    return { reads: "snapshot", isFollowed, slot: slot === null ? "create" : "replace" };
+    return { reads: "snapshot", ...renewed };
   throw new Error(
-    `${loss}, so changes may be lost. To read all tables again, set snapshot.mode=when_needed, or stop the connector, delete its offsets and start it again`,
+    `${loss}, so changes may be lost. To read all tables again, set blumfeld.resync.mode=auto or snapshot.mode=when_needed, or stop the connector, delete its offsets and start it again`,
   );
 }
 
@@ -59,7 +63,9 @@ function checkSlot({ database, plugin }: SlotFacts, name: string, wanted: string
 }
 
 /** Why the replication slot no longer has all changes after the stored offset. Null if it has them. */
-function lossOf(slot: SlotFacts | null, stored: StoredPosition, name: string, isSlotTrusted: boolean): string | null {
+export function lossOf(config: Config, slot: SlotFacts | null, stored: StoredPosition): string | null {
+  const name = config["slot.name"] ?? "debezium";
+  const isSlotTrusted = /^\s*trust_(slot|greater)/i.test(config["offset.mismatch.strategy"] ?? "");
   if (slot === null) return `the replication slot ${name} is gone`;
   if (slot.isLost) return `the database has removed log that the slot ${name} still needed (max_slot_wal_keep_size)`;
   const { commitLsn, lsn } = stored;

@@ -34,10 +34,9 @@ export async function fetchUnchanged(running: Running, wanted: WantedValues): Pr
     if (error instanceof RetriableError) throw error;
     const { places, relation } = wanted;
     const names = places.map((place) => relation.columns[place]!.name).join(", ");
-    running.notices.set(
-      `stale ${tableText(relation)}`,
-      `An update of ${tableText(relation)} was sent without its large values in ${names}, because they are not in the log and cannot be read: ${(error as Error).message}. Set REPLICA IDENTITY FULL on the table, and read its rows by a signal.`,
-    );
+    const table = tableText(relation);
+    const text = `An update of ${table} was sent without its large values in ${names}, because they are not in the log and cannot be read: ${(error as Error).message}. Set REPLICA IDENTITY FULL on the table.`;
+    running.notices.lose({ table, about: "large values", needs: "rows", kind: "missing", text });
   }
 }
 

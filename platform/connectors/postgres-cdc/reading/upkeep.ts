@@ -10,10 +10,12 @@ import { positionRecord } from "./position-record.ts";
 import type { Running } from "./running.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";
+import type { TableWatch } from "./table-watch.ts";
 
 const slotCheckMs = 30_000;
+const tablesCheckMs = 3000;
 const setupCheckMs = 10_000;
-/** With very many tables, the check of the setup takes at most this share of the time. */
+/** With very many tables, the checks of the tables and of the setup each take at most this share of the time. */
 const setupCheckShare = 0.02;
 const outboxCheckMs = 5000;
 const gibibyte = 1024 ** 3;
@@ -29,6 +31,7 @@ export class Upkeep {
   readonly #running: Running;
   readonly #stream: ReplicationStream;
   readonly #changes: ChangeStream;
+  readonly #watch: TableWatch;
   readonly #slot: string;
   readonly #outbox: Outbox | null;
   readonly #isConfirmed: boolean;
@@ -41,11 +44,12 @@ export class Upkeep {
   #storedLsn = 0n;
   #isWorking = false;
 
-  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream) {
+  constructor(running: Running, stream: ReplicationStream, changes: ChangeStream, watch: TableWatch) {
     const { config, session } = running;
     this.#running = running;
     this.#stream = stream;
     this.#changes = changes;
+    this.#watch = watch;
     this.#placedLsn = changes.startLsn;
     this.#dueMs.set("setup", performance.now() + setupCheckMs);
     this.#slot = config["slot.name"] ?? "debezium";
@@ -71,7 +75,8 @@ export class Upkeep {
       if (this.#changes.isBetweenTransactions && this.#stream.isIdle && queue.recordCount < waitingMax)
         await this.#place();
       if (this.#isDue("slot", slotCheckMs)) this.#slotFacts = await slotFacts(session, this.#slot);
-      if (this.#isDue("setup", setupCheckMs)) await this.#checkSetup();
+      await this.#checkIfDue("tables", tablesCheckMs, () => this.#watch.check().then(() => this.#watch.publishNew()));
+      await this.#checkIfDue("setup", setupCheckMs, () => noticeSetup(this.#running));
       if (this.#outbox !== null && this.#isDue("outbox", outboxCheckMs)) await this.#outbox.clean(this.#storedLsn);
     } finally {
       this.#isWorking = false;
@@ -93,10 +98,11 @@ export class Upkeep {
       );
   }
 
-  async #checkSetup(): Promise<void> {
+  async #checkIfDue(name: string, everyMs: number, check: () => Promise<void>): Promise<void> {
+    if (!this.#isDue(name, everyMs)) return;
     const beganMs = performance.now();
-    await noticeSetup(this.#running);
-    this.#dueMs.set("setup", beganMs + Math.max(setupCheckMs, (performance.now() - beganMs) / setupCheckShare));
+    await check();
+    this.#dueMs.set(name, beganMs + Math.max(everyMs, (performance.now() - beganMs) / setupCheckShare));
   }
 
   #isDue(name: string, everyMs: number): boolean {

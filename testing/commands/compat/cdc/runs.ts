@@ -23,6 +23,7 @@ const runs: readonly CdcRun[] = [
       "postgres-cases.system",
       "postgres-servers.system",
       "postgres-outages.system",
+      "postgres-resync.system",
       "kills.long",
     ],
     async prepare() {
@@ -36,7 +37,9 @@ const runs: readonly CdcRun[] = [
       "mariadb.system",
       "mysql-cases.system",
       "mariadb-in-use.system",
+      "mariadb-resync.system",
       "mysql-in-use.long",
+      "mysql-resync.long",
       "mysql-kills.long",
       "mysql-servers.long",
       "debezium-turns.long",
@@ -49,7 +52,7 @@ const runs: readonly CdcRun[] = [
   },
   {
     name: "cdc-postgres-newest",
-    files: ["postgres-cases.system", "postgres-servers.system", "postgres-outages.system"],
+    files: ["postgres-cases.system", "postgres-servers.system", "postgres-outages.system", "postgres-resync.system"],
     async prepare() {
       return { BLUMFELD_POSTGRESQL_BIN: await fetchPostgresql() };
     },

@@ -1,0 +1,78 @@
+// The ways in which a table's topic comes to differ from the table, and the sentences for those that all databases have.
+import { type TableId, tableText } from "../table.ts";
+
+export interface Loss {
+  /** The table's name, as `tableText` writes it. */
+  readonly table: string;
+  /** Tells the losses of one table apart, such as `column city`. */
+  readonly about: string;
+  /** What repairs it. `rows`: the table's present rows. `truncate`: copies must also lose the rows that they have. */
+  readonly needs: "rows" | "truncate";
+  /** `possible`: too unlikely for a notice, but a reason to read the table again where the connector does so by itself. */
+  readonly kind: "missing" | "doubtful" | "possible";
+  readonly text: string;
+  /** Set if reading the table again does not help before the user has done what the text says. */
+  readonly isBlocked?: boolean;
+}
+
+const unlogged = "The log does not have what that did to existing rows";
+
+function columnLoss(id: TableId, column: string, text: string, kind: Loss["kind"] = "missing"): Loss {
+  return { table: tableText(id), about: `column ${column}`, needs: "rows", kind, text };
+}
+
+export function columnRenamed(id: TableId, before: string, after: string): Loss {
+  const text = `The column ${before} of ${tableText(id)} was renamed to ${after}. The records of existing rows have its values under the old name.`;
+  return columnLoss(id, before, text);
+}
+
+export function columnDropped(id: TableId, column: string): Loss {
+  const text = `The column ${column} of ${tableText(id)} was dropped. The records of existing rows still have its values.`;
+  return columnLoss(id, column, text);
+}
+
+export function columnRetyped(id: TableId, column: string, kind: Loss["kind"] = "missing"): Loss {
+  const text = `The type of ${column} in ${tableText(id)} was changed. ${unlogged}, so their records are outdated.`;
+  return columnLoss(id, column, text, kind);
+}
+
+export function columnFilled(id: TableId, column: string, kind: Loss["kind"] = "missing"): Loss {
+  const text = `The column ${column} was added to ${tableText(id)} with values for existing rows. The log does not have these values, so the records of those rows lack them.`;
+  return { ...columnLoss(id, column, text, kind), about: `new column ${column}` };
+}
+
+/** A loss after which copies may have rows that the table does not have. */
+export function staleRows(id: TableId, about: string, text: string, kind: Loss["kind"] = "missing"): Loss {
+  return { table: tableText(id), about, needs: "truncate", kind, text };
+}
+
+export function keyChanged(id: TableId, before: readonly string[], after: readonly string[]): Loss {
+  const [old, now] = [before, after].map((key) => (key.length === 0 ? "none" : `(${key.join(", ")})`));
+  const text = `The key of ${tableText(id)} was changed from ${old} to ${now}. The records of existing rows have the old key, so copies may lose rows or have them twice.`;
+  return staleRows(id, "key", text);
+}
+
+/** `fate`: such as `was dropped`. */
+export function tableGone(id: TableId, fate: string): Loss {
+  return staleRows(id, "table", `${tableText(id)} ${fate}, but its topic and its copies still have its rows.`);
+}
+
+export function tableReplaced(id: TableId): Loss {
+  const text = `${tableText(id)} was replaced by another table. Its topic has the rows of the former one, and may lack those of the new one.`;
+  return staleRows(id, "table", text);
+}
+
+/** `reason`: why the log is gone, and how the connector goes on. */
+export function logLost(id: TableId, reason: string): Loss {
+  return staleRows(id, "log", `Changes of ${tableText(id)} may be lost: ${reason}.`, "doubtful");
+}
+
+export function keptByTruncate(id: TableId, topic: string, reason: string): Loss {
+  const text = `${tableText(id)} was emptied by TRUNCATE, but consumers of ${topic} still have its rows: ${reason}.`;
+  return staleRows(id, "truncate", text);
+}
+
+/** `reason`: why the change cannot be read. */
+export function changeSkipped(id: TableId, reason: string): Loss {
+  return staleRows(id, "skipped", `A change of ${tableText(id)} was skipped: ${reason}.`);
+}

@@ -1,0 +1,222 @@
+// Tests notices and readings with a made-up database, through the task as a worker uses it.
+import type { Config, Position, SourceDestinations, SourceRecord } from "@blumfeld/connect";
+import { MemoryNoticeBoard } from "@blumfeld/service";
+import { expect, test } from "vitest";
+import { type ReaderRun, startChangeTask } from "../task/change-task.ts";
+import { RecordQueue } from "../task/record-queue.ts";
+import { columnDropped, tableReplaced } from "./losses.ts";
+import { TableReading } from "./table-reading.ts";
+
+const [orders, others] = [
+  { namespace: "public", name: "orders" },
+  { namespace: "public", name: "others" },
+];
+const known = { tables: new Map([orders, others].map((id) => [`public.${id.name}`, { id, shape: 1 }])), facts: {} };
+
+function record(table: string, op: string, id: number | null, at = 0, after: unknown = {}): SourceRecord {
+  const data = {
+    keySchema: null,
+    key: id,
+    valueSchema: null,
+    value: { op, after, source: { schema: "public", table } },
+  };
+  return {
+    topic: table,
+    partition: null,
+    timestamp: null,
+    headers: [],
+    ...data,
+    sourcePartition: {},
+    sourceOffset: { at },
+  };
+}
+
+const shown = (records: readonly SourceRecord[]): string[] =>
+  records.flatMap(({ isOffsetOnly, key, topic, value }) =>
+    isOffsetOnly ? [] : [`${topic} ${(value as { op: string }).op} ${key ?? ""}`.trim()],
+  );
+
+interface Start {
+  readonly config?: Config;
+  readonly from?: Position;
+  readonly board?: MemoryNoticeBoard;
+  readonly destinations?: SourceDestinations;
+  /** Runs between the truncate record and the rows. */
+  readonly meanwhile?: (run: ReaderRun) => Promise<unknown>;
+}
+
+async function start({
+  board = new MemoryNoticeBoard(),
+  config = {},
+  from = { at: 0 },
+  meanwhile,
+  ...rest
+}: Start = {}) {
+  const stop = new AbortController();
+  let run!: ReaderRun;
+  const read = async ({ name }: typeof orders, reading: TableReading): Promise<void> => {
+    reading.hold();
+    reading.divide((_, [first]) => Number(first!.sourceOffset.at) <= 5);
+    await reading.begin(record(name, "t", null), 2);
+    await meanwhile?.(run);
+    for (const id of [1, 2]) await reading.add(record(name, "r", id), 1);
+  };
+  const reader = {
+    async run(given: ReaderRun) {
+      run = given;
+      run.resyncs.open({
+        partition: {},
+        topicOf: ({ name }) => name,
+        sampleTruncate: ({ name }) => record(name, "t", null),
+      });
+      await run.resyncs.report({ known });
+      run.resyncs.attach({ read, fail: expect.unreachable });
+      run.connected();
+      run.queue.add([{ ...record("", "", null), sourceOffset: run.from!, isOffsetOnly: true }], 0);
+      await new Promise((resolve) => run.signal.addEventListener("abort", resolve));
+    },
+  };
+  const task = startChangeTask({
+    destinations: { ...compacted, isCompacted: async () => false },
+    ...rest,
+    reader,
+    config,
+    from,
+    connector: "my shop",
+    notices: board,
+    signal: stop.signal,
+  });
+  const records = [...(await task.poll())];
+  /** Polls until the condition holds. Each poll finds a record, so none waits. */
+  const until = async (isDone: () => boolean): Promise<void> => {
+    do {
+      await new Promise(setImmediate);
+      run.queue.push([{ ...record("", "", null), sourceOffset: run.queue.lastOffset!, isOffsetOnly: true }], 0);
+      records.push(...(await task.poll()));
+    } while (!isDone());
+  };
+  return {
+    board,
+    records,
+    run,
+    task,
+    until,
+    untilDone: () => until(() => task.resyncs!.list().every(({ state }) => state === "done" || state === "failed")),
+    async request(table: string, isRowsOnly = false) {
+      let outcome: unknown;
+      void task.resyncs!.request({ table, isRowsOnly }).then((answer) => {
+        outcome = answer;
+      });
+      await until(() => outcome !== undefined);
+      return outcome;
+    },
+    async [Symbol.asyncDispose]() {
+      stop.abort();
+      await task.close?.();
+    },
+  };
+}
+
+const changes = async ({ queue }: ReaderRun): Promise<void> => {
+  for (const each of [record("orders", "u", 1, 5), record("orders", "d", 2, 6), record("others", "c", 9, 7)])
+    queue.add([each], 1);
+};
+const compacted = { topicOf: ({ topic }: SourceRecord) => topic, isCompacted: async () => true };
+
+test("a table's later changes follow its rows, those that the rows contain are dropped, and other tables go on", async () => {
+  await using shop = await start({ meanwhile: changes });
+  await shop.request("orders");
+  await shop.untilDone();
+  expect(shown(shop.records)).toEqual(["orders t", "others c 9", "orders r 1", "orders r 2", "orders d 2"]);
+  const offsets = shop.records.map(({ sourceOffset }) => Number(sourceOffset.at));
+  expect(offsets).toEqual(offsets.toSorted());
+  expect(shop.board.list()).toEqual([]);
+});
+
+test("without a truncate record, changes pass at once and the rows of changed keys are left out", async () => {
+  const meanwhile = async ({ queue }: ReaderRun) =>
+    queue.add([record("orders", "u", 2, 6, { text: "__debezium_unavailable_value" })], 1);
+  await using shop = await start({ meanwhile });
+  await shop.request("orders", true);
+  await shop.untilDone();
+  expect(shown(shop.records)).toEqual(["orders u 2", "orders r 1"]);
+  expect(shop.board.list()).toMatchObject([{ text: expect.stringContaining("does not have all their values") }]);
+});
+
+test("a loss is stored before the next offset, outlasts the task, and is withdrawn by a resync that a crash has interrupted", async () => {
+  await using first = await start({ meanwhile: () => new Promise(() => {}) });
+  await first.run.resyncs.report({ losses: [columnDropped(orders, "note"), columnDropped(others, "note")] });
+  await first.task.poll();
+  const repair = "blum resync 'my shop' public.orders";
+  expect(first.board.list()[0]).toMatchObject({ kind: "missing", table: "public.orders", repair });
+  await first.request("public.orders");
+  await first.until(() => shown(first.records).includes("orders t"));
+  expect(first.board.list().map(({ table }) => table)).toEqual(["public.others", "public.orders"]);
+  await using second = await start({ board: first.board, from: first.records.at(-1)!.sourceOffset });
+  await second.untilDone();
+  expect(shown(second.records)).toEqual(["orders t", "orders r 1", "orders r 2"]);
+  expect(second.board.list().map(({ table }) => table)).toEqual(["public.others"]);
+});
+
+test("a notice that cannot be stored holds back the records behind it", async () => {
+  await using shop = await start();
+  const raise = shop.board.raise.bind(shop.board);
+  shop.board.raise = () => Promise.reject(new Error("no broker"));
+  shop.run.notices.lose(columnDropped(orders, "note"));
+  shop.run.queue.add([record("orders", "c", 1, 1)], 1);
+  await expect(shop.task.poll()).rejects.toThrow("a notice cannot be stored: no broker");
+  shop.board.raise = raise;
+  expect([shown(await shop.task.poll()), shop.board.list().length]).toEqual([["orders c 1"], 1]);
+  await shop.board.withdraw(shop.board.list()[0]!.subject);
+  await shop.until(() => shop.task.report!().notice === null);
+});
+
+test("a reading that fails leaves a notice, and the table's changes go on", async () => {
+  await using shop = await start({ meanwhile: (run) => changes(run).then(() => Promise.reject(new Error("denied"))) });
+  await shop.request("orders");
+  await shop.untilDone();
+  const error = "public.orders could not be read again: denied.";
+  expect([shop.task.resyncs!.list(), shop.board.list()]).toMatchObject([
+    [{ state: "failed", error }],
+    [{ text: error }],
+  ]);
+  expect(shown(shop.records)).toContain("orders d 2");
+});
+
+test.each([
+  ["orders", compacted, "the topic orders is compacted"],
+  ["orders", { ...compacted, topicOf: () => null }, "drops truncate records"],
+  ["orders", { topicOf: () => "all", isCompacted: async () => false }, "also has the rows of public.others"],
+  ["order", compacted, "reads no table order. Name one of these: public.orders, public.others"],
+])("a resync of %s is refused where it cannot work (%#)", async (table, destinations, complaint) => {
+  await using shop = await start({ destinations });
+  expect(await shop.request(table)).toMatchObject({ message: expect.stringContaining(complaint) });
+});
+
+test("on a compacted topic, the automatic mode sends only rows, and keeps the notices about rows that are gone", async () => {
+  await using shop = await start({ destinations: compacted, config: { "blumfeld.resync.mode": "auto" } });
+  await shop.run.resyncs.report({ losses: [columnDropped(orders, "note"), tableReplaced(orders)] });
+  shop.run.queue.add([{ ...record("others", "t", null, 1), isForEveryPartition: true }], 1);
+  await shop.untilDone();
+  expect(shown(shop.records)).toEqual(["orders r 1", "orders r 2"]);
+  expect(shop.board.list().map(({ text }) => text)).toEqual([
+    expect.stringContaining("public.orders was replaced"),
+    expect.stringMatching(/public.others was emptied by TRUNCATE.*is compacted/),
+  ]);
+});
+
+test("the log waits when too many changes wait, but not while the reading waits for the log", async () => {
+  const queue = new RecordQueue({ batchMax: 9, recordsMax: 9, bytesMax: 1e6, batchBytesMax: 1e6 });
+  const rest = { table: "t", id: "1", attempt: 1, isRowsOnly: false, isFirst: false, placeholder: "?", onHold() {} };
+  const reading = new TableReading({ ...rest, queue, signal: new AbortController().signal, heldBytesMax: 10 });
+  reading.hold();
+  reading.offer(record("t", "c", 1), [], 10);
+  const beforeSnapshot = reading.room;
+  reading.divide(() => false);
+  await beforeSnapshot;
+  expect([beforeSnapshot === null, reading.room]).toEqual([false, null]);
+  await reading.begin(record("t", "t", null), null);
+  const duringRows = reading.room;
+  await Promise.all([duringRows, reading.release()]);
+  expect([duringRows === null, queue.recordCount]).toEqual([false, 2]);
+});

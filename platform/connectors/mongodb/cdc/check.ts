@@ -1,0 +1,38 @@
+// Checks whether MongoDB is ready for a connector: a replica set, and the right to watch the database. Changes nothing.
+import { MongoClient, MongoServerError } from "mongodb";
+import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../../cdc/finding.ts";
+
+const selectionMsMax = 10_000;
+const unauthorized = 13;
+
+export const checkMongodb: DatabaseCheck = async (url) => {
+  const isLimited = url.searchParams.has("serverSelectionTimeoutMS");
+  await using client = await MongoClient.connect(
+    url.href,
+    isLimited ? {} : { serverSelectionTimeoutMS: selectionMsMax },
+  );
+  const { msg, setName } = await client.db("admin").command({ hello: 1 });
+  if (msg !== "isdbgrid" && setName === undefined)
+    return [
+      lacking("problem", "replica set", "MongoDB runs without a replica set, so it has no change streams", {
+        nextStep: "Start it with --replSet rs0, and run rs.initiate()",
+      }),
+    ];
+  const server = fine("replica set", setName === undefined ? "a sharded cluster" : `the replica set ${setName}`);
+  return [server, await checkRights(client, decodeURIComponent(url.pathname.slice(1)))];
+};
+
+async function checkRights(client: MongoClient, database: string): Promise<DatabaseFinding> {
+  const name = database === "" ? "all databases" : database;
+  const stream = (database === "" ? client : client.db(database)).watch([], { maxAwaitTimeMS: 1 });
+  try {
+    await stream.tryNext();
+    return fine("rights", `the user may watch ${name}`);
+  } catch (error) {
+    if (!(error instanceof MongoServerError) || error.code !== unauthorized) throw error;
+    const nextStep = `Give the user the role ${database === "" ? "readAnyDatabase" : `read on ${database}`}`;
+    return lacking("problem", "rights", `the user may not watch ${name}`, { nextStep });
+  } finally {
+    await stream.close();
+  }
+}

@@ -1,0 +1,70 @@
+// MongoDB's part in reading one collection again. MongoDB keeps no snapshot for long, so the documents may be newer
+// than the reading's position. That does no harm: all changes from the position on follow them.
+import { RetriableError, type SourceRecord } from "@blumfeld/connect";
+import { backoffMs, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
+import { type MongoClient, MongoServerError, type Timestamp } from "mongodb";
+import type { TableReading } from "../../cdc/resync/table-reading.ts";
+import type { Follower, Namespace } from "../base/follow.ts";
+import { isTransient } from "../base/transient.ts";
+import { type DocumentRecords, offsetOf } from "./records.ts";
+
+export interface Rereading {
+  readonly client: MongoClient;
+  readonly follower: Follower;
+  readonly records: DocumentRecords;
+}
+
+const [pauseMsMin, pauseMsMax] = [5, 500];
+/** A write gets its time a moment before queries can wait for it. */
+const settleMs = 100;
+/** The errors of a query whose collection is dropped or renamed meanwhile. */
+const goneCodes = new Set([26, 175]);
+
+export async function readAgain(parts: Rereading, namespace: Namespace, reading: TableReading): Promise<void> {
+  try {
+    await read(parts, namespace, reading);
+  } catch (error) {
+    const isGone = error instanceof MongoServerError && goneCodes.has(Number(error.code));
+    if (!isGone && !isTransient(error)) throw error;
+    const { coll, db } = namespace;
+    throw new RetriableError(`the reading of ${db}.${coll} begins again: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
+}
+
+async function read(parts: Rereading, namespace: Namespace, reading: TableReading): Promise<void> {
+  const { client, follower, records } = parts;
+  await reachEnd(parts, reading.signal);
+  reading.hold();
+  const { localTime = new Date() } = await client.db("admin").command({ hello: 1 });
+  // `source.ord` counts within a second. So the position is the beginning of one, where no change can be before it.
+  const nowMs = (localTime as Date).getTime();
+  const timeMs = (Math.floor(nowMs / 1000) + 1) * 1000;
+  await sleep(systemTimers, timeMs - nowMs + settleMs, reading.signal);
+  reading.divide(
+    (record, group) => timeOf(record.value === null ? group[group.indexOf(record) - 1]! : record) < timeMs,
+  );
+  const afterClusterTime = await reachEnd(parts, reading.signal);
+  const estimate = await client.db(namespace.db).collection(namespace.coll).estimatedDocumentCount();
+  await reading.begin(records.ofReading(namespace, null, timeMs), estimate);
+  for await (const documents of follower.documents(namespace, [], afterClusterTime))
+    for (const document of documents) {
+      const room = reading.add(records.ofReading(namespace, document, timeMs), document.bytes.length * 2 + 1000);
+      if (room !== null) await room;
+    }
+}
+
+const timeOf = ({ value }: SourceRecord): number => Number((value as { source: { ts_ms: bigint } }).source.ts_ms);
+
+/** Waits until the change stream is read up to the server's present time, and returns that time. */
+async function reachEnd({ client, follower }: Rereading, signal: AbortSignal): Promise<Timestamp> {
+  const end: Timestamp = (await client.db("admin").command({ ping: 1 })).operationTime;
+  for (let attempt = 0; ; attempt++) {
+    signal.throwIfAborted();
+    const { ord, sec } = offsetOf(follower.passedToken ?? "") as { readonly sec: number; readonly ord: number };
+    if (sec > end.t || (sec === end.t && ord >= end.i)) return end;
+    await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
+  }
+}

@@ -1,0 +1,204 @@
+// Reads the changes of MongoDB for the task of Debezium's connector: the snapshot, then the change stream.
+import type { Position, SourceRecord, SourceTaskContext, TaskReport } from "@blumfeld/connect";
+import type { MongoClient } from "mongodb";
+import { NamePatterns } from "../../cdc/choice/patterns.ts";
+import { heartbeatRecord } from "../../cdc/records/heartbeats.ts";
+import type { TableId } from "../../cdc/table.ts";
+import type { ChangeReader, ReaderRun } from "../../cdc/task/change-task.ts";
+import { pipelineOf } from "../base/documents.ts";
+import { Follower, type FollowPlan, HistoryLost, type Namespace } from "../base/follow.ts";
+import type { Raw } from "../base/raw-document.ts";
+import { CollectionWatch, namespaceOf } from "./collection-watch.ts";
+import { readAgain } from "./read-again.ts";
+import { type DocumentRecords, offsetOf, tokenOf } from "./records.ts";
+import { serverFilter } from "./server-filter.ts";
+import type { cdcSettings } from "./settings.ts";
+
+type Context = SourceTaskContext<typeof cdcSettings>;
+
+const operations: Readonly<Record<string, string>> = { insert: "c", update: "u", replace: "u", delete: "d" };
+/** How often the connector looks for collections of which MongoDB sends no changes. */
+const listEveryMs = 30_000;
+
+const namespaceFor = ({ name, namespace }: TableId): Namespace => ({ db: namespace, coll: name });
+
+export function chooser(include: string, exclude = ""): (name: string) => boolean {
+  const [included, excluded] = [NamePatterns.of(include), NamePatterns.of(exclude)];
+  return (name) => (included.isEmpty || included.matches(name)) && !excluded.matches(name);
+}
+
+export class MongodbReader implements ChangeReader {
+  readonly #context: Context;
+  readonly #records: DocumentRecords;
+  readonly #connect: () => MongoClient;
+  readonly #scope: Namespace;
+  readonly #pipeline: readonly unknown[];
+  readonly #isCaptured: (namespace: Namespace) => boolean;
+  #follower: Follower | null = null;
+  /** Whether a run has got past its snapshot. Later runs only connect again, also with `snapshot.mode=always`. */
+  #hasStarted = false;
+
+  constructor(context: Context, records: DocumentRecords, connect: () => MongoClient) {
+    const { config, settings } = context;
+    this.#context = context;
+    this.#records = records;
+    this.#connect = connect;
+    const [db = "", ...coll] = settings.get("capture.target").split(".");
+    const scope = { db, coll: coll.join(".") };
+    this.#scope = scope;
+    this.#pipeline = [...serverFilter(config), ...pipelineOf("cursor.pipeline", settings.get("cursor.pipeline"))];
+    const hasDatabase = chooser(settings.get("database.include.list"), settings.get("database.exclude.list"));
+    const hasCollection = chooser(settings.get("collection.include.list"), settings.get("collection.exclude.list"));
+    this.#isCaptured = (each) =>
+      (scope.db === "" || each.db === scope.db) &&
+      (scope.coll === "" || each.coll === scope.coll) &&
+      hasDatabase(each.db) &&
+      hasCollection(`${each.db}.${each.coll}`);
+  }
+
+  async run(run: ReaderRun): Promise<void> {
+    const { notices, resyncs } = run;
+    const records = this.#records;
+    resyncs.open({
+      partition: records.partition,
+      topicOf: (id) => records.names.ofTable(id),
+      sampleTruncate: (id) => records.ofReading(namespaceFor(id), null, 0),
+    });
+    run.connected();
+    const watch = new CollectionWatch({ config: this.#context.config, resyncs, notices, isCaptured: this.#isCaptured });
+    for (let from = run.from; ; from = null)
+      try {
+        return await this.#follow(run, watch, from);
+      } catch (error) {
+        if (!(error instanceof HistoryLost && resyncs.isAutomatic)) throw error;
+        this.#hasStarted = true;
+      }
+  }
+
+  async #follow(run: ReaderRun, watch: CollectionWatch, from: Position | null): Promise<void> {
+    const { queue, resyncs, signal } = run;
+    const client = this.#connect();
+    let failure: { readonly error: unknown } | undefined;
+    const stop = (): void => {
+      resyncs.detach();
+      // The end of the run closes it again, and reports an error.
+      follower.close().catch(() => {});
+    };
+    const fail = (error: unknown): void => {
+      failure ??= { error };
+      stop();
+    };
+    const read = (id: TableId, reading: Parameters<typeof readAgain>[2]): Promise<void> =>
+      this.#isCaptured(namespaceFor(id))
+        ? readAgain({ client, follower, records: this.#records }, namespaceFor(id), reading)
+        : Promise.reject(new Error("the connector does not get its changes; add it to collection.include.list"));
+    let listedMs = performance.now();
+    const follower: Follower = new Follower(
+      client,
+      {
+        ...this.#plan(from, watch),
+        onConnected: async (isCopying) => watch.begin(await follower.collections(), isCopying),
+        onStreaming: () => {
+          this.#hasStarted = true;
+          resyncs.attach({ read, fail });
+        },
+        onIdle: async () => {
+          if (performance.now() - listedMs < listEveryMs) return;
+          listedMs = performance.now();
+          watch.noticeUnwatchable(await follower.collections());
+        },
+      },
+      this.#context.logger,
+    );
+    this.#follower = follower;
+    signal.addEventListener("abort", stop, { once: true });
+    try {
+      if (!signal.aborted) for await (const batch of follower.batches) await queue.add(batch, bytesOf(batch));
+      if (failure !== undefined) throw failure.error;
+    } catch (error) {
+      resyncs.detach();
+      if (!(error instanceof HistoryLost)) throw error;
+      const step = resyncs.isAutomatic ? "" : ". The connector goes on with blumfeld.resync.mode=auto";
+      await watch.onLogLost(
+        `MongoDB's oplog no longer has the connector's position${step}`,
+        await follower.collections(),
+      );
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", stop);
+      await follower.close();
+    }
+  }
+
+  #plan(from: Position | null, watch: CollectionWatch): FollowPlan {
+    const { settings } = this.#context;
+    const records = this.#records;
+    const isInSnapshot = chooser(settings.get("snapshot.include.collection.list"));
+    const [mode, capture] = [settings.get("snapshot.mode").toLowerCase(), settings.get("capture.mode").toLowerCase()];
+    const isLookup = /lookup/i.test(settings.get("capture.mode.full.update.type"));
+    const isUnread = mode === "always" || (mode.startsWith("initial") && (from === null || Boolean(from.initsync)));
+    let copyOffset: Position | undefined;
+    return {
+      scope: this.#scope,
+      streamOptions: {
+        ...(capture.includes("full") ? { fullDocument: isLookup ? "updateLookup" : "whenAvailable" } : {}),
+        ...(capture.includes("pre_image") ? { fullDocumentBeforeChange: "whenAvailable" } : {}),
+      },
+      pipeline: this.#pipeline,
+      splitsLargeEvents: true,
+      batchSize: settings.get("max.batch.size"),
+      awaitMs: settings.get("cursor.max.await.time.ms") || 1000,
+      token: tokenOf(from),
+      isCopying: isUnread && !this.#hasStarted,
+      copyMark: { initsync: true },
+      isStreaming: mode !== "initial_only",
+      heartbeatMs: settings.get("heartbeat.interval.ms"),
+      heartbeat: (token) =>
+        heartbeatRecord(records.names, { partition: records.partition, offset: offsetOf(token) }, Date.now()),
+      copyPipeline: (each) => (this.#isCaptured(each) && isInSnapshot(`${each.db}.${each.coll}`) ? [] : null),
+      copied(document, namespace, token, next) {
+        const mark = next === null ? "last" : "true";
+        copyOffset ??= { ...offsetOf(token), initsync: true };
+        return [records.record("r", document, namespace, next === null ? offsetOf(token) : copyOffset, mark)];
+      },
+      ...this.#eventHandlers(watch),
+    };
+  }
+
+  #eventHandlers(watch: CollectionWatch): Pick<FollowPlan, "changed"> {
+    const { settings } = this.#context;
+    const skipped = settings.get("skipped.operations").split(/\s*,\s*/);
+    const hasTombstones = settings.get("tombstones.on.delete");
+    const changed = (event: Raw, token: string, tokenBefore: string): ReturnType<FollowPlan["changed"]> => {
+      const [type, namespace] = [event.get("operationType")!.text, namespaceOf(event.get("ns"))];
+      if (type === "drop" || type === "rename") {
+        const to = type === "rename" ? namespaceOf(event.get("to")) : null;
+        return () => watch.onRemoved(namespace, to).then(() => []);
+      }
+      const op = operations[type];
+      if (op === undefined || skipped.includes(op) || !this.#isCaptured(namespace)) return [];
+      const record = this.#records.record(op, event, namespace, offsetOf(token));
+      // A restart between the two records must not skip the tombstone.
+      const made =
+        op !== "d" || !hasTombstones
+          ? [record]
+          : [
+              { ...record, sourceOffset: offsetOf(tokenBefore) },
+              { ...record, value: null, valueSchema: null },
+            ];
+      return watch.isKnown(namespace) ? made : () => watch.onCreated(namespace).then(() => made);
+    };
+    return { changed };
+  }
+
+  report(): TaskReport {
+    return this.#follower?.report() ?? { notice: null, measures: [] };
+  }
+}
+
+function bytesOf(records: readonly SourceRecord[]): number {
+  let bytes = 0;
+  for (const { value } of records)
+    bytes += 1000 + ((value as { after?: string | null } | null)?.after?.length ?? 0) * 2;
+  return bytes;
+}

@@ -1,0 +1,24 @@
+// Lets the server drop the changes of collections that the connector does not capture. They then cost no traffic, and
+// one that is too large to be sent does not stop the change stream.
+import type { Config } from "@blumfeld/connect";
+import { splitPatterns } from "../../cdc/choice/patterns.ts";
+
+/** Patterns that mean the same to Java and to MongoDB. The connector alone applies a list that has others. */
+const portable = /^(?:[\w.*+?|()^$-]|\\[.\-$dw]|\[\^?[\w.-]+\]|\{\d+(?:,\d*)?\})*$/;
+const changeTypes = ["insert", "update", "replace", "delete"];
+const inputs = { database: "$ns.db", collection: { $concat: ["$ns.db", ".", "$ns.coll"] } };
+
+/** The stages for the beginning of the change stream's pipeline. Other events, such as `rename`, always pass. */
+export function serverFilter(config: Config): object[] {
+  const conditions = Object.entries(inputs).flatMap(([part, input]) =>
+    (["include", "exclude"] as const).flatMap((verb) => {
+      const patterns = splitPatterns(config[`${part}.${verb}.list`]);
+      if (patterns.length === 0 || patterns.some((each) => !portable.test(each) || each.includes("(?"))) return [];
+      const regex = { $literal: `^(?:${patterns.map((each) => `(?:${each})`).join("|")})\\z` };
+      const matches = { $regexMatch: { input, regex, options: "i" } };
+      return [verb === "include" ? matches : { $not: [matches] }];
+    }),
+  );
+  if (conditions.length === 0) return [];
+  return [{ $match: { $or: [{ operationType: { $nin: changeTypes } }, { $expr: { $and: conditions } }] } }];
+}

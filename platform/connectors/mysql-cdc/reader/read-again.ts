@@ -1,0 +1,112 @@
+// MySQL's part in reading one table again: a snapshot on a connection of its own, and its place in the binlog.
+import { RetriableError, type SourceRecord } from "@blumfeld/connect";
+import { backoffMs, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
+import type { ChangeRecords, Table, TableId, TableReading, TableRecords } from "../../cdc/index.ts";
+import { isAtOrBefore, type LogStart } from "../position/log-position.ts";
+import type { ServerConnection } from "../protocol/connection.ts";
+import { ServerError } from "../protocol/errors.ts";
+import type { LogProgress } from "./log-progress.ts";
+import { explained } from "./problems.ts";
+import type { SchemaStore } from "./schema-store.ts";
+import { definitionChanged, rowBytes, type SnapshotOptions } from "./snapshot.ts";
+import { beginSnapshot, currentStart } from "./snapshot-lock.ts";
+import { tableRows } from "./snapshot-query.ts";
+import { type FoundTable, findTables, readDefinitions } from "./snapshot-schema.ts";
+import type { SourceFields } from "./source-fields.ts";
+import { quoteTable } from "./sql-text.ts";
+
+export interface Rereading {
+  readonly options: SnapshotOptions;
+  readonly progress: LogProgress;
+  /** Returns an empty store that writes no history. */
+  readonly scratchStore: () => SchemaStore;
+}
+
+const [pauseMsMin, pauseMsMax] = [5, 500];
+const nowhere = { serverId: 0, gtid: null, file: "", position: 0, thread: null, query: null, timeUs: 0n };
+
+const withoutColumns = (id: TableId): Table => ({ id, columns: [], keyColumns: [] });
+
+export function tableRecordsOf(records: ChangeRecords, source: SourceFields): TableRecords {
+  return {
+    partition: records.partition,
+    topicOf: (id) => records.names.ofTable(id),
+    sampleTruncate: (id) =>
+      records.ofReading(withoutColumns(id), null, source.of(nowhere, id.namespace, id.name, 0, "false")),
+  };
+}
+
+export async function readAgain(parts: Rereading, id: TableId, reading: TableReading): Promise<void> {
+  const { choice, sessions } = parts.options;
+  if (!choice.has(id)) throw new Error("the connector does not get its changes; add it to table.include.list");
+  let connection: ServerConnection | undefined;
+  try {
+    connection = await sessions.connect();
+    await read(parts, id, reading, connection);
+  } catch (error) {
+    if (error instanceof ServerError && error.number === definitionChanged)
+      throw new RetriableError(`a table was altered while it was read again: ${error.message}`, { cause: error });
+    throw explained(error, null);
+  } finally {
+    if (connection !== undefined) sessions.end(connection);
+  }
+}
+
+async function read(parts: Rereading, id: TableId, reading: TableReading, connection: ServerConnection) {
+  const { options, progress } = parts;
+  const { facts, formats, nowMs, records, source } = options;
+  const sent = await progress.reach(await currentStart(connection, facts), reading.signal, () => reading.hold());
+  const found = (await findTables(connection)).find(
+    ({ database, name }) => database === id.namespace && name === id.name,
+  );
+  const start = await snapshotAfter(sent, found, connection, options, reading.signal);
+  reading.divide((record, group) => isBefore(record.value === null ? group[0]! : record, start));
+  const store = parts.scratchStore();
+  if (found !== undefined) {
+    // From this query on, nobody can alter the table, so the definition fits the rows.
+    await connection.query(`SELECT 1 FROM ${quoteTable(found)} LIMIT 0`).catch((cause: Error) => {
+      const isGone = cause instanceof ServerError && /doesn't exist|Unknown database/.test(cause.message);
+      throw isGone ? new RetriableError(`a table was dropped while it was read again: ${cause.message}`) : cause;
+    });
+    await readDefinitions(connection, [found], { facts, store, wantsDatabases: false });
+  }
+  await progress.reach(start, reading.signal);
+  const definition = found === undefined ? null : store.catalog.table(found);
+  if (definition !== null) await formats.prepare(definition);
+  const format = definition === null ? null : formats.of(definition);
+  const place = { ...nowhere, file: start.file, position: start.position, timeUs: BigInt(nowMs()) * 1000n };
+  // No change lies at this position, so the row's number is free to put two readings of an idle server in order.
+  const at = source.of(place, id.namespace, id.name, reading.attempt, "incremental");
+  await reading.begin(records.ofReading(format?.table ?? withoutColumns(id), null, at), found?.rowCount || null);
+  if (definition === null || format === null) return;
+  for await (const batch of tableRows(connection, definition, options))
+    for (const text of batch) {
+      const row = format.fromText(text);
+      const room = reading.add(records.ofReading(format.table, row, at), rowBytes(row));
+      if (room !== null) await room;
+    }
+}
+
+/** Begins a snapshot that sees all that was sent. MariaDB sends a transaction a moment before queries see it. */
+async function snapshotAfter(
+  sent: LogStart,
+  table: FoundTable | undefined,
+  connection: ServerConnection,
+  options: SnapshotOptions,
+  signal: AbortSignal,
+): Promise<LogStart> {
+  const tables = table === undefined ? [] : [table];
+  for (let attempt = 0; ; attempt++) {
+    const start = await beginSnapshot(connection, { ...options, tables, locker: null, locksOnlyTables: true });
+    if (isAtOrBefore({ ...sent, gtids: null }, start, options.facts.isMariadb)) return start;
+    await connection.query("ROLLBACK");
+    await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
+    signal.throwIfAborted();
+  }
+}
+
+function isBefore({ value }: SourceRecord, start: LogStart): boolean {
+  const { file, pos } = (value as { readonly source: { readonly file: string; readonly pos: bigint } }).source;
+  return !isAtOrBefore(start, { file, position: Number(pos), gtids: null, eventsDone: 0, rowsDone: 0 }, false);
+}

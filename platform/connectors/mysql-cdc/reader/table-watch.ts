@@ -1,0 +1,136 @@
+// Finds what the topics lack although the binlog is read: the rows of tables that join the capture, and what statements
+// such as ALTER TABLE do to existing rows.
+import type { Config } from "@blumfeld/connect";
+import {
+  ColumnRules,
+  choiceText,
+  KeyChoice,
+  type KnownTable,
+  keyChanged,
+  type Loss,
+  logLost,
+  type Resyncs,
+  staleRows,
+  type TableChoice,
+  type TableId,
+  tableGone,
+  tableReplaced,
+  tableText,
+} from "../../cdc/index.ts";
+import type { SchemaChange, StatementEffect, TableChange } from "../ddl/statements.ts";
+import { columnLosses } from "../tables/definition-changes.ts";
+import type { ColumnMoves, TableDefinition } from "../tables/definitions.ts";
+import { idOf } from "./schema-store.ts";
+
+/** The schema history has the definitions, so the connector's offset only says which tables are captured. */
+type Captured = 1;
+
+interface Found {
+  readonly tables: Map<string, KnownTable<Captured>>;
+  readonly losses: Loss[];
+  readonly joined: TableId[];
+}
+
+export class TableWatch {
+  readonly #resyncs: Resyncs;
+  readonly #choice: TableChoice;
+  readonly #rules: ColumnRules;
+  readonly #keys: KeyChoice;
+  readonly #facts: { readonly choice: string };
+  /** The captured tables at the place that the connector has reached in the binlog, by their names. */
+  readonly #definitions = new Map<string, TableDefinition>();
+
+  constructor(resyncs: Resyncs, choice: TableChoice, config: Config) {
+    this.#resyncs = resyncs;
+    this.#choice = choice;
+    this.#rules = new ColumnRules(config);
+    this.#keys = new KeyChoice(config["message.key.columns"]);
+    this.#facts = { choice: choiceText(config, ["table", "database"]) };
+  }
+
+  /** Whether the settings that choose the tables have changed since the stored offset. */
+  get hasOtherChoice(): boolean {
+    return (this.#resyncs.known()?.facts.choice ?? this.#facts.choice) !== this.#facts.choice;
+  }
+
+  /**
+   * Call this with all definitions at the place where the connector begins. `isSnapshot`: the rows are read next.
+   * `undefinedTables`: chosen tables that exist, and that the schema history does not have.
+   */
+  async begin(
+    definitions: readonly TableDefinition[],
+    { isSnapshot = false, undefinedTables = [] as readonly TableId[] } = {},
+  ): Promise<void> {
+    const before = this.#resyncs.known<Captured>();
+    this.#definitions.clear();
+    for (const each of definitions)
+      if (this.#choice.has(idOf(each))) this.#definitions.set(tableText(idOf(each)), each);
+    const tables = new Map(before?.tables);
+    for (const [name, { id }] of tables) if (!this.#choice.has(id)) tables.set(name, { id, shape: null });
+    const present = [...[...this.#definitions.values()].map(idOf), ...undefinedTables];
+    const joined = present.filter((id) => before !== null && !isSnapshot && !tables.get(tableText(id))?.shape);
+    for (const id of present) tables.set(tableText(id), { id, shape: 1 });
+    await this.#resyncs.report({ known: { tables, facts: this.#facts }, joined });
+  }
+
+  /** Reports that changes of all tables may be lost. */
+  onLogLost(reason: string): Promise<void> {
+    const tables = [...(this.#resyncs.known()?.tables.values() ?? [])].filter(({ shape }) => shape !== null);
+    return this.#resyncs.report({ losses: tables.map(({ id }) => logLost(id, reason)) });
+  }
+
+  /** Call this with what a statement of the binlog has done, and wait for it before the next change. */
+  async onStatement(effects: readonly StatementEffect[], moves: ColumnMoves | undefined): Promise<void> {
+    const isOurs = ({ table, ...change }: TableChange): boolean =>
+      [table, "previous" in change ? change.previous : null].some((each) => each && this.#choice.has(idOf(each)));
+    const changes = effects.flatMap((effect) =>
+      effect.kind === "schema" ? effect.changes.filter(isOurs).map((change) => ({ effect, change })) : [],
+    );
+    const moved = effects
+      .filter((effect) => effect.kind === "moved")
+      .filter(({ table }) => this.#choice.has(idOf(table)));
+    if (changes.length + moved.length === 0) return;
+    const found: Found = { tables: new Map(this.#resyncs.known<Captured>()?.tables), losses: [], joined: [] };
+    for (const { change, effect } of changes) this.#apply(found, change, effect, moves);
+    for (const { operation, table } of moved) {
+      const text = `${operation} has removed or added rows of ${tableText(idOf(table))}, which the binlog does not have, so its topic lacks these changes. An incremental snapshot would bring only the added ones.`;
+      found.losses.push(staleRows(idOf(table), "partitions", text));
+    }
+    await this.#resyncs.report({ ...found, known: { tables: found.tables, facts: this.#facts } });
+  }
+
+  #apply(found: Found, change: TableChange, { ddl }: SchemaChange, moves: ColumnMoves | undefined): void {
+    const id = idOf(change.table);
+    if (change.type === "DROP") return this.#remove(found, id, "was dropped");
+    const previous = change.type === "ALTER" && change.previous !== null ? idOf(change.previous) : id;
+    const isRenamed = tableText(previous) !== tableText(id);
+    if (isRenamed) this.#remove(found, previous, `was renamed to ${tableText(id)}`);
+    if (!this.#choice.has(id)) return;
+    const name = tableText(id);
+    const [before, known] = [this.#definitions.get(name), found.tables.get(name)];
+    this.#definitions.set(name, change.table);
+    found.tables.set(name, { id, shape: 1 });
+    if (isRenamed && known === undefined) found.joined.push(id);
+    else if (isRenamed || (change.type === "CREATE" && before !== undefined)) found.losses.push(tableReplaced(id));
+    else if (before !== undefined) found.losses.push(...this.#alterationLosses(id, before, change.table, moves));
+    if (/^\s*ALTER\s+(ONLINE\s+)?IGNORE\b/i.test(ddl))
+      found.losses.push(
+        staleRows(id, "ignore", `ALTER IGNORE TABLE may have deleted rows of ${name} without a record.`, "doubtful"),
+      );
+  }
+
+  #remove(found: Found, id: TableId, fate: string): void {
+    if (!this.#definitions.delete(tableText(id))) return;
+    found.tables.set(tableText(id), { id, shape: null });
+    found.losses.push(tableGone(id, fate));
+  }
+
+  #alterationLosses(id: TableId, before: TableDefinition, after: TableDefinition, moves: ColumnMoves | undefined) {
+    const [oldKey, key] = [before, after].map(({ keyColumns }) => this.#keys.chosenFor(id) ?? keyColumns);
+    const isSent = (column: string): boolean => this.#rules.includes(id, column) || key!.includes(column);
+    return [
+      ...(oldKey!.join("\0") === key!.join("\0") ? [] : [keyChanged(id, oldKey!, key!)]),
+      ...columnLosses(id, { before, after, moves, isSent }),
+    ];
+  }
+}

@@ -1,0 +1,49 @@
+// Tests which differences between two shapes of a table are losses, and how sure they are.
+import { expect, test } from "vitest";
+import { lossesBetween } from "./shape-changes.ts";
+import type { ColumnShape, TableShape } from "./shapes.ts";
+
+const [int4, int8, text, varchar, numeric] = [23, 20, 25, 1043, 1700];
+const column: ColumnShape = { number: 1, name: "v", type: int4, modifier: -1, xid: 1 };
+const table: TableShape = { oid: 1, file: 1, columnCount: 1, columns: [column], key: [], entry: ["p", 1], parts: [] };
+
+function kindsOf(before: Partial<TableShape>, after: Partial<TableShape>): string {
+  const now = { hasColumn: () => true, wasAttached: () => false };
+  const losses = lossesBetween({ namespace: "s", name: "t" }, { ...table, ...before }, { ...table, ...after }, now);
+  return losses.map(({ kind }) => kind).join();
+}
+
+test.each<[string, Partial<ColumnShape>, Partial<ColumnShape>, boolean, string]>([
+  ["VACUUM FULL", {}, {}, true, ""],
+  ["VACUUM FULL after a column was added with a default", { hasMissing: true }, { xid: 2 }, true, ""],
+  ["SET NOT NULL", {}, { xid: 2, isFilled: true }, false, ""],
+  ["a longer string", { type: varchar, modifier: 9 }, { type: text, xid: 2 }, false, ""],
+  ["a string with USING", { type: varchar, modifier: 9 }, { type: text, xid: 2 }, true, "missing"],
+  ["more digits", { type: numeric, modifier: 9 }, { type: numeric, modifier: 99, xid: 2 }, false, ""],
+  ["any number of digits", { type: numeric, modifier: 9 }, { type: numeric, xid: 2 }, false, "missing"],
+  ["a wider integer", {}, { type: int8, xid: 2 }, true, "possible"],
+  ["the same type with USING", {}, { xid: 2 }, true, "doubtful"],
+  ["a new value of an enumeration", { labels: ["a"] }, { labels: ["a", "b"] }, false, ""],
+  ["a renamed value of an enumeration", { labels: ["a"] }, { labels: ["b"] }, false, "doubtful"],
+])("%s", (_, before, after, isRewritten, kinds) => {
+  const columns = [{ ...column, ...after }];
+  expect(kindsOf({ columns: [{ ...column, ...before }] }, { columns, file: isRewritten ? 2 : 1 })).toBe(kinds);
+});
+
+test.each<[Partial<ColumnShape>, Partial<TableShape>, string]>([
+  [{}, {}, ""],
+  [{ isFilled: true }, {}, ""],
+  [{ hasMissing: true }, {}, "missing"],
+  [{ isFilled: true }, { file: 2 }, "missing"],
+  [{}, { file: 2 }, "possible"],
+])("a new column with %j in a table with %j", (added, rest, kinds) => {
+  expect(kindsOf({}, { ...rest, columns: [column, { ...column, number: 2, name: "w", ...added }] })).toBe(kinds);
+});
+
+test("a column that the settings have left out until now is missing in existing records", () => {
+  expect(kindsOf({ columns: [] }, {})).toBe("missing");
+});
+
+test("a new entry in the same publication is doubtful, and another publication is not", () => {
+  expect([kindsOf({}, { entry: ["p", 2] }), kindsOf({}, { entry: ["q", 2] })]).toEqual(["doubtful", ""]);
+});

@@ -1,0 +1,95 @@
+// Compares two shapes of a table, and says what the table's topic lacks because of the difference. Does no I/O.
+import {
+  columnDropped,
+  columnFilled,
+  columnRenamed,
+  columnRetyped,
+  keyChanged,
+  type Loss,
+  staleRows,
+  type TableId,
+  tableReplaced,
+  tableText,
+} from "../../cdc/index.ts";
+import type { ColumnShape, TableShape } from "./shapes.ts";
+
+/** The OIDs of built-in types. */
+const integers = new Set([20, 21, 23]);
+const strings = new Set([25, 1043]);
+const numeric = 1700;
+
+export interface Surroundings {
+  /** Whether the table has a column with this number, although the records may leave it out. */
+  hasColumn(number: number): boolean;
+  /** Whether a partition existed before it was attached. */
+  wasAttached(oid: number): boolean;
+}
+
+export function lossesBetween(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
+  if (before.oid !== after.oid) return [tableReplaced(id)];
+  const files = new Map(before.parts);
+  const isPartRewritten = after.parts.some(([oid, file]) => (files.get(oid) ?? file) !== file);
+  const isRewritten = before.file !== after.file || isPartRewritten;
+  const losses = partitionLosses(id, before, after, now);
+  // TRUNCATE of a partition is not published under its table's name. It looks like VACUUM FULL, which does no harm.
+  if (isPartRewritten) losses.push(staleRows(id, "partitions", "A partition was truncated or rewritten.", "possible"));
+  if (before.entry[0] === after.entry[0] && before.entry[1] !== after.entry[1]) {
+    const text = `The entry of ${tableText(id)} in the publication ${after.entry[0]} was replaced, so the connector may have missed changes, or gets other rows now.`;
+    losses.push(staleRows(id, "publication", text, "doubtful"));
+  }
+  if (before.key.join("\0") !== after.key.join("\0")) losses.push(keyChanged(id, before.key, after.key));
+  const known = new Map(before.columns.map((column) => [column.number, column]));
+  for (const { name, number } of before.columns) if (!now.hasColumn(number)) losses.push(columnDropped(id, name));
+  for (const column of after.columns) {
+    const old = known.get(column.number);
+    if (old !== undefined) losses.push(...alteredLosses(id, old, column, isRewritten));
+    else if (column.number <= before.columnCount) losses.push(includedLoss(id, column.name));
+    else if (column.hasMissing === true) losses.push(columnFilled(id, column.name));
+    // A default such as random() is written to each row at once. A partition keeps a constant one by itself.
+    else if (isRewritten) losses.push(columnFilled(id, column.name, column.isFilled ? "missing" : "possible"));
+    else if (column.isFilled && after.parts.length > 0) losses.push(columnFilled(id, column.name, "doubtful"));
+  }
+  return losses;
+}
+
+function includedLoss(id: TableId, column: string): Loss {
+  const text = `The records of ${tableText(id)} have the column ${column} now, but those of existing rows lack it.`;
+  return { ...columnFilled(id, column), text };
+}
+
+function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRewritten: boolean): Loss[] {
+  if (old.name !== column.name) return [columnRenamed(id, old.name, column.name)];
+  const { name } = column;
+  const isSameType = old.type === column.type && old.modifier === column.modifier;
+  // Any rewrite stores the default in the rows that are older than the column, and notes that in the column's entry.
+  const isConverted = isRewritten && old.xid !== column.xid && !(isSameType && old.hasMissing);
+  const doubtful = (text: string): Loss[] => [{ ...columnRetyped(id, name, "doubtful"), text }];
+  const label = isSameType ? old.labels?.find((each) => column.labels?.includes(each) === false) : undefined;
+  if (label !== undefined)
+    return doubtful(
+      `The value ${label} of ${name} in ${tableText(id)} was renamed, but existing records still have it.`,
+    );
+  if (isSameType)
+    return isConverted
+      ? doubtful(`${tableText(id)} was rewritten and its column ${name} altered, which may have changed its values.`)
+      : [];
+  // Another size of integer keeps the values, unless the statement has USING.
+  if (integers.has(old.type) && integers.has(column.type)) return [columnRetyped(id, name, "possible")];
+  const isLonger = strings.has(old.type) && strings.has(column.type);
+  const hasMoreDigits = [old, column].every(({ modifier, type }) => type === numeric && modifier >= 0);
+  return (isLonger || hasMoreDigits) && !isConverted ? [] : [columnRetyped(id, name)];
+}
+
+function partitionLosses(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
+  const [old, present] = [new Map(before.parts), new Map(after.parts)];
+  const [table, losses] = [tableText(id), [] as Loss[]];
+  if (before.parts.some(([oid]) => !present.has(oid)))
+    losses.push(
+      staleRows(id, "detached", `A partition of ${table} was detached or dropped, but the topic still has its rows.`),
+    );
+  if (after.parts.some(([oid]) => !old.has(oid) && now.wasAttached(oid))) {
+    const text = `A partition was attached to ${table}. The topic lacks the rows that it had before.`;
+    losses.push({ table, about: "attached", needs: "rows", kind: "doubtful", text });
+  }
+  return losses;
+}

@@ -1,0 +1,77 @@
+// What the connector remembers of a table to find out later what a migration has done to its rows. The write-ahead log
+// has no ALTER TABLE, so two states of the catalog are compared.
+import type { Session } from "../base/database.ts";
+import { VisibleTransactions } from "../base/visible-transactions.ts";
+import type { TableOutline } from "./partitions.ts";
+import { hasIdentitySql, keyJoinSql, keyNamesSql, notBuiltInSql, outlineSql } from "./tables.ts";
+
+export interface ColumnShape {
+  /** The column's number, which stays when it is renamed and is never given to another column. */
+  readonly number: number;
+  readonly name: string;
+  readonly type: number;
+  readonly modifier: number;
+  /** The transaction that has last altered the column. */
+  readonly xid: number;
+  /** Set if rows that are older than the column have its default without storing it. */
+  readonly hasMissing?: true;
+  /** Set if the column has a default or is NOT NULL. */
+  readonly isFilled?: true;
+  /** The values of an enumeration. */
+  readonly labels?: readonly string[];
+}
+
+export interface CatalogTable extends TableOutline {
+  /** The number of the table's file. It changes when the rows are rewritten or truncated. */
+  readonly file: number;
+  /** The highest number that a column has ever had. */
+  readonly columnCount: number;
+  readonly columns: readonly ColumnShape[];
+  readonly key: readonly string[];
+  /** Whether the log can name its rows. Otherwise PostgreSQL refuses updates and deletes once the table is published. */
+  readonly hasIdentity: boolean;
+  readonly isLogged: boolean;
+  /** Whether it is a partition that existed before it became one, and so may have brought rows. */
+  readonly wasAttached: boolean;
+  /** The entry by which the publication names this table. Null if there is none, as with FOR ALL TABLES. */
+  readonly entry: number | null;
+}
+
+export interface TableShape extends Pick<CatalogTable, "oid" | "file" | "columnCount" | "columns" | "key"> {
+  /** The publication's name, and its entry for the table. */
+  readonly entry: readonly [string, number | null];
+  /** The OID and the file of each partition with rows, if the table is read as one. */
+  readonly parts: readonly (readonly [number, number])[];
+}
+
+export interface CatalogState {
+  readonly tables: readonly CatalogTable[];
+  /** The transactions whose work this state shows. */
+  readonly visible: VisibleTransactions;
+}
+
+/** Reads all tables, or only the one with this OID. The query waits for no lock on a table. */
+export async function readCatalog(session: Session, publication: string, oid?: number): Promise<CatalogState> {
+  const hasMissing = session.version >= 110_000 ? "a.atthasmissing" : "false";
+  const [row] = await session.query<{ seen: string; tables: string }>(
+    `SELECT txid_current_snapshot()::text AS seen, coalesce(json_agg(json_build_object(${outlineSql},
+       'file', c.relfilenode::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
+       'hasIdentity', ${hasIdentitySql},
+       'wasAttached', EXISTS (SELECT FROM pg_catalog.pg_inherits h, pg_catalog.pg_type t
+         WHERE h.inhrelid = c.oid AND t.oid = c.reltype AND h.xmin::text <> t.xmin::text),
+       'entry', (SELECT r.oid::int8 FROM pg_catalog.pg_publication_rel r JOIN pg_catalog.pg_publication p ON p.oid = r.prpubid
+         WHERE r.prrelid = c.oid AND p.pubname = $1),
+       'columns', coalesce((SELECT json_agg(json_strip_nulls(json_build_object('number', a.attnum, 'name', a.attname,
+           'type', a.atttypid::int8, 'modifier', a.atttypmod, 'xid', a.xmin::text::int8, 'hasMissing', nullif(${hasMissing}, false),
+           'isFilled', nullif(a.atthasdef OR a.attnotnull OR t.typdefault IS NOT NULL, false),
+           'labels', CASE WHEN t.typtype = 'e' THEN (SELECT json_agg(e.enumlabel ORDER BY e.oid) FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid) END
+         )) ORDER BY a.attnum)
+         FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
+         WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped), '[]')
+     ) ORDER BY n.nspname, c.relname), '[]') AS tables
+     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace ${keyJoinSql(session.version)}
+     WHERE c.relkind IN ('r', 'p') AND ${notBuiltInSql}${oid === undefined ? "" : ` AND c.oid = ${oid}`}`,
+    [publication],
+  );
+  return { tables: JSON.parse(row!.tables) as CatalogTable[], visible: VisibleTransactions.parse(`${row!.seen}/0`)! };
+}

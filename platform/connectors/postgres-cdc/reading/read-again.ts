@@ -1,0 +1,183 @@
+// PostgreSQL's part in reading one table again: a snapshot on a connection of its own, and its place in the log.
+import { backoffMs, sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
+import { type Table, type TableId, type TableReading, type TableRecords, tableText } from "../../cdc/index.ts";
+import type { Session } from "../base/database.ts";
+import { publicationOf } from "../base/settings.ts";
+import { readPublication } from "../catalog/publication.ts";
+import type { TableShape } from "../catalog/shapes.ts";
+import type { TableCatalog, TableFacts } from "../catalog/tables.ts";
+import type { ReplicationStream } from "../replication/replication-stream.ts";
+import type { ChangeStream } from "./change-stream.ts";
+import { asPublished, type Running } from "./running.ts";
+import { readTables } from "./snapshot.ts";
+import { checkRowSecurity, holdTables, TableAltered } from "./snapshot-guard.ts";
+import { lacksColumns, momentOf, readOnly } from "./snapshots.ts";
+import type { TableWatch } from "./table-watch.ts";
+import type { UnseenCommits } from "./unseen-commits.ts";
+
+export interface Rereading {
+  readonly running: Running;
+  readonly watch: TableWatch;
+  readonly stream: ReplicationStream;
+  readonly changes: ChangeStream;
+  readonly commits: UnseenCommits;
+}
+
+interface Sessions {
+  /** Has the snapshot's transaction. */
+  readonly session: Session;
+  readonly outside: Session;
+  readonly catalog: TableCatalog;
+}
+
+const attemptsMax = 3;
+const [pauseMsMin, pauseMsMax] = [5, 500];
+
+const withoutColumns = (id: TableId): Table => ({ id, columns: [], keyColumns: [] });
+
+export function tableRecordsOf({ records, source }: Running): TableRecords {
+  const place = { timeUs: 0n, snapshot: "false", txId: null, lsn: null, sequence: [null, null] } as const;
+  return {
+    partition: records.partition,
+    topicOf: (id) => records.names.ofTable(id),
+    sampleTruncate: (table) => records.ofReading(withoutColumns(table), null, source.at({ ...place, table })),
+  };
+}
+
+export async function readAgain(parts: Rereading, id: TableId, reading: TableReading): Promise<void> {
+  const { catalog, database } = parts.running;
+  const opened: Session[] = [];
+  const close = () => Promise.all(opened.splice(0).map((each) => each.close()));
+  reading.signal.addEventListener("abort", close, { once: true });
+  try {
+    for (let count = 0; count < 2; count++) opened.push(await database.connect());
+    reading.signal.throwIfAborted();
+    const [session, outside] = opened as [Session, Session];
+    await read(parts, id, reading, { session, outside, catalog: catalog.on(outside) });
+  } finally {
+    reading.signal.removeEventListener("abort", close);
+    await close();
+  }
+}
+
+async function read(parts: Rereading, id: TableId, reading: TableReading, sessions: Sessions): Promise<void> {
+  const { changes, commits, running } = parts;
+  const { config, notices, records, source } = running;
+  const { catalog, outside, session } = sessions;
+  const shape = await shapeOf(parts, id);
+  if (shape !== null) await untilWritersHaveEnded(outside, shape, reading.signal);
+  await commits.untilAllSeen();
+  const end = await reachEnd(parts, outside, reading, () => {
+    if (shape !== null) changes.renewKey(shape.oid);
+    reading.hold();
+  });
+  await commits.untilAllSeen();
+  const { facts, timeUs, txId, visible } = await takeSnapshot(parts, id, sessions);
+  reading.divide((_, group) => {
+    const xid = group.at(-1)!.sourceOffset.txId;
+    return typeof xid !== "number" || visible!.sees(xid);
+  });
+  await reachEnd(parts, outside, reading);
+  // Everything that was sent lies before this place, and each transaction that is still to come has it behind itself.
+  const lsn = end - 1n;
+  const at = source.at({ table: id, timeUs, snapshot: "incremental", txId, lsn, sequence: [lsn, lsn] });
+  const table = facts === null ? withoutColumns(id) : await catalog.describe(facts);
+  await reading.begin(records.ofReading(table, null, at), facts?.rowCount || null);
+  await readTables({
+    session,
+    catalog,
+    config,
+    formats: records.formats,
+    tables: facts === null ? [] : [facts],
+    signal: reading.signal,
+    onTable: async () => {},
+    onMissing: (name, columns) => notices.lose(lacksColumns(name, columns)),
+    onRow: ({ bytes, row, table: own }) => reading.add(records.ofReading(own, row, at), bytes * 2 + 1000),
+  });
+}
+
+/** Null if there is no such table. Throws if there is one whose changes the connector does not get. */
+async function shapeOf({ running, watch }: Rereading, id: TableId): Promise<TableShape | null> {
+  await watch.check();
+  const shape = running.resyncs.known<TableShape>()?.tables.get(tableText(id))?.shape ?? null;
+  if (shape === null && watch.exists(id))
+    throw new Error(
+      `the connector does not get its changes; add it to table.include.list and to the publication ${publicationOf(running.config)}`,
+    );
+  return shape;
+}
+
+/** A transaction that wrote to the table before the publication had it is in neither the log nor an earlier snapshot. */
+async function untilWritersHaveEnded(outside: Session, { oid, parts }: TableShape, signal: AbortSignal): Promise<void> {
+  const oids = `{${[oid, ...parts.map(([part]) => part)].join(",")}}`;
+  let first: ReadonlySet<string> | undefined;
+  for (let attempt = 0; ; attempt++) {
+    const writers = await outside.query<{ id: string }>(
+      `SELECT virtualtransaction AS id FROM pg_catalog.pg_locks WHERE relation = ANY ($1::oid[]) AND granted
+         AND database = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database())
+         AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock')`,
+      [oids],
+    );
+    first ??= new Set(writers.map(({ id }) => id));
+    if (!writers.some(({ id }) => first!.has(id))) return;
+    await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
+    signal.throwIfAborted();
+  }
+}
+
+/**
+ * Waits until the connector has read the log up to its present end, and calls `onReached` there, between two
+ * transactions. Returns that place.
+ */
+async function reachEnd(
+  { changes, stream }: Rereading,
+  outside: Session,
+  { signal }: TableReading,
+  onReached?: () => void,
+): Promise<bigint> {
+  // A transaction with a number writes its commit to the log. So the log moves, and no two readings have one place.
+  const [row] = await outside.query<{ lsn: string }>(
+    `SELECT (CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() - '0/0'
+       WHEN txid_current() > 0 THEN pg_current_wal_insert_lsn() - '0/0' + 1 END)::text AS lsn`,
+  );
+  let reached: bigint | undefined;
+  changes.expect(BigInt(row!.lsn), (lsn) => {
+    reached = lsn;
+    onReached?.();
+  });
+  for (let attempt = 0; ; attempt++) {
+    signal.throwIfAborted();
+    if (stream.isIdle && changes.isBetweenTransactions) changes.onBoundary(stream.receivedLsn);
+    if (reached !== undefined) return reached;
+    stream.sendStatus(true);
+    await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt), signal);
+  }
+}
+
+/** Begins the snapshot's transaction and locks the table. `facts` is null if there is no such table. */
+async function takeSnapshot(parts: Rereading, id: TableId, { catalog, outside, session }: Sessions) {
+  // The other tables go on, so the lock may take as long as a migration does.
+  const config = { ...parts.running.config, "snapshot.lock.timeout.ms": "0" };
+  const running = { ...parts.running, config, session };
+  for (let attempt = 1; ; attempt++) {
+    const shape = await shapeOf(parts, id);
+    await session.query(readOnly);
+    const moment = await momentOf(session);
+    if (shape === null) return { ...moment, facts: null };
+    const lookUp = async (): Promise<TableFacts> => {
+      const facts = await catalog.one(shape.oid);
+      if (facts !== null && tableText(facts) === tableText(id)) return facts;
+      throw new TableAltered(`${tableText(id)} was dropped or renamed while it was to be read again`);
+    };
+    try {
+      await holdTables(running, outside, [await lookUp()]);
+      const facts = asPublished(await lookUp(), await readPublication(outside, publicationOf(config)));
+      await checkRowSecurity(running, outside, [facts]);
+      return { ...moment, facts };
+    } catch (error) {
+      if (!(error instanceof TableAltered) || attempt === attemptsMax) throw error;
+      await session.query("ROLLBACK");
+    }
+  }
+}

@@ -1,0 +1,120 @@
+// Tests with a real MySQL or MariaDB that a copy is equal to its table or has a notice, and that a resync repairs it.
+import { mariadbCdc, mysqlCdc } from "@blumfeld/connectors/mysql-cdc";
+import { startBroker } from "blumfeld";
+import mysql from "mysql2/promise";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { type DatabaseServer, databasePassword, startMariadb, startMysql } from "../connect/databases.ts";
+import { eventually, FollowedCopy } from "./followed-copy.ts";
+import { auto, equal, type Migration, type Shop, tableT, testResyncs } from "./resync-cases.ts";
+
+const serverOptions = ["--log-bin=bin", "--binlog-format=ROW", "--server-id=1", "--innodb-flush-log-at-trx-commit=0"];
+const withoutGtids = ["--gtid-mode=OFF", "--enforce-gtid-consistency=OFF", "--sync-binlog=0"];
+const migrations: readonly Migration[] = [
+  ["ALTER TABLE t MODIFY zip varchar(9)", /type of zip in \w+\.t was changed/],
+  ["ALTER TABLE t CHANGE zip tenant int, CHANGE tenant zip int", /column tenant of \w+\.t was renamed to zip/],
+  ["ALTER TABLE t ADD next int DEFAULT (id + 1)", /column next was added/],
+  ["ALTER TABLE t ADD level int NOT NULL", /column level was added/],
+  ["ALTER TABLE t DROP PRIMARY KEY, ADD PRIMARY KEY (tenant, id)", /key of \w+\.t .* \(id\) to \(tenant, id\)/],
+];
+
+export function testMysqlResyncs(isMariadb: boolean): void {
+  vi.setConfig({ testTimeout: 300_000 });
+  let broker: Awaited<ReturnType<typeof startBroker>>;
+  let server: DatabaseServer;
+  let pool: mysql.Pool;
+  let count = 0;
+  beforeAll(async () => {
+    broker = await startBroker({ storage: "memory", port: 0 });
+    server = await (isMariadb ? startMariadb(serverOptions) : startMysql([...serverOptions, ...withoutGtids]));
+    pool = mysql.createPool({ host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword });
+  }, 300_000);
+  afterAll(async () => {
+    await pool?.end();
+    await server?.[Symbol.asyncDispose]();
+    await broker?.[Symbol.asyncDispose]();
+  });
+  async function open(): Promise<Shop> {
+    const [name, id] = [`s${++count}`, String(5400 + count)];
+    await pool.query(`CREATE DATABASE ${name} CHARSET utf8mb4`);
+    const config = {
+      "topic.prefix": name,
+      "database.hostname": "127.0.0.1",
+      "database.port": String(server.port),
+      "database.user": "blumfeld",
+      "database.password": databasePassword,
+      "database.allowPublicKeyRetrieval": "true",
+      "database.server.id": id,
+      "database.include.list": name,
+      "schema.history.internal.kafka.topic": name,
+      "schema.history.internal.kafka.bootstrap.servers": broker.bootstrap,
+    };
+    return {
+      name,
+      async sql(...statements) {
+        const connection = await pool.getConnection();
+        try {
+          let rows: unknown;
+          for (const statement of [`USE ${name}`, ...statements]) [rows] = await connection.query(statement);
+          return rows as unknown[];
+        } finally {
+          connection.release();
+        }
+      },
+      copy: (tables, settings) =>
+        new FollowedCopy(isMariadb ? mariadbCdc : mysqlCdc, {
+          ...config,
+          "table.include.list": `${name}.${tables}`,
+          ...settings,
+        }),
+    };
+  }
+  testResyncs(
+    open,
+    migrations,
+    "ALTER TABLE t MODIFY city text, MODIFY zip bigint, ALTER id SET DEFAULT 1, ADD INDEX (zip)",
+  );
+  testBinlogs(open);
+}
+
+function testBinlogs(open: () => Promise<Shop>): void {
+  test("a table is read again although the binlog's newest file has no transaction", async () => {
+    const shop = await open();
+    await shop.sql(...tableT);
+    await using copy = await shop.copy("t").start();
+    await shop.sql("FLUSH BINARY LOGS");
+    await copy.resync("t");
+    await shop.sql("DELETE FROM t WHERE id = 1");
+    await equal(shop, copy);
+  });
+
+  test("a table joins the capture although the schema history has only the captured ones", async () => {
+    const shop = await open();
+    await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)");
+    await using copy = await shop
+      .copy("u", { "schema.history.internal.store.only.captured.tables.ddl": "true" })
+      .start();
+    for (const id of [1, 2]) {
+      await copy.start({ "table.include.list": `${shop.name}.[tu]` });
+      await shop.sql(`UPDATE t SET zip = 7 WHERE id = ${id}`);
+      await equal(shop, copy);
+    }
+  });
+
+  test("a removed binlog is a notice for each table, and the automatic mode reads them again", async () => {
+    const shop = await open();
+    await shop.sql(...tableT);
+    await using copy = await shop.copy("t").start();
+    await copy.stop();
+    await shop.sql("DELETE FROM t WHERE id = 1", "FLUSH BINARY LOGS");
+    await eventually(async () => {
+      const logs = (await shop.sql("FLUSH BINARY LOGS", "SHOW BINARY LOGS")) as { Log_name: string }[];
+      const kept = await shop.sql(`PURGE BINARY LOGS TO '${logs.at(-2)!.Log_name}'`, "SHOW BINARY LOGS");
+      expect(kept).toHaveLength(2);
+    });
+    await copy.start();
+    await eventually(() => expect(String(copy.failure)).toContain("has removed this part of its binlog"));
+    expect(copy.notices("t")).toContain("the server has removed the binlog");
+    await copy.start(auto);
+    await equal(shop, copy);
+  });
+}
