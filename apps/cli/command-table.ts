@@ -147,6 +147,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/cdc.ts")).createCdcCommand(io),
   },
   {
+    name: "resync",
+    summary: "read one table of a database again, so that its copies are equal to it",
+    load: async (io) => (await import("./commands/resync.ts")).createResyncCommand(io),
+  },
+  {
     name: "streams",
     summary: "Kafka Streams programs: describe and try a topology, reset an application",
     load: async (io) => (await import("./streams/streams-command.ts")).createStreamsCommand(io),

@@ -1,16 +1,16 @@
 // `blum cdc check`: checks whether a connector could read the changes of a database (change data capture). Changes nothing, and prints the SQL statements that
 // the database still needs.
-import type { DatabaseFinding } from "@blumfeld/connectors/cdc";
-import { colors } from "@blumfeld/terminal/colors";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { databaseChecks } from "../cdc/database-checks.ts";
+import { databaseAt } from "../cdc/database-url.ts";
+import { findingLines } from "../cdc/finding-lines.ts";
 
 const examples = `
 Examples:
   blum cdc check postgresql://shop:secret@127.0.0.1/shop
   blum cdc check postgresql://shop@db.example/shop --tables 'public.orders,public.customers'
   blum cdc check mysql://cdc:secret@127.0.0.1/shop
+  blum cdc check mongodb://127.0.0.1/shop
   blum cdc check postgresql://postgres@127.0.0.1/shop | psql -h 127.0.0.1 -U postgres shop
 
 The password may also be in the environment variable DATABASE_PASSWORD. Findings go to standard error, and the SQL that is missing to standard output.
@@ -36,23 +36,12 @@ async function check(
   text: string,
   { json, tables }: { readonly tables?: string; readonly json?: boolean },
 ): Promise<void> {
-  const known = Object.keys(databaseChecks).map((protocol) => `${protocol}//`);
-  const url = URL.canParse(text) ? new URL(text) : null;
-  const load = url === null ? undefined : databaseChecks[url.protocol];
-  if (url === null || load === undefined)
-    throw new Error(`the address of the database must begin with ${known.join(" or ")}, then USER@HOST/DATABASE`);
-  if (url.password === "") url.password = encodeURIComponent(io.environment.DATABASE_PASSWORD ?? "");
-  const findings = await (await load())(url, tables === undefined ? {} : { tables });
+  const { check: checkDatabase, url } = await databaseAt(io, text);
+  const findings = await checkDatabase(url, tables === undefined ? {} : { tables });
   if (json === true) report(io, { json }, { findings }, () => "");
   else {
-    io.error(findings.map(lineOf).join(""));
+    io.error(findingLines(findings));
     io.out(findings.flatMap(({ sql }) => sql.map((statement) => `${statement}\n`)).join(""));
   }
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
-}
-
-const signs = { ok: colors.green("✓"), warning: colors.yellow("!"), problem: colors.red("✗") } as const;
-
-function lineOf({ check: name, level, nextStep, text }: DatabaseFinding): string {
-  return `${signs[level]} ${name.padEnd(12)}  ${text}\n${nextStep === null ? "" : `${" ".repeat(16)}${colors.dim(nextStep)}\n`}`;
 }

@@ -81,22 +81,14 @@ function historyOptions(intervalMs: number, own: Readonly<Record<string, string>
   };
 }
 
-export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
+/** The options that every sink of `blum lake add` has. `name`: the connector's. */
+export function sinkOptions(name: string, flags: AddFlags): Record<string, string> {
   const intervalMs = Math.round(Number(flags.interval) * 1000);
   if (!(intervalMs > 0)) throw usage(`--interval is ${flags.interval}`, "give a number of seconds above 0");
-  const given = flags.table ?? topic.replace(/\W/g, "_");
-  const table = given.includes(".") ? given : `lake.${given}`;
-  const name = `lake-${table.replace(/^lake\./, "").replace(/[^\w.-]/g, "_")}`;
-  const { isChange, options } = await readingOptions(io, topic, flags);
   const own = parsePairs("--set", flags.set ?? []);
-  const config: Record<string, string> = {
-    "connector.class": "IcebergSink",
-    topics: topic,
-    "iceberg.tables": table,
+  return {
     // The worker follows its own catalog to another port, so only another catalog is named.
     ...(flags.catalog && { "iceberg.catalog.uri": flags.catalog }),
-    ...options,
-    ...(flags.partitionBy && { "iceberg.tables.default-partition-by": flags.partitionBy }),
     "iceberg.tables.auto-create-enabled": "true",
     ...historyOptions(intervalMs, own),
     "iceberg.tables.evolve-schema-enabled": "true",
@@ -107,6 +99,23 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     "errors.deadletterqueue.topic.name": `${name}-refused`,
     "errors.deadletterqueue.context.headers.enable": "true",
     ...own,
+  };
+}
+
+export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promise<void> {
+  const given = flags.table ?? topic.replace(/\W/g, "_");
+  const table = given.includes(".") ? given : `lake.${given}`;
+  const name = `lake-${table.replace(/^lake\./, "").replace(/[^\w.-]/g, "_")}`;
+  const common = sinkOptions(name, flags);
+  const { isChange, options } = await readingOptions(io, topic, flags);
+  const own = parsePairs("--set", flags.set ?? []);
+  const config: Record<string, string> = {
+    "connector.class": "IcebergSink",
+    topics: topic,
+    "iceberg.tables": table,
+    ...options,
+    ...(flags.partitionBy && { "iceberg.tables.default-partition-by": flags.partitionBy }),
+    ...common,
   };
   if (flags.dryRun === true) return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
   const [worker, catalog] = [clientOf(io, flags), await catalogOf(io, flags)];

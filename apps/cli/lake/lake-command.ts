@@ -4,7 +4,7 @@ import type { CliIo } from "@blumfeld/terminal/io";
 import { Argument, Command, Option } from "commander";
 import { withWorker } from "../connect/worker-flags.ts";
 import { withRegistryAddress } from "../schema/registry-flags.ts";
-import { type AddFlags, addTable } from "./add.ts";
+import { type AddDatabaseFlags, addToLake, withDatabase } from "./add-database.ts";
 import { type AttachFlags, attach, type Reader, readers } from "./attach.ts";
 import { type LakeFlags, withCatalog, withCatalogFailures } from "./lake-flags.ts";
 import { formats } from "./record-format.ts";
@@ -16,6 +16,7 @@ Examples:
   blum lake add orders                      the table lake.orders, from the beginning of the topic
   blum lake add shop.public.customers       change records: the table follows the database
   blum lake add clicks --partition-by 'day(at)'
+  blum lake add --database postgres://shop@127.0.0.1/shop
   blum lake status
   blum lake attach duckdb > lake.sql && duckdb -init lake.sql
   blum connector delete lake-orders         stops writing; the table stays`;
@@ -24,7 +25,9 @@ export function createLakeCommand(io: CliIo): Command {
   const lake = new Command("lake").description("Topics as Apache Iceberg tables.").addHelpText("after", examples);
   const add = (usage: string, description: string) =>
     withCatalog(withConnection(lake.command(usage).description(description)));
-  withRegistryAddress(withWorker(add("add <topic>", "create the connector that keeps a topic in a table")))
+  withDatabase(
+    withRegistryAddress(withWorker(add("add [topic]", "keep a topic in a table, or a whole database in many"))),
+  )
     .option("--table <namespace.table>", "default: lake.TOPIC, with _ for dots and hyphens")
     .option(
       "--key <columns>",
@@ -38,7 +41,7 @@ export function createLakeCommand(io: CliIo): Command {
     )
     .option("--set <name=value...>", "further options of the connector")
     .option("--dry-run", "print the connector, and create nothing")
-    .action((topic: string, flags: AddFlags) => withCatalogFailures(addTable(io, topic, flags)));
+    .action((topic: string | undefined, flags: AddDatabaseFlags) => withCatalogFailures(addToLake(io, topic, flags)));
   withWorker(
     add("status", "for each table: the age of its newest row, its rows and files, refused records, and notices"),
   ).action((flags: LakeFlags) => withCatalogFailures(showStatus(io, flags)));

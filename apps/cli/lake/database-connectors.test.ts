@@ -1,0 +1,36 @@
+// Tests which topics the sinks of a whole database read, which tables they write, and that no password is shown.
+import { expect, test } from "vitest";
+import { databaseConnectors, withoutSecrets } from "./database-connectors.ts";
+
+const connectorsOf = (url: string, keyless: readonly string[] = []) =>
+  databaseConnectors({
+    url: new URL(url),
+    name: "shop",
+    tables: undefined,
+    keyless: keyless.map((name) => ({ namespace: "public", name })),
+    bootstrap: "127.0.0.1:9092",
+    sinkOptions: () => ({}),
+    sourceOptions: {},
+  });
+
+test("each table's topic has one sink, and other topics have none", () => {
+  const [, ...sinks] = connectorsOf("postgres://127.0.0.1/shop", ["log", "a b+"]);
+  const readersOf = (topic: string): string =>
+    sinks
+      .flatMap(({ config, name }) => (new RegExp(`^(?:${config["topics.regex"]})$`).test(topic) ? [name] : []))
+      .join();
+  const topics = ["shop.public.logs", "shop.public.log", "shop.public.a_b_", "shop.message", "shop2.public.logs"];
+  expect(topics.map(readersOf)).toEqual(["lake-shop-tables", "lake-shop-changes", "lake-shop-changes", "", ""]);
+});
+
+test.each(["postgres", "mysql", "mariadb", "mongodb"])(
+  "%s: the source has the password, and what is shown has not",
+  (kind) => {
+    const { config } = connectorsOf(`${kind}://ann:tulip%2F7@127.0.0.1/shop`)[0]!;
+    expect([config["blumfeld.resync.mode"], JSON.stringify(config)]).toEqual([
+      "auto",
+      expect.stringMatching(/tulip(\/|%2F)7/),
+    ]);
+    expect(JSON.stringify(withoutSecrets(config))).not.toContain("tulip");
+  },
+);

@@ -1,0 +1,144 @@
+// The connectors with which `blum lake add --database` keeps a whole database in the lake: one source, one sink for all
+// tables with a key, and one for those without. Does no I/O.
+import type { TableId } from "@blumfeld/connectors/cdc";
+import { converterOptions } from "./record-format.ts";
+
+type Config = Readonly<Record<string, string>>;
+
+export interface DatabasePlan {
+  readonly url: URL;
+  /** The prefix of the topics, and the namespace of the tables. It has only lower-case letters, digits and `_`. */
+  readonly name: string;
+  /** As in `table.include.list`. */
+  readonly tables: string | undefined;
+  readonly keyless: readonly TableId[];
+  readonly bootstrap: string;
+  /** Returns the options that every sink of `blum lake add` has. */
+  readonly sinkOptions: (connector: string) => Config;
+  readonly sourceOptions: Config;
+}
+
+export interface PlannedConnector {
+  readonly name: string;
+  readonly config: Config;
+}
+
+const records = { ...converterOptions("key", "json-with-schemas"), ...converterOptions("value", "json-with-schemas") };
+const tableField = "__table";
+
+const literalPattern = (text: string): string => text.replaceAll(/[^\w]/g, (character) => `\\${character}`);
+const isPostgres = ({ protocol }: URL): boolean => protocol.startsWith("postgres");
+
+export const databaseOf = (url: URL): string =>
+  decodeURIComponent(url.pathname.slice(1)) || (isPostgres(url) ? "postgres" : "");
+
+/** The name of the source's replication slot and publication. */
+export const slotOf = (name: string): string => `blum_lake_${name}`;
+
+/** The name of the sink for the tables without a key. */
+export const changesSinkOf = (name: string): string => `lake-${name}-changes`;
+
+/** The source comes first. */
+export function databaseConnectors(plan: DatabasePlan): PlannedConnector[] {
+  const { keyless, name, sourceOptions } = plan;
+  const sourceName = `lake-${name}-source`;
+  const source = {
+    ...databaseOptions(plan),
+    "topic.prefix": name,
+    "blumfeld.resync.mode": "auto",
+    "tombstones.on.delete": "false",
+    ...records,
+    ...sourceOptions,
+  };
+  const topicPattern = (id: TableId): string =>
+    literalPattern(`${name}.${id.namespace}.${id.name}`.replaceAll(/[^\w.-]/g, "_"));
+  const unkeyed = keyless.map(topicPattern).join("|");
+  const keyed = `${unkeyed === "" ? "" : `(?!(?:${unkeyed})$)`}${name}\\.[^.]+\\..+`;
+  return [
+    { name: sourceName, config: source },
+    sinkOf(plan, `lake-${name}-tables`, {
+      "topics.regex": keyed,
+      "iceberg.tables.upsert-mode-enabled": "true",
+      "iceberg.tables.follow-source-enabled": "true",
+      "iceberg.tables.source-connector": sourceName,
+    }),
+    ...(unkeyed === "" ? [] : [sinkOf(plan, changesSinkOf(name), { "topics.regex": unkeyed }, "_changes")]),
+  ];
+}
+
+function databaseOptions({ bootstrap, name, tables, url }: DatabasePlan): Config {
+  const database = databaseOf(url);
+  const login = { user: decodeURIComponent(url.username), password: decodeURIComponent(url.password) };
+  if (url.protocol.startsWith("mongodb"))
+    return {
+      "connector.class": "MongodbCdc",
+      "mongodb.connection.string": url.href,
+      "capture.scope": "database",
+      "capture.target": database,
+      ...(tables !== undefined && { "collection.include.list": tables }),
+    };
+  const server = (user: string, port: string): Config => ({
+    "database.hostname": url.hostname.replace(/^\[(.*)\]$/, "$1") || "localhost",
+    "database.port": url.port || port,
+    "database.user": login.user || user,
+    ...(login.password !== "" && { "database.password": login.password }),
+    ...(tables !== undefined && { "table.include.list": tables }),
+  });
+  if (isPostgres(url))
+    return {
+      "connector.class": "PostgresCdc",
+      ...server("postgres", "5432"),
+      "database.dbname": database,
+      "database.sslmode": url.searchParams.get("sslmode") ?? "prefer",
+      "slot.name": slotOf(name),
+      "publication.name": slotOf(name),
+      "publication.autocreate.mode": "filtered",
+      "publish.via.partition.root": "true",
+    };
+  return {
+    "connector.class": url.protocol === "mariadb:" ? "MariadbCdc" : "MysqlCdc",
+    ...server("root", "3306"),
+    ...(url.searchParams.get("allowPublicKeyRetrieval") === "true" && { "database.allowPublicKeyRetrieval": "true" }),
+    "database.include.list": literalPattern(database),
+    "include.schema.changes": "false",
+    "bigint.unsigned.handling.mode": "precise",
+    "schema.history.internal.kafka.topic": `lake-${name}-history`,
+    "schema.history.internal.kafka.bootstrap.servers": bootstrap,
+  };
+}
+
+/** A record's table is named after its topic: `shop.public.orders` gives `shop.orders`, `shop.hr.pay` `shop_hr.pay`. */
+function sinkOf(
+  { name, sinkOptions, url }: DatabasePlan,
+  connector: string,
+  own: Config,
+  suffix = "",
+): PlannedConnector {
+  const router = (alias: string, regex: string, replacement: string): Config => ({
+    [`transforms.${alias}.type`]: "RegexRouter",
+    [`transforms.${alias}.regex`]: regex,
+    [`transforms.${alias}.replacement`]: replacement,
+  });
+  const config = {
+    "connector.class": "IcebergSink",
+    ...own,
+    // A new table has a new topic, which the sink finds only when it asks for the cluster's topics again.
+    "consumer.override.metadata.max.age.ms": "5000",
+    ...records,
+    transforms: "usual,others,table",
+    ...router("usual", `${name}\\.${isPostgres(url) ? "public" : "[^.]+"}\\.(.+)`, `${name}.$1${suffix}`),
+    ...router("others", `${name}\\.([^.]+)\\.(.+)`, `${name}_$1.$2${suffix}`),
+    "transforms.table.type": "InsertField$Value",
+    "transforms.table.topic.field": tableField,
+    "iceberg.tables.dynamic-enabled": "true",
+    "iceberg.tables.route-field": tableField,
+    ...sinkOptions(connector),
+  };
+  return { name: connector, config };
+}
+
+/** The configuration without its passwords, to be shown. */
+export function withoutSecrets(config: Config): Config {
+  const isSecret = (name: string): boolean => /password|secret|token|credential|connection\.string/i.test(name);
+  return Object.fromEntries(Object.entries(config).map(([name, value]) => [name, isSecret(name) ? "[hidden]" : value]));
+}
