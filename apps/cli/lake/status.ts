@@ -1,7 +1,6 @@
 // `blum lake status`: the catalog's tables, with the connectors that write them.
 
 import type { Admin } from "@blumfeld/client";
-import type { Notice } from "@blumfeld/connect";
 import { ConnectCallError, type ShownStatus } from "@blumfeld/connect/client";
 import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { durationText } from "@blumfeld/operations/base/duration-text";
@@ -14,10 +13,7 @@ import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { sourceOf } from "./source-of.ts";
 
-type Connectors = Record<
-  string,
-  { info?: { config: Record<string, string | undefined> }; status?: ShownStatus & { notices?: readonly Notice[] } }
->;
+type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
 
 async function sinksOf(io: CliIo, flags: LakeFlags) {
   const all = (await clientOf(io, flags)
@@ -69,10 +65,11 @@ async function recordCount(admin: Admin, topic: string): Promise<number | null> 
 export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   const catalog = await catalogOf(io, flags);
   const [sinks, existing] = await Promise.all([sinksOf(io, flags), catalog.tables()]);
+  const tables = [...new Set([...existing, ...sinks.flatMap((sink) => sink.tables)])].sort();
   const describe = async (admin: Admin, table: string) => {
     const metadata = existing.includes(table) ? (await catalog.load(table))?.metadata : undefined;
     const sink = sinks.find(
-      ({ name, tables }) => tables.includes(table) || (metadata && writersOf(metadata).includes(name)),
+      (one) => one.tables.includes(table) || (metadata && writersOf(metadata).includes(one.name)),
     );
     const { deadLetters = null, name: connector = null, problem = null, state = null } = sink ?? {};
     const totals = metadata === undefined ? { rows: 0, files: 0, bytes: 0, newestRowMs: null } : totalsOf(metadata);
@@ -85,15 +82,14 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
       state,
       problem,
       notices: [
-        ...(sink?.notices.filter((one) => (one.table ?? table) === table) ?? []),
+        ...(sink?.notices.filter((one) => one.table === table || !tables.includes(one.table ?? "")) ?? []),
         ...(sink?.sourceNotices ?? []),
       ],
     };
   };
   const rows: Awaited<ReturnType<typeof describe>>[] = [];
   await withAdmin(io, flags, async (admin) => {
-    for (const table of new Set([...existing, ...sinks.flatMap(({ tables }) => tables)].sort()))
-      rows.push(await describe(admin, table));
+    for (const table of tables) rows.push(await describe(admin, table));
   });
   const notes = rows.flatMap(({ deadLetters, notices, problem, refused, table }) => [
     ...notices.flatMap(({ kind, repair, text }) => [
