@@ -25,8 +25,8 @@ export interface AddFlags extends LakeFlags {
   readonly dryRun?: boolean;
 }
 
-/** Each commit reads and writes all snapshots of its table. */
-const snapshotsMax = 500;
+/** Each commit reads and writes all snapshots of its table, so a table with frequent commits keeps few. */
+const snapshotsMaxAt = (intervalMs: number): number => Math.min(2000, Math.max(100, Math.round(intervalMs * 0.03)));
 /** These may give columns other types, so only a new connector for a table of ours gets them unasked. */
 const retypingOptions = ["iceberg.tables.json-types-enabled", "iceberg.tables.follow-source-enabled"];
 
@@ -74,6 +74,7 @@ async function readingOptions(io: CliIo, topic: string, flags: AddFlags) {
 /** Who says how much history to keep gets that much. */
 function historyOptions(intervalMs: number, own: Readonly<Record<string, string>>): Record<string, string> {
   const isChosen = Object.keys(own).some((name) => /history\.expire\.|snapshots-max/.test(name));
+  const snapshotsMax = snapshotsMaxAt(intervalMs);
   const ageMs = isChosen ? dayMs : Math.min(dayMs, snapshotsMax * intervalMs);
   return {
     "iceberg.tables.auto-create-props.history.expire.max-snapshot-age-ms": String(ageMs),
