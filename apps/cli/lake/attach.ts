@@ -37,7 +37,7 @@ function duckdbLogin({ login: { basic, passwordFile, token }, withPassword }: La
       "-- Only DuckDB's own shell has getenv. For Python and others, print these statements with --with-password.",
       token ? "'Bearer ' || getenv('BLUM_CATALOG_TOKEN')" : "'Basic ' || base64(encode(getenv('BLUM_CATALOG_USER')))",
     ];
-  const password = `regexp_extract(content, ${literal(passwordPattern)}, 1)`;
+  const password = `regexp_extract(content, ${literal(passwordPattern.source)}, 1)`;
   const user = literal(`${basic!.split(":")[0]}:`);
   return [
     `SET VARIABLE blum_login = (SELECT ${user} || ${password} FROM read_text(${literal(passwordFile)}));`,

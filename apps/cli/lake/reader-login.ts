@@ -18,7 +18,7 @@ export interface ReaderLogin {
 }
 
 /** The password in a JAAS configuration. DuckDB and JavaScript read this pattern alike. */
-export const passwordPattern = 'password\\\\?="([^"]*)"';
+export const passwordPattern = /password\\?="([^"]*)"/;
 
 export function readerLogin(io: CliIo, flags: LakeFlags, url: string): ReaderLogin {
   const properties = commandConfig(io, flags);
@@ -29,7 +29,7 @@ export function readerLogin(io: CliIo, flags: LakeFlags, url: string): ReaderLog
   const inherited = isInherited ? registryFromProperties(shared).login : undefined;
   const { login = inherited && `${inherited.user}:${inherited.password}`, token = null } = givenLogin(io, flags);
   const path = commandConfigPath(io, flags);
-  const found = login && path ? new RegExp(passwordPattern).exec(readFileSync(path, "utf8"))?.[1] : undefined;
+  const found = login && path ? passwordPattern.exec(readFileSync(path, "utf8"))?.[1] : undefined;
   const isInFile = !token && found !== undefined && found === login?.slice(login.indexOf(":") + 1);
   return { authority, basic: login || null, token: token || null, passwordFile: isInFile ? resolve(path!) : null };
 }
