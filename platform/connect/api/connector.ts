@@ -91,6 +91,11 @@ export interface SinkConnector<S extends PluginSettings = PluginSettings> extend
    * JSON this is much faster. The task must also take ordinary values, because the worker cannot pass every value as an UnparsedJson.
    */
   readonly takesUnparsedJson?: boolean;
+  /**
+   * Whether the sink keeps copies of tables. Its change records then have `untransformed`, and it gets the truncates
+   * that ExtractNewRecordState would drop, as records without a value.
+   */
+  readonly followsChanges?: boolean;
   /** Defaults for the tasks' consumers. The user's settings override them. */
   consumerDefaults?(settings: SettingsOf<S>): Pick<ConsumerOptions, "isolationLevel" | "assignors">;
   /**

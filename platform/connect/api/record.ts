@@ -61,5 +61,14 @@ export interface SinkRecord extends ConnectRecord {
   readonly offset: number;
   readonly timestampType: "create" | "append" | "none";
   /** The record's topic, partition and offset before any transform has changed them. Offsets are committed for this topic and partition. */
-  readonly original: { readonly topic: string; readonly partition: number; readonly offset: number };
+  readonly original: {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+    /** The bytes of the key, by which the producer has chosen the partition. Valid only during `put`. */
+    readonly key?: Uint8Array | null;
+    readonly headers?: readonly { readonly key: string }[];
+  };
+  /** For a sink with `followsChanges` and transforms: the change record that the transforms have made this one from. */
+  readonly untransformed?: ConnectRecord;
 }

@@ -51,7 +51,7 @@ export interface Pipelines {
   /** `connector` says whether the sink's task takes an UnparsedJson. Default: it does not. */
   sink(
     config: Config,
-    connector?: Pick<SinkConnector, "takesUnparsedJson">,
+    connector?: Pick<SinkConnector, "takesUnparsedJson" | "followsChanges">,
     registryUser?: RegistryUser | null,
   ): Promise<SinkPipeline> | SinkPipeline;
 }

@@ -3,6 +3,7 @@ import type { Message } from "@blumfeld/client";
 import type { SinkConnector } from "../api/connector.ts";
 import type { ConverterContext, SchemaAndValue } from "../api/conversion.ts";
 import type { Header, SinkRecord } from "../api/record.ts";
+import { transformChange } from "./change-transforms.ts";
 import { type Converted, type SinkPipeline, StageError } from "./pipeline.ts";
 import {
   type ConverterStep,
@@ -19,12 +20,15 @@ const noHeaders: readonly Header[] = [];
 /** Creates the pipeline of a sink connector. Throws SettingsRefused or an UnknownPluginError if the configuration is wrong. */
 export function createSinkPipeline(
   options: PipelineOptions,
-  { takesUnparsedJson = false }: Pick<SinkConnector, "takesUnparsedJson"> = {},
+  {
+    followsChanges = false,
+    takesUnparsedJson = false,
+  }: Pick<SinkConnector, "takesUnparsedJson" | "followsChanges"> = {},
 ): SinkPipeline {
   const converters = recordConverters(options);
   const transforms = transformSteps(options.config, options.plugins);
   // A transform may change a record's data, so it needs the parsed value and not its JSON text.
-  return new RunningSinkPipeline(converters, transforms, takesUnparsedJson && transforms.length === 0);
+  return new RunningSinkPipeline(converters, transforms, takesUnparsedJson && transforms.length === 0, followsChanges);
 }
 
 class RunningSinkPipeline implements SinkPipeline {
@@ -33,11 +37,18 @@ class RunningSinkPipeline implements SinkPipeline {
   readonly #contexts = new TopicContexts();
   readonly #mustPrepare: boolean;
   readonly #keepsJson: boolean;
+  readonly #followsChanges: boolean;
 
-  constructor(converters: RecordConverters, transforms: readonly TransformStep[], keepsJson: boolean) {
+  constructor(
+    converters: RecordConverters,
+    transforms: readonly TransformStep[],
+    keepsJson: boolean,
+    followsChanges: boolean,
+  ) {
     this.#converters = converters;
     this.#transforms = transforms;
     this.#keepsJson = keepsJson;
+    this.#followsChanges = followsChanges;
     this.#mustPrepare = [converters.key, converters.value].some(({ converter }) => converter.prepareRead !== undefined);
   }
 
@@ -57,7 +68,8 @@ class RunningSinkPipeline implements SinkPipeline {
 
   #read(message: Message, context: ConverterContext): SinkRecord | null {
     const record = this.#recordOf(message, context);
-    return this.#transforms.length === 0 ? record : applyTransforms(this.#transforms, record);
+    if (this.#transforms.length === 0) return record;
+    return (this.#followsChanges ? transformChange : applyTransforms)(this.#transforms, record);
   }
 
   /** Converts the message to a record, before any transform. Throws a StageError if a converter refuses it. */

@@ -46,6 +46,14 @@ export function resyncIdOf({ headers }: { readonly headers: readonly Header[] })
   return value instanceof Uint8Array ? Buffer.from(value).toString("utf8") : String(value);
 }
 
+/** Returns the table that an envelope's `source` names, as `table.include.list` has it; null if it names none. */
+export function sourceTableOf(source: unknown): string | null {
+  const name = memberOf(source, "table") ?? memberOf(source, "collection");
+  const namespace = memberOf(source, "schema") ?? memberOf(source, "db");
+  if (typeof name !== "string") return null;
+  return typeof namespace === "string" ? `${namespace}.${name}` : name;
+}
+
 /** Returns the position of a change's envelope; null if the value is no envelope, or its `source` gives none. */
 export function positionOf(value: unknown): LogPosition | null {
   return positionOfSource(memberOf(value, "source"));

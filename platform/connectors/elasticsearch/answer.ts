@@ -63,6 +63,8 @@ export interface Outcome {
   readonly failed: readonly { readonly operation: Operation; readonly reason: string }[];
   /** Why the first operation in `retry` has to be sent again, with the name of its index. Empty if `retry` is empty. */
   readonly retryReason: string;
+  /** The operations that count as written because the index has a higher version, each with the explanation. */
+  readonly conflicts?: ReadonlyMap<Operation, string>;
 }
 
 /**
@@ -74,12 +76,14 @@ export function outcomeOf(operations: readonly Operation[], answers: readonly It
   const refused: Outcome["refused"][number][] = [];
   const failed: Outcome["failed"][number][] = [];
   let retryReason = "";
+  const conflicts = new Map<Operation, string>();
   // The documents with an operation that must be sent again and has no version. Without a version, the repeated operation would overwrite the results of later
   // operations on the same document. So these are sent again too, even if they have succeeded.
   const behind = new Set<string>();
   for (const [index, operation] of operations.entries()) {
     const answer = answers[index] ?? { status: 500 };
     const fate = fateOf(operation, answer);
+    if (fate === "written" && answer.status === 409) conflicts.set(operation, explanation(answer));
     const reason = fate === "written" ? "" : explanation(answer);
     if (fate === "retry" || (operation.document !== null && behind.has(operation.document) && fate === "written")) {
       if (retry.length === 0) retryReason = `${operation.index}: ${reason}`;
@@ -88,5 +92,5 @@ export function outcomeOf(operations: readonly Operation[], answers: readonly It
     } else if (fate === "refused") refused.push({ operation, reason });
     else if (fate === "failed") failed.push({ operation, reason });
   }
-  return { retry, refused, failed, retryReason };
+  return { retry, refused, failed, retryReason, ...(conflicts.size > 0 && { conflicts }) };
 }

@@ -16,7 +16,8 @@ export interface BulkSenderParts {
   readonly signal: AbortSignal;
   readonly retriesMax: number;
   readonly retryMs: number;
-  readonly onWritten: (operation: Operation) => void;
+  /** `conflict`: why the index has kept a document with a higher version instead; null if it has not. */
+  readonly onWritten: (operation: Operation, conflict: string | null) => void;
   /**
    * Called when the cluster refuses a document, which is then not sent again. Resolves with true if the record needs no more work. Resolves with false if its
    * offset must not be committed, so that the record is read again after a restart.
@@ -110,13 +111,14 @@ export class BulkSender {
     await Promise.allSettled(this.#requests);
   }
 
-  async #settle(sent: readonly Operation[], { failed, refused, retry }: Outcome): Promise<void> {
+  async #settle(sent: readonly Operation[], { conflicts, failed, refused, retry }: Outcome): Promise<void> {
     if (failed.length > 0) this.#parts.onFailed(`${failed[0]!.operation.index}: ${failed[0]!.reason}`);
     const open = new Set(retry);
     for (const { operation } of failed) open.add(operation);
     for (const { operation, reason } of refused)
       if (!(await this.#parts.onRefused(operation, reason))) open.add(operation);
-    for (const operation of sent) if (!open.has(operation)) this.#parts.onWritten(operation);
+    for (const operation of sent)
+      if (!open.has(operation)) this.#parts.onWritten(operation, conflicts?.get(operation) ?? null);
   }
 
   /**

@@ -19,6 +19,7 @@ export const elasticsearchSink = defineSink({
   settings: elasticsearchSettings,
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,
+  followsChanges: true,
   start: () => sameTasks,
   startTask: (context) => startTask(elasticsearchOptions(context.settings, context.config), context),
 });
@@ -48,6 +49,7 @@ export const openSearchSink = defineSink({
   settings: openSearchSettings,
   validate: (settings, config) => problemsOf(settings, config),
   takesUnparsedJson: true,
+  followsChanges: true,
   start: () => sameTasks,
   startTask: (context) => startTask(openSearchOptions(context.settings, context.config), context),
 });

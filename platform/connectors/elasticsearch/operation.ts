@@ -1,14 +1,18 @@
 // Decides what a record does to an index: write, change or delete a document, or nothing. Makes the lines of the bulk request.
 import type { Schema, SinkRecord } from "@blumfeld/connect";
 import { parsed, perSchema, UnparsedJson } from "@blumfeld/connect/data";
+import type { TableChange } from "../base/copy-watch.ts";
 import type { JsonText } from "../base/json.ts";
 import { documentText } from "./document-text.ts";
 import type { DataStreamOptions, DocumentOptions } from "./options.ts";
+import { originField } from "./origin.ts";
 import { topicPlaceholder } from "./settings.ts";
 
 export interface Operation {
   readonly kind: "index" | "create" | "update" | "delete";
   readonly record: SinkRecord;
+  /** Set if the document is the copy of a row. */
+  readonly change?: TableChange;
   readonly index: string;
   /** The document's index and id, as `INDEX/ID`. Null if the cluster chooses the id. */
   readonly document: string | null;
@@ -43,8 +47,12 @@ export class OperationMaker {
     this.#writer = documentText(options.isMapCompact);
   }
 
-  /** Returns what the record does to an index; null if it does nothing. Throws UnfitRecord for a record that cannot become a document. */
-  operationFor(record: SinkRecord): Operation | null {
+  /**
+   * Returns what the record does to an index; null if it does nothing. Throws UnfitRecord for a record that cannot
+   * become a document. `origin` is the JSON for the document's `originField`. Such a document has no version: after a
+   * truncate the index would refuse the same version again.
+   */
+  operationFor(record: SinkRecord, origin: string | null = null): Operation | null {
     const { dataStream, isUpsert, onNull } = this.#options;
     const isKeyIgnored = this.#options.isKeyIgnored(record.topic);
     if (record.value === null || record.value === undefined) {
@@ -58,12 +66,16 @@ export class OperationMaker {
     const id = this.#options.hasClusterIds && !isDelete ? null : this.#idOf(record, isKeyIgnored);
     const kind = isDelete ? "delete" : dataStream !== null ? "create" : isUpsert && id !== null ? "update" : "index";
     const isVersioned =
-      !this.#options.isUnversioned && !isKeyIgnored && id !== null && (kind === "index" || kind === "delete");
+      origin === null &&
+      !this.#options.isUnversioned &&
+      !isKeyIgnored &&
+      id !== null &&
+      (kind === "index" || kind === "delete");
     const version = isVersioned ? `,"version":${this.#version(record)},"version_type":"external"` : "";
     const retries = kind === "update" ? `,"retry_on_conflict":${conflictRetries}` : "";
     const idPart = id === null ? "" : `,"_id":${JSON.stringify(id)}`;
     const action = `{"${kind}":{"_index":${JSON.stringify(index)}${idPart}${version}${retries}}}\n`;
-    const lines = isDelete ? action : `${action}${this.#source(record, kind)}\n`;
+    const lines = isDelete ? action : `${action}${this.#source(record, kind, origin)}\n`;
     return {
       kind,
       record,
@@ -84,10 +96,11 @@ export class OperationMaker {
     return name;
   }
 
-  #source(record: SinkRecord, kind: Operation["kind"]): string {
-    const text = this.#documentOf(record);
-    if (!text.startsWith("{"))
+  #source(record: SinkRecord, kind: Operation["kind"], origin: string | null): string {
+    const own = this.#documentOf(record);
+    if (!own.startsWith("{"))
       throw new UnfitRecord("is not an object; only structs and maps with strings as keys can be documents");
+    const text = origin === null ? own : `{"${originField}":${origin}${own === "{}" ? "" : ","}${own.slice(1)}`;
     if (kind === "update") return `{"doc":${text},"doc_as_upsert":true}`;
     const time = kind === "create" ? timeFor(record, this.#options.dataStream!) : null;
     if (time === null) return text;

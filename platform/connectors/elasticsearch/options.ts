@@ -63,6 +63,9 @@ export interface SearchSinkOptions {
   readonly createsIndices: boolean;
   readonly onMalformed: "fail" | "ignore" | "warn";
   readonly dropsInvalid: boolean;
+  readonly followsTruncates: boolean;
+  /** Whether records without a value are ignored only because that is the default. */
+  readonly skipsDeletesUnasked: boolean;
   readonly requestRecordsMax: number;
   readonly requestBytesMax: number;
   readonly requestsMax: number;
@@ -163,6 +166,8 @@ function commonOptions(own: CommonSettings, config: Config, isCompressed: boolea
   const login = user === null || secret === null ? loginIn(urls) : `${user}:${secret}`;
   const basic = login === null ? null : basicAuthorization(login);
   return {
+    followsTruncates: own.get("truncate.enabled"),
+    skipsDeletesUnasked: config["behavior.on.null.values"] === undefined,
     connection: {
       urls,
       authorization: apiKey === null ? basic : `ApiKey ${apiKey}`,

@@ -56,6 +56,11 @@ export const commonSettings = definePluginSettings({
     "How long a node may be silent before the request counts as failed. The request is then sent again.",
     connection,
   ),
+  "truncate.enabled": pluginSetting(
+    bool(false, medium),
+    "Whether a truncate of the source's table, and blum resync, delete the documents from before it. Documents of change records then have the field `__blumfeld_origin` and no external version. Otherwise a truncate raises a notice.",
+    conversion,
+  ),
   "batch.size": pluginSetting(
     int(2000, medium, between(1, 1_000_000)),
     "The most records in one bulk request.",

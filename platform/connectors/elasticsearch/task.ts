@@ -2,15 +2,17 @@
 import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type TopicPartition } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import { Change } from "../base/change.ts";
+import type { CopyContext, TableChange } from "../base/copy-watch.ts";
 import { WrittenOffsets } from "../base/written-offsets.ts";
 import { BulkQueue } from "./bulk-queue.ts";
 import { BulkSender } from "./bulk-sender.ts";
+import { SearchFollower } from "./follower.ts";
 import { Indices } from "./indices.ts";
 import { type Operation, OperationMaker, UnfitRecord } from "./operation.ts";
 import type { SearchSinkOptions } from "./options.ts";
 import { SearchClient } from "./search-client.ts";
 
-export interface SearchTaskContext {
+export interface SearchTaskContext extends CopyContext {
   readonly logger: Logger;
   readonly signal: AbortSignal;
   readonly report: ((record: SinkRecord, error: unknown) => Promise<void>) | null;
@@ -29,6 +31,9 @@ export class SearchSinkTask implements SinkTask {
   readonly #maker: OperationMaker;
   readonly #queue: BulkQueue;
   readonly #sender: BulkSender;
+  readonly #follower: SearchFollower;
+  /** The records that a failed `put` has taken. After a RetriableError, the worker hands all over again. */
+  readonly #taken = new WeakSet<SinkRecord>();
   readonly #offsets = new WrittenOffsets();
   readonly #progress = new Change();
   readonly #underWay = new Set<readonly Operation[]>();
@@ -44,14 +49,19 @@ export class SearchSinkTask implements SinkTask {
     this.#maker = new OperationMaker(options.documents);
     this.#queue = new BulkQueue(options);
     const { logger, signal } = context;
+    const indices = options.createsIndices ? new Indices(this.#client, options.documents) : null;
+    this.#follower = new SearchFollower(context, { options, client: this.#client, maker: this.#maker, indices });
     this.#sender = new BulkSender({
       client: this.#client,
-      indices: options.createsIndices ? new Indices(this.#client, options.documents) : null,
+      indices,
       logger,
       signal,
       retriesMax: options.retriesMax,
       retryMs: options.retryMs,
-      onWritten: ({ record }) => this.#offsets.wrote(record),
+      onWritten: (operation, conflict) => {
+        this.#follower.onWritten(operation, conflict);
+        this.#offsets.wrote(operation.record);
+      },
       onRefused: (operation, reason) => this.#refused(operation, reason),
       onFailed: (reason) => this.#fail(new Error(reason)),
       onAway: (reason) => {
@@ -63,21 +73,51 @@ export class SearchSinkTask implements SinkTask {
 
   async put(records: readonly SinkRecord[]): Promise<void> {
     await this.#untilThereIsRoom();
+    const changes = await this.#follower.watch.read(records);
     const nowMs = performance.now();
-    for (const record of records) {
-      let operation: Operation | null;
-      try {
-        operation = this.#maker.operationFor(record);
-      } catch (error) {
-        if (!(error instanceof UnfitRecord)) throw error;
-        await this.#skip(record, error);
-        continue;
+    let count = 0;
+    try {
+      for (const record of records) {
+        const work = this.#taken.has(record) ? null : this.#take(record, changes.get(record), nowMs);
+        if (work !== null) await work;
+        count++;
       }
-      if (operation === null) continue;
-      this.#offsets.took(record);
-      this.#queue.add(operation, nowMs);
+      await this.#follower.settle(records.length === 0 && this.#queue.size === 0);
+    } catch (error) {
+      for (const record of records.slice(0, count)) this.#taken.add(record);
+      throw error;
+    } finally {
+      this.#sendWhatIsDue();
     }
-    this.#sendWhatIsDue();
+  }
+
+  /** Returns a promise if the record needs more than a place in the queue. */
+  #take(record: SinkRecord, given: TableChange | undefined, nowMs: number): Promise<void> | null {
+    const change = given !== undefined && this.#follower.isCopied(record) ? given : undefined;
+    if (change?.op === "t") return this.#follower.truncate(change, () => this.flush());
+    // An index of changes has no use for a truncate that a transform has left nothing of.
+    if (given?.op === "t" && record.value === null) return null;
+    let operation: Operation | null;
+    try {
+      operation = change === undefined ? this.#maker.operationFor(record) : this.#follower.operationFor(change);
+    } catch (error) {
+      if (!(error instanceof UnfitRecord)) throw error;
+      return this.#skip(record, error, change);
+    }
+    if (operation === null) return null;
+    const ready = change === undefined ? null : this.#follower.prepare(operation);
+    if (ready !== null) return ready.then(() => this.#add(operation, nowMs));
+    this.#add(operation, nowMs);
+    return null;
+  }
+
+  #add(operation: Operation, nowMs: number): void {
+    this.#offsets.took(operation.record);
+    this.#queue.add(operation, nowMs);
+  }
+
+  skipped(message: SinkRecord["original"]): void {
+    this.#follower.watch.onSkipped(message);
   }
 
   /** Never throws. The next `put` reports a problem instead, so that the offsets of records that are already written are still committed. */
@@ -87,6 +127,7 @@ export class SearchSinkTask implements SinkTask {
   }
 
   async flush(): Promise<void> {
+    this.#sendWhatIsDue();
     await this.#until(() => this.#queue.size === 0);
     this.#throwProblem();
     if (this.#queue.size > 0) throw new RetriableError(this.#slowness());
@@ -98,6 +139,7 @@ export class SearchSinkTask implements SinkTask {
     this.#queue.drop(isLost);
     await this.#sender.drop([...this.#underWay].flatMap((operations) => operations.filter(isLost)));
     this.#offsets.forget(partitions);
+    this.#follower.forget(partitions);
   }
 
   async stop(): Promise<void> {
@@ -166,9 +208,10 @@ export class SearchSinkTask implements SinkTask {
   }
 
   /** Handles a record that cannot become a document, as the user's settings say: either reports and skips it, or throws, which fails the task. */
-  async #skip(record: SinkRecord, { message }: UnfitRecord): Promise<void> {
+  async #skip(record: SinkRecord, { message }: UnfitRecord, change: TableChange | undefined): Promise<void> {
     const complaint = new UnfitRecord(`the record ${placeOf(record)} ${message}`);
     if (!this.#options.dropsInvalid) throw new RecordFailure(complaint.message);
+    await this.#noteLoss(change);
     this.#context.logger.warn({ reason: complaint.message }, "a record is skipped");
     await this.#context.report?.(record, complaint);
   }
@@ -177,7 +220,7 @@ export class SearchSinkTask implements SinkTask {
    * Handles a document that the index refuses. Returns true if the record needs no more work. Returns false if the record fails the task: the next task then
    * has to read it again.
    */
-  async #refused({ index, record }: Operation, reason: string): Promise<boolean> {
+  async #refused({ change, index, record }: Operation, reason: string): Promise<boolean> {
     const { onMalformed } = this.#options;
     const message = `the index ${index} refuses the record ${placeOf(record)}: ${reason}`;
     if (onMalformed === "fail") {
@@ -188,9 +231,20 @@ export class SearchSinkTask implements SinkTask {
       );
       return false;
     }
+    await this.#noteLoss(change);
     if (onMalformed === "warn") this.#context.logger.warn({ reason: message }, "a document is skipped");
     await this.#context.report?.(record, new Error(message));
     return true;
+  }
+
+  async #noteLoss(change: TableChange | undefined): Promise<void> {
+    if (change === undefined) return;
+    const { watch } = this.#follower;
+    watch.onRefused(
+      change,
+      "Remove the cause, and set truncate.enabled=true. If a field has another type, delete the index.",
+    );
+    await watch.notices.store();
   }
 
   #fail(error: Error): void {

@@ -14,6 +14,7 @@ export const debeziumJdbcSink = defineSink({
   settings: debeziumSettings,
   validate: debeziumProblems,
   places: (config) => databasePlaces(config, "write"),
+  followsChanges: true,
   start: () => sameTasks,
   startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),
 });

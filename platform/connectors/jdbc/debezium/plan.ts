@@ -1,10 +1,12 @@
 // Starts a task of Debezium's JDBC sink. It takes the row out of each change event, and leaves the rest to the JDBC sink.
 import type { Schema, SinkRecord, SinkTask, SinkTaskContext } from "@blumfeld/connect";
 import { utc } from "@blumfeld/core/java";
+import { memberOf } from "../../base/log-position.ts";
 import { placeholderTest } from "../../cdc/types/placeholder.ts";
 import { zoneOf } from "../base/instant.ts";
 import type { Dialect } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
+import type { FollowOptions } from "../sink/follower.ts";
 import { type Cell, RecordRefused, type Row, type RowRules, rowOf, tableOf } from "../sink/row.ts";
 import type { InsertMode, KeyMode } from "../sink/settings.ts";
 import { JdbcSinkTask } from "../sink/task.ts";
@@ -19,7 +21,7 @@ import {
 } from "./settings.ts";
 
 export function startDebeziumTask(context: SinkTaskContext<typeof debeziumSettings>): SinkTask {
-  const { logger, settings } = context;
+  const { config, logger, settings } = context;
   const dialect = dialectFor(connectionOf(settings), logger);
   const canChange = settings.get("schema.evolution").toLowerCase() === "basic";
   return new JdbcSinkTask(context, {
@@ -31,7 +33,14 @@ export function startDebeziumTask(context: SinkTaskContext<typeof debeziumSettin
     zone: zoneOf(settings.get("use.time.zone")) ?? utc,
     hasDefaults: () => false,
     mode: settings.get("insert.mode").toLowerCase() as InsertMode,
-    rowOf: rowMaker(settings, dialect),
+    ...rowMaker(settings, dialect),
+    followsTruncates: settings.get("truncate.enabled"),
+    recreates: settings.get("resync.recreate.enabled"),
+    deletes: settings.get("delete.enabled")
+      ? "followed"
+      : config["delete.enabled"] === undefined
+        ? "unasked"
+        : "unwanted",
     isPlaceholder: placeholderTest(settings.get("unavailable.value.placeholder")),
     batchSize: settings.get("batch.size") || Number.POSITIVE_INFINITY,
     retriesMax: settings.get("flush.max.retries"),
@@ -74,7 +83,7 @@ function changeOf(record: SinkRecord, cloudEvents: RegExp): Change {
   return { op, value: op === "d" ? null : after, valueSchema: schemaIn(schema, "after"), source: source as Fields };
 }
 
-function rowMaker(settings: DebeziumSettings, dialect: Dialect): (record: SinkRecord) => Row | null {
+function rowMaker(settings: DebeziumSettings, dialect: Dialect): Pick<FollowOptions, "copyOf" | "rowOf"> {
   const mode = settings.get("primary.key.mode").toLowerCase();
   const keyFields = settings.get("primary.key.fields");
   const rules: RowRules = {
@@ -95,11 +104,23 @@ function rowMaker(settings: DebeziumSettings, dialect: Dialect): (record: SinkRe
   const isSkipped = (op: unknown): boolean =>
     op === "d" ? !settings.get("delete.enabled") : op === "t" && !settings.get("truncate.enabled");
 
-  return (record) => {
+  const rulesFor = (name: string): RowRules => ({
+    ...rules,
+    tableFormat: isLower && dialect.name === "PostgreSQL" ? lower(name) : name,
+  });
+  const copyOf: FollowOptions["copyOf"] = ({ op, record, whole }) => {
+    const source = (memberOf(whole.value, "source") ?? null) as Fields | null;
+    const name = tableName(settings, record.topic, source, op === "d");
+    // With the key of Kafka, the table is a history. Only the setting says that a truncate applies to it.
+    if (name === null || (mode === "kafka" && !settings.get("truncate.enabled"))) return null;
+    return tableOf(record.topic, rulesFor(name));
+  };
+
+  const recordRow = (record: SinkRecord): Row | null => {
     const { op, source, value, valueSchema } = changeOf(record, cloudEvents);
     const name = isSkipped(op) ? null : tableName(settings, record.topic, source, op === "d");
     if (name === null) return null;
-    const own = { ...rules, tableFormat: isLower && dialect.name === "PostgreSQL" ? lower(name) : name };
+    const own = rulesFor(name);
     if (op === "t") return { record, table: tableOf(record.topic, own), keys: [], others: [], isDelete: true };
     const row = rowOf({ ...record, value, valueSchema, ...(mode === "record_header" ? headerKey(record) : {}) }, own);
     const chosen = (cells: readonly Cell[], isFiltered: boolean): readonly Cell[] => {
@@ -113,6 +134,7 @@ function rowMaker(settings: DebeziumSettings, dialect: Dialect): (record: SinkRe
       throw new RecordRefused("field.include.list or field.exclude.list leaves no field of the record to write");
     return { record, table: row.table, keys, others, isDelete: row.isDelete };
   };
+  return { copyOf, rowOf: recordRow };
 }
 
 /** Returns null for a tombstone whose table only its change event names. That event has deleted the row already. */

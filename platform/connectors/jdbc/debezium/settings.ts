@@ -22,7 +22,14 @@ import {
   string,
 } from "@blumfeld/core/settings";
 import { connectionProblems, connectionSettings } from "../settings.ts";
-import { keyProblems, placeholderSetting, type SettingNames, sinkSettings } from "../sink/settings.ts";
+import {
+  followSettings,
+  keyProblems,
+  placeholderSetting,
+  recreateProblems,
+  type SettingNames,
+  sinkSettings,
+} from "../sink/settings.ts";
 
 const strategies = "io.debezium.sink.naming.";
 export const passthroughStrategy = `${strategies}PassthroughCollectionNamingStrategy`;
@@ -42,10 +49,7 @@ export const debeziumSettings = definePluginSettings({
     bool(false, medium),
     "Whether delete events and tombstones delete their rows; otherwise they are skipped. Needs primary.key.mode=record_key.",
   ),
-  "truncate.enabled": pluginSetting(
-    bool(false, medium),
-    "Whether truncate events delete all rows; otherwise they are skipped.",
-  ),
+  ...followSettings,
   "primary.key.mode": pluginSetting(
     string("none", high, oneOfAnyCase("none", "kafka", "record_key", "record_value", "record_header")),
     "Where the primary key comes from: topic, partition and offset (kafka), the record's key, its value, or its headers.",
@@ -180,6 +184,7 @@ export function debeziumProblems(settings: DebeziumSettings): ConfigProblem[] {
   const problems = [
     ...connectionProblems(connectionOf(settings), debeziumNames.zone),
     ...keyProblems(settings.get("primary.key.mode"), settings.get("primary.key.fields"), settings, debeziumNames),
+    ...recreateProblems(settings, settings.get("schema.evolution").toLowerCase() === "basic", debeziumNames),
   ];
   const isInclude = settings.get("field.include.list").length > 0;
   if (isInclude && settings.get("field.exclude.list").length > 0)

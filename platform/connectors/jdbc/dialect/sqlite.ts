@@ -18,6 +18,7 @@ import {
   type Refusal,
   type Session,
   type SqlValue,
+  type TableFacts,
   type TableSearch,
 } from "./dialect.ts";
 import { logicalName } from "./shared.ts";
@@ -174,6 +175,16 @@ class SqliteSession implements Session {
   async columns({ name, schema }: TableName): Promise<Column[] | null> {
     const columns = this.#columnsOf(name, schema ?? "main");
     return columns.length === 0 ? null : columns;
+  }
+
+  /** A key that is the row's number has no index, so the primary key is counted by its columns. */
+  async facts({ name, schema }: TableName): Promise<TableFacts> {
+    const others = this.#all(`SELECT 1 FROM pragma_index_list(?, ?) WHERE "unique" AND origin <> 'pk'`, [
+      name,
+      schema ?? "main",
+    ]);
+    const hasKey = this.#columnsOf(name, schema ?? "main").some(({ isKey }) => isKey);
+    return { uniqueCount: others.length + Number(hasKey), isPlain: false, hidesRows: false };
   }
 
   #columnsOf(table: string, schema: string): Column[] {

@@ -13,6 +13,7 @@ export const jdbcSink = defineSink({
   settings: sinkSettings,
   validate: sinkProblems,
   places: (config) => databasePlaces(config, "write"),
+  followsChanges: true,
   start: () => sameTasks,
   startTask: async (context) => (await import("./plan.ts")).startSinkTask(context),
 });

@@ -2,11 +2,12 @@
 import type { SinkTask, SinkTaskContext } from "@blumfeld/connect";
 import { isCaptured } from "@blumfeld/connect/data";
 import { utc } from "@blumfeld/core/java";
+import { operationOf } from "../../base/log-position.ts";
 import { placeholderTest } from "../../cdc/types/placeholder.ts";
 import { zoneOf } from "../base/instant.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { quoteNamesOf } from "../settings.ts";
-import { type RowRules, rowOf } from "./row.ts";
+import { type RowRules, rowOf, tableOf } from "./row.ts";
 import { type InsertMode, type KeyMode, settingNames, type sinkSettings } from "./settings.ts";
 import { JdbcSinkTask } from "./task.ts";
 
@@ -34,6 +35,11 @@ export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): Si
     hasDefaults: ({ valueSchema }) => hasDefaults && (isChosen || valueSchema === null || !isCaptured(valueSchema)),
     mode: settings.get("insert.mode").toLowerCase() as InsertMode,
     rowOf: (record) => rowOf(record, rules),
+    copyOf: ({ record }) =>
+      rules.keyMode === "kafka" || operationOf(record.value) !== null ? null : tableOf(record.topic, rules),
+    followsTruncates: settings.get("truncate.enabled"),
+    recreates: settings.get("resync.recreate.enabled"),
+    deletes: rules.canDelete ? "followed" : "unwanted",
     isPlaceholder: placeholderTest(settings.get("unavailable.value.placeholder")),
     batchSize: settings.get("batch.size") || Number.POSITIVE_INFINITY,
     hidesReasons: /^true$/i.test(settings.get("trim.sensitive.log") ?? ""),

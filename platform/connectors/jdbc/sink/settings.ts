@@ -39,6 +39,29 @@ export const placeholderSetting = {
   ),
 };
 
+export const followSettings = {
+  "truncate.enabled": pluginSetting(
+    bool(false, medium),
+    "Whether a truncate of the source's table, and blum resync, delete the rows from before it. Otherwise they raise a notice.",
+    display("Writes", "Enable truncates", "SHORT"),
+  ),
+  "resync.recreate.enabled": pluginSetting(
+    bool(false, medium),
+    "Whether a table that its source reads again is dropped and created with the new columns and key. Until then, changes that it refuses are skipped with a notice.",
+    display("DDL Support", "Recreate at a resync", "SHORT"),
+  ),
+};
+
+export function recreateProblems(
+  settings: { get(name: keyof typeof followSettings): boolean },
+  canCreate: boolean,
+  words: SettingNames,
+): ConfigProblem[] {
+  const name = "resync.recreate.enabled";
+  if (!settings.get(name) || (canCreate && settings.get("truncate.enabled"))) return [];
+  return [{ name, message: `${name}=true needs truncate.enabled=true and ${words.create}` }];
+}
+
 const asTimestamp = "convert the fields with the transform TimestampConverter";
 const byRetries = "Accepted and without effect: the sink connects again as max.retries and retry.backoff.ms say.";
 
@@ -104,6 +127,7 @@ export const sinkSettings = definePluginSettings({
     "Whether missing columns are added, from the record's schema.",
     display("DDL Support", "Auto-Evolve", "SHORT"),
   ),
+  ...followSettings,
   "max.retries": pluginSetting(
     int(10, medium, atLeast(0)),
     "How often the same records are tried again while the database is unavailable, before the task fails.",
@@ -138,6 +162,7 @@ export function sinkProblems(settings: SinkSettings, config: Readonly<Record<str
   return [
     ...connectionProblems(config),
     ...keyProblems(settings.get("pk.mode"), settings.get("pk.fields"), settings, settingNames),
+    ...recreateProblems(settings, settings.get("auto.create"), settingNames),
   ];
 }
 

@@ -89,7 +89,7 @@ export class KnownTables {
     if (columns === null) {
       const name = plainTable(table);
       if (!canCreate) throw new Error(`${dialect.address} has no table ${name}; create it, or set ${words.create}`);
-      await this.#change(session, await this.#create(session, quoted, name, rows));
+      await this.#change(session, await this.createStatement(session, quoted, name, rows));
       columns = await session.columns(table, quoted);
       if (columns === null) throw new Error(`${dialect.address} has no table ${name} although it was created`);
     }
@@ -105,7 +105,8 @@ export class KnownTables {
     return known;
   }
 
-  async #create(session: Session, quoted: string, name: string, rows: readonly Row[]): Promise<string> {
+  /** Returns the statement that creates a table for these rows. */
+  async createStatement(session: Session, quoted: string, name: string, rows: readonly Row[]): Promise<string> {
     const { dialect, quoteNames } = this.#options;
     const row = rows.find(({ isDelete }) => !isDelete) ?? rows[0]!;
     const collation = await session.keyCollation?.();

@@ -1,16 +1,28 @@
 // A task of the JDBC sink. It keeps one connection, and opens a new one when that is lost.
 
-import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import {
+  RecordFailure,
+  RetriableError,
+  type SinkRecord,
+  type SinkTask,
+  type SinkTaskContext,
+  type TopicPartition,
+} from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import type { CopyContext } from "../../base/copy-watch.ts";
 import { DatabaseError, type Session } from "../dialect/dialect.ts";
+import { Follower, type FollowOptions } from "./follower.ts";
 import { KnownTables, type TableOptions } from "./tables.ts";
 import { type Refused, Writer, type WriterOptions } from "./writer.ts";
 
-type Context = Pick<SinkTaskContext, "logger" | "report" | "signal">;
+type Context = Pick<SinkTaskContext, "connector" | "logger" | "report" | "signal"> & CopyContext;
 
 /** What the settings of a sink ask for. Confluent's and Debezium's settings are both translated to this. */
-export interface SinkPlan extends Omit<TableOptions, "logger">, Omit<WriterOptions, "tables" | "report"> {
+export interface SinkPlan
+  extends Omit<TableOptions, "logger">,
+    Omit<WriterOptions, "tables" | "report" | "checkKey">,
+    FollowOptions {
   readonly retriesMax: number;
   readonly retryWaitMs: number;
   /** `trim.sensitive.log`: whether the reason for a refusal is left out, because it may quote values. */
@@ -21,7 +33,7 @@ export class JdbcSinkTask implements SinkTask {
   readonly #context: Context;
   readonly #plan: SinkPlan;
   readonly #tables: KnownTables;
-  readonly #writer: Writer;
+  readonly #follower: Follower;
   #session: Session | null = null;
   #failures = 0;
 
@@ -29,16 +41,23 @@ export class JdbcSinkTask implements SinkTask {
     this.#context = context;
     this.#plan = plan;
     this.#tables = new KnownTables({ ...plan, logger: context.logger });
-    this.#writer = new Writer({ ...plan, tables: this.#tables, report: (refused) => this.#report(refused) });
+    const writer = new Writer({
+      ...plan,
+      tables: this.#tables,
+      checkKey: (row, table, keys) => this.#follower.checkKey(row, table, keys),
+      report: (refused) => this.#report(refused),
+    });
+    this.#follower = new Follower(context, plan, this.#tables, writer);
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    if (records.length === 0) return;
+    if (records.length === 0 && !(this.#session !== null && this.#follower.isLookDue))
+      return this.#follower.storeNotices();
     try {
       this.#session ??= await this.#plan.dialect.connect("sink");
-      // All records are in one transaction. If the transaction fails, the database has none of them, and the worker can hand them over again without inserting
-      // any twice.
-      await this.#writer.write(this.#session, records);
+      // All records up to a truncate are in one transaction. If it fails, the database has none of them, and the worker
+      // can hand them over again without inserting any twice.
+      await this.#follower.write(this.#session, records);
       this.#failures = 0;
     } catch (error) {
       await this.#disconnect();
@@ -65,14 +84,18 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async #report(refused: readonly Refused[]): Promise<void> {
+    const { logger, report } = this.#context;
+    if (report !== null || refused.every(({ record }) => this.#follower.skips(record)))
+      await this.#follower.onRefused(refused.map(({ record }) => record));
     for (const { error: reason, record } of refused) {
       const error = this.#plan.hidesReasons
         ? new Error("the record is refused; trim.sensitive.log hides the reason")
         : reason;
       const { offset, partition, topic } = record.original;
       const message = `${topic}-${partition}@${offset}: ${(error as Error).message}`;
-      if (this.#context.report === null) throw new RecordFailure(message, { cause: error });
-      await this.#context.report(record, new Error(message, { cause: error }));
+      if (report !== null) await report(record, new Error(message, { cause: error }));
+      else if (this.#follower.skips(record)) logger.warn({ error: message }, "a change was skipped");
+      else throw new RecordFailure(message, { cause: error });
     }
   }
 
@@ -81,6 +104,14 @@ export class JdbcSinkTask implements SinkTask {
     this.#session = null;
     this.#tables.forget();
     await session?.close();
+  }
+
+  skipped(message: SinkRecord["original"]): void {
+    this.#follower.onSkipped(message);
+  }
+
+  close(partitions: readonly TopicPartition[]): void {
+    this.#follower.forget(partitions);
   }
 
   async stop(): Promise<void> {

@@ -30,6 +30,8 @@ export interface WriterOptions {
   readonly tables: KnownTables;
   /** `batch.size`: the most records that one statement writes. */
   readonly batchSize: number;
+  /** Throws RecordRefused if these columns may not be the key of this row. */
+  readonly checkKey: (row: Row, table: KnownTable, keys: readonly Column[]) => void;
   /** Reports records that cannot be written. If it rejects, nothing of the batch is written. */
   readonly report: (refused: readonly Refused[]) => Promise<void>;
 }
@@ -41,12 +43,15 @@ interface Prepared extends ReadyRow {
 
 export class Writer {
   readonly #options: WriterOptions;
+  #lock: (() => Promise<void>) | null = null;
 
   constructor(options: WriterOptions) {
     this.#options = options;
   }
 
-  async write(session: Session, records: readonly SinkRecord[]): Promise<void> {
+  /** `lock` runs first in the transaction. If it rejects, nothing is written. */
+  async write(session: Session, records: readonly SinkRecord[], lock: (() => Promise<void>) | null): Promise<void> {
+    this.#lock = lock;
     try {
       await this.#write(session, records);
     } catch (error) {
@@ -101,6 +106,11 @@ export class Writer {
     const { isDelete, record } = row;
     const rules = { canCreate, dialect, zone, hasDefaults: this.#options.hasDefaults(record) };
     const columns = tables.columnsFor(row, table);
+    this.#options.checkKey(
+      row,
+      table,
+      row.keys.map((_, place) => columns[place]!.column),
+    );
     let at = 0;
     let isPartial = false;
     const ready = (cells: readonly Cell[], isKey: boolean): ReadyCell[] => {
@@ -149,7 +159,7 @@ export class Writer {
   async #run(session: Session, statements: readonly Statement[], refused: readonly Refused[]): Promise<void> {
     if (statements.length + refused.length === 0) return;
     // A single statement is a transaction even without BEGIN and COMMIT. Leaving these out saves two of three round trips.
-    if (statements.length === 1 && refused.length === 0) {
+    if (statements.length === 1 && refused.length === 0 && this.#lock === null) {
       await runAll(session, statements);
       return;
     }
@@ -184,22 +194,28 @@ export class Writer {
    * record is written twice when the task repeats its work.
    */
   async #transaction(session: Session, refused: readonly Refused[], work: () => Promise<void>): Promise<void> {
-    await session.run("BEGIN");
-    try {
+    await inTransaction(session, async () => {
+      await this.#lock?.();
       await work();
       const { checkDeferred } = this.#options.dialect;
-      if (refused.length > 0) {
-        if (checkDeferred !== null) await session.run(checkDeferred);
-        await this.#options.report(refused);
-      }
-      await session.run("COMMIT");
-    } catch (error) {
-      await session.run("ROLLBACK").catch(() => {
-        // ROLLBACK fails only if the connection is lost, and then the database ends the transaction itself. The first error, which is thrown below, says what
-        // went wrong.
-      });
-      throw error;
-    }
+      if (refused.length === 0) return;
+      if (checkDeferred !== null) await session.run(checkDeferred);
+      await this.#options.report(refused);
+    });
+  }
+}
+
+export async function inTransaction(session: Session, work: () => Promise<void>): Promise<void> {
+  await session.run("BEGIN");
+  try {
+    await work();
+    await session.run("COMMIT");
+  } catch (error) {
+    await session.run("ROLLBACK").catch(() => {
+      // ROLLBACK fails only if the connection is lost, and then the database ends the transaction itself. The first
+      // error, which is thrown below, says what went wrong.
+    });
+    throw error;
   }
 }
 

@@ -1,0 +1,299 @@
+// Stands between the task and its writer, and makes tables follow the change records of their sources: it follows
+// truncates and new readings, leaves out changes that these have outdated, and raises notices for all the rest.
+import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
+import type { CopyFault } from "../../base/copy-notices.ts";
+import { type CopyContext, CopyWatch, type TableChange } from "../../base/copy-watch.ts";
+import { afterTruncate, isNewTruncate, isSameTruncate } from "../../base/last-truncate.ts";
+import { plainTable, type QuoteNames, quoteTable, type TableName } from "../base/table-name.ts";
+import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
+import { RecordRefused, type Row } from "./row.ts";
+import type { InsertMode } from "./settings.ts";
+import type { KnownTable, KnownTables } from "./tables.ts";
+import { Overtaken, rowsOf, TruncateRow, truncateTableName } from "./truncate-table.ts";
+import { inTransaction, type Writer } from "./writer.ts";
+
+export interface FollowOptions {
+  readonly dialect: Dialect;
+  readonly quoteNames: QuoteNames;
+  readonly mode: InsertMode;
+  readonly rowOf: (record: SinkRecord) => Row | null;
+  /** The table of which a change's record is a row. Null if the sink stores the change itself, as a history. */
+  readonly copyOf: (change: TableChange) => TableName | null;
+  readonly followsTruncates: boolean;
+  /** `resync.recreate.enabled`: whether a table that is read again is created anew. */
+  readonly recreates: boolean;
+  /** `unasked`: deletes are skipped only because that is the default. */
+  readonly deletes: "followed" | "unwanted" | "unasked";
+}
+
+/** A table, as the copy of what one topic has. */
+interface Copy {
+  readonly table: TableName;
+  readonly name: string;
+  readonly topic: string;
+  /** The table in the source's database. */
+  readonly source: string;
+  /** Null while the topic has one partition, whose order says everything. */
+  shared: TruncateRow | null;
+  /** Why the database does not let the tasks share the last truncate. */
+  obstacle: string | null;
+  /** The id of the last reading that is known here, and of the last one for which the table is prepared. */
+  readingId: string | null;
+  preparedId: string | null;
+}
+
+type Entry = { readonly change: TableChange; readonly copy: Copy };
+
+const idleLookMs = 5000;
+
+export class Follower {
+  readonly #options: FollowOptions;
+  readonly #connector: string;
+  readonly #tables: KnownTables;
+  readonly #writer: Writer;
+  readonly #watch: CopyWatch;
+  readonly #copies = new Map<string, Copy>();
+  /** The copies by the topics and the source's table of their changes. */
+  readonly #routes = new Map<string, Copy>();
+  /** A batch with a truncate takes several transactions. After a failure, the worker hands all of it over again. */
+  readonly #done = new WeakSet<SinkRecord>();
+  #entries = new Map<SinkRecord, Entry>();
+  #lookedMs = performance.now();
+
+  constructor(
+    context: CopyContext & { readonly connector: string },
+    options: FollowOptions,
+    tables: KnownTables,
+    writer: Writer,
+  ) {
+    this.#options = options;
+    this.#connector = context.connector;
+    this.#tables = tables;
+    this.#writer = writer;
+    this.#watch = new CopyWatch(context);
+  }
+
+  /** Whether `write` should be called without records, to find the truncates that other tasks have followed. */
+  get isLookDue(): boolean {
+    return performance.now() - this.#lookedMs > idleLookMs && [...this.#copies.values()].some(({ shared }) => shared);
+  }
+
+  async write(session: Session, given: readonly SinkRecord[]): Promise<void> {
+    const records = given.filter((record) => !this.#done.has(record));
+    const changes = await this.#watch.read(records);
+    this.#entries = new Map();
+    if (this.isLookDue) {
+      for (const copy of this.#copies.values()) await this.#refresh(session, copy);
+      this.#lookedMs = performance.now();
+    }
+    let rows: SinkRecord[] = [];
+    for (const record of records) {
+      const change = changes.get(record);
+      const copy = change === undefined ? null : this.#copyOf(change);
+      if (copy !== null) this.#entries.set(record, { change: change!, copy });
+      if (change?.op !== "t" || (copy === null && record.value !== null)) rows.push(record);
+      else if (copy !== null) {
+        await this.#again(() => this.#writeRows(session, rows));
+        for (const each of rows) this.#done.add(each);
+        rows = [];
+        await this.#again(() => this.#truncate(session, change, copy));
+        this.#done.add(record);
+      }
+    }
+    await this.#again(() => this.#writeRows(session, rows));
+    await this.#watch.notices.store();
+  }
+
+  /** Whether a refused record is skipped without a dead letter queue: the reading that repairs it lies behind it. */
+  skips(record: SinkRecord): boolean {
+    return this.#options.recreates && this.#entries.has(record);
+  }
+
+  /** Call this before refused records are passed over. */
+  async onRefused(records: readonly SinkRecord[]): Promise<void> {
+    const advice = this.#options.recreates
+      ? "The connector's log says why."
+      : "The dead letter queue or the connector's log says why. Remove the cause, and set truncate.enabled=true.";
+    for (const record of records) {
+      const change = this.#entries.get(record)?.change;
+      if (change !== undefined) this.#watch.onRefused(change, advice);
+    }
+    await this.#watch.notices.store();
+  }
+
+  /** Refuses a change whose key is not the table's. MySQL would let it replace a row with another key. */
+  checkKey({ record, table }: Row, { columns, facts }: KnownTable, keys: readonly Column[]): void {
+    const change = this.#entries.get(record)?.change;
+    if (change === undefined || this.#options.mode !== "upsert") return;
+    this.#watch.checkKey(change, keys.length);
+    const primary = columns.filter(({ isKey }) => isKey);
+    const isSame = keys.length === primary.length && keys.every(({ isKey }) => isKey);
+    if (isSame || primary.length === 0 || facts.uniqueCount !== 1) return;
+    const names = (list: readonly Column[]): string => list.map(({ name }) => name).join(", ");
+    throw new RecordRefused(
+      `the key of ${change.table} is (${names(keys)}), but that of table ${plainTable(table)} is (${names(primary)}); change the table's primary key, or set resync.recreate.enabled=true and run blum resync`,
+    );
+  }
+
+  onSkipped(message: SinkRecord["original"]): void {
+    this.#watch.onSkipped(message);
+  }
+
+  storeNotices(): Promise<void> {
+    return this.#watch.notices.store();
+  }
+
+  forget(partitions: readonly TopicPartition[]): void {
+    this.#watch.forget(partitions);
+  }
+
+  #copyOf(change: TableChange): Copy | null {
+    const { record, table: source, topic } = change;
+    const route = `${topic}\n${record.topic}\n${source}`;
+    const routed = this.#routes.get(route);
+    if (routed !== undefined) return routed;
+    const table = unlessRefused(() => this.#options.copyOf(change));
+    if (table === null) return null;
+    const name = plainTable(table);
+    const fresh = { table, name, topic, source, shared: null, obstacle: null, readingId: null, preparedId: null };
+    const copy = this.#copies.get(`${topic}\n${name}`) ?? fresh;
+    this.#copies.set(`${topic}\n${name}`, copy);
+    this.#routes.set(route, copy);
+    return copy;
+  }
+
+  /** Repeats `work` as long as truncates of other tasks come in between. Each round follows one more truncate. */
+  async #again(work: () => Promise<void>): Promise<void> {
+    for (;;) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!(error instanceof Overtaken)) throw error;
+      }
+    }
+  }
+
+  /** Reads the copy's last truncate, if another task has changed it. */
+  async #refresh(session: Session, copy: Copy): Promise<void> {
+    const { dialect, followsTruncates } = this.#options;
+    if (!followsTruncates || copy.obstacle !== null || this.#watch.partitionCountOf(copy.topic) === 1) return;
+    if (await copy.shared?.isCurrent(session)) return;
+    const shared =
+      copy.shared ?? new TruncateRow(dialect, copy.table, [this.#connector, copy.topic, copy.name].join("\n"));
+    try {
+      await shared.load(session);
+    } catch (error) {
+      if (!(error instanceof DatabaseError) || error.refusal !== "statement" || copy.shared !== null) throw error;
+      copy.obstacle = `the sink cannot use the table ${truncateTableName} (${error.message}). Run ${shared.createStatement}, let the sink's user write to it, and restart the sink`;
+      return;
+    }
+    copy.shared = shared;
+    if (shared.last === null) return;
+    copy.readingId = shared.last.resyncId;
+    this.#tables.forget();
+    this.#watch.onEmptied(copy.topic, copy.source, shared.last, null);
+  }
+
+  async #writeRows(session: Session, records: readonly SinkRecord[]): Promise<void> {
+    if (records.length === 0) return;
+    const copies = new Set<Copy>();
+    if (this.#entries.size > 0)
+      for (const record of records) {
+        const copy = this.#entries.get(record)?.copy;
+        if (copy !== undefined) copies.add(copy);
+      }
+    for (const copy of copies) await this.#refresh(session, copy);
+    const [kept, applied] = [[] as SinkRecord[], [] as TableChange[]];
+    for (const record of records) {
+      const entry = this.#entries.get(record);
+      if (entry !== undefined) {
+        const { change, copy } = entry;
+        if (!this.#watch.admits(change, copy.name, copy.shared?.last ?? null, this.#options.mode !== "insert"))
+          continue;
+        if (change.op !== "d" && this.#options.recreates) await this.#prepare(session, entry);
+        if (change.op === "d" && this.#options.deletes === "unasked")
+          this.#watch.onDeleteSkipped(change, "delete.enabled=true, or false if the copy is meant to keep them");
+        applied.push(change);
+      }
+      kept.push(record);
+    }
+    // All tasks lock in the same order, so they cannot deadlock.
+    const rows = [...copies].flatMap(({ shared }) => shared ?? []).sort((a, b) => (a.id < b.id ? -1 : 1));
+    const lock = async (): Promise<void> => {
+      for (const row of rows) await row.lock(session);
+    };
+    await this.#watch.notices.store();
+    await this.#writer.write(session, kept, rows.length === 0 ? null : lock);
+    this.#watch.onApplied(applied);
+  }
+
+  async #truncate(session: Session, truncate: TableChange, copy: Copy): Promise<void> {
+    const { deletes, dialect, followsTruncates, quoteNames } = this.#options;
+    await this.#refresh(session, copy);
+    const obstacle = followsTruncates
+      ? (copy.obstacle ?? this.#watch.obstacleTo(truncate, copy.name))
+      : "set truncate.enabled=true on the sink";
+    if (obstacle !== null) return this.#watch.notFollowed(truncate, obstacle);
+    const { shared } = copy;
+    const last = shared?.last ?? null;
+    if (isNewTruncate(truncate, last)) {
+      const quoted = quoteTable(copy.table, dialect, quoteNames);
+      const exists = (await session.columns(copy.table, quoted)) !== null;
+      await inTransaction(session, async () => {
+        await shared?.replace(session, afterTruncate(truncate, last));
+        // Another task may have created the table until the row was locked.
+        if (exists || (await session.columns(copy.table, quoted)) !== null) await session.run(`DELETE FROM ${quoted}`);
+      });
+      await shared?.load(session);
+      copy.readingId = truncate.resyncId;
+      copy.preparedId = null;
+      this.#watch.onEmptied(copy.topic, truncate.table, truncate, truncate.partition);
+    } else if (!isSameTruncate(truncate, last)) return;
+    const repaired: CopyFault[] = ["truncate", "refused", "order", "columns", "key", "emptied"];
+    await this.#watch.onPassed(truncate, deletes === "followed" ? [...repaired, "deletes"] : repaired);
+  }
+
+  /** Creates a table anew for the first row after the truncate of a reading. It is the first if the table is empty. */
+  async #prepare(session: Session, { change, copy }: Entry): Promise<void> {
+    const id = change.resyncId ?? copy.readingId;
+    if (id === null || id === copy.preparedId) return;
+    const { dialect, quoteNames } = this.#options;
+    const row = unlessRefused(() => this.#options.rowOf(change.record));
+    if (row === null || this.#watch.obstacleTo(change, copy.name) !== null) return;
+    const quoted = quoteTable(copy.table, dialect, quoteNames);
+    const recreate = async (): Promise<void> => {
+      if ((await session.columns(copy.table, quoted)) === null || !(await isEmpty(session, dialect, quoted))) return;
+      const create = await this.#tables.createStatement(session, quoted, copy.name, [row]);
+      await session.run(`DROP TABLE ${quoted}`);
+      await session.run(create);
+    };
+    // In MySQL, a change of a table ends the transaction, so another session holds the lock.
+    const holder = dialect.name === "MySQL" ? await dialect.connect("sink") : session;
+    try {
+      await inTransaction(holder, async () => {
+        await copy.shared?.lock(holder);
+        await recreate();
+      });
+    } finally {
+      if (holder !== session) await holder.close();
+    }
+    this.#tables.forget();
+    copy.preparedId = id;
+  }
+}
+
+/** Returns null for a record that is refused. The writer meets the same error, and reports it. */
+function unlessRefused<Result>(make: () => Result): Result | null {
+  try {
+    return make();
+  } catch (error) {
+    if (error instanceof RecordRefused) return null;
+    throw error;
+  }
+}
+
+async function isEmpty(session: Session, { name }: Dialect, quoted: string): Promise<boolean> {
+  const sql = `SELECT 1 FROM ${quoted} LIMIT 1`;
+  // A cursor of PostgreSQL would end the transaction.
+  return (name === "PostgreSQL" ? await session.run(sql) : (await rowsOf(session, sql)).length) === 0;
+}
