@@ -18,6 +18,12 @@ export interface Change {
   readonly op: "r" | "c" | "u" | "d" | "t" | "tombstone";
   readonly before?: Fields;
   readonly after?: Fields;
+  /** The position in PostgreSQL's log. Default: the message has none. */
+  readonly lsn?: number;
+  /** The id of the reading that the change belongs to. */
+  readonly resync?: string;
+  /** Default: the key's. */
+  readonly partition?: number;
 }
 
 export interface CapturedTable {
@@ -29,6 +35,8 @@ export interface CapturedTable {
   readonly keyConverter?: string;
   readonly partitionCount?: number;
 }
+
+const placeFields = { connector: schemaOf("string"), lsn: schemaOf("int64") };
 
 export type ChangeTopics = Awaited<ReturnType<typeof startChangeTopics>>;
 
@@ -65,7 +73,11 @@ export async function startChangeTopics() {
       const ofKey = <Part>(parts: Readonly<Record<string, Part>>) =>
         Object.fromEntries(key.map((name) => [name, parts[name]!]));
       const row = struct(columns, { name: `${topic}.Value`, isOptional: true });
-      const source = struct({ table: schemaOf("string") }, { name: "io.debezium.connector.postgresql.Source" });
+      const isPlaced = changes.some(({ lsn }) => lsn !== undefined);
+      const source = struct(
+        { table: schemaOf("string"), ...(isPlaced && placeFields) },
+        { name: "io.debezium.connector.postgresql.Source" },
+      );
       const envelope = struct(
         { before: row, after: row, source, op: schemaOf("string") },
         { name: `${topic}.Envelope` },
@@ -73,13 +85,17 @@ export async function startChangeTopics() {
       const encodeKey = encoder(keyConverter, `${topic}.key`, struct(ofKey(columns), { name: `${topic}.Key` }));
       const encodeValue = encoder(converter, topic, envelope);
       const sent: Promise<unknown>[] = [];
-      for (const { after = null, before = null, op } of changes) {
+      for (const { after = null, before = null, lsn = 0, op, partition, resync } of changes) {
+        const place = isPlaced && { connector: "postgresql", lsn: BigInt(lsn) };
         const changed = after ?? before;
         sent.push(
           producer.send({
             topic,
+            ...(partition !== undefined && { partition }),
+            ...(resync !== undefined && { headers: { "__blumfeld.resync": resync } }),
             key: key.length === 0 || changed === null ? null : await encodeKey(ofKey(changed)),
-            value: op === "tombstone" ? null : await encodeValue({ before, after, source: { table: topic }, op }),
+            value:
+              op === "tombstone" ? null : await encodeValue({ before, after, source: { table: topic, ...place }, op }),
           }),
         );
       }

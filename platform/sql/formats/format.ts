@@ -30,6 +30,8 @@ export interface FormatTable {
   changed?(reason: string, sample: string): void;
   /** The columns of the primary key, if the job applies the changes to the rows by it. An update then needs no old row. */
   readonly appliedKey?: readonly string[] | undefined;
+  /** Called for a message that says that the table was truncated. Without it, such a message cannot be read. */
+  readonly onTruncate?: (() => void) | undefined;
 }
 
 /** Receives each row that a reader finds. One record can give several rows. */
@@ -47,6 +49,10 @@ export interface RowReader {
   readonly registry?: RegistryConnection;
   /** Reads the key of a record without a value as a delete. Used only if the table has `appliedKey`. */
   readonly tombstones?: RowReader;
+  /** Returns the field `source` of one of Debezium's messages. It decodes the message once more. */
+  sourceOf?(bytes: Buffer): unknown;
+  /** For the reader of `tombstones`: the names of a key's fields. Null if the key has no registered schema. */
+  fieldNamesOf?(key: Buffer): readonly string[] | null;
 }
 
 export interface RowWriter {

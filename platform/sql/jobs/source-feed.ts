@@ -94,6 +94,7 @@ export class SourceFeed implements SourceOutput {
       },
       onWatermark: (time) => query.onWatermark(time),
       onIdle: (isIdle) => query.onIdle(isIdle),
+      kept: query.kept,
     };
     this.#splits.set(split, { input, mark, lastRowsMs: this.#options.nowMs(), isIdle: false });
     return this.positionOf(split);

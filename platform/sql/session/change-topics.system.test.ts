@@ -171,6 +171,49 @@ test("a placeholder whose value was never read, and a truncate, fail the query",
   await expect(rowsOf("SELECT * FROM truncated")).rejects.toThrow("the table was truncated");
 });
 
+describe("a truncate with its position", () => {
+  const row = (key: number, city: string) => ({ id: key, city, total: null });
+
+  test.each([1, 3])("is followed once in %i partitions, also if the source repeats it", async (partitionCount) => {
+    const table = { ...orders, topic: `emptied_${partitionCount}`, partitionCount };
+    const all = (change: Change) =>
+      Array.from({ length: partitionCount }, (_, partition) => ({ ...change, partition }));
+    const rows = (keys: number[], city: string, more: Partial<Change>): Change[] =>
+      keys.map((key) => ({ op: "c", after: row(key, city), ...more }));
+    const stretch = [
+      ...rows([1, 2, 3, 4, 5, 6], "old", { lsn: 10 }),
+      ...all({ op: "t", lsn: 20 }),
+      ...rows([2, 7], "new", { lsn: 30 }),
+    ];
+    await topics.write(table, [...stretch, ...stretch]);
+    expect(await rowsOf(`SELECT id, city FROM ${table.topic}`)).toEqual(["2 | new", "7 | new"]);
+    const reading = (resync: string, keys: number[]) => [
+      ...all({ op: "t", lsn: 40, resync }),
+      ...rows(keys, resync, { op: "r", lsn: 40, resync }),
+    ];
+    await topics.write(table, [...reading("a", [1, 2, 3, 4]), ...reading("b", [3, 5, 6])]);
+    expect(
+      await rowsOf(
+        streaming,
+        declared(table.topic, "id INT, city STRING, PRIMARY KEY (id) NOT ENFORCED"),
+        "SELECT city, SUM(id) FROM t GROUP BY city",
+      ),
+    ).toEqual(["b | 14"]);
+  });
+
+  test("is followed in debezium-json too", async () => {
+    const table = { ...orders, topic: "emptied_json", converter: "JsonConverter" };
+    await topics.write(table, [
+      { op: "c", after: row(1, "old"), lsn: 1 },
+      { op: "t", lsn: 2 },
+      { op: "c", after: row(2, "new"), lsn: 3 },
+    ]);
+    const create = declared(table.topic, "id INT, PRIMARY KEY (id) NOT ENFORCED", "debezium-json");
+    const statement = create.replace(/\)$/, ", 'debezium-json.schema-include' = 'true')");
+    expect(await rowsOf(streaming, statement, "SELECT id FROM t")).toEqual(["2"]);
+  });
+});
+
 test("an added column has its default in older rows, and a running query fails if its column is dropped", async () => {
   const table = { topic: "altered", key: ["id"] };
   const rank = schemaOf("int32", { defaultValue: 5 });

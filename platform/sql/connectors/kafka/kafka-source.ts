@@ -217,6 +217,8 @@ export class KafkaSource implements Source {
       this.#reader.read(batch, batch.firstOffset, until, input);
       this.#read.set(split, { topic, partition, offset });
     });
+    const storing = this.#reader.stored?.();
+    if (storing) await storing;
   }
 
   /** Opens a split for each of these partitions, and returns the offset from which each is read. */

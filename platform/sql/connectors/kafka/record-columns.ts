@@ -120,7 +120,7 @@ export function columnPlaces(table: ConnectedTable, options: KafkaTableOptions, 
 export function formatTable(
   columns: readonly FormatColumn[],
   options: ReadonlyMap<string, string>,
-  rest: Pick<FormatTable, "appliedKey" | "changed" | "dropped" | "isKey" | "timeZone" | "topic">,
+  rest: Pick<FormatTable, "appliedKey" | "changed" | "dropped" | "isKey" | "onTruncate" | "timeZone" | "topic">,
 ): FormatTable {
   return { columns, options, ...rest };
 }

@@ -4,9 +4,11 @@ import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
 import type { Format, RowReader } from "../../formats/format.ts";
-import { asTombstone, type RowInput, type RowKind, rowKinds } from "../../operators/index.ts";
+import { truncateRefusal } from "../../formats/json/debezium-changes.ts";
+import { asTombstone, type KeptTable, type RowInput, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost } from "../connector.ts";
+import { ChangeOrder } from "./change-order.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { columnPlaces, formatTable, metadataCaster, type Place, type RecordMetadata } from "./record-columns.ts";
 
@@ -20,6 +22,8 @@ export interface BatchReader {
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null;
   /** Sends the rows of the records to `input`: those of all records whose offsets are at least `from` and less than `until`. */
   read(batch: MessageBatch, from: number, until: number, input: RowInput): void;
+  /** Settles when the notices that `read` has raised are stored. Null: there are none. */
+  stored?(): Promise<void> | null;
 }
 
 export class RecordReader implements BatchReader {
@@ -34,6 +38,10 @@ export class RecordReader implements BatchReader {
   readonly #topic: string;
   /** For the keys and for the values. Null if their format has no Schema Registry. */
   readonly #headerIds: Readonly<Record<"key" | "value", HeaderIds | null>>;
+  readonly #appliedKey: readonly string[] | undefined;
+  /** Null unless the job keeps the rows of one topic of Debezium's messages. */
+  readonly #order: ChangeOrder | null;
+  #isAtTruncate = false;
 
   constructor(
     table: ConnectedTable,
@@ -67,14 +75,26 @@ export class RecordReader implements BatchReader {
         ? null
         : formats.key.reader(formatTable(places.keyColumns, options.key!.options, { ...rest, isKey: true }), fromKey);
     const appliedKey = table.applied && table.primaryKey.map((column) => table.columns[column]!.name);
+    const isFollowed = appliedKey !== undefined && options.topics.length === 1 && options.topicPattern === null;
+    const onTruncate = (): void => {
+      this.#isAtTruncate = true;
+    };
+    this.#appliedKey = appliedKey;
     this.#value = formats.value.reader(
-      formatTable(places.valueColumns, options.value.options, { ...rest, appliedKey, isKey: false }),
+      formatTable(places.valueColumns, options.value.options, {
+        ...rest,
+        appliedKey,
+        isKey: false,
+        onTruncate: isFollowed ? onTruncate : undefined,
+      }),
       fromValue,
     );
     const hasKeyInValue = table.primaryKey.every((column) => places.inValue[column]! >= 0);
     this.#tombstones = (table.applied && hasKeyInValue && this.#value.tombstones) || null;
     this.#isPlain = !options.isUpsert && this.#parts.every(({ from }) => from === "value");
     this.#topic = rest.topic ?? "";
+    const sourceOf = (cursor: RecordCursor): unknown => this.#value.sourceOf?.(this.#prepared(cursor, "value")!);
+    this.#order = isFollowed && this.#value.sourceOf ? new ChangeOrder(this.#topic, sourceOf, host) : null;
     const idsOf = (reader: RowReader | null) =>
       reader?.registry ? new HeaderIds(new RegistryClient(reader.registry)) : null;
     const hasOwnKey = this.#key?.registry !== undefined || this.#tombstones === null;
@@ -112,7 +132,8 @@ export class RecordReader implements BatchReader {
     while (cursor.next() && cursor.offset < until) {
       if (this.#key !== null) prepare(this.#key, this.#bytes(cursor, "key"));
       if (cursor.valueLength >= 0) prepare(this.#value, this.#bytes(cursor, "value"));
-      else if (this.#tombstones !== null) prepare(this.#tombstones, this.#bytes(cursor, "key"));
+      if (this.#tombstones !== null && (cursor.valueLength < 0 || this.#isKeyChecked(cursor, batch)))
+        prepare(this.#tombstones, this.#bytes(cursor, "key"));
     }
     return waits.length === 0 ? null : Promise.all(waits);
   }
@@ -122,22 +143,47 @@ export class RecordReader implements BatchReader {
     const { partition, topic } = batch;
     const place = { topic, partition, leaderEpoch: batch.view.leaderEpoch };
     const cursor = batch.cursor();
+    const { kept } = input;
     const take = (kind: RowKind, row: Row): void => input.onRow(kind, row);
     while (cursor.next()) {
       const { offset } = cursor;
       if (offset < from) continue;
       if (offset >= until) break;
       try {
+        if (kept !== undefined && this.#order?.admits(cursor, partition, kept) === false) continue;
         if (this.#isPlain) {
           const value = this.#prepared(cursor, "value");
           if (value !== null) this.#value.read(value, take);
           else this.#tombstones?.read(this.#prepared(cursor, "key"), take);
         } else this.#readParts(cursor, place, take);
+        if (this.#isAtTruncate) this.#truncate(cursor, partition, kept);
+        else if (this.#isKeyChecked(cursor, batch)) this.#checkKey(cursor, partition);
       } catch (error) {
         throw new Error(`${topic}-${partition}, offset ${offset}: ${(error as Error).message}`, { cause: error });
       }
     }
     if (cursor.problem !== null) throw new Error(`${topic}-${partition}: ${cursor.problem.toString()}`);
+  }
+
+  stored(): Promise<void> | null {
+    return this.#order?.takeStoring() ?? null;
+  }
+
+  #truncate(cursor: RecordCursor, partition: number, kept: KeptTable | undefined): void {
+    this.#isAtTruncate = false;
+    if (kept === undefined || this.#order === null) throw new Error(truncateRefusal);
+    this.#order.onTruncate(cursor, partition, kept);
+  }
+
+  /** The last key of a batch is compared with the table's. One of 8 bytes may be a number that looks like an id. */
+  #isKeyChecked(cursor: RecordCursor, { nextOffset }: MessageBatch): boolean {
+    return cursor.offset === nextOffset - 1 && this.#order !== null && cursor.keyLength > 0 && cursor.keyLength !== 8;
+  }
+
+  #checkKey(cursor: RecordCursor, partition: number): void {
+    const key = this.#tombstones === null ? cursor.key! : this.#prepared(cursor, "key")!;
+    const names = this.#tombstones?.fieldNamesOf?.(key) ?? jsonFieldNames(key);
+    this.#order!.checkKey(names, this.#appliedKey!, partition);
   }
 
   #readParts(cursor: RecordCursor, place: Place, take: (kind: RowKind, row: Row) => void): void {
@@ -164,5 +210,17 @@ export class RecordReader implements BatchReader {
       if (part.from === "record") return part.cast(part.metadata.read(cursor, place));
       return (part.from === "key" ? key : value)[part.at] ?? null;
     });
+  }
+}
+
+/** The fields of a key in JSON, with or without its schema. None for any other key. */
+function jsonFieldNames(key: Buffer): string[] {
+  if (key.toString("latin1", 0, 1) !== "{") return [];
+  try {
+    const json = JSON.parse(key.toString()) as Readonly<Record<string, unknown>>;
+    return Object.keys(("schema" in json && "payload" in json ? json.payload : json) ?? {});
+  } catch (error) {
+    if (error instanceof SyntaxError) return [];
+    throw error;
   }
 }

@@ -82,7 +82,18 @@ export class MessageReader implements RowReader {
     else this.#read(bytes, this.#messageReads, (schema) => this.#messageRead(schema, id!), take);
   }
 
+  sourceOf(bytes: Buffer): unknown {
+    const id = schemaIdOf(bytes) ?? -1;
+    const payload = bytes.subarray(prefixBytes);
+    const message = this.#schemas.get(id)?.read(this.#rules.get(id)?.apply(payload, 0) ?? payload).value;
+    return (message as { readonly source?: unknown } | undefined)?.source;
+  }
+
   readonly tombstones: RowReader = {
+    fieldNamesOf: (key) => {
+      const schema = this.#schemas.get(schemaIdOf(key) ?? -1)?.schemaOf(key.subarray(prefixBytes));
+      return schema?.fields?.map((field) => field.name) ?? null;
+    },
     prepare: (key) => {
       const id = schemaIdOf(key);
       if (id === null) return null;

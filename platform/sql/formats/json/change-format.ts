@@ -145,6 +145,7 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
     });
   const cursor = new JsonCursor();
   return {
+    sourceOf: format.name === "debezium-json" ? (bytes) => sourceIn(bytes, inside) : undefined,
     read(bytes, take) {
       // A record without a value is a tombstone. It follows the record of a deleted row, so that Kafka can remove the key, and stands for no change itself.
       if (bytes === null || bytes.length === 0) return;
@@ -160,6 +161,17 @@ function readerFor(format: ChangeFormat, table: FormatTable, wanted: readonly nu
       }
     },
   };
+}
+
+/** Returns null for invalid JSON, which `read` reports. */
+function sourceIn(bytes: Buffer, inside: string | null): unknown {
+  try {
+    const record = JSON.parse(bytes.toString());
+    return (inside === null ? record : record?.[inside])?.source;
+  } catch (error) {
+    if (error instanceof SyntaxError) return null;
+    throw error;
+  }
 }
 
 export function changeFormat(format: ChangeFormat): Format {

@@ -14,11 +14,14 @@ export interface DebeziumMessage {
 const advice =
   "a table of PostgreSQL needs REPLICA IDENTITY FULL for it, unless the SQL table has a PRIMARY KEY and 'table.exec.source.cdc-events-duplicate' is not false";
 
+export const truncateRefusal =
+  "the table was truncated or read again, which a query follows only if it reads one topic from its beginning, with a PRIMARY KEY and without 'table.exec.state.ttl', and if the record has its position in the database's log; otherwise read on with a new job whose 'scan.startup.mode' begins after this record";
+
 /** Calls `take` for each row change that a message of Debezium stands for. */
 export function debeziumChanges(
   { after, before, op }: DebeziumMessage,
   take: RowTaker,
-  { appliedKey }: Pick<FormatTable, "appliedKey">,
+  { appliedKey, onTruncate }: Pick<FormatTable, "appliedKey" | "onTruncate">,
 ): void {
   if (op === "c" || op === "r") take(rowKinds.insert, newRow(after));
   else if (op === "u") {
@@ -27,9 +30,7 @@ export function debeziumChanges(
     if (old !== null) take(rowKinds.updateBefore, old);
     take(rowKinds.updateAfter, changed);
   } else if (op === "d") take(rowKinds.delete, oldRow(before, advice));
-  else if (op === "t")
-    throw new BadValue(
-      "the table was truncated, which a query cannot follow; use DELETE in the database, and read on with a new job whose 'scan.startup.mode' begins after this record",
-    );
+  else if (op === "t" && onTruncate !== undefined) onTruncate();
+  else if (op === "t") throw new BadValue(truncateRefusal);
   else throw unknownChange("op", op);
 }

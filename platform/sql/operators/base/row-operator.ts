@@ -30,6 +30,22 @@ export interface RowInput {
   onWatermark(time: number): void;
   /** Says whether the input is idle. The watermark of an idle input does not hold back the operator's other inputs. */
   onIdle(isIdle: boolean): void;
+  /** Set if the rows are the changes of a table whose current rows the job keeps. */
+  readonly kept?: KeptTable | undefined;
+}
+
+/** What the source of a table of changes may know and do beside sending rows. */
+export interface KeptTable {
+  /** Whether the job has the row of every key that has one. */
+  readonly isComplete: boolean;
+  /** Whether changes were applied before this run. */
+  readonly isResumed: boolean;
+  /** How many splits were opened. */
+  readonly splitCount: number;
+  /** What was passed to `truncate` last; empty at first. It is part of the job's state. */
+  readonly lastTruncate: string;
+  /** Deletes all rows. */
+  truncate(name: string): void;
 }
 
 /** The watermark that follows the last row of an input. */

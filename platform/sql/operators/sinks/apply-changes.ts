@@ -3,7 +3,7 @@
 import { areRowsEqual, keyOfColumns, type RowKey } from "../base/keys.ts";
 import { type Row, type RowFunction, type RowKind, rowKinds } from "../base/row.ts";
 import { RowError } from "../base/row-error.ts";
-import { endOfInput, type RowInput, RowOperator } from "../base/row-operator.ts";
+import { endOfInput, type KeptTable, type RowInput, RowOperator } from "../base/row-operator.ts";
 import { RowLayouts, RowsByKey } from "../state/rows-by-key.ts";
 import { StateRecord, StateTable } from "../state/state-table.ts";
 
@@ -45,6 +45,7 @@ const completed = (stored: Row, change: Row): Row =>
 class Origin extends StateRecord {
   /** False: the job resumed from a checkpoint without this operator's state, so rows were sent that it has not seen. */
   hasSeenAll = false;
+  lastTruncate = "";
 }
 
 export class ApplyChanges extends RowOperator {
@@ -59,6 +60,8 @@ export class ApplyChanges extends RowOperator {
   readonly #incomplete: RowsByKey;
   readonly #incompleteSince = new Map<RowKey, number>();
   #openCount = 0;
+  #splitCount = 0;
+  #isResumed = true;
 
   constructor(options: ApplyChangesOptions) {
     super();
@@ -69,10 +72,10 @@ export class ApplyChanges extends RowOperator {
     this.#originState = new StateTable<Origin>(this, {
       ttlMs: 0,
       all: () => [this.#origin],
-      save: ({ hasSeenAll }) => [hasSeenAll, layouts.all],
-      load: ([hasSeenAll, stored]) => {
+      save: ({ hasSeenAll, lastTruncate }) => [hasSeenAll, layouts.all, lastTruncate],
+      load: ([hasSeenAll, stored, lastTruncate = ""]) => {
         layouts.restore(stored as RowLayouts["all"]);
-        return Object.assign(this.#origin, { hasSeenAll });
+        return Object.assign(this.#origin, { hasSeenAll, lastTruncate });
       },
     });
     this.#originState.add(this.#origin);
@@ -85,12 +88,14 @@ export class ApplyChanges extends RowOperator {
   /** Call this before the first row if the job starts without a checkpoint. */
   start(): void {
     this.#origin.hasSeenAll = true;
+    this.#isResumed = false;
   }
 
   /** Returns the input for one split of the source. What its changes do to the table is sent to `output`. */
   open(output: RowInput): RowInput {
     let before: Row | undefined;
     this.#openCount++;
+    this.#splitCount++;
     // The rows that follow may be the first ones with these columns.
     this.#originState.change(this.#origin);
     return {
@@ -111,7 +116,41 @@ export class ApplyChanges extends RowOperator {
         output.onWatermark(time);
       },
       onIdle: (isIdle) => output.onIdle(isIdle),
+      kept: this.#keptFor(output),
     };
+  }
+
+  #keptFor(output: RowInput): KeptTable {
+    const operator = this;
+    return {
+      get isComplete() {
+        return operator.#knowsAllRows;
+      },
+      get isResumed() {
+        return operator.#isResumed;
+      },
+      get splitCount() {
+        return operator.#splitCount;
+      },
+      get lastTruncate() {
+        return operator.#origin.lastTruncate;
+      },
+      truncate: (name) => this.#truncate(name, output),
+    };
+  }
+
+  #truncate(name: string, output: RowInput): void {
+    this.#origin.lastTruncate = name;
+    this.#originState.change(this.#origin);
+    this.#incomplete.clear(() => {});
+    this.#incompleteSince.clear();
+    this.#rows.clear((row) => {
+      if (row.includes(undefined))
+        throw new RowError(
+          "the table was truncated, and the savepoint from which the job started lacks columns of its rows: start the job again without its state",
+        );
+      output.onRow(rowKinds.delete, row);
+    });
   }
 
   override onClock(now: number): void {

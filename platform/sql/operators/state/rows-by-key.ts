@@ -91,6 +91,17 @@ export class RowsByKey {
     this.#state.remove(record);
   }
 
+  /** Deletes all rows, and calls `take` with each. */
+  clear(take: (row: Row) => void): void {
+    const remove = (key: RowKey): void => {
+      const row = this.get(key);
+      this.delete(key);
+      if (row !== undefined) take(row);
+    };
+    for (const key of this.#state.storedGroups()) remove(key);
+    for (const key of [...this.inMemory.keys()]) remove(key);
+  }
+
   #record(key: RowKey): KeyedRow | undefined {
     this.#state.use(key);
     return this.inMemory.get(key);

@@ -189,6 +189,16 @@ export class StateTable<Entry extends StateRecord> {
     if (records !== null) for (const record of records) this.#load(record);
   }
 
+  /** The groups of the records that the last checkpoint has stored on disk. A group may be named several times. */
+  *storedGroups(): Generator<RowKey> {
+    for (let from = 0; this.#disk !== null; ) {
+      const records = this.#disk.stored.from(from, sweptMin);
+      for (const { values } of records) yield this.#options.groups!.keyOf(values.slice(1));
+      if (records.length < sweptMin) return;
+      from = records.at(-1)!.id + 1;
+    }
+  }
+
   /** Frees the memory of groups that were not used lately. All changes must have been stored before. */
   dropUnused(): void {
     if (this.#disk === null) return;
