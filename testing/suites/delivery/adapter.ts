@@ -62,6 +62,8 @@ export interface SourceStore {
   change?(change: Change): Promise<unknown>;
   /** What the server holds now. Without it, the topic is compared with what was inserted. */
   rows?(): Promise<readonly Row[]>;
+  /** What else a connector can leave behind or use up, such as replication slots or the files of a folder. */
+  traces?(): Promise<unknown> | unknown;
   /** How many messages a queue would still deliver. */
   backlog?(): Promise<number>;
 }

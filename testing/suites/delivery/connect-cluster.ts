@@ -99,6 +99,17 @@ export class ConnectCluster {
     });
   }
 
+  /** Tries a configuration, and returns the records that the worker shows. */
+  async dryRun(name: string, config: Config): Promise<readonly unknown[]> {
+    const path = `/connector-plugins/${config["connector.class"]}/config/dry-run`;
+    return (await this.#rest.call("PUT", path, { ...config, name })) as unknown[];
+  }
+
+  /** The texts of the connector's notices. */
+  async notices(name: string): Promise<string[]> {
+    return ((await this.#rest.status(name)).notices ?? []).map(({ text }) => text);
+  }
+
   async resume(name: string): Promise<void> {
     await this.#call("PUT", `${pathOf(name)}/resume`);
   }

@@ -7,6 +7,7 @@ import { afterAll } from "vitest";
 import { databasePassword, startMariadb, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { type Place, refusedByText, rowIn, type SinkAdapter, type SourceStore } from "./adapter.ts";
 import { ConnectCluster } from "./connect-cluster.ts";
+import { describeCopy, unwrapping } from "./copy-scenarios.ts";
 import { batchSize, type Change, type Row } from "./rows.ts";
 import { describeSink } from "./sink-scenarios.ts";
 import { describeSource } from "./source-scenarios.ts";
@@ -93,6 +94,11 @@ describeSource(cluster, {
   create: async (place) => ({
     ...(await createTable(postgresql, place.name)),
     topic: `${place.name}.public.${place.name}`,
+    traces: () =>
+      postgresql.query(
+        "SELECT slot_name FROM pg_replication_slots WHERE slot_name = ? UNION SELECT pubname FROM pg_publication WHERE pubname = ?",
+        [place.name, place.name],
+      ),
     config: {
       ...captureConfig(postgresql, place),
       "database.dbname": "postgres",
@@ -187,3 +193,35 @@ describeSink(
     "flush.retry.delay.ms": "100",
   })),
 );
+
+for (const [title, database] of Object.entries({ PostgreSQL: postgresql, MariaDB: mariadb })) {
+  const connection = (name: string) => ({
+    "connection.url": database.urlOf({ name, port: database.port }),
+    "connection.user": database.user,
+    "connection.password": password,
+    "insert.mode": "upsert",
+    "delete.enabled": "true",
+  });
+  const shared = {
+    recreating: { "resync.recreate.enabled": "true" },
+    rows: async (name: string) =>
+      ((await database.query(`SELECT id, text FROM ${name}`)) as Row[]).map(({ id, text }) => `${id}:${text}`),
+  };
+  const plain = {
+    "connector.class": "JdbcSink",
+    "pk.mode": "record_key",
+    "auto.create": "true",
+    "auto.evolve": "true",
+  };
+  const debezium = {
+    "connector.class": "DebeziumJdbcSink",
+    "primary.key.mode": "record_key",
+    "schema.evolution": "basic",
+  };
+  for (const own of [{ ...plain, ...unwrapping }, debezium])
+    describeCopy(cluster, {
+      ...shared,
+      title: `${own["connector.class"]} in ${title}`,
+      config: (name) => ({ ...connection(name), ...own }),
+    });
+}

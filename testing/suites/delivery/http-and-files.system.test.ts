@@ -1,5 +1,5 @@
 // The delivery scenarios for the connectors that need no other program: HTTP, files, and folders of CSV or JSON files.
-import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Config } from "@blumfeld/connect";
 import { afterAll } from "vitest";
@@ -131,6 +131,7 @@ function folderAdapter(connector: string, textOf: (rows: readonly Row[]) => stri
           "empty.poll.wait.ms": "100",
           ...more,
         },
+        traces: () => readdirSync(join(folder, name), { recursive: true }),
         insert(rows) {
           const unfinished = join(folder, name, "unfinished");
           writeFileSync(unfinished, textOf(rows));

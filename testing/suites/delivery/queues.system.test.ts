@@ -100,9 +100,45 @@ describeSource(cluster, {
         for (const row of rows) channel.sendToQueue(place.name, Buffer.from(JSON.stringify(row)), { persistent: true });
         await channel.waitForConfirms();
       },
+      traces: async () => (await channel.checkQueue(place.name)).messageCount,
       backlog: async () => (await channel.checkQueue(place.name)).messageCount,
     };
   },
+});
+
+/** Fills a quorum queue that drops a message at its fourth return. */
+async function limitedQueue() {
+  const name = cluster.nextName();
+  await channel.assertQueue(name, { durable: true, arguments: { "x-queue-type": "quorum", "x-delivery-limit": 3 } });
+  for (let number = 0; number < 50; number++) channel.sendToQueue(name, Buffer.from(`job ${number}`));
+  await channel.waitForConfirms();
+  const address = addressOf({ name, port: Number(rabbitmq.port) });
+  return {
+    name,
+    config: { ...address, "connector.class": "RabbitMQSource", "rabbitmq.queue": name, "kafka.topic": name },
+    expectLeft: (messageCount: number) =>
+      eventually(async () => expect(await channel.checkQueue(name)).toMatchObject({ messageCount, consumerCount: 0 })),
+  };
+}
+
+test("dry runs do not use up the deliveries of a quorum queue, and say what they cost", async () => {
+  const { config, expectLeft, name } = await limitedQueue();
+  for (let count = 0; count < 6; count++) {
+    const [first] = await cluster.dryRun(name, config);
+    expect(first).toMatchObject({ cost: expect.stringContaining("delivery limit") });
+    await expectLeft(50);
+  }
+});
+
+test("tasks that never deliver do not use up the deliveries of the messages that wait", async () => {
+  const { config, name } = await limitedQueue();
+  for (let count = 0; count < 5; count++) {
+    await using lab = await startSource(rabbitmqSource, config);
+    const read = [...(await lab.read(1, Number.POSITIVE_INFINITY)), ...(await lab.read(49))];
+    expect(new Set(read.map(({ value }) => String(value))).size).toBe(read.length);
+  }
+  // Only the messages at the head of the queue have reached its limit.
+  await eventually(async () => expect((await channel.checkQueue(name)).messageCount).toBeGreaterThanOrEqual(48));
 });
 
 test("a message that Kafka acknowledges while the source closes stays in its queue", async () => {

@@ -5,6 +5,7 @@ import { afterAll } from "vitest";
 import { startElasticsearch } from "../../commands/compat/connect/search.ts";
 import type { SinkAdapter } from "./adapter.ts";
 import { ConnectCluster } from "./connect-cluster.ts";
+import { describeCopy, unwrapping } from "./copy-scenarios.ts";
 import { batchSize, type Row } from "./rows.ts";
 import { describeSink } from "./sink-scenarios.ts";
 
@@ -50,3 +51,22 @@ function searchAdapter(connector: string, tolerantConfig: Config): SinkAdapter {
 
 describeSink(cluster, searchAdapter("ElasticsearchSink", { "behavior.on.malformed.documents": "warn" }));
 describeSink(cluster, searchAdapter("OpenSearchSink", { "behavior.on.malformed.documents": "warn" }));
+
+describeCopy(cluster, {
+  title: "ElasticsearchSink",
+  config: () => ({
+    ...unwrapping,
+    "connector.class": "ElasticsearchSink",
+    "connection.url": server.url,
+    "behavior.on.null.values": "delete",
+    "read.timeout.ms": "60000",
+    transforms: "row,id",
+    "transforms.id.type": "ExtractField$Key",
+    "transforms.id.field": "id",
+  }),
+  async rows(name) {
+    await server.ask("POST", `/${name}/_refresh`);
+    const { hits } = (await server.ask("GET", `/${name}/_search?size=1000`)) as SearchResult;
+    return hits.hits.map(({ _id, _source }) => `${_id}:${_source.text}`);
+  },
+});

@@ -23,6 +23,16 @@ export function describeSink(cluster: ConnectCluster, adapter: SinkAdapter): voi
 type Scenarios = Readonly<Record<string, (run: SinkRun) => Promise<void>>>;
 
 const recordScenarios: Scenarios = {
+  async "a dry run changes nothing"(run) {
+    await run.send(rowsBetween(0, 30));
+    expect(await run.cluster.dryRun(run.name, run.config)).toHaveLength(10);
+    expect(await run.store.rows()).toEqual([]);
+    expect(await run.cluster.committedOffset(run.name)).toBe(0);
+    await run.start();
+    await run.expectDelivered();
+    await run.expectNoRepeats();
+  },
+
   async "a restart continues at the committed offset"(run) {
     await run.send(rowsBetween(0, 30));
     await run.start();
@@ -142,9 +152,12 @@ class SinkRun implements AsyncDisposable {
     };
   }
 
+  get config(): Config {
+    return { "connector.class": this.adapter.connector, topics: this.name, ...this.store.config };
+  }
+
   async start(more: Config = {}): Promise<void> {
-    const config = { "connector.class": this.adapter.connector, topics: this.name, ...this.store.config, ...more };
-    await this.cluster.configure(this.name, config);
+    await this.cluster.configure(this.name, { ...this.config, ...more });
     this.#isStarted = true;
   }
 

@@ -3,7 +3,7 @@
 import type { Config } from "@blumfeld/connect";
 import { describe, expect, test } from "vitest";
 import type { SourceAdapter, SourceStore } from "./adapter.ts";
-import { type ConnectCluster, TopicReader, withTripwire } from "./connect-cluster.ts";
+import { type ConnectCluster, eventually, TopicReader, withTripwire } from "./connect-cluster.ts";
 import { FaultyProxy } from "./faulty-proxy.ts";
 import { type Change, idOf, latestRows, type Row, rowsBetween, withoutRepeats } from "./rows.ts";
 
@@ -26,6 +26,17 @@ export function describeSource(cluster: ConnectCluster, adapter: SourceAdapter):
 type Scenarios = Readonly<Record<string, (run: SourceRun) => Promise<void>>>;
 
 const recordScenarios: Scenarios = {
+  async "a dry run changes nothing"(run) {
+    await run.insert(rowsBetween(0, snapshotSize));
+    const traces = await run.store.traces?.();
+    for (let count = 0; count < 3; count++) expect(await run.cluster.dryRun(run.name, run.config)).not.toEqual([]);
+    await eventually(async () => expect(await run.store.traces?.()).toEqual(traces));
+    expect(await run.arrived()).toEqual([]);
+    await run.start();
+    await run.expectDelivered();
+    expect(await run.arrived()).toEqual(run.written);
+  },
+
   async "a restart in the snapshot loses no row, and keeps none that was deleted meanwhile"(run) {
     await run.insert(rowsBetween(0, snapshotSize));
     await run.start(withTripwire);
@@ -137,9 +148,12 @@ class SourceRun implements AsyncDisposable {
     return new SourceRun({ cluster, adapter, name, proxy, store });
   }
 
+  get config(): Config {
+    return { "connector.class": this.adapter.connector, ...this.store.config };
+  }
+
   async start(more: Config = {}): Promise<void> {
-    const config = { "connector.class": this.adapter.connector, ...this.store.config, ...more };
-    await this.cluster.configure(this.name, config);
+    await this.cluster.configure(this.name, { ...this.config, ...more });
     this.#isStarted = true;
   }
 
