@@ -1,6 +1,7 @@
 // What a consumer tells the program when it could not go on at its position, and has moved it by itself.
 import type { TopicPartitionInput } from "../base/records.ts";
 
+/** Says that a consumer could not continue at its position in a partition, and why. */
 export interface PositionGap extends TopicPartitionInput {
   /**
    * `deleted`: retention or DeleteRecords has removed the record at `offset`. `recreated`: the topic was deleted and

@@ -4,11 +4,11 @@
 import { assert, backoffMs, uuidZero } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { ApiKey, RequestInitOf, ResponseOf } from "../protocol/index.ts";
+import { EmptyVoter } from "./base/empty-voter.ts";
 import type { LeaderAndEpoch, QuorumListener, SnapshotId, Voter, VoterEndpoint } from "./base/metadata-quorum.ts";
 import type { ReplicaKey } from "./base/replicated-log.ts";
 import { isVoterKey, type VoterHistory } from "./base/voter-set.ts";
 import { CommitFeed } from "./commit-feed.ts";
-import { EmptyVoter } from "./empty-voter.ts";
 import { EpochAllowance } from "./epoch-allowance.ts";
 import { LogFetcher } from "./log-fetcher.ts";
 import { LogSyncer } from "./log-syncer.ts";

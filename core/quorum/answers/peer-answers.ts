@@ -14,8 +14,8 @@ import {
   type VoteRequest,
   type VoteResponseInit,
 } from "../../protocol/index.ts";
+import { isUpToDate } from "../base/empty-voter.ts";
 import { isVoterKey } from "../base/voter-set.ts";
-import { isUpToDate } from "../empty-voter.ts";
 import type { NodeEndpoints, QuorumCore } from "../quorum-core.ts";
 import { Follower } from "../roles/follower.ts";
 import { Leader } from "../roles/leader.ts";

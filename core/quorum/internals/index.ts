@@ -1,10 +1,10 @@
 // The quorum's internal classes, exported only for the simulator. The simulator injects faults into these classes to show that the simulator's checks detect
 // them.
 
+export { EmptyVoter } from "../base/empty-voter.ts";
 export { VoterProgress } from "../base/voter-progress.ts";
 export { VoterHistory } from "../base/voter-set.ts";
 export { CommitFeed } from "../commit-feed.ts";
-export { EmptyVoter } from "../empty-voter.ts";
 export { EpochAllowance } from "../epoch-allowance.ts";
 export { LogFetcher } from "../log-fetcher.ts";
 export { LogSyncer } from "../log-syncer.ts";

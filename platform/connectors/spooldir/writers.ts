@@ -2,7 +2,6 @@
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { basename } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import type { NoticeBoard } from "@blumfeld/connect";
 
 /** Tells a file from an earlier one of the same name. */
@@ -45,7 +44,7 @@ export class OpenFiles {
         const path = unknown.get(basename(ifVisible(() => readlinkSync(link)) ?? ""));
         if (path !== undefined && writes(link, files.get(path)!)) this.#links.set(path, link);
       }
-      await setImmediate();
+      await new Promise((resolve) => setImmediate(resolve));
     }
     return new Set(this.#links.keys());
   }

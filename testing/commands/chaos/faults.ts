@@ -1,5 +1,5 @@
-// The faults of a chaos run: each is healed before the next, and some get a second failure while they last. Random numbers from the seed decide them. Which node a fault hits also depends on
-// which node leads at that time.
+// The faults of a chaos run. Each is healed before the next, and some meet a second failure while they last. Random
+// numbers from the seed decide them. Which node a fault hits also depends on which node leads at that time.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "@blumfeld/client";
 import type { seededRandom } from "@blumfeld/core/base";

@@ -1,5 +1,5 @@
-// Runs the three nodes of the cluster under test as processes, with a proxy in front of each of their listeners. Can kill, pause, stop and cut off each node, and fill or wipe its disk.
-
+// Runs the three nodes of the cluster under test as processes, with a proxy in front of each of their listeners. Can
+// kill, pause, stop and cut off each node, and fill or wipe its disk.
 import { type ChildProcess, spawn } from "node:child_process";
 import { cpSync, createWriteStream, mkdirSync, rmSync, type WriteStream, writeFileSync } from "node:fs";
 import { createServer } from "node:net";

@@ -1,8 +1,8 @@
 // A voter of a static quorum that starts with an empty log may have lost its disk, and with it records that were
 // committed with its help. Its vote could then elect a voter that lacks them. So until it has copied a leader's log, it
 // supports only the best of all voters' logs. Voters without a leader tell it their logs in their pre-votes.
-import type { Clock, Logger } from "../base/index.ts";
-import type { SnapshotId } from "./base/metadata-quorum.ts";
+import type { Clock, Logger } from "../../base/index.ts";
+import type { SnapshotId } from "./metadata-quorum.ts";
 
 export interface EmptyVoterParts {
   readonly otherVoterIds: readonly number[];
