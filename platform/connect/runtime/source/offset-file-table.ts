@@ -3,8 +3,20 @@ import type { ProducerRecord } from "@blumfeld/client";
 import { type Disk, DiskError } from "@blumfeld/core/base";
 import { decodeOffsetFile, encodeOffsetFile } from "../../topics/offset-file.ts";
 import type { OffsetRecord, OffsetTable } from "./offset-store.ts";
+import { offsetRecordKey, ownFieldsHeader } from "./position-text.ts";
 
 const fileBytesMax = 1024 * 1024 * 1024;
+
+/**
+ * The file has no headers. So an offset's own fields are an entry beside it, which Java's worker takes for the offset
+ * of a connector that it does not run. The entry repeats the offset, and is void once another program has changed that.
+ */
+const ownKeyOf = (key: string): string => offsetRecordKey(ownFieldsHeader, { of: key });
+
+interface OwnEntry {
+  readonly offset: string | null;
+  readonly own: string;
+}
 
 /**
  * Opens the file in which a worker without a group stores the offsets of its sources, and calls `onRecord` for each of them. Throws a TypeError if the file
@@ -12,14 +24,18 @@ const fileBytesMax = 1024 * 1024 * 1024;
  */
 export function openOffsetFile(disk: Disk, path: string, onRecord: (record: OffsetRecord) => void): OffsetTable {
   const rows = readRows(disk, path);
-  for (const [key, value] of rows) onRecord(recordOf(key, value));
+  const ownKeys = new Set([...rows.keys()].map(ownKeyOf));
+  for (const key of rows.keys()) if (!ownKeys.has(key)) onRecord(recordOf(rows, key));
   return {
     write: async (records) => {
       for (const record of records) {
         const [key, value] = [decodePart(record.key), decodePart(record.value)];
         if (key === null) throw new TypeError("an offset needs a key");
         rows.set(key, value);
-        onRecord(recordOf(key, value));
+        const own = (record.headers as Readonly<Record<string, string>> | undefined)?.[ownFieldsHeader];
+        if (own === undefined) rows.delete(ownKeyOf(key));
+        else rows.set(ownKeyOf(key), JSON.stringify({ offset: value, own } satisfies OwnEntry));
+        onRecord(recordOf(rows, key));
       }
       disk.writeFileAtomic(path, encodeOffsetFile(rows));
     },
@@ -38,7 +54,12 @@ function readRows(disk: Disk, path: string): Map<string, string | null> {
   }
 }
 
-const recordOf = (key: string, value: string | null): OffsetRecord => ({ keyText: () => key, valueText: () => value });
+function recordOf(rows: ReadonlyMap<string, string | null>, key: string): OffsetRecord {
+  const value = rows.get(key) ?? null;
+  const entry = JSON.parse(rows.get(ownKeyOf(key)) ?? "null") as OwnEntry | null;
+  const own = entry !== null && entry.offset === value ? Buffer.from(entry.own) : undefined;
+  return { keyText: () => key, valueText: () => value, ...(own !== undefined && { header: () => own }) };
+}
 
 function decodePart(part: ProducerRecord["key"]): string | null {
   if (part === null || part === undefined) return null;
