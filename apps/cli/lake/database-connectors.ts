@@ -75,6 +75,8 @@ function databaseOptions({ bootstrap, name, tables, url }: DatabasePlan): Config
       "mongodb.connection.string": url.href,
       "capture.scope": "database",
       "capture.target": database,
+      // An aggregation with $out fills such a collection, and then renames it.
+      "collection.exclude.list": "[^.]+\\.tmp\\.agg_out\\..*",
       ...(tables !== undefined && { "collection.include.list": tables }),
     };
   const server = (user: string, port: string): Config => ({

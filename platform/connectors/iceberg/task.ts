@@ -288,7 +288,16 @@ export class IcebergSinkTask implements SinkTask {
 
   async #create(target: Target, record: SinkRecord, change: Change, step: Step): Promise<void> {
     this.#expectCreation(target, DataError);
-    if (change.operation === "write") await target.sink.create(record, change, step.others());
+    if (change.operation === "write")
+      await target.sink.create(record, change, step.others()).catch((error: unknown) => {
+        const { settings } = this.#context;
+        const isOneOfMany =
+          settings.get("iceberg.tables.dynamic-enabled") && settings.get("iceberg.tables.follow-source-enabled");
+        // A database's new table without a key must not stop its other tables.
+        throw isOneOfMany && record.key === null && error instanceof TableProblem
+          ? new DataError(error.message)
+          : error;
+      });
     await target.reset(this.#lake.clock.wallMs(), true);
     if (target.sink.writer === null && change.operation === "write")
       throw new LakeUnavailable(`the new table ${target.sink.name} cannot be loaded yet`);

@@ -115,6 +115,13 @@ test("a whole database reaches the lake, also a table that is created later", as
   const login = `postgres:${encodeURIComponent(databasePassword)}`;
   expect((await add(login, "--dry-run")).out).toContain('"database.password": "[hidden]"');
   await eventually(async () => expect(await add(login, "--interval", "0.3")).toMatchObject({ code: 0 }));
+  await shop.query("CREATE TABLE bare (id int); ALTER TABLE bare REPLICA IDENTITY FULL; INSERT INTO bare VALUES (1)");
+  const worker = new ConnectClient({ url: workers[0]!.url });
+  await eventually(async () =>
+    expect(JSON.stringify(await worker.call("GET", "/connectors/lake-shop-tables/status"))).toMatch(
+      /"notices".*shop\.bare/,
+    ),
+  );
   await shop.query("CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (1), (2), (3)");
   const lake = new RestCatalog({ uri: catalog.url }, plainFetch);
   const rowsIn = async (table: string) => totalsOf((await lake.load(table))!.metadata).rows;

@@ -67,12 +67,13 @@ describe.concurrent.each(migrations)("%s", (_, migrate, notice) => {
 test("collections that join the capture get their documents, and no truncate record", async () => {
   await using shop = await open("t");
   const { copy, db, equal } = shop;
-  await copy.start({ "collection.include.list": `${db.databaseName}.[tuvw]` });
+  await copy.start({ "collection.include.list": `${db.databaseName}\\..*` });
   await equal("u");
   await shop.u.aggregate([{ $out: "v" }]).toArray();
   await db.collection<Item>("w").insertOne({ _id: 1 });
   for (const name of ["v", "w"]) await equal(name);
   expect(["t", "u", "v", "w"].map((name) => copy.operations(name))).toEqual(["rr", "rr", "rr", "c"]);
+  expect(copy.board.list()).toEqual([]);
 });
 
 test("a reading goes on beside changes and survives a kill", async () => {

@@ -76,7 +76,9 @@ export class CollectionWatch {
     const tables = this.#tables();
     const losses = [];
     const joined = [];
-    if (this.isKnown(from)) {
+    // Nobody expects a copy of the temporary collection that `$out` fills.
+    const isTemporary = from.coll.startsWith("tmp.agg_out.") && tables.delete(tableText(idOf(from)));
+    if (this.isKnown(from) && !isTemporary) {
       tables.set(tableText(idOf(from)), { id: idOf(from), shape: null });
       losses.push(tableGone(idOf(from), to === null ? "was dropped" : `was renamed to ${tableText(idOf(to))}`));
     }
@@ -86,7 +88,7 @@ export class CollectionWatch {
       else joined.push(id);
       tables.set(tableText(id), { id, shape: 1 });
     }
-    if (losses.length + joined.length > 0)
+    if (isTemporary || losses.length + joined.length > 0)
       await resyncs.report({ known: { tables, facts: this.#facts }, losses, joined });
   }
 

@@ -118,7 +118,7 @@ export class MongodbReader implements ChangeReader {
     } catch (error) {
       resyncs.detach();
       if (!(error instanceof HistoryLost)) throw error;
-      const step = resyncs.isAutomatic ? "" : ". The connector goes on with blumfeld.resync.mode=auto";
+      const step = resyncs.isAutomatic ? "" : ". The connector continues with blumfeld.resync.mode=auto";
       await watch.onLogLost(
         `MongoDB's oplog no longer has the connector's position${step}`,
         await follower.collections(),
