@@ -12,12 +12,12 @@ import { clientOf, type WorkerFlags, withWorker } from "../connect/worker-flags.
 
 const examples = `
 Examples:
-  blum resync shop public.orders               a truncate record, then all rows; the other tables go on
+  blum resync shop public.orders               a truncate record, then all rows; the other tables continue
   blum resync shop public.orders --no-wait     returns once the request is stored
   blum resync shop public.orders --rows-only   for a compacted topic; rows that are gone stay in the copies
 
 CONNECTOR is the source: PostgresCdc, MysqlCdc, MariadbCdc or MongodbCdc. The table's copies are incomplete until their
-sinks have the rows. The reading goes on if this command ends, and begins again if the worker does.`;
+sinks have the rows. The reading continues if this command ends, and begins again if the worker does.`;
 
 interface ResyncFlags extends WorkerFlags {
   readonly rowsOnly?: boolean;

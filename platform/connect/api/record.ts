@@ -43,7 +43,9 @@ export interface SourceRecord extends ConnectRecord {
    * source offset as soon as Kafka has it, and polls again only then.
    */
   readonly isMilestone?: boolean;
-  /** Set for a record that concerns all keys, such as a truncate. The worker writes it to each partition of its topic. */
+  /**
+   * Set for a record that concerns all keys, such as a truncate. The worker writes it to each partition of its topic.
+   */
   readonly isForEveryPartition?: boolean;
 }
 

@@ -172,7 +172,7 @@ export class PostgresReader implements ChangeReader {
     try {
       plan = startPlan({ config, stored, slot, hasStarted: this.#hasStarted, isAutomatic: resyncs.isAutomatic });
     } catch (error) {
-      if (loss !== null) await watch.onLogLost(`${loss}. The connector goes on with blumfeld.resync.mode=auto`);
+      if (loss !== null) await watch.onLogLost(`${loss}. The connector continues with blumfeld.resync.mode=auto`);
       throw error;
     }
     if (loss !== null && plan.isFollowed) await watch.onLogLost(loss);

@@ -1,4 +1,5 @@
-// The ways in which a table's topic comes to differ from the table, and the sentences for those that all databases have.
+// The ways in which a table's topic comes to differ from the table, and the sentences for those that all databases
+// have.
 import { type TableId, tableText } from "../table.ts";
 
 export interface Loss {
@@ -8,7 +9,9 @@ export interface Loss {
   readonly about: string;
   /** What repairs it. `rows`: the table's present rows. `truncate`: copies must also lose the rows that they have. */
   readonly needs: "rows" | "truncate";
-  /** `possible`: too unlikely for a notice, but a reason to read the table again where the connector does so by itself. */
+  /**
+   * `possible`: too unlikely for a notice, but a reason to read the table again where the connector does so by itself.
+   */
   readonly kind: "missing" | "doubtful" | "possible";
   readonly text: string;
   /** Set if reading the table again does not help before the user has done what the text says. */

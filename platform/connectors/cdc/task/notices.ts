@@ -58,7 +58,9 @@ export class Notices {
     return this.#bySubject.has(subject) || this.#store?.board.list().some((each) => each.subject === subject) === true;
   }
 
-  /** Withdraws the losses of a table that need this repair, also those of earlier tasks. With `about`, only that one. */
+  /**
+   * Withdraws the losses of a table that need this repair, also those of earlier tasks. With `about`, only that one.
+   */
   repair(table: string, needs: Loss["needs"], about?: string): void {
     const prefix = prefixOf(table, needs);
     const onBoard = this.#store?.board.list().map(({ subject }) => subject) ?? [];

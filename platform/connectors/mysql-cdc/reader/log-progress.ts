@@ -33,7 +33,9 @@ export class LogProgress {
     expected.onReached(at);
   }
 
-  /** Resolves with the connector's place when that is not before `place`. `onReached` is called before the next event. */
+  /**
+   * Resolves with the connector's place when that is not before `place`. `onReached` is called before the next event.
+   */
   reach(place: LogStart, signal: AbortSignal, onReached?: () => void): Promise<LogStart> {
     const reached = new Promise<LogStart>((resolve) => {
       this.#expected = {

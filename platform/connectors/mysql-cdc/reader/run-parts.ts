@@ -155,7 +155,9 @@ export class RunParts {
     };
   }
 
-  /** `earlier`: the offset of records that were sent before this snapshot, if the binlog may still have what follows it. */
+  /**
+   * `earlier`: the offset of records that were sent before this snapshot, if the binlog may still have what follows it.
+   */
   snapshotOptions(facts: ServerFacts, store: SchemaStore, earlier: Position | null = null): SnapshotOptions {
     const { config, settings } = this.#options;
     const prefix = "schema.history.internal.store.only.captured";

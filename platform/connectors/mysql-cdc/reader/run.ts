@@ -86,7 +86,7 @@ export class Run {
       if (!(removed instanceof LogRemoved)) throw error;
       const { isAutomatic } = this.#run.resyncs;
       const goesOn = isAutomatic || plan.isRepeatedWithoutLog;
-      const step = goesOn ? "" : ". The connector goes on with blumfeld.resync.mode=auto";
+      const step = goesOn ? "" : ". The connector continues with blumfeld.resync.mode=auto";
       await this.#parts.watch.onLogLost(`the server has removed the binlog that came next${step}`);
       if (!goesOn) throw error;
       logger.warn({ error: removed }, "the binlog that comes next was removed, so the connector takes a new snapshot");
@@ -149,7 +149,9 @@ export class Run {
     await this.#parts.watch.begin(defined, { undefinedTables: lacking.map(idOf) });
   }
 
-  /** `earlier`: the offset of records that were sent before this snapshot, if the binlog may still have what follows it. */
+  /**
+   * `earlier`: the offset of records that were sent before this snapshot, if the binlog may still have what follows it.
+   */
   #snapshot(facts: ServerFacts, store: SchemaStore, earlier: Position | null = null): Snapshot {
     return new Snapshot(this.#parts.snapshotOptions(facts, store, earlier));
   }

@@ -28,7 +28,9 @@ export interface CatalogTable extends TableOutline {
   readonly columnCount: number;
   readonly columns: readonly ColumnShape[];
   readonly key: readonly string[];
-  /** Whether the log can name its rows. Otherwise PostgreSQL refuses updates and deletes once the table is published. */
+  /**
+   * Whether the log can name its rows. Otherwise PostgreSQL refuses updates and deletes once the table is published.
+   */
   readonly hasIdentity: boolean;
   readonly isLogged: boolean;
   /** Whether it is a partition that existed before it became one, and so may have brought rows. */

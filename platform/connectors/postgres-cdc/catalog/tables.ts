@@ -62,7 +62,9 @@ export const hasIdentitySql = `c.relreplident = 'f' OR EXISTS (SELECT FROM pg_ca
   AND (c.relreplident = 'd' AND i.indisprimary OR c.relreplident = 'i' AND i.indisreplident))`;
 export const notBuiltInSql = "n.nspname <> 'information_schema' AND n.nspname NOT LIKE 'pg\\_%'";
 
-/** Joins the index `k` of the key of the table `c`. Without a primary key, a unique index without nulls serves as one. */
+/**
+ * Joins the index `k` of the key of the table `c`. Without a primary key, a unique index without nulls serves as one.
+ */
 export const keyJoinSql = (version: number): string => `LEFT JOIN LATERAL (
   SELECT i.indkey, ${version >= 110_000 ? "i.indnkeyatts" : "i.indnatts"} AS keys, i.xmin::text::int8 AS xid, i.indimmediate FROM pg_catalog.pg_index i
   WHERE i.indrelid = c.oid AND i.indisunique AND i.indisvalid AND i.indpred IS NULL AND i.indexprs IS NULL

@@ -108,7 +108,9 @@ async function shapeOf({ running, watch }: Rereading, id: TableId): Promise<Tabl
   return shape;
 }
 
-/** A transaction that wrote to the table before the publication had it is in neither the log nor an earlier snapshot. */
+/**
+ * A transaction that wrote to the table before the publication had it is in neither the log nor an earlier snapshot.
+ */
 async function untilWritersHaveEnded(outside: Session, { oid, parts }: TableShape, signal: AbortSignal): Promise<void> {
   const oids = `{${[oid, ...parts.map(([part]) => part)].join(",")}}`;
   let first: ReadonlySet<string> | undefined;

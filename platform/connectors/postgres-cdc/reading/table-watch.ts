@@ -1,5 +1,6 @@
-// Watches the catalog for what the write-ahead log does not tell: migrations, and tables that join or leave the capture.
-// It looks when the connector starts, every few seconds, and before the first change of a table in a new shape.
+// Watches the catalog for what the write-ahead log does not tell: migrations, and tables that join or leave the
+// capture. It looks when the connector starts, every few seconds, and before the first change of a table in a new
+// shape.
 import { RetriableError } from "@blumfeld/connect";
 import { groupBy, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";

@@ -26,7 +26,8 @@ export function testMysqlResyncs(isMariadb: boolean): void {
   beforeAll(async () => {
     broker = await startBroker({ storage: "memory", port: 0 });
     server = await (isMariadb ? startMariadb(serverOptions) : startMysql([...serverOptions, ...withoutGtids]));
-    pool = mysql.createPool({ host: "127.0.0.1", port: server.port, user: "blumfeld", password: databasePassword });
+    const login = { user: "blumfeld", password: databasePassword, allowPublicKeyRetrieval: true };
+    pool = mysql.createPool({ host: "127.0.0.1", port: server.port, ...login });
   }, 300_000);
   afterAll(async () => {
     await pool?.end();
