@@ -147,6 +147,11 @@ export const commandTable: readonly CommandRow[] = [
     load: async (io) => (await import("./commands/cdc.ts")).createCdcCommand(io),
   },
   {
+    name: "verify",
+    summary: "compare a database's table with its copy, and show the rows that differ",
+    load: async (io) => (await import("./verify/verify-command.ts")).createVerifyCommand(io),
+  },
+  {
     name: "resync",
     summary: "read one table of a database again, so that its copies are equal to it",
     load: async (io) => (await import("./commands/resync.ts")).createResyncCommand(io),

@@ -1,4 +1,5 @@
 // Apache Iceberg's tables. The catalog, the store, the clock and chance are arguments: docs/design/lake.md.
+export { readRows } from "./files/file-reader.ts";
 export * from "./format/index.ts";
 export { expiryProperty, isOwnTable, mayExpire, snapshotsMaxProperty } from "./maintenance/expiry.ts";
 export { Maintenance } from "./maintenance/maintenance.ts";

@@ -85,6 +85,7 @@ export type Change =
   | { readonly kind: "ksql.run"; readonly statements: string; readonly session?: KsqlSession }
   | { readonly kind: "job.stop"; readonly id: string; readonly name: string }
   | ({ readonly kind: "notice.dismiss"; readonly subject: string } & NoticeHolder)
+  | { readonly kind: "connector.resync"; readonly name: string; readonly table: string }
   | { readonly kind: "connector.save"; readonly name: string; readonly config: Readonly<Record<string, string>> }
   | {
       readonly kind: "connector.act";

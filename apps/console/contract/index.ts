@@ -19,3 +19,4 @@ export type * from "./sql.ts";
 export type * from "./sql-names.ts";
 export type * from "./tables.ts";
 export type * from "./topics.ts";
+export type * from "./verify.ts";

@@ -31,6 +31,7 @@ import type { JobList, JobPage, QueryPage, QueryRequest, SqlDialect } from "./sq
 import type { SqlNames } from "./sql-names.ts";
 import type { TablesPage } from "./tables.ts";
 import type { TopicPage, TopicRow } from "./topics.ts";
+import type { VerifyLine, VerifyRequest } from "./verify.ts";
 
 interface Since {
   /** The `version` of the list that the page already has. The answer then has only the rows that have changed since that version. */
@@ -134,6 +135,7 @@ export interface PostRoutes {
 /** The requests whose answer comes as lines of JSON, one after the other. */
 export interface LineRoutes {
   readonly "api/records": { readonly body: RecordsRequest; readonly line: RecordsLine };
+  readonly "api/verify": { readonly body: VerifyRequest; readonly line: VerifyLine };
   readonly "api/apply": { readonly body: Apply; readonly line: ApplyLine };
 }
 

@@ -7,6 +7,7 @@ import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "@blumfeld/core/base";
 import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
 import type { InputMarks } from "@blumfeld/service/notices";
+import type { CapturedTables, SinkCopies } from "./comparison.ts";
 import type { TopicPartition } from "./partition.ts";
 import type { Place } from "./place.ts";
 import type { Position, SinkRecord, SourceRecord, WrittenPlace } from "./record.ts";
@@ -81,6 +82,8 @@ export interface SourceConnector<S extends PluginSettings = PluginSettings> exte
   dryRunCost?(config: Config): string | null;
   /** Checks offsets that a user wants to store. Throws if they are wrong. */
   checkOffsets?(offsets: readonly SourceOffset[], config: Config): Promise<void> | void;
+  /** For a source of change records: lets `blum verify` read its tables. */
+  capturedTables?(context: Pick<ConnectorContext<S>, "settings" | "config">): Promise<CapturedTables>;
 }
 
 export interface SinkConnector<S extends PluginSettings = PluginSettings> extends ConnectorBase<S> {
@@ -103,7 +106,12 @@ export interface SinkConnector<S extends PluginSettings = PluginSettings> extend
    * too.
    */
   alterOffsets?(offsets: ReadonlyMap<TopicPartition, number | null>, config: Config): Promise<void> | void;
+  /** For a sink that keeps copies of tables: lets `blum verify` read them. */
+  copies?(context: CopiesContext<S>): Promise<SinkCopies>;
 }
+
+export type CopiesContext<S extends PluginSettings> = Pick<SinkWorker, "catalog" | "requirePlace"> &
+  Pick<ConnectorContext<S>, "connector" | "settings" | "config" | "logger">;
 
 export interface SourceOffset {
   readonly partition: Position;

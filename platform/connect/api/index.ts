@@ -31,6 +31,7 @@ export {
   time,
   timestamp,
 } from "../data/schema.ts";
+export type * from "./comparison.ts";
 export * from "./connector.ts";
 export * from "./conversion.ts";
 export type { TopicPartition } from "./partition.ts";

@@ -5,6 +5,7 @@ import { declareChanging } from "./changing.ts";
 import { declareReading } from "./reading.ts";
 import { declareResyncs } from "./resyncs.ts";
 import { declarer, type RestParts } from "./route.ts";
+import { declareVerifications } from "./verifications.ts";
 
 export { metricsFor } from "./about.ts";
 export { checkConfig } from "./configuring.ts";
@@ -20,6 +21,7 @@ export function declareRoutes(http: ServiceContext["http"], parts: RestParts): v
   declareReading(declare, parts);
   declareChanging(declare, parts);
   declareResyncs(declare, parts);
+  declareVerifications(declare, parts);
   declareLoggers(declare, parts);
   declareInternal(declare, parts);
 }

@@ -16,6 +16,7 @@ import { HerderError } from "../herder/changes.ts";
 import type { ConnectorRights } from "../rights/connector-rights.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import type { Worker } from "../service/worker.ts";
+import type { Verifier } from "../verify/verifier.ts";
 import type { ConnectorLogs } from "./connector-logs.ts";
 import type { Forwarding } from "./forwarding.ts";
 import type { LoggerLevels } from "./logger-levels.ts";
@@ -28,6 +29,8 @@ export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "a
   readonly plugins: PluginLibrary;
   /** Applies the transforms of a configuration to a few records, and returns the results. Writes nothing. */
   readonly dryRun: (config: Config, owner: Owner | null) => Promise<unknown>;
+  /** Compares tables with their copies. It is loaded when it is first needed. */
+  readonly verifier: () => Promise<Verifier>;
   /** Forwards requests to the other workers of the cluster. Null in standalone mode, where there are none. */
   readonly forwarding: Forwarding | null;
   readonly loggers: LoggerLevels;

@@ -20,6 +20,7 @@ async function startWorker(name: string, options: Partial<ServiceOptions> = {}) 
   const service = connectServiceWith({
     plugins: () => pretendedPlugins,
     dryRun: async () => [],
+    createVerifier: () => Promise.reject(new Error("this worker compares nothing")),
     createRuntime: ({ listener }) => {
       runtime = new PretendedRuntime(listener);
       return runtime;

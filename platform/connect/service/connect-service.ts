@@ -16,6 +16,7 @@ import {
 } from "../rest/index.ts";
 import { ConnectorRights } from "../rights/connector-rights.ts";
 import { storageKinds } from "../settings/storage-topics.ts";
+import type { Verifier } from "../verify/verifier.ts";
 import { type ConfigLog, ConfigMemory, openConfigTopic } from "./config-log.ts";
 import { createConnectors } from "./connector-files.ts";
 import { openNoticeFile } from "./notice-file.ts";
@@ -34,6 +35,7 @@ export interface ConnectServiceParts {
   readonly plugins: (workerConfig: Config) => PluginLibrary;
   readonly createRuntime: CreateRuntime;
   readonly dryRun: DryRun;
+  readonly createVerifier: (worker: Config, connectorRights: ConnectorRights) => Promise<Verifier>;
 }
 
 type Context = ServiceContext<ConnectSettings>;
@@ -131,6 +133,8 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     // The closers run in reverse order, so the worker stops its tasks before it leaves the group. Otherwise other workers would start these tasks while they
     // still run here.
     closers.push(() => worker.close());
+    let verifier: Promise<Verifier> | undefined;
+    closers.push(async () => (await verifier)?.close());
     const rest: RestParts = {
       worker,
       plugins,
@@ -140,6 +144,10 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       rights,
       asksForLogin: settings.get("authentication.method") !== "NONE",
       dryRun: (config, owner) => parts.dryRun(config, owner, { workerConfig, connectorRights }),
+      verifier() {
+        verifier ??= parts.createVerifier(workerConfig, connectorRights);
+        return verifier;
+      },
       loggers,
       logs,
       forwarding: isAlone ? null : forwarding,

@@ -8,7 +8,7 @@ import { dryRun } from "./dry-run.ts";
 import type { ConnectSettings } from "./settings.ts";
 
 export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<ConnectSettings> {
-  return connectServiceWith(async ({ cluster, logger, settings }) => {
+  return connectServiceWith(async ({ clock, cluster, logger, random, settings, timers }) => {
     const loaded = await loadPlugins(settings.get("plugin.path") ?? [], process.cwd());
     for (const entry of loaded.skipped)
       logger.info(
@@ -20,6 +20,10 @@ export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<Con
       plugins: (workerConfig) => pluginLibrary(table, workerConfig),
       createRuntime: (parts) => openRuntime({ ...parts, plugins: table }),
       dryRun: (config, owner, parts) => dryRun(config, owner, { ...parts, plugins: table, cluster, logger }),
+      async createVerifier(worker, connectorRights) {
+        const { Verifier } = await import("../verify/verifier.ts");
+        return new Verifier({ plugins: table, worker, connectorRights, cluster, logger, clock, random, timers });
+      },
     };
   });
 }

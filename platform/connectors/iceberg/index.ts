@@ -27,6 +27,7 @@ export const icebergSink = defineSink({
       logger.info({ options }, "these options are not needed, because the sink has no control topic");
     return sameTasks;
   },
+  copies: async (context) => (await import("./copies.ts")).lakeCopies(context),
   async startTask(context) {
     const [{ openLake }, { IcebergSinkTask }] = await Promise.all([import("./lake.ts"), import("./task.ts")]);
     return new IcebergSinkTask(context, await openLake(context.config, context.worker, context.logger));

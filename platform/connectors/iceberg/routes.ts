@@ -4,7 +4,10 @@ import { valueAt } from "./records/change.ts";
 import { isKeyed, isTableName, tableOption } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
 
-export function router({ config, settings }: Context): (record: SinkRecord) => readonly string[] {
+export function router({
+  config,
+  settings,
+}: Pick<Context, "config" | "settings">): (record: Pick<SinkRecord, "key" | "value">) => readonly string[] {
   const tables = [...new Set(settings.get("iceberg.tables"))];
   const field = settings.get("iceberg.tables.route-field");
   if (!field) return () => tables;

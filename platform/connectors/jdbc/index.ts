@@ -1,5 +1,5 @@
 export { utc } from "@blumfeld/core/java";
-export { arrayFrom, type TextArray } from "../postgres-cdc/values/array-text.ts";
+export { arrayFrom, type TextArray } from "../base/array-text.ts";
 export { parseTable, quoteName, quoteTable } from "./base/table-name.ts";
 export { debeziumJdbcSink } from "./debezium/connector.ts";
 export type { Column, Dialect, Session, SqlValue } from "./dialect/dialect.ts";

@@ -27,6 +27,8 @@ function changeSource({ connector, history, javaClass, name, settings }: Kind): 
       ),
     places: (config) => capturePlaces(config, 3306),
     start: () => ({ taskConfigs: () => [{}] }),
+    capturedTables: async ({ config, settings: values }) =>
+      (await import("./captured-tables.ts")).capturedTables(config, values),
     exactlyOnceSupport: () => true,
     // A dry run reads rows without locks. It does not follow the binlog, because its `database.server.id` would end the connection of a running connector.
     dryRunSettings: {

@@ -30,6 +30,7 @@ export const postgresCdc = defineSource({
     const reader = new PostgresReader({ config, logger, ownerLogin, task, isDryRun });
     return startChangeTask({ ...context, reader, config, logger, from });
   },
+  capturedTables: async ({ config }) => (await import("./captured-tables.ts")).capturedTables(config),
   exactlyOnceSupport: () => true,
   checkOffsets(offsets) {
     for (const { offset, partition } of offsets) {

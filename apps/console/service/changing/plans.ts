@@ -53,6 +53,7 @@ const planners: { readonly [Kind in Change["kind"]]: Load<Kind> } = {
   "ksql.run": async () => (await ksql()).planKsql,
   "job.stop": async () => (await sql()).planStopJob,
   "notice.dismiss": async () => (await notices()).planDismissal,
+  "connector.resync": async () => (await import("./resync-plan.ts")).planResync,
   "connector.save": async () => (await services()).planConnector,
   "connector.act": async () => (await services()).planConnectorAction,
 };

@@ -7,6 +7,7 @@ import type { JsonText } from "../base/json-text.ts";
 import { RowVersions } from "../base/row-versions.ts";
 import { connectorForm, connectorTry, plugins } from "../connectors/connector-form.ts";
 import { connectorPage, connectorRows } from "../connectors/connector-pages.ts";
+import { verifyLines } from "../connectors/verify-lines.ts";
 import {
   type Asked,
   needed,
@@ -62,6 +63,10 @@ export function declareServices(router: Router): void {
     requireWritable(asked);
     asked.decoder.rules.refuseIfMasking("a dry run");
     return connectorTry(connectOf(asked), asked.body as ConnectorDraft);
+  });
+  router.lines("/api/verify", (asked) => {
+    asked.decoder.rules.refuseIfMasking("a comparison of tables");
+    return verifyLines(connectOf(asked), asked.body, asked.signal);
   });
   for (const name of ["registry", "connect", "sql"] as const) {
     router.get(`/api/${name}/*`, async (asked) => new Sent(await passOn(asked, name, "GET")));

@@ -35,6 +35,15 @@ export function sinkWorker(parts: WorkerParts, control: TaskControl, consumer: C
       ]).catch(throwRetriable);
       return ends.map(({ offset }, at) => positions[at]! < offset);
     },
+    ...sinkAccess(parts, actor),
+  };
+}
+
+export function sinkAccess(
+  parts: Pick<WorkerParts, "worker" | "cluster">,
+  actor: TaskControl["actor"],
+): Pick<SinkWorker, "catalog" | "requirePlace"> {
+  return {
     async requirePlace(place) {
       await actor?.requirePlace(place);
       const refusal = await new AllowedPlaces(parts.worker).refusal(place, null, true);

@@ -16,5 +16,6 @@ export const debeziumJdbcSink = defineSink({
   places: (config) => databasePlaces(config, "write"),
   followsChanges: true,
   start: () => sameTasks,
+  copies: async (context) => (await import("./copies.ts")).debeziumCopies(context),
   startTask: async (context) => (await import("./plan.ts")).startDebeziumTask(context),
 });

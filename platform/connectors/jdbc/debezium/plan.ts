@@ -138,7 +138,12 @@ function rowMaker(settings: DebeziumSettings, dialect: Dialect): Pick<FollowOpti
 }
 
 /** Returns null for a tombstone whose table only its change event names. That event has deleted the row already. */
-function tableName(settings: DebeziumSettings, topic: string, source: Fields | null, isDelete: boolean): string | null {
+export function tableName(
+  settings: DebeziumSettings,
+  topic: string,
+  source: Fields | null,
+  isDelete: boolean,
+): string | null {
   const format = settings.get("collection.name.format");
   if (source === null && isDelete && format.includes("${source.")) return null;
   const keepsDots = settings.get("collection.naming.strategy") === passthroughStrategy;

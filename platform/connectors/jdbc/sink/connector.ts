@@ -15,5 +15,6 @@ export const jdbcSink = defineSink({
   places: (config) => databasePlaces(config, "write"),
   followsChanges: true,
   start: () => sameTasks,
+  copies: async (context) => (await import("./copies.ts")).sinkCopies(context),
   startTask: async (context) => (await import("./plan.ts")).startSinkTask(context),
 });

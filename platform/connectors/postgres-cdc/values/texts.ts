@@ -84,7 +84,7 @@ export function durationFrom(text: string): Duration {
   return { months: years! * 12 + months!, days: days!, micros: clock + (match[6] === "-" ? -seconds : seconds) };
 }
 
-export { arrayFrom, type TextArray } from "./array-text.ts";
+export { arrayFrom, type TextArray } from "../../base/array-text.ts";
 
 /** Reads `"a"=>"1", "b c"=>NULL`, the text of the type hstore. */
 export function hstoreFrom(text: string): Map<string, string | null> {

@@ -11,6 +11,7 @@ import { cpuSeconds, peakResidentMegabytes, threadCpuSeconds } from "../process-
 import { comparedRows, ownRows } from "../rounds.ts";
 import type { Suite } from "../suite.ts";
 import { measureScan, orderOf, scanFigures } from "./scan-measure.ts";
+import { measureVerify, verifyFigures } from "./verify-measure.ts";
 
 const appendFigures: Figure[] = [
   { name: "appended rows in a second of CPU time", unit: "/s", better: "higher", ratio: 1 },
@@ -116,13 +117,16 @@ async function ages(stage: Stage, sampleCount: number): Promise<number[]> {
 }
 
 export function lakeSuite({ against, isQuick, rounds }: Options): Suite {
-  const names = ["lake-appends", "lake-upserts", "lake-age", "lake-scan"];
+  const names = ["lake-appends", "lake-upserts", "lake-age", "lake-scan", "lake-verify"];
   const scale = isQuick ? 0.1 : 1;
   return {
     names,
     sets: { lake: names },
     peers: ["java"],
     async *run(chosen) {
+      if (chosen.includes("lake-verify"))
+        yield ownRows("lake-verify", verifyFigures, 1, () => measureVerify(10_000_000 * scale));
+      if (chosen.every((name) => name === "lake-verify")) return;
       await using stage = await startStage();
       const subjects = against === "java" ? (["blumfeld", "kafka"] as const) : (["blumfeld"] as const);
       if (chosen.includes("lake-appends"))

@@ -104,6 +104,17 @@ export async function connectTable(world: World): Promise<Table> {
       // The connector of this test is a sink, which reads no tables.
       "GET /connectors/:connector/resyncs": { may: who.operators, yes: 400 },
       "POST /connectors/:connector/resyncs": { may: who.owners, yes: 400, body: { table: "public.pay" } },
+      // It keeps no copy of a table either.
+      "GET /connectors/:connector/copies": { may: who.owners, yes: 400 },
+      "POST /connectors/:connector/verifications": { may: who.owners, yes: 400, body: { table: "a.b", copy: "c.d" } },
+      ...each(
+        ["GET", "DELETE"].map((method) => `${method} /connectors/:connector/verifications/:id`),
+        {
+          may: who.owners,
+          yes: 404,
+          values: { id: "none" },
+        },
+      ),
       // The worker of this test has no log levels.
       "GET /admin/loggers": { may: who.administrators },
       "GET /admin/loggers/:logger": { may: who.administrators, yes: 404 },

@@ -144,6 +144,8 @@ export async function consoleTable(world: World): Promise<Table> {
       undo: () => restoreConnector(world),
     },
     "notice.dismiss": { may: who.operators, change: () => ({ of: "connector", name: connectorName, subject: "none" }) },
+    // The connector is a sink, which reads no tables.
+    "connector.resync": { may: owners, yes: 409, change: () => ({ name: connectorName, table: "public.pay" }) },
     "connector.act": {
       may: who.operators,
       change: () => ({ name: connectorName, action: "stop" }),
@@ -220,6 +222,7 @@ export async function consoleTable(world: World): Promise<Table> {
       "GET /api/connector": { may: who.operators, query: `name=${connectorName}` },
       "POST /api/connector-form": { may: owners, body: draft },
       "POST /api/connector-try": { may: owners, body: draft },
+      "POST /api/verify": { may: owners, yes: 400, body: { sink: connectorName } },
       "GET /api/tables": async (actor) => {
         const read = async () => (await world.send(actor, "console", { method: "GET", path: "/api/tables" })).text;
         await expect.poll(read, { timeout: 60_000 }).not.toContain("READING");

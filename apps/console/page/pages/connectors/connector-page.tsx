@@ -14,6 +14,7 @@ import { Menu } from "../../parts/menu.tsx";
 import { FailureNotice, Notice, PartState, Waiting } from "../../parts/notice.tsx";
 import { pipelineHref } from "../../parts/topic-users.tsx";
 import { ActOnConnector, type ConnectorAction } from "./act-on-connector.tsx";
+import { ConnectorTables } from "./connector-tables.tsx";
 import { StateMark } from "./connectors-page.tsx";
 import { NewConnector } from "./new-connector.tsx";
 
@@ -179,6 +180,7 @@ function Details({ page, restart }: { page: Connector; restart: () => void }) {
           </ul>
         </section>
       </div>
+      <ConnectorTables page={page} />
       <section class="card">
         <header>
           <h2>Settings</h2>

@@ -1,0 +1,63 @@
+// Finds the copies that the arguments of `blum verify` name.
+import { ConnectCallError, type ConnectClient, type CopyList, pathOf } from "@blumfeld/connect/client";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { exitCode } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+
+type Worker = Pick<ConnectClient, "call">;
+type Listed = Record<string, { readonly info?: { readonly config: Readonly<Record<string, string | undefined>> } }>;
+
+const namesShownMax = 10;
+
+/** `name` is a sink, or else a table of the lake. The result is never empty. */
+export async function findCopies(worker: Worker, name: string, table: string | undefined): Promise<CopyList> {
+  const listed = (await worker.call("GET", "/connectors?expand=info")) as Listed;
+  if (Object.hasOwn(listed, name)) {
+    const all = await copiesOf(worker, name);
+    if (table !== undefined) return chosen([all], table, `${name} keeps no copy of ${table} that can be compared`);
+    if (all.copies.length + all.refused.length > 0) return all;
+    throw failure(`${name} reads no topic yet`, "wait until its source has written one");
+  }
+  if (table !== undefined) throw failure(`there is no connector ${name}`, "blum connector list shows them");
+  const sinks = Object.entries(listed).map(([sink, { info }]) => ({ sink, config: info?.config ?? {} }));
+  const naming = sinks.filter(({ config }) => config["iceberg.tables"]?.split(",").some((one) => one.trim() === name));
+  const routing = sinks.filter(({ config }) => /^true$/i.test(config["iceberg.tables.dynamic-enabled"]?.trim() ?? ""));
+  if (naming.length + routing.length === 0)
+    throw failure(`${name} is neither a connector nor a table that one writes`, "blum lake status shows the tables");
+  const lists: CopyList[] = [];
+  for (const { sink } of naming.length > 0 ? naming : routing)
+    lists.push(
+      await copiesOf(worker, sink).catch((error: unknown) => {
+        // A sink of somebody else may have nothing to do with this table.
+        if (naming.length > 0 || !(error instanceof CliFailure)) throw error;
+        return { copies: [], refused: [{ topic: sink, reason: error.message }] };
+      }),
+    );
+  return chosen(lists, name, `no sink keeps ${name} as a copy that can be compared`);
+}
+
+async function copiesOf(worker: Worker, sink: string): Promise<CopyList> {
+  try {
+    return (await worker.call("GET", `${pathOf(sink)}/copies`)) as CopyList;
+  } catch (error) {
+    if (!(error instanceof ConnectCallError)) throw error;
+    if (error.status === 404) throw failure("this worker cannot compare tables", "use a worker of this release");
+    throw error.status === 400 || error.status === 403 ? new CliFailure(plainText(error.message)) : error;
+  }
+}
+
+function chosen(lists: readonly CopyList[], name: string, problem: string): CopyList {
+  const all = lists.flatMap(({ copies }) => copies);
+  const copies = all.filter(({ copy, table }) => copy === name || table === name);
+  if (copies.length > 0) return { copies, refused: [] };
+  const reasons = lists.flatMap(({ refused }) => refused.map(({ reason, topic }) => `${topic}: ${reason}`));
+  const known = all.slice(0, namesShownMax).map(({ copy, table }) => `${table} as ${copy}`);
+  throw failure(
+    [problem, ...reasons.slice(0, namesShownMax)].join("; "),
+    known.length === 0 ? "blum verify --help says what can be compared" : `choose among ${known.join(", ")}`,
+    reasons.length === 0 ? exitCode.usage : exitCode.failed,
+  );
+}
+
+const failure = (problem: string, nextStep: string, code: number = exitCode.failed): CliFailure =>
+  new CliFailure(plainText(problem), plainText(nextStep), code);

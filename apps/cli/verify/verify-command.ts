@@ -1,0 +1,103 @@
+// `blum verify`: lets a Connect worker compare tables with their copies, and shows its progress and its results.
+
+import type { CopyFacts, CopyList, Verification } from "@blumfeld/connect/client";
+import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { sleep } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
+import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { CliFailure } from "@blumfeld/terminal/failure";
+import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { Command } from "commander";
+import { clientOf, type WorkerFlags, withWorker } from "../connect/worker-flags.ts";
+import { findCopies } from "./find-copies.ts";
+import { type Outcome, outcomeText, progressLine } from "./verify-text.ts";
+
+const examples = `
+Examples:
+  blum verify lake.orders                      a table of the lake, and the table that it follows
+  blum verify lake-shop-tables                 all tables of a sink
+  blum verify warehouse public.orders          one table of a sink
+  blum verify lake.orders --ignore password    without a column that the source masks or excludes
+
+The source is a PostgresCdc, MysqlCdc or MariadbCdc, the copy a table of the lake or of a JDBC sink, but not in SQLite.
+The exit code is 0 only if all rows and columns are equal.`;
+
+interface VerifyFlags extends WorkerFlags {
+  readonly ignore?: readonly string[];
+  readonly wait: string;
+  readonly json?: boolean;
+}
+
+const pollMs = 200;
+
+export function createVerifyCommand(io: CliIo): Command {
+  return withWorker(new Command("verify"))
+    .description("Compare a database's table with its copy while both change, and show the rows that differ.")
+    .argument("<copy>", "a table of the lake, or a sink connector")
+    .argument("[table]", "one of the sink's tables, by its name in the source or in the copy")
+    .option("--ignore <column...>", "columns that are not compared")
+    .option("--wait <seconds>", "how long to wait for rows that may be in flight", "300")
+    .option(
+      "--command-config <file>",
+      `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
+    )
+    .option("--json", "the result as JSON, for programs")
+    .addHelpText("after", examples)
+    .action((name: string, table: string | undefined, flags: VerifyFlags) => verify(io, name, table, flags));
+}
+
+async function verify(io: CliIo, name: string, table: string | undefined, flags: VerifyFlags): Promise<void> {
+  if (!/^\d+(\.\d+)?$/.test(flags.wait))
+    throw new CliFailure(`--wait is ${flags.wait}`, "give a number of seconds", exitCode.usage);
+  const worker = clientOf(io, flags);
+  const { copies, refused }: CopyList = await findCopies(worker, name, table);
+  if (flags.ignore !== undefined && copies.length > 1)
+    throw new CliFailure(`${name} has ${copies.length} tables`, "name one of them for --ignore", exitCode.usage);
+  const outcomes: Outcome[] = [];
+  const add = (outcome: Outcome): void => {
+    outcomes.push(outcome);
+    if (flags.json !== true) io.out(outcomeText(outcome));
+  };
+  const stopping = new AbortController();
+  const forget = io.onStopSignal(() => (stopping.signal.aborted ? io.exit(exitCode.interrupted) : stopping.abort()));
+  try {
+    for (const facts of copies) add(await compare(io, worker, facts, flags, stopping.signal));
+  } finally {
+    forget();
+  }
+  for (const { reason, topic } of refused) add({ verdict: "failed", topic, error: reason });
+  report(io, flags, outcomes, () => "");
+  if (outcomes.some(({ verdict }) => verdict !== "equal")) process.exitCode = exitCode.failed;
+}
+
+async function compare(
+  io: CliIo,
+  worker: ConnectClient,
+  facts: CopyFacts,
+  flags: VerifyFlags,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const path = `${pathOf(facts.sink)}/verifications`;
+  const request = { table: facts.table, copy: facts.copy, ignore: flags.ignore, waitMs: Number(flags.wait) * 1000 };
+  const hasBar = io.isTerminal && flags.json !== true;
+  try {
+    let shown = (await worker.call("POST", path, request)) as Verification;
+    while (shown.state === "running") {
+      if (hasBar) io.error(`\r\x1b[K${progressLine(shown).slice(0, io.columnCount - 1)}`);
+      await sleep(systemTimers, pollMs, signal);
+      if (signal.aborted) {
+        await worker.call("DELETE", `${path}/${shown.id}`);
+        throw new CliFailure(`the comparison of ${plainText(facts.copy)} was cancelled`);
+      }
+      shown = (await worker.call("GET", `${path}/${shown.id}`)) as Verification;
+    }
+    return shown.result === null ? { verdict: "failed", ...facts, error: shown.error! } : { ...facts, ...shown.result };
+  } catch (error) {
+    // The other tables may well be comparable.
+    if (!(error instanceof ConnectCallError) || ![400, 403, 404, 409].includes(error.status)) throw error;
+    return { verdict: "failed", ...facts, error: error.message };
+  } finally {
+    if (hasBar) io.error("\r\x1b[K");
+  }
+}

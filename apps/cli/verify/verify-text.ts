@@ -1,0 +1,89 @@
+// What `blum verify` prints: its progress, and the outcome for each table.
+import type { CopyFacts, RowDifference, Verification, VerificationResult } from "@blumfeld/connect/client";
+import { shellWord } from "@blumfeld/core/base";
+import { plainText } from "@blumfeld/terminal/plain-text";
+import { textTable } from "@blumfeld/terminal/text-table";
+
+export type Outcome =
+  | (CopyFacts & VerificationResult)
+  | (Partial<CopyFacts> & { readonly verdict: "failed"; readonly topic: string; readonly error: string });
+
+const barWidth = 24;
+const valueCharactersMax = 48;
+
+const countOf = (count: number, noun: string): string =>
+  `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
+
+export function progressLine({ copy, progress, table }: Pick<Verification, "copy" | "progress" | "table">): string {
+  const { rows, rowsEstimate, step, waitingFor } = progress;
+  if (step === "waiting")
+    return plainText(`${countOf(rows, "row")} may be in flight${waitingFor === null ? "" : `: ${waitingFor}`}`);
+  const doing = plainText({ source: `reading ${table}`, copy: `reading ${copy}`, locating: "finding the rows" }[step]);
+  if (!rowsEstimate || rowsEstimate < rows) return `${doing}: ${countOf(rows, "row")}`;
+  const bar = "█".repeat(Math.floor((barWidth * rows) / rowsEstimate)).padEnd(barWidth, "░");
+  return `${doing}: ${bar} ${rows.toLocaleString("en-US")} of about ${countOf(rowsEstimate, "row")}`;
+}
+
+/** Quotes tell NULL from "NULL", and show an empty string and spaces at the ends. */
+function valueText(value: string | null): string {
+  if (value === null) return "NULL";
+  return value === "NULL" || !/^\S(.*\S)?$/s.test(value) ? JSON.stringify(value) : value;
+}
+
+/** The ends of two long values, from shortly before their first difference. */
+function excerpts(values: readonly string[]): string[] {
+  const [one = "", other = ""] = values;
+  let same = 0;
+  while (same < one.length && one[same] === other[same]) same++;
+  const start = Math.max(one.length, other.length) > valueCharactersMax ? Math.max(0, same - 10) : 0;
+  const end = start + valueCharactersMax;
+  return values.map((text) => `${start > 0 ? "…" : ""}${text.slice(start, end)}${text.length > end ? "…" : ""}`);
+}
+
+const kindTexts: Readonly<Record<RowDifference["kind"], string>> = {
+  missing: "missing in the copy",
+  extra: "only in the copy",
+  changed: "changed",
+  duplicate: "key occurs twice",
+};
+
+function differenceTable(differences: readonly RowDifference[]): string {
+  const lines = differences.flatMap(({ columns, key, kind }) => {
+    const pairs = Object.entries(key).map(([name, value]) => `${name}=${valueText(value)}`);
+    const start = [pairs.join(" "), kindTexts[kind]];
+    if (columns.length === 0) return [start];
+    return columns.map(({ copy, name, source }) => [...start, name, ...excerpts([source, copy].map(valueText))]);
+  });
+  const titles = ["KEY", "ROW", "COLUMN", "SOURCE", "COPY"];
+  return textTable(
+    titles.map((title, at) => ({ title, cell: (line: readonly string[]) => line[at] ?? "" })),
+    lines,
+  );
+}
+
+const linesOf = (lines: readonly string[]): string => lines.map((line) => `${plainText(line)}\n`).join("");
+
+export function outcomeText(outcome: Outcome): string {
+  if (outcome.verdict === "failed")
+    return linesOf([`${outcome.copy ?? `the topic ${outcome.topic}`} was not compared: ${outcome.error}`]);
+  const { columns, copy, differenceCount, differences, ignored, rangesLeft, repair, skipped, table, unsettled } =
+    outcome;
+  const size = `${countOf(outcome.sourceRows, "row")}, ${countOf(columns.length, "column")}`;
+  const head = {
+    equal: `${copy} is equal to ${table}: ${size}`,
+    different: `${copy} differs from ${table} in ${rangesLeft > 0 ? "at least " : ""}${countOf(differenceCount, "row")}; the source has ${countOf(outcome.sourceRows, "row")}, and the copy ${countOf(outcome.copyRows, "row")}`,
+    incomplete: `${copy} could not be compared completely with ${table}; no difference is certain in ${size}`,
+  }[outcome.verdict];
+  const notes = [
+    differences.length < differenceCount && `these are the first ${differences.length}`,
+    unsettled !== null && `${countOf(unsettled.count, "row")} may differ or be in flight: ${unsettled.reason}`,
+    unsettled !== null && `next: blum connector status ${shellWord(outcome.sink)}, or a longer --wait`,
+    rangesLeft > 0 && `the checksums also differ in ${countOf(rangesLeft, "range")} of keys, whose rows were not read`,
+    ...skipped.map(({ column, reason }) => `the column ${column} was not compared: ${reason}`),
+    skipped.length > 0 && `to accept that, add: --ignore ${skipped.map(({ column }) => shellWord(column)).join(" ")}`,
+    ignored.length > 0 && `ignored: ${ignored.join(", ")}`,
+    repair !== null && `repair: ${repair}`,
+  ];
+  const rows = differences.length === 0 ? "" : differenceTable(differences);
+  return linesOf([head]) + rows + linesOf(notes.flatMap((note) => (note === false ? [] : `  ${note}`)));
+}

@@ -1,0 +1,181 @@
+// Finds the tables of which a sink keeps copies, by way of the sink's topics and the sources that write them.
+import { Admin, type ClientOptions } from "@blumfeld/client";
+import type { Logger } from "@blumfeld/core/base";
+import { javaRegExp } from "@blumfeld/core/java";
+import { HttpError } from "@blumfeld/service";
+import type { CapturedTable, SinkCopies } from "../api/comparison.ts";
+import type { Config } from "../api/connector.ts";
+import type { ConnectorEntry } from "../herder/cluster-config.ts";
+import type { PluginTable } from "../plugins/index.ts";
+import type { ConnectorRights } from "../rights/connector-rights.ts";
+import { type Acting, actingAs, checkPlaces, readSettings, taskClient } from "../runtime/base/worker-parts.ts";
+import { consumerAdminOptions } from "../runtime/clients/client-settings.ts";
+import { sinkAccess } from "../runtime/sink/sink-worker.ts";
+import { sinkConnectorSettings } from "../settings/connector-settings.ts";
+import { routerOf } from "./routing.ts";
+import type { CopyFacts, CopyList } from "./verification.ts";
+
+export interface CopiesParts {
+  readonly plugins: PluginTable;
+  readonly worker: Config;
+  readonly cluster: ClientOptions;
+  readonly connectorRights: ConnectorRights;
+  readonly logger: Logger;
+}
+
+/** A source that the user may see, with the topics that it is known to have written. */
+export interface SourceEntry {
+  readonly entry: ConnectorEntry;
+  readonly topics: readonly string[];
+}
+
+export interface FoundCopy {
+  readonly facts: CopyFacts;
+  readonly table: CapturedTable;
+}
+
+/** The connections that finding the copies has opened. They stay open for a comparison. */
+export class Copies {
+  readonly found: FoundCopy[] = [];
+  readonly #refused = new Map<string, string>();
+  readonly #parts: CopiesParts;
+  readonly #actings: Acting[] = [];
+  readonly #closers: (() => Promise<void>)[] = [];
+  sink!: SinkCopies;
+  /** As the sink's tasks connect to the cluster. */
+  client!: ClientOptions;
+  admin!: Admin;
+
+  private constructor(parts: CopiesParts) {
+    this.#parts = parts;
+  }
+
+  static async open(sink: ConnectorEntry, sources: readonly SourceEntry[], parts: CopiesParts): Promise<Copies> {
+    const copies = new Copies(parts);
+    try {
+      await copies.#find(sink, sources);
+      return copies;
+    } catch (error) {
+      await copies.close();
+      throw copies.refusal(error);
+    }
+  }
+
+  get list(): CopyList {
+    const refused = [...this.#refused].map(([topic, reason]) => ({ topic, reason }));
+    return { copies: this.found.map(({ facts }) => facts), refused };
+  }
+
+  /** The error's message without the connectors' secrets. */
+  messageOf(error: unknown): string {
+    const message = error instanceof Error ? error.message : String(error);
+    return this.#actings.reduce((text, { secrets }) => secrets.hide(text), message);
+  }
+
+  refusal(error: unknown): HttpError {
+    const message = this.messageOf(error);
+    if (!(error instanceof HttpError)) return new HttpError(400, message);
+    return message === error.message ? error : new HttpError(error.status, message);
+  }
+
+  onClose(close: () => Promise<void>): void {
+    this.#closers.push(close);
+  }
+
+  async close(): Promise<void> {
+    for (const close of this.#closers.splice(0).reverse())
+      await close().catch((error: unknown) =>
+        this.#parts.logger.warn({ error: this.messageOf(error) }, "a connection of a comparison was not closed"),
+      );
+  }
+
+  #pluginOf = ({ config }: ConnectorEntry) => this.#parts.plugins.get("connector", config["connector.class"] ?? "");
+
+  /** Whatever a comparison reads, it reads as the owner of the connector that leads there. */
+  async #act(entry: ConnectorEntry): Promise<Acting> {
+    const { settings } = this.#pluginOf(entry);
+    const acting = await actingAs(this.#parts, entry.owner, entry.config, settings);
+    this.#actings.push(acting);
+    await checkPlaces(settings, acting, this.#parts.worker);
+    return acting;
+  }
+
+  async #find(sink: ConnectorEntry, sources: readonly SourceEntry[]): Promise<void> {
+    const plugin = this.#pluginOf(sink);
+    if (plugin.kind !== "sink") throw new Error(`${sink.name} is a source. Name the sink that writes the copy.`);
+    if (plugin.copies === undefined)
+      throw new Error(`What ${sink.name} writes cannot be compared: it is a ${plugin.name}, not a lake or JDBC sink.`);
+    const acting = await this.#act(sink);
+    const { actor, config } = acting;
+    const logger = acting.secrets.logger(this.#parts.logger);
+    const settings = readSettings(plugin.settings, config);
+    this.sink = await plugin.copies({
+      connector: sink.name,
+      config,
+      settings,
+      logger,
+      ...sinkAccess(this.#parts, actor),
+    });
+    const id = { connector: sink.name, task: 0 };
+    this.client = consumerAdminOptions(taskClient(this.#parts, acting, "adminclient", id, logger));
+    this.admin = new Admin(this.client);
+    this.onClose(() => this.admin.close());
+    const topics = await this.#topicsOf(config);
+    for (const topic of topics)
+      this.#refused.set(topic, "no source of change records that you may see on these workers has a table for it");
+    for (const { entry, topics: written } of sources) {
+      const prefix = entry.config["topic.prefix"]?.trim();
+      const own = topics.filter((topic) => written.includes(topic) || (prefix && topic.startsWith(`${prefix}.`)));
+      if (own.length === 0) continue;
+      await this.#addSource(entry, sink.name, config, topics).catch((error: unknown) => {
+        for (const topic of own) if (this.#refused.has(topic)) this.#refused.set(topic, this.messageOf(error));
+      });
+    }
+    this.#refuseShared();
+  }
+
+  async #topicsOf(config: Config): Promise<readonly string[]> {
+    const settings = readSettings(sinkConnectorSettings, config);
+    if (!settings.get("topics.regex")) return settings.get("topics");
+    const regex = javaRegExp(settings.get("topics.regex"), { isWhole: true });
+    return (await this.admin.listTopics()).map(({ name }) => name).filter((name) => regex.test(name));
+  }
+
+  async #addSource(entry: ConnectorEntry, sink: string, sinkConfig: Config, topics: readonly string[]): Promise<void> {
+    const { plugins } = this.#parts;
+    const [plugin, source] = [this.#pluginOf(entry), entry.name];
+    if (plugin.kind !== "source" || plugin.capturedTables === undefined)
+      throw new Error(
+        `its source ${source} is a ${plugin.name}, and only PostgresCdc, MysqlCdc and MariadbCdc can be compared`,
+      );
+    const { config } = await this.#act(entry);
+    const [before, after] = [routerOf(source, config, plugins), routerOf(sink, sinkConfig, plugins)];
+    const refusal = before.refusal ?? after.refusal;
+    if (refusal !== null) throw new Error(refusal);
+    const captured = await plugin.capturedTables({ config, settings: readSettings(plugin.settings, config) });
+    this.onClose(() => captured.close());
+    for (const table of captured.tables) {
+      const record = before.route({ topic: table.topic, value: { source: table.origin } });
+      const { topic } = record;
+      if (!topics.includes(topic)) continue;
+      try {
+        const names = this.sink.namesOf(after.route(record));
+        for (const copy of names) this.found.push({ table, facts: { source, table: table.name, topic, sink, copy } });
+        this.#refused.delete(topic);
+      } catch (error) {
+        this.#refused.set(topic, this.messageOf(error));
+      }
+    }
+  }
+
+  /** The rows of one table would count as extra rows of the other. */
+  #refuseShared(): void {
+    const all = this.found.splice(0);
+    for (const one of all) {
+      const { copy, topic } = one.facts;
+      const other = all.find((each) => each !== one && each.facts.copy === copy);
+      if (other === undefined) this.found.push(one);
+      else this.#refused.set(topic, `${copy} also has the rows of ${other.facts.table}, so it cannot be compared`);
+    }
+  }
+}

@@ -1,0 +1,204 @@
+// Runs the comparisons of a worker, and keeps their results for a while. They live in memory: a comparison changes
+// nothing, so one that is lost with its worker is simply started again.
+import { type Clock, type Random, shellWord, sleep, type Timers } from "@blumfeld/core/base";
+import { HttpError } from "@blumfeld/service";
+import type { ComparedColumn, SourceTable, TableCopy } from "../api/comparison.ts";
+import type { ConnectorEntry } from "../herder/cluster-config.ts";
+import { markWay, type Way } from "./catch-up.ts";
+import { Comparison } from "./compare.ts";
+import { Copies, type CopiesParts, type SourceEntry } from "./copies.ts";
+import type {
+  ComparedRows,
+  CopyFacts,
+  CopyList,
+  Verification,
+  VerificationRequest,
+  VerificationResult,
+} from "./verification.ts";
+
+const runningMax = 2;
+const keptMax = 20;
+/** A comparison ends if nobody has asked for it for this long. */
+const unwatchedMsMax = 120_000;
+
+export interface VerifierParts extends CopiesParts {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+}
+
+export interface Starting extends Pick<Way, "offsetsOf"> {
+  readonly sink: ConnectorEntry;
+  readonly sources: readonly SourceEntry[];
+  readonly request: VerificationRequest;
+  /** Only this user gets the result. */
+  readonly user: string | null;
+  /** Rejects if the user may not see the table's rows. */
+  authorize(facts: CopyFacts): Promise<void>;
+  isReadAgain(facts: CopyFacts): Promise<boolean>;
+}
+
+interface Job {
+  readonly user: string | null;
+  readonly ending: AbortController;
+  readonly comparison: Comparison;
+  shown: Omit<Verification, "progress">;
+  watch: { cancel(): void } | null;
+  ended: Promise<void>;
+}
+
+export class Verifier {
+  readonly #parts: VerifierParts;
+  readonly #jobs = new Map<string, Job>();
+  #runningCount = 0;
+  #isClosed = false;
+
+  constructor(parts: VerifierParts) {
+    this.#parts = parts;
+  }
+
+  async list(sink: ConnectorEntry, sources: readonly SourceEntry[]): Promise<CopyList> {
+    const copies = await Copies.open(sink, sources, this.#parts);
+    await copies.close();
+    return copies.list;
+  }
+
+  async start(starting: Starting): Promise<Verification> {
+    if (this.#runningCount === runningMax)
+      throw new HttpError(409, `The worker runs ${runningMax} comparisons already. Try again when one has ended.`);
+    this.#runningCount++;
+    let copies: Copies | null = null;
+    try {
+      copies = await Copies.open(starting.sink, starting.sources, this.#parts);
+      return await this.#begin(starting, copies);
+    } catch (error) {
+      this.#runningCount--;
+      await copies?.close();
+      throw copies?.refusal(error) ?? error;
+    }
+  }
+
+  get(sink: string, id: string, user: string | null): Verification {
+    const job = this.#jobOf(sink, id, user);
+    job.watch?.cancel();
+    if (job.shown.state === "running")
+      job.watch = this.#parts.timers.after(unwatchedMsMax, () =>
+        job.ending.abort(new Error(`nobody has asked for the comparison for ${unwatchedMsMax / 1000} s`)),
+      );
+    return { ...job.shown, progress: job.comparison.progress };
+  }
+
+  async cancel(sink: string, id: string, user: string | null): Promise<void> {
+    const { ended, ending } = this.#jobOf(sink, id, user);
+    ending.abort(new Error("the comparison was cancelled"));
+    await ended;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const { ending } of this.#jobs.values()) ending.abort(new Error("the worker is stopping"));
+    await Promise.all([...this.#jobs.values()].map(({ ended }) => ended));
+  }
+
+  #jobOf(sink: string, id: string, user: string | null): Job {
+    const job = this.#jobs.get(id);
+    if (job?.shown.sink === sink && job.user === user) return job;
+    throw new HttpError(404, `There is no comparison ${id}. The worker that ran it may have ended; start it again.`);
+  }
+
+  async #begin(starting: Starting, copies: Copies): Promise<Verification> {
+    const { clock, random, timers } = this.#parts;
+    const { offsetsOf, request, sink, user } = starting;
+    const found = copies.found.find(({ facts }) => facts.table === request.table && facts.copy === request.copy);
+    if (found === undefined)
+      throw new HttpError(404, `${sink.name} does not keep ${request.copy} as a copy of ${request.table}.`);
+    const { facts } = found;
+    await starting.authorize(facts);
+    const table = await found.table.open();
+    const copy = await copies.sink.open(facts.copy);
+    copies.onClose(() => copy.close());
+    const { columns, skipped } = await chooseColumns(facts, table, copy, request.ignore);
+    if (this.#isClosed) throw new HttpError(409, "The worker is stopping. Try again in a moment.");
+    const ending = new AbortController();
+    const { signal } = ending;
+    const { admin, client } = copies;
+    const comparison = new Comparison({
+      source: table,
+      copy,
+      columns,
+      keyCount: table.key.length,
+      rowsEstimate: table.rowsEstimate,
+      waitMs: request.waitMs,
+      signal,
+      mark: () =>
+        markWay({ facts, table, copy, admin, client, offsetsOf, isReadAgain: () => starting.isReadAgain(facts) }),
+      nowMs: () => clock.monotonicMs(),
+      sleep: (ms) => sleep(timers, ms, signal).then(() => signal.throwIfAborted()),
+    });
+    const id = random.bytes(16).toString("hex");
+    const shown = { id, ...facts, state: "running", result: null, error: null } as const;
+    const job: Job = { user, ending, comparison, shown, watch: null, ended: Promise.resolve() };
+    const result = (rows: ComparedRows) =>
+      resultOf(facts, rows, columns, [...skipped, ...table.skipped], request.ignore);
+    job.ended = this.#run(job, copies, result);
+    const ended = [...this.#jobs.values()].filter((one) => one.shown.state !== "running");
+    if (ended.length >= keptMax) this.#jobs.delete(ended[0]!.shown.id);
+    this.#jobs.set(id, job);
+    return this.get(sink.name, id, user);
+  }
+
+  async #run(job: Job, copies: Copies, resultOf: (rows: ComparedRows) => VerificationResult): Promise<void> {
+    const { signal } = job.ending;
+    const end = await job.comparison.run().then(
+      (rows) => ({ state: "done", result: resultOf(rows) }) as const,
+      (error: unknown) =>
+        ({ state: "failed", error: copies.messageOf(signal.aborted ? signal.reason : error) }) as const,
+    );
+    await copies.close();
+    job.watch?.cancel();
+    this.#runningCount--;
+    job.shown = { ...job.shown, ...end };
+  }
+}
+
+/** The key's columns come first. Throws if one of them cannot be compared. */
+async function chooseColumns(facts: CopyFacts, table: SourceTable, copy: TableCopy, ignore: readonly string[]) {
+  const { key } = table;
+  if (key.length === 0)
+    throw new Error(`${facts.table} has no key by which its rows could be found in the copy. Give it a primary key.`);
+  for (const name of ignore) {
+    if (key.includes(name)) throw new Error(`The column ${name} belongs to the key, so it cannot be ignored.`);
+    if (!table.skipped.has(name) && !table.columns.some((column) => column.name === name))
+      throw new Error(`${facts.table} has no column ${name} to ignore.`);
+  }
+  const wanted = table.columns.filter(({ name }) => !ignore.includes(name));
+  const skipped = await copy.skipped(wanted);
+  const usable = wanted.filter(({ name }) => !skipped.has(name));
+  const keyColumns = key.map((name) => {
+    const column = usable.find((one) => one.name === name);
+    if (column !== undefined) return column;
+    const reason = skipped.get(name) ?? table.skipped.get(name);
+    throw new Error(`The key column ${name} of ${facts.table} cannot be compared with ${facts.copy}: ${reason}.`);
+  });
+  return { skipped, columns: [...keyColumns, ...usable.filter(({ name }) => !key.includes(name))] };
+}
+
+function resultOf(
+  { source, table }: CopyFacts,
+  rows: ComparedRows,
+  columns: readonly ComparedColumn[],
+  reasons: readonly (readonly [column: string, reason: string])[],
+  ignored: readonly string[],
+): VerificationResult {
+  const skipped = reasons.filter(([name]) => !ignored.includes(name)).map(([column, reason]) => ({ column, reason }));
+  const isDifferent = rows.differenceCount > 0;
+  const words = [...(/^-/.test(source) || /^-/.test(table) ? ["--"] : []), shellWord(source), shellWord(table)];
+  return {
+    verdict: isDifferent ? "different" : rows.unsettled !== null || skipped.length > 0 ? "incomplete" : "equal",
+    ...rows,
+    columns: columns.map(({ name }) => name).filter((name) => !skipped.some(({ column }) => column === name)),
+    skipped,
+    ignored,
+    repair: isDifferent ? `blum resync ${words.join(" ")}` : null,
+  };
+}

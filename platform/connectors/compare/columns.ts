@@ -1,0 +1,36 @@
+// Decides which columns and rows of a captured table `blum verify` reads. Does no I/O.
+import type { ComparedColumn, Config, RowsRequest } from "@blumfeld/connect";
+import { adjustedName, ColumnRules, type NameAdjustment, type Table } from "../cdc/index.ts";
+import { kindOf, showCell } from "./cells.ts";
+
+/**
+ * `table` has the types of the records, and `exact` the same columns with types that lose nothing. The other columns
+ * are added to `skipped`, each with the reason.
+ */
+export function comparedColumns(config: Config, table: Table, exact: Table, skipped: Map<string, string>) {
+  const rules = new ColumnRules(config);
+  const lower = (name: string): string | undefined => config[name]?.trim().toLowerCase();
+  const formerly = lower("sanitize.field.names") === "true" ? "avro" : "none";
+  const adjustment = (lower("field.name.adjustment.mode") || formerly) as NameAdjustment;
+  return table.columns.flatMap((column, at): ComparedColumn[] => {
+    const { isIncluded, texts } = rules.of(table.id, column);
+    const { name, type } = column;
+    if (!isIncluded) skipped.set(name, "the source connector's settings exclude it");
+    else if (texts.length > 0 && column.isText) skipped.set(name, "the source connector masks or truncates it");
+    else if (column.isHidden && !skipped.has(name)) skipped.set(name, "records have no type for it");
+    if (skipped.has(name)) return [];
+    const exactSchema = exact.columns[at]!.type.schema;
+    const show = (cell: string): string => showCell(kindOf(exactSchema), cell);
+    return [{ name, field: adjustedName(name, adjustment, true), schema: type.schema, exactSchema, show }];
+  });
+}
+
+/** With more keys, reading the whole table is no slower. */
+const lookupsMax = 20_000;
+
+/** The wanted values of the first column with commas between them, if they are a few integers. */
+export function integersOf({ firstCells: cells = [] }: RowsRequest): string | null {
+  const isLookup =
+    cells.length > 0 && cells.length <= lookupsMax && cells.every((cell) => /^-?\d{1,18}$/.test(cell ?? ""));
+  return isLookup ? cells.join(",") : null;
+}

@@ -1,0 +1,113 @@
+// Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
+// in records, so a setting that rounds shows as a difference.
+import type { CapturedTables, Cell, Config, RowsRequest, SourceTable } from "@blumfeld/connect";
+import { type Column, KeyChoice, TableChoice, type TableId, TopicNames, tableText } from "../cdc/index.ts";
+import { numberCell, recordCellOf } from "../compare/cells.ts";
+import { comparedColumns, integersOf } from "../compare/columns.ts";
+import { Database, type Session } from "./base/database.ts";
+import { parseLsn } from "./base/lsn.ts";
+import { readPosition } from "./base/position.ts";
+import { isOn, publicationOf, valueModes } from "./base/settings.ts";
+import { quoted, tableSql } from "./base/sql.ts";
+import { TypeCatalog } from "./base/type-catalog.ts";
+import { chooseTables } from "./catalog/partitions.ts";
+import { readPublication } from "./catalog/publication.ts";
+import { guardedTables } from "./catalog/row-security.ts";
+import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
+import { readRows } from "./reading/read-rows.ts";
+import { timestampUsFrom } from "./values/texts.ts";
+
+export async function capturedTables(config: Config): Promise<CapturedTables> {
+  const session = await new Database(config).connect();
+  try {
+    await session.query("SET default_transaction_read_only = on");
+    const catalog = new TableCatalog({ session, types: new TypeCatalog(session), modes: valueModes(config) });
+    const choice = new TableChoice({ config, namespaceWord: "schema", isBuiltIn: () => false });
+    const publication = await readPublication(session, publicationOf(config));
+    const isViaRoot = publication?.isViaRoot ?? isOn(config, "publish.via.partition.root");
+    const chosen = chooseTables(await catalog.all(), { has: (table) => choice.has(table), isViaRoot, publication });
+    const names = new TopicNames(config);
+    return {
+      tables: chosen.map((facts) => ({
+        name: tableText(facts),
+        topic: names.ofTable(facts),
+        origin: { name: names.prefix, db: config["database.dbname"] ?? "", schema: facts.namespace, table: facts.name },
+        open: () =>
+          openTable(session, config, { ...facts, filter: publication?.tables.get(facts.oid)?.filter ?? null }),
+      })),
+      close: () => session.close(),
+    };
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
+}
+
+async function openTable(session: Session, config: Config, facts: TableFacts): Promise<SourceTable> {
+  const guarded = await guardedTables(session, [facts]);
+  if (guarded !== null)
+    throw new Error(`Row-level security hides rows of ${tableText(facts)} from ${guarded.user}. Run: ${guarded.sql}`);
+  await session.query("SET statement_timeout = 0");
+  const skipped = new Map<string, string>();
+  const onLoss = (_: TableId, column: string, text: string): void => {
+    if (!skipped.has(column)) skipped.set(column, `it ${text.replace(/\.$/, "")}`);
+  };
+  const [types, modes] = [new TypeCatalog(session), valueModes(config, session.moneyDigits)];
+  const table = await new TableCatalog({ session, types, modes, onLoss }).describe(facts);
+  const exactModes = { ...modes, decimal: "precise", time: "microseconds" } as const;
+  const exact = await new TableCatalog({ session, types, modes: exactModes, onLoss }).describe(facts);
+  return {
+    columns: comparedColumns(config, table, exact, skipped),
+    skipped,
+    key: new KeyChoice(config["message.key.columns"]).of(table),
+    rowsEstimate: facts.rowCount || null,
+    read: (request) => read(session, facts, exact.columns, request),
+    async mark() {
+      const [row] = await session.query<{ lsn: string }>(
+        "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END AS lsn",
+      );
+      const lsn = parseLsn(row!.lsn);
+      return (offset) => {
+        const stored = readPosition(offset);
+        if (stored === null || stored.isUnfinished) return false;
+        return (stored.commitLsn ?? (stored.txId === null ? stored.lsn : 0n)) >= lsn;
+      };
+    },
+  };
+}
+
+const isInteger = ({ typeName }: Column): boolean => /^INT[248]$/.test(typeName);
+
+function textCellOf(column: Column): (text: string) => string {
+  const { type, typeName } = column;
+  if (isInteger(column)) return (text) => text;
+  // A Decimal has no NaN, and a zoned timestamp would be written and parsed again.
+  if (typeName === "NUMERIC") return numberCell;
+  if (typeName === "TIMESTAMPTZ") return (text) => (text.endsWith("infinity") ? text : String(timestampUsFrom(text)));
+  const cellOf = recordCellOf(type.schema);
+  return (text) => cellOf(type.convert(text));
+}
+
+function read(session: Session, facts: TableFacts, all: readonly Column[], request: RowsRequest): Promise<void> {
+  const { onRow, signal } = request;
+  const columns = request.columns.map(({ name }) => all.find((column) => column.name === name)!);
+  const keys = isInteger(columns[0]!) ? integersOf(request) : null;
+  const conditions = [
+    ...(facts.filter ? [`(${facts.filter})`] : []),
+    ...(keys === null ? [] : [`${quoted(columns[0]!.name)} = ANY ('{${keys}}'::int8[])`]),
+  ];
+  const from = `${facts.kind === "p" ? "" : "ONLY "}${tableSql(facts)}`;
+  const where = conditions.length === 0 ? "" : ` WHERE ${conditions.join(" AND ")}`;
+  const cellsOf = columns.map(textCellOf);
+  let row: readonly (string | null)[] = [];
+  const cell = (at: number): Cell => (row[at] === null ? null : cellsOf[at]!(row[at]!));
+  return readRows(session, {
+    sql: `SELECT ${columns.map(({ name }) => quoted(name)).join(", ")} FROM ${from}${where}`,
+    signal,
+    onRow(texts) {
+      row = texts;
+      onRow(cell);
+      return null;
+    },
+  });
+}

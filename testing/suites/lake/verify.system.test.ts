@@ -1,0 +1,182 @@
+// `blum verify` on a real PostgreSQL, with copies in the lake and in a JDBC sink's table.
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startCatalog } from "@blumfeld/catalog";
+import { startConnect } from "@blumfeld/connect";
+import { ConnectClient } from "@blumfeld/connect/client";
+import { connectors } from "@blumfeld/connectors";
+import { startConsole } from "@blumfeld/console";
+import { startBroker } from "blumfeld";
+import pg from "pg";
+import { afterAll, expect, test, vi } from "vitest";
+import { databasePassword as password, startPostgresql } from "../../commands/compat/connect/databases.ts";
+import { ConsoleClient } from "../../support/console/console-client.ts";
+import { runBlumWith } from "../../support/run-blum.ts";
+import { passwordOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
+
+vi.setConfig({ testTimeout: 120_000 });
+const warehouse = mkdtempSync(join(tmpdir(), "blumfeld-verify-"));
+const [broker, database] = await Promise.all([
+  startBroker({ storage: "memory", port: 0, properties: { "group.initial.rebalance.delay.ms": 0 } }),
+  startPostgresql(["wal_level=logical", "fsync=off", "timezone=Asia/Kolkata"]),
+]);
+const common = { bootstrapServers: broker.bootstrap, port: 0 };
+const catalog = await startCatalog({ ...common, properties: { warehouse } });
+const properties = { "blumfeld.catalog.url": catalog.url, "offset.flush.interval.ms": 200 };
+const worker = await startConnect({ ...common, plugins: connectors, properties });
+const connect = new ConnectClient({ url: worker.url });
+const client = new pg.Client({ host: "127.0.0.1", port: database.port, user: "postgres", password });
+await client.connect();
+afterAll(async () => {
+  await client.end();
+  for (const part of [worker, catalog, broker]) await part.close();
+  await database[Symbol.asyncDispose]();
+  rmSync(warehouse, { recursive: true });
+});
+
+const environment = { BLUM_BOOTSTRAP: broker.bootstrap, BLUM_CONNECT: worker.url, BLUM_CATALOG: catalog.url };
+async function blum(...args: string[]) {
+  const run = await runBlumWith({ environment }, ...args);
+  const code = run.code || Number(process.exitCode ?? 0);
+  process.exitCode = undefined;
+  return { ...run, code };
+}
+const verified = async (...args: string[]) => JSON.parse((await blum("verify", "--json", ...args)).out);
+/** The log of such a change is not sent to the connector. */
+const unseen = (sql: string) =>
+  client.query(`ALTER PUBLICATION blum_lake_shop SET (publish = ''); ${sql};
+    ALTER PUBLICATION blum_lake_shop SET (publish = 'insert, update, delete, truncate')`);
+
+await client.query(`
+  CREATE TABLE orders (id int PRIMARY KEY, note text, price numeric(10, 2), ratio numeric, weight real, far float8,
+    paid bool, day date, clock time, local timestamp(3), at timestamptz, blob bytea, doc jsonb, ref uuid, tags text[]);
+  INSERT INTO orders SELECT n, 'order ' || n, n / 4.0, n / 7.0, n / 10.0, n * 1e20, n % 2 = 0, date '1969-12-25' + n,
+    time '12:00:00.000001', '1960-01-01 10:00:00.123', timestamptz '2026-03-29 02:30:00.123456+02' + n * interval '1h',
+    '\\x00ff', '{"b": 1.0, "a": [null]}', md5(n::text)::uuid, ARRAY['a,b', NULL] FROM generate_series(1, 300) n;
+  INSERT INTO orders (id, note, day, at, far) VALUES (301, '', 'infinity', '-infinity', -0.5),
+    (302, NULL, NULL, NULL, 0);
+  CREATE TABLE lines (shop text, number int8, secret text, span interval, spot point, PRIMARY KEY (shop, number));
+  INSERT INTO lines VALUES ('ä', 9007199254740993, 'x', '1 day', '(1,2)'), ('', 1, NULL, NULL, NULL);
+  CREATE SCHEMA copies`);
+
+test("copies are equal to their tables while rows change, and what cannot be compared is named", async () => {
+  const url = `postgres://postgres:${encodeURIComponent(password)}@127.0.0.1:${database.port}/postgres`;
+  const options = ["--name", "shop", "--interval", "0.3", "--tables", "public\\..*"];
+  const mask = ["--set-source", "column.mask.with.3.chars=.*\\.secret"];
+  expect(await blum("lake", "add", "--database", url, ...options, ...mask)).toMatchObject({ code: 0 });
+  await connect.call("PUT", "/connectors/replica/config", {
+    "connector.class": "DebeziumJdbcSink",
+    topics: "shop.public.orders",
+    "connection.url": `jdbc:postgresql://127.0.0.1:${database.port}/postgres`,
+    "connection.username": "postgres",
+    "connection.password": password,
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: the placeholder is part of the setting.
+    "collection.name.format": "copies.${source.table}",
+    "insert.mode": "upsert",
+    "primary.key.mode": "record_key",
+    "delete.enabled": "true",
+    "truncate.enabled": "true",
+    "schema.evolution": "basic",
+    "key.converter": "JsonConverter",
+    "value.converter": "JsonConverter",
+  });
+  const count = async () => (await connect.call("GET", "/connectors/lake-shop-tables/copies")) as { copies: [] };
+  await expect.poll(async () => (await count()).copies.length, { timeout: 60_000, interval: 300 }).toBe(2);
+
+  let isChanging = true;
+  const changing = (async () => {
+    for (let id = 10; isChanging && id < 290; id++)
+      await client.query(`SELECT pg_sleep(0.05); UPDATE orders SET price = price + 1 WHERE id = ${id};
+        INSERT INTO orders (id) VALUES (${1000 + id}); DELETE FROM orders WHERE id = ${999 + id}`);
+  })();
+  const runs = await Promise.all([blum("verify", "shop.orders"), blum("verify", "replica")]);
+  isChanging = false;
+  await changing;
+  expect(runs).toMatchObject([
+    { code: 0, out: expect.stringMatching(/^shop.orders is equal to public.orders: 30\d rows, 15 columns\n$/) },
+    { code: 0, out: expect.stringMatching(/^copies.orders is equal to public.orders: 30\d rows, 15 columns\n$/) },
+  ]);
+
+  const lines = await blum("verify", "lake-shop-tables", "public.lines");
+  expect(lines).toMatchObject({
+    code: 1,
+    out: expect.stringContaining("secret was not compared: the source connector"),
+  });
+  expect(await verified("shop.lines", "--ignore", "secret")).toMatchObject([{ verdict: "equal", sourceRows: 2 }]);
+  expect(await blum("verify", "lake-shop-source")).toMatchObject({
+    code: 1,
+    error: expect.stringContaining("a source"),
+  });
+});
+
+test("lost changes are shown, a paused sink gives no verdict, and the printed command repairs the copy", async () => {
+  await unseen(`DELETE FROM orders WHERE id = 1; INSERT INTO orders (id) VALUES (0);
+    UPDATE orders SET note = NULL WHERE id = 301; UPDATE orders SET at = at + interval '1 microsecond' WHERE id = 2`);
+  const [[lake], replica] = await Promise.all([verified("shop.orders"), blum("verify", "replica")]);
+  expect(lake).toMatchObject({ verdict: "different", differenceCount: 4, unsettled: null });
+  const at = { name: "at", source: "2026-03-29T02:30:00.123457Z", copy: "2026-03-29T02:30:00.123456Z" };
+  expect(lake.differences).toEqual(
+    expect.arrayContaining([
+      { kind: "missing", key: { id: "0" }, columns: [] },
+      { kind: "extra", key: { id: "1" }, columns: [] },
+      { kind: "changed", key: { id: "2" }, columns: [at] },
+      { kind: "changed", key: { id: "301" }, columns: [{ name: "note", source: null, copy: "" }] },
+    ]),
+  );
+  expect(replica).toMatchObject({ code: 1, out: expect.stringMatching(/id=301 +changed +note +NULL +""\n/) });
+
+  await connect.call("PUT", "/connectors/replica/pause");
+  await expect.poll(async () => (await connect.status("replica")).tasks[0]?.state).toBe("PAUSED");
+  expect(await blum(...lake.repair.split(" ").slice(1))).toMatchObject({ code: 0 });
+  const [[repaired], [paused]] = await Promise.all([verified("shop.orders"), verified("replica", "--wait", "2")]);
+  expect(repaired.verdict).toBe("equal");
+  expect(paused).toMatchObject({ verdict: "incomplete", differenceCount: 0, unsettled: { count: 4 } });
+  expect(paused.unsettled.reason).toContain("the copy has not caught up in 2 s");
+});
+
+test("the console compares a sink's copy, and lets the source read a table again", async () => {
+  await using service = await startConsole({ ...common, properties: { "blumfeld.connect.url": worker.url } });
+  const page = new ConsoleClient(service.url);
+  const verify = async (table: string) => (await page.lines("api/verify", { sink: "lake-shop-tables", table })).at(-1);
+  await unseen("DELETE FROM orders WHERE id = 3");
+  expect(await verify("public.orders")).toMatchObject({
+    result: { differences: [{ kind: "extra", key: { id: "3" } }] },
+  });
+  expect(await verify("public.none")).toMatchObject({ kind: "refused" });
+  const { lines } = await page.change({ kind: "connector.resync", name: "lake-shop-source", table: "public.orders" });
+  expect(lines.at(-1)).toMatchObject({ outcome: "done" });
+  expect(await verify("shop.orders")).toMatchObject({ result: { verdict: "equal" } });
+});
+
+test("rows are shown only to a user who may change both connectors and read the topic", async () => {
+  const cluster = await startSecuredCluster(["eve"]);
+  await using _ = { [Symbol.asyncDispose]: cluster.close };
+  const secured = { bootstrapServers: cluster.broker.bootstrap, port: 0, properties: cluster.serviceProperties() };
+  await using own = await startConnect({ ...secured, plugins: connectors });
+  const [admin, eve] = ["admin", "eve"].map(
+    (name) => new ConnectClient({ url: own.url, login: `${name}:${passwordOf(name)}` }),
+  ) as [ConnectClient, ConnectClient];
+  await cluster.admin.createTopics([{ name: "shop.public.orders", partitions: 1 }]);
+  for (const name of ["lake-shop-source", "replica"]) {
+    const config = await connect.call("GET", `/connectors/${name}/config`);
+    await admin.call("POST", "/connectors", { name, config, initial_state: "STOPPED" });
+  }
+  const path = "/connectors/replica/verifications";
+  const start = (user: ConnectClient) => user.call("POST", path, { table: "public.orders", copy: "copies.orders" });
+  const refusal = () => start(eve).then(() => "", String);
+  for (const [rule, refused] of [
+    ["allow eve write connector:replica", /does not keep/],
+    ["allow eve describe connector:lake-shop-source", /write.*lake-shop-source/],
+    ["allow eve write connector:lake-shop-source", /read permission on topic shop.public.orders/],
+    ["allow eve read topic:shop.public.orders", /^$/],
+  ] as const) {
+    await cluster.add(rule);
+    await expect.poll(refusal, { timeout: 30_000, interval: 300 }).toMatch(refused);
+  }
+  const { id } = (await start(admin)) as { id: string };
+  await expect(eve.call("GET", `${path}/${id}`)).rejects.toThrow(/There is no comparison/);
+  await expect(start(admin)).rejects.toThrow(/runs 2 comparisons already/);
+  await admin.call("DELETE", `${path}/${id}`);
+  expect(await admin.call("GET", `${path}/${id}`)).toMatchObject({ error: "the comparison was cancelled" });
+});
