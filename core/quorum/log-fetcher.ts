@@ -1,6 +1,7 @@
 // Replicates the metadata log on followers and observers: fetches from the leader, appends, syncs, and fetches again. Truncates records that the
 // leader does not have, and downloads a snapshot if the leader's log starts after this log's end. A node that knows no leader sends its fetches to
 // other nodes to find it.
+
 import { backoffMs, DiskError, rareBranch, type TimerHandle, uuidMetadataTopic } from "../base/index.ts";
 import { isFull } from "../log/index.ts";
 import {
@@ -16,6 +17,7 @@ import {
 import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "../protocol/index.ts";
 import { endOfEpoch } from "./base/replicated-log.ts";
 import { decodeMetadataBatch } from "./base/snapshot-reader.ts";
+import { committedOrigin, expectOrigin } from "./log-origin.ts";
 import type { QuorumCore } from "./quorum-core.ts";
 import type { QuorumAddress } from "./quorum-options.ts";
 import { Follower } from "./roles/follower.ts";
@@ -40,9 +42,12 @@ export class LogFetcher {
   /** The position in the last fetch, up to which the log is on the disk. Null if the log may have lost records since. */
   private reported: LogEnd | null = null;
   private touchTimer: TimerHandle | null = null;
+  /** What identifies this log, until a leader's log was compared with it. */
+  private uncheckedOrigin: number | null;
 
   constructor(core: QuorumCore) {
     this.core = core;
+    this.uncheckedOrigin = committedOrigin(core.log);
   }
 
   /** Starts fetching again after this node's role has changed or its leader has stopped answering. Responses to earlier fetches are ignored. */
@@ -88,11 +93,11 @@ export class LogFetcher {
       this.keepInTouch(turn);
       return;
     }
-    this.reported = core.logEnd;
+    this.reported = this.uncheckedOrigin === null ? core.logEnd : null;
     core.ask<FetchKey>(
       target,
       ApiKey.Fetch,
-      this.requestAt(this.reported, core.settings.fetchBytesMax),
+      this.reported === null ? this.originRequest() : this.requestAt(this.reported, core.settings.fetchBytesMax),
       (response) => this.onResponse(turn, response),
       (error) => {
         const { role } = core;
@@ -136,6 +141,11 @@ export class LogFetcher {
     const wantedMs =
       options.isController === false ? Math.max(fetchWaitMsMax, settings.requestTimeoutMs / 2) : fetchWaitMsMax;
     return Math.floor(Math.min(wantedMs, settings.fetchTimeoutMs / 2));
+  }
+
+  /** Asks for the first batch. It names no replica, because the leader would take the offset for this log's end. */
+  private originRequest(): FetchRequestInit {
+    return { ...this.requestAt({ endOffset: 0, epoch: 0 }, 1), replicaState: { replicaId: -1, replicaEpoch: -1 } };
   }
 
   private requestAt({ endOffset, epoch }: LogEnd, maxBytes: number): FetchRequestInit {
@@ -224,7 +234,13 @@ export class LogFetcher {
     }
     this.failures = 0;
     role.onFetched();
-    this.onAnswer(turn, partition);
+    if (this.uncheckedOrigin === null) {
+      this.onAnswer(turn, partition);
+      return;
+    }
+    expectOrigin(this.uncheckedOrigin, partition.records as Buffer | null, leaderId, core.log.path);
+    this.uncheckedOrigin = null;
+    this.askNext();
   }
 
   private onAnswer(turn: number, partition: Partition): void {

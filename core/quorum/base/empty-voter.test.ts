@@ -62,3 +62,8 @@ test("a wait of -1 has no end, and one of 0 is Kafka's rule", () => {
   expect(asks(1, stale)).toBe(false);
   expect(emptyVoter(0).asks(1, stale)).toBe(true);
 });
+
+test("with a wait of -1, even a new cluster needs all voters", () => {
+  const { asks } = emptyVoter(-1);
+  expect([asks(1, empty), asks(2, empty)]).toEqual([false, true]);
+});

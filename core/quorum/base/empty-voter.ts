@@ -35,7 +35,8 @@ export class EmptyVoter {
   supports(logEnd: SnapshotId): boolean {
     const known = [...this.logEnds.values()];
     const isNewCluster = [logEnd, ...known].every(({ endOffset }) => endOffset === 0);
-    if (this.isOver || isNewCluster) return true;
+    // Most voters may have lost their disks, which looks the same. Only a wait without a limit covers that too.
+    if (this.isOver || (isNewCluster && this.parts.waitMs >= 0)) return true;
     const absent = this.parts.otherVoterIds.filter((id) => !this.logEnds.has(id));
     if (absent.length === 0 && known.every((other) => isUpToDate(logEnd, other))) return true;
     return this.hasWaited(absent);

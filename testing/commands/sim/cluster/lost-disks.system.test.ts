@@ -41,6 +41,30 @@ test.each([1, 2, 3])("one disk of three is enough, if its node starts with the t
   expect(failure, trace).toBeNull();
 });
 
+test("a node refuses the new cluster that two empty disks have begun without it, and keeps its metadata", async () => {
+  let sizes = (): number => 0;
+  let bytesBefore = 0;
+  const scenario: ClusterScenario = {
+    nodeCount: 3,
+    isDynamic: false,
+    lengthMs: 20_000,
+    loads: () => [],
+    plan: ({ nodes: [intact, ...wiped], world }) => {
+      sizes = () => intact!.disk.status("/data/__cluster_metadata-0/00000000000000000000.log")!.sizeBytes;
+      intact!.kill();
+      bytesBefore = sizes();
+      for (const node of wiped) {
+        node.kill();
+        node.replaceDisk();
+        node.start();
+      }
+      world.at(8_000, null, () => intact!.start());
+    },
+  };
+  expect((await runClusterSeed(1, false, scenario)).failure).toContain("have begun a new cluster");
+  expect(sizes()).toBe(bytesBefore);
+});
+
 test("with Kafka's rule, the empty disk leads", async () => {
   const { history, plant } = clusterBugs.find(({ name }) => name === "empty-disk-leads")!;
   const takeOut = plant();
