@@ -85,6 +85,33 @@ export class SegmentAudit {
     void this.run(partition, this.missingIn(partition).length > 0 ? afterReadMs.gapKnown : afterReadMs.gapUnknown);
   }
 
+  /**
+   * The offset up to which the oldest local segments, of about `bytes`, are really in the bucket. A store that fails is
+   * believed to have them, or its outage would also fill the disks.
+   */
+  async confirmedEnd(partition: Partition, bytes: number): Promise<number> {
+    const { failures } = this.parts;
+    const { index, log, topicId } = partition;
+    const remote = this.parts.metadata.segmentsOf(topicId, index);
+    if (remote === null || log === null) return 0;
+    const { endOffset, segments } = remote.chain(log.localLogStartOffset, log.leaderEpochs);
+    let leftBytes = bytes;
+    try {
+      for (const segment of segments) {
+        if (leftBytes <= 0) return segment.startOffset;
+        for (const key of segment.isSkipped === true ? [] : neededKeys(segment)) {
+          if (await this.exists(key)) continue;
+          this.onMissing(partition);
+          return segment.startOffset;
+        }
+        leftBytes -= segment.sizeBytes;
+      }
+    } catch (error) {
+      failures.add("audit", partition.name, error);
+    }
+    return endOffset;
+  }
+
   /** Marks the missing segments between two offsets as skipped. Returns how many there were. */
   async skip(partition: Partition, startOffset: number, endOffset: number): Promise<number> {
     const { clock, logger, metadata, nodeId } = this.parts;

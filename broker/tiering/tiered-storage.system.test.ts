@@ -402,7 +402,10 @@ test("a missing segment is uploaded again if the leader has it, and named when a
   await until("a segment is copied", () => segmentsOf(on)[0]?.state === "copied");
   const { audit } = on.node(1).broker.parts.tieredStorage!;
   await audit.runAll();
+  const confirmedEnd = () => on.log(1, "t").forCleaner.confirmTiered!(1);
+  expect(await confirmedEnd()).toBe(segmentsOf(on)[0]!.endOffset);
   lose(remote, segmentsOf(on), [".log"]);
+  expect(await confirmedEnd()).toBe(0);
   await audit.runAll();
   expect([audit.gaps(), objects(remote).filter((name) => name.endsWith(".log")).length]).toEqual([[], 1]);
 

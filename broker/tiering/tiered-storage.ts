@@ -10,7 +10,9 @@ import {
   type Random,
   type TimerHandle,
   type Timers,
+  timedOut,
   type Uuid,
+  within,
 } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { localBytesFrom } from "@blumfeld/core/log";
@@ -72,6 +74,8 @@ interface Round {
 
 /** When the metadata of a partition's remote segments has changed, a follower waits this long before it tells its log which local segments may be deleted. */
 const soonMs = 20;
+/** How long a disk that is nearly full waits for the store to confirm segments before it evicts them anyway. */
+const confirmMsMax = 5_000;
 /** How long a new replica waits for the copies at most. An open transaction or a failing store holds them up. */
 const hurryMsMax = 15_000;
 /** A new replica fetches fewer bytes than this sooner than they are copied as a segment. */
@@ -298,10 +302,15 @@ export class TieredStorage {
    * Tells the partition's log up to which offset its segments have been copied to remote storage. Retention may then delete them from the local disk. Needed on
    * leaders and on followers.
    */
-  private note({ index, log, topicId }: Partition): void {
+  private note(partition: Partition): void {
+    const { index, log, topicId } = partition;
     const remote = this.metadata.segmentsOf(topicId, index);
     if (log === null || remote === null || !log.isTiered) return;
-    log.noteTiered(remote.chain(log.localLogStartOffset, log.leaderEpochs).endOffset);
+    const { endOffset } = remote.chain(log.localLogStartOffset, log.leaderEpochs);
+    log.noteTiered(endOffset, async (bytes) => {
+      const confirmed = await within(this.parts.timers, confirmMsMax, this.audit.confirmedEnd(partition, bytes));
+      return confirmed === timedOut ? endOffset : confirmed;
+    });
   }
 
   /** Called when segments of the partition were copied to remote storage or deleted there. A follower learns from this which local segments it may delete. */

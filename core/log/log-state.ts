@@ -54,6 +54,8 @@ export class LogState {
   logStartOffset = 0 as Offset;
   /** The local segments up to this offset are in remote storage too (KIP-405). Local retention deletes only these. */
   tieredEndOffset = 0 as Offset;
+  /** Asks remote storage for the oldest local segments, of about so many bytes. Resolves with the end of those it has. */
+  confirmTiered: ((bytes: number) => Promise<number>) | null = null;
   logEndOffset = 0 as Offset;
   writtenEndOffset = 0 as Offset;
   highWatermark = 0 as Offset;

@@ -154,7 +154,8 @@ export class PartitionLog {
   }
 
   /** Call this when remote storage has all records up to `offset`. Local retention may then delete these. */
-  noteTiered(offset: Offset): void {
+  noteTiered(offset: Offset, confirm: LogState["confirmTiered"] = null): void {
+    this.state.confirmTiered = confirm;
     this.state.tieredEndOffset = Math.min(offset, this.state.logEndOffset) as Offset;
   }
 

@@ -1,5 +1,6 @@
 // Remote storage in a directory: a mounted share, a second disk, or a local directory for trials. Uses the directory through the Disk interface
 // (core/base/ports.ts). The layout is the same as in a bucket, so that the files can be copied from one to the other.
+import { dirname } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 
@@ -9,6 +10,8 @@ const unfinished = ".part";
 export class DirectoryStorage implements RemoteStorage {
   readonly place: string;
   private readonly disk: Disk;
+  /** The file system that the last object was written to; null if that is unknown. */
+  private mount: string | null = null;
 
   constructor(disk: Disk, directory: string) {
     this.disk = disk;
@@ -19,6 +22,7 @@ export class DirectoryStorage implements RemoteStorage {
     await this.reported("write", key, async () => {
       const path = this.path(key);
       const folder = path.slice(0, path.lastIndexOf("/"));
+      this.expectMounted();
       this.disk.makeDirectory(folder);
       const file = this.disk.open(path + unfinished, "append");
       try {
@@ -30,6 +34,7 @@ export class DirectoryStorage implements RemoteStorage {
       }
       this.disk.rename(path + unfinished, path);
       await this.disk.syncDirectoryLater(folder);
+      this.mount = this.mountOf(this.place);
     });
   }
 
@@ -67,6 +72,24 @@ export class DirectoryStorage implements RemoteStorage {
   }
 
   close(): void {}
+
+  /**
+   * Objects in a bare mount point would vanish when the share is back, after their local copies were deleted. A share
+   * that is mounted again may count as another file system too, but it is not empty.
+   */
+  private expectMounted(): void {
+    const { disk, mount, place } = this;
+    if (mount === null || this.mountOf(place) === mount) return;
+    if (disk.status(place) !== null && disk.listDirectory(place).length > 0) return;
+    throw new RemoteStorageError(`${place} is empty and on another file system than before; mount its volume again`);
+  }
+
+  /** The file system of the folder or, if that does not exist, of the nearest one above it. */
+  private mountOf(folder: string): string | null {
+    let existing = folder;
+    while (this.disk.status(existing) === null && dirname(existing) !== existing) existing = dirname(existing);
+    return this.disk.identityOf?.(existing)?.mount ?? null;
+  }
 
   private path(key: string): string {
     return `${this.place}/${key}`;

@@ -137,6 +137,15 @@ test("the oldest segments in remote storage are evicted before producers are ref
   expect([space.missingBytes, space.isRefusingProducers]).toEqual([0, false]);
 });
 
+test("a segment whose object has vanished is not evicted, and neither are later ones", async () => {
+  const log = logOf("tiered");
+  fill(log);
+  log.noteTiered(log.logEndOffset, async () => 1);
+  await passSecond();
+  await passSecond();
+  expect([log.localLogStartOffset, space.missingBytes > 0]).toEqual([1, true]);
+});
+
 test("a segment that is not in remote storage is never evicted", async () => {
   fill(logOf("tiered"));
   await passSecond();

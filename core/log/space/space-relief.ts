@@ -40,7 +40,7 @@ export class SpaceRelief {
       if (!(await this.isShortAfterRemoval())) return;
       if (this.runCount++ % runsPerRetention === 0) this.retain();
       if (!(await this.isShortAfterRemoval())) return;
-      this.evict();
+      this.evict(await this.confirmedEnds());
       await this.isShortAfterRemoval();
     } finally {
       this.isRunning = false;
@@ -70,12 +70,22 @@ export class SpaceRelief {
       });
   }
 
-  private evict(): void {
+  /** A local segment is the last copy if its object has vanished, so remote storage is asked first. */
+  private async confirmedEnds(): Promise<Map<PartitionLog, number>> {
+    const { missingBytes } = this.parts.space;
+    const evictable = this.logs.filter((log) => evictableSegment(log.forCleaner) !== null);
+    const confirm = async (log: PartitionLog) =>
+      [log, (await log.forCleaner.confirmTiered?.(missingBytes)) ?? Number.POSITIVE_INFINITY] as const;
+    return new Map(await Promise.all(evictable.map(confirm)));
+  }
+
+  private evict(confirmedEnds: ReadonlyMap<PartitionLog, number>): void {
     const { directory, guard, logger, space } = this.parts;
     const oldestMs = new Map<PartitionLog, number>();
     const look = (log: PartitionLog): void => {
       const segment = evictableSegment(log.forCleaner);
-      if (segment !== null) oldestMs.set(log, segment.largestTimestamp);
+      if (segment !== null && segment.baseOffset < (confirmedEnds.get(log) ?? 0))
+        oldestMs.set(log, segment.largestTimestamp);
     };
     for (const log of this.logs) guard(log, () => look(log));
     let bytes = 0;
