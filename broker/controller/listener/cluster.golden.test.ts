@@ -99,7 +99,10 @@ describe.skipIf(missingGolden(recording))("the leader of an Apache Kafka quorum"
     for (const { answer, request, version } of heartbeats) {
       const currentMetadataOffset = BigInt(fixture.metadata.node.quorum.highWatermark - 1);
       const patched = { ...request, brokerEpoch: epochs.get(request.brokerId)!, currentMetadataOffset };
-      expect(await ask(ApiKey.BrokerHeartbeat, version, patched)).toEqual(answer);
+      // The committed offset is a tag of Blumfeld's own, which Apache Kafka's brokers skip.
+      const own = await ask(ApiKey.BrokerHeartbeat, version, patched);
+      expect({ ...own, committedOffset: -1n }).toEqual(answer);
+      expect(own.committedOffset).toBeGreaterThanOrEqual(currentMetadataOffset);
     }
     expect(heartbeats.length).toBeGreaterThan(5);
     expect([...fixture.metadata.node.image.cluster.brokers.values()].every(({ fenced }) => !fenced)).toBe(true);

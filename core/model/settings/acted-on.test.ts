@@ -1,11 +1,13 @@
 // Compares the table in acted-on.ts with the code: the shipped code must read every setting that the table lists, and the table must list every setting that
 // the code reads.
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { namesActedOn } from "./acted-on.ts";
 import { brokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
+import { demotionSetting } from "./demotion.ts";
 import { topicSynonyms } from "./synonyms.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
@@ -53,6 +55,7 @@ test("what counts as acted on is read, and what is read counts", () => {
   // A setting counts as read if its name is an argument in the code, as in `get("log.dirs")`, but not if it is only a key of an object.
   const argumentsThere = new Set(Array.from(source.matchAll(/"([^"\s]+)"(?=\s*[,)])/g), ([, text]) => text));
   const isArgument = (name: string): boolean => argumentsThere.has(name);
+  if (source.includes("get(demotionSetting)")) argumentsThere.add(demotionSetting);
   const isRead = (name: string): boolean => isArgument(name) || brokerForms.has(name) || shape.has(name);
   expect([...acted].filter((name) => !isRead(name))).toEqual([]);
   const unlisted = Object.keys(all).filter((name) => !all[name]!.internal && isArgument(name) && !acted.has(name));
