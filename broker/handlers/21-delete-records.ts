@@ -58,6 +58,7 @@ function deleteAll(
   held: ReadonlyMap<Partition, Offset>,
 ): DeleteRecordsResponseInit | Promise<DeleteRecordsResponseInit> {
   const waits: Promise<void>[] = [];
+  let hasDeleted = false;
   const topics = request.topics.map((topic) => {
     const mayDelete = mayDeleteFrom(parts, context, topic.name);
     return {
@@ -69,12 +70,15 @@ function deleteAll(
         if (typeof outcome === "number") return { partitionIndex, lowWatermark: lowWatermarkNone, errorCode: outcome };
         const answer = { partitionIndex, lowWatermark: outcome.lowWatermark, errorCode: ErrorCode.NONE as number };
         const { partition } = outcome;
+        hasDeleted = true;
         if (partition.lowWatermark < outcome.lowWatermark)
           waits.push(waitForReplicas(parts, partition, outcome.lowWatermark, request.timeoutMs, answer));
         return answer;
       }),
     };
   });
+  // Otherwise the records would be back after a crash.
+  if (hasDeleted) waits.push(parts.logManager.saveLogStartOffsets());
   const response = { throttleTimeMs: 0, topics };
   return waits.length === 0 ? response : Promise.all(waits).then(() => response);
 }

@@ -33,6 +33,7 @@ export class LogDirectory {
   private readonly written = new Map<string, string>();
   /** The writes of checkpoints that are in progress on the thread pool, by checkpoint name. */
   private readonly underWay = new Map<string, object>();
+  private lastStartOffsetsWrite = Promise.resolve();
 
   private readonly isLockHeld: boolean;
 
@@ -102,11 +103,18 @@ export class LogDirectory {
   }
 
   /**
-   * Writes the checkpoint files of the directory. Unlike `writeCheckpoints`, it waits for the device on the thread pool, so it does not block the event loop.
+   * Writes the recovery points and high watermarks. Unlike `writeCheckpoints`, it waits for the device on the thread pool, so it does not block the event loop.
    */
   async writeCheckpointsLater(logs: readonly PartitionLog[]): Promise<void> {
-    const checkpoints = [recoveryPoints(logs), logStartOffsets(logs), highWatermarks(logs)];
+    const checkpoints = [recoveryPoints(logs), highWatermarks(logs)];
     for (const checkpoint of checkpoints) await this.writeCheckpointLater(checkpoint);
+  }
+
+  /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
+  writeLogStartOffsetsLater(logs: readonly PartitionLog[]): Promise<void> {
+    const write = (): Promise<void> => this.writeCheckpointLater(logStartOffsets(logs));
+    this.lastStartOffsetsWrite = this.lastStartOffsetsWrite.then(write, write);
+    return this.lastStartOffsetsWrite;
   }
 
   writeHighWatermarksLater(logs: readonly PartitionLog[]): Promise<void> {

@@ -263,6 +263,7 @@ export class LogManager {
     this.timers.every(intervals.flushMs, () => this.flushTick());
     this.timers.every(intervals.checkpointMs, () => void this.checkpointTick());
     this.timers.every(intervals.highWatermarkMs, () => void this.highWatermarkTick());
+    this.timers.every(intervals.highWatermarkMs, () => void this.saveLogStartOffsets());
     this.timers.every(intervals.producerExpirationMs, () => this.eachLog((log) => log.expireProducers(this.nowMs)));
     this.cleanAfterBackoff(this.options.clock.monotonicMs());
     for (const { path } of this.dirs) this.startRelief(path);
@@ -283,15 +284,17 @@ export class LogManager {
     for (const log of this.byKey.values()) if (log.isFlushDue(nowMs)) void this.track(log.flushLater());
   }
 
-  /**
-   * Writes leader epochs, recovery points, log start offsets and high watermarks of all logs, waiting for the device on the thread pool. Does not reject when a
-   * disk fails: the next tick tries again.
-   */
+  /** Writes the leader epochs and checkpoints on the thread pool. If a disk fails, the next tick tries again. */
   checkpointTick(): Promise<void> {
     return this.held(async () => {
       await this.eachDirectory((directory, logs) => directory.writeCheckpointsLater(logs));
+      await this.saveLogStartOffsets();
       await this.writeEpochsLater();
     });
+  }
+
+  saveLogStartOffsets(): Promise<void> {
+    return this.held(() => this.eachDirectory((directory, logs) => directory.writeLogStartOffsetsLater(logs)));
   }
 
   highWatermarkTick(): Promise<void> {

@@ -441,7 +441,7 @@ const reasons: readonly (readonly [pattern: RegExp, reason: ActedOn])[] = [
   [/^early\.start\.listeners$/, { kind: "not-applicable", why: "no listener waits for an authorizer" }],
   [
     /^log\.flush\.start\.offset/,
-    { kind: "not-applicable", why: "log start offsets are written together with recovery points" },
+    { kind: "not-applicable", why: "log start offsets are written at DeleteRecords, and as often as high watermarks" },
   ],
   [
     /^(replica|controller)\.socket/,

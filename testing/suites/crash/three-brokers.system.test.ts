@@ -1,5 +1,6 @@
 // What docs/durability.md promises for three brokers, in simulated clusters. After each history, the simulator checks
 // that every acknowledged record is there once and in order.
+import { Admin, Producer } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import type { ClusterNode } from "../../commands/sim/cluster/cluster-node.ts";
 import { type ClusterScenario, runClusterSeed } from "../../commands/sim/cluster/cluster-sim.ts";
@@ -50,4 +51,23 @@ test("the partitions of a broker that gets SIGTERM have other leaders before it 
       });
     });
   expect([await failureOf(plan), seen]).toEqual([null, [true, true]]);
+});
+
+test("deleted records stay deleted if the only broker loses power right after its response", async () => {
+  const startOffsets: number[] = [];
+  const place = { topic: "deleted", partition: 0 };
+  const plan: ClusterScenario["plan"] = ({ clients, nodes: [node] }) =>
+    clients.run("deleter", async (options, process) => {
+      await using admin = new Admin(options);
+      await using producer = new Producer(options);
+      await admin.createTopic({ name: place.topic, partitions: 1, configs: { "flush.messages": "1" } });
+      for (const value of ["one", "two", "three"]) await producer.send({ ...place, value });
+      await admin.deleteRecords([{ ...place, beforeOffset: 2 }]);
+      node!.kill(powerCut);
+      node!.start();
+      while (!node!.isReady) await clients.sleep(process, 100);
+      startOffsets.push(node!.process!.broker!.parts.partitions.get(place.topic, 0)!.log!.logStartOffset);
+    });
+  expect(await failureOf(plan, { nodeCount: 1, loads: () => [] })).toBeNull();
+  expect(startOffsets).toEqual([2]);
 });
