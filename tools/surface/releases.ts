@@ -24,10 +24,22 @@ function withNewNames(line: string): string {
   return renamed.reduce((text, [old, now]) => text.replace(old, now), line);
 }
 
+const connectorType = /^(export \S+ \w+: (?:Source|Sink)Connector)<\{ (.*); \}>$/;
+
+/** A connector's type becomes a line for each of its settings, so that it may get new ones, in any order. */
+function promisesOf(line: string): string[] {
+  const [, connector, settings] = connectorType.exec(line) ?? [];
+  return settings?.split("; ").map((setting) => `${connector} ${setting.replace(/^readonly /, "")}`) ?? [line];
+}
+
 /** The promised lines that are not offered, each after the name of its list. */
 export function brokenPromises(offered: readonly string[], promised = promisedLines()): string[] {
-  const now = new Set(offered);
+  const now = new Set(offered.flatMap(promisesOf));
+  const isBroken = (line: string): boolean => !now.has(line) && !now.has(withNewNames(line));
   return [...promised].flatMap(([file, lines]) =>
-    lines.filter((line) => !now.has(line) && !now.has(withNewNames(line))).map((line) => `${file}: ${line}`),
+    lines
+      .flatMap(promisesOf)
+      .filter(isBroken)
+      .map((line) => `${file}: ${line}`),
   );
 }
