@@ -142,6 +142,7 @@ export const publishedPackages: readonly PublishedPackage[] = [
     isClient: true,
     internalEntries: {
       "./avro": "platform/connect/registry/avro.ts",
+      "./documents": "platform/connect/transforms/debezium/document-data.ts",
       "./registered-data": "platform/connect/registry/registered-data.ts",
     },
     needsRequire: true,
