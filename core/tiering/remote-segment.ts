@@ -62,7 +62,9 @@ export function sharedEnd(segment: RemoteSegment, from: number, logEpochs: reado
   while (at < segment.endOffset) {
     const own = epochAt(segment.epochs, at);
     const logs = epochAt(logEpochs, at);
-    if (own.epoch !== logs.epoch) return at as Offset;
+    // A log forgets the epochs of deleted records. A crash can bring such records back, with an older log start offset.
+    const isForgotten = at < (logEpochs[0]?.startOffset ?? 0);
+    if (own.epoch !== logs.epoch && !isForgotten) return at as Offset;
     at = Math.min(own.endOffset, logs.endOffset, segment.endOffset);
   }
   return Math.max(at, from) as Offset;

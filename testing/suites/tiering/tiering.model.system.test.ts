@@ -192,8 +192,11 @@ class History {
   }
 }
 
-/** The last two once found bugs: leader epochs that were lost by a kill, and a log start offset within a copied segment. */
-const seeds = [...testSeeds(6), 20, 31];
+/**
+ * The last three once found bugs: leader epochs that were lost by a kill, a log start offset within a copied segment, and
+ * endless copies of deleted records that a kill had brought back without their epochs.
+ */
+const seeds = [...testSeeds(6), 20, 31, 379936555];
 
 test("nothing between the log's start and its end is ever nowhere", async () => {
   for (const seed of seeds) {
