@@ -2,7 +2,6 @@
 //
 //   await using worker = await startConnect({ bootstrapServers: "127.0.0.1:9092", plugins: connectors });
 //   worker.url                                                  // http://127.0.0.1:8083
-export { ConsumerWatch } from "@blumfeld/service/notices";
 export * from "./plug-in.ts";
 export { connectServiceOf } from "./service/index.ts";
 export { createWorkerTopics } from "./service/worker-topics.ts";

@@ -1,7 +1,7 @@
 // Copies records from partitions of the source to the same partitions of the mirrored topics. Key, value, headers and timestamp stay as they are.
+
 import { type Consumer, KafkaError, type Message } from "@blumfeld/client";
 import {
-  ConsumerWatch,
   type Position,
   RetriableError,
   type SourceRecord,
@@ -11,6 +11,7 @@ import {
   type TopicPartition,
   type WrittenPlace,
 } from "@blumfeld/connect";
+import { ConsumerWatch } from "@blumfeld/service/notices";
 import { partitionsIn } from "./assignment.ts";
 import { offsetSyncsPlace, policyFrom } from "./choice.ts";
 import { consumerOf, producerOf } from "./clients.ts";
