@@ -73,7 +73,11 @@ function endWithBump(before: Transaction, ask: EndInput, nowMs: number): EndTran
   // True if the producer is fenced and cannot continue with its producer id. This happens when the coordinator aborts the transaction of a producer that has
   // the second highest epoch. The abort raises the epoch to the highest one, which is only for fencing: no producer gets it.
   const isFencedForGood = owner.producerEpoch === producerEpochMax && before.nextProducerId === noProducerId;
-  const isRepeat = isRepeatOfRotation || (owner.producerEpoch === ask.producerEpoch + 1 && !isFencedForGood);
+  // An end by a client of transactions v1 leaves the epoch as it is. If the request's epoch is one lower nevertheless,
+  // it comes from a producer that this client has replaced, which must not be told the new producer's epoch.
+  const hasEndRaisedEpoch = before.clientVersion >= epochBumpVersion;
+  const isEpochBeforeEnd = hasEndRaisedEpoch && owner.producerEpoch === ask.producerEpoch + 1;
+  const isRepeat = isRepeatOfRotation || (isEpochBeforeEnd && !isFencedForGood);
   const isCurrent = owner.producerEpoch === ask.producerEpoch;
   switch (before.state) {
     case "Ongoing":
