@@ -68,15 +68,19 @@ export class TopicRules {
     this.of(topic);
     const partition = topic.partitions[partitionId]!;
     const mayLead = change.mayLead ?? ((replica: number) => image.cluster.isActive(replica));
+    // A replica in a failed directory cannot lead, even if its broker is active. It can as soon as its broker reports
+    // a new directory for it, because nothing else would start another election then.
+    const isOnline = (replica: number): boolean =>
+      image.cluster.isDirectoryOnline(replica, replicaDirectory(partition, replica)) ||
+      (replica === change.targetDirectory?.replica &&
+        image.cluster.isDirectoryOnline(replica, change.targetDirectory.directory));
     return partitionChange({
       election: this.isUncleanAllowed ? "unclean" : "online",
       waitsForReports: change.election === undefined,
       reportOf: replicaReports(this.context, topic, partitionId),
       unfitnessOf: (replica) => unfitness(this.context, partition, replica),
       ...change,
-      // A replica in a failed directory cannot lead, even if its broker is active.
-      mayLead: (replica) =>
-        mayLead(replica) && image.cluster.isDirectoryOnline(replica, replicaDirectory(partition, replica)),
+      mayLead: (replica) => mayLead(replica) && isOnline(replica),
       topicId: topic.id,
       partitionId,
       partition,
