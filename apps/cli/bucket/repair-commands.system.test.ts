@@ -124,6 +124,7 @@ test("missing objects are named and skipped, and no aborted record passes for co
   expect(JSON.parse(await site.blum("tier skip t --yes --json"))).toMatchObject({ skippedSegments: 3 });
   expect(await site.read("t")).toEqual([1, 5, 6, 8]);
   expect(await site.blum("tier t --segments")).toContain("skipped");
+  expect(await site.blum("tier t")).toMatch(/SKIPPED\n.* 3\n/);
   expect(await site.blum("doctor --sample 0")).toContain("✓ tiering");
 });
 

@@ -54,7 +54,8 @@ async function tier(io: CliIo, topics: readonly string[], flags: TierFlags): Pro
   for (const { of, segments } of store.all()) {
     if (segments.size === 0 || (topics.length > 0 && !topics.includes(of.topic))) continue;
     const all = [...segments.all()].sort((one, other) => one.startOffset - other.startOffset);
-    const sizeBytes = all.reduce((bytes, segment) => bytes + segment.sizeBytes, 0);
+    const stored = all.filter(({ isSkipped }) => isSkipped !== true);
+    const sizeBytes = stored.reduce((bytes, segment) => bytes + segment.sizeBytes, 0);
     partitions.push({ ...of, sizeBytes, segments: all.map(shown) });
   }
   partitions.sort((one, other) =>
@@ -75,15 +76,19 @@ function shown(segment: RemoteSegment): TieredSegment {
 
 const right = { align: "right" } as const;
 
+const skippedCount = ({ segments }: TieredPartition): number =>
+  segments.filter(({ state }) => state === "skipped").length;
+
 function partitionTable(partitions: readonly TieredPartition[]): string {
   const columns: Column<TieredPartition>[] = [
     { title: "TOPIC", cell: ({ topic }) => topic },
     { title: "PARTITION", ...right, cell: ({ partition }) => partition },
-    { title: "SEGMENTS", ...right, cell: ({ segments }) => segments.length },
+    { title: "SEGMENTS", ...right, cell: (one) => one.segments.length - skippedCount(one) },
     { title: "FROM", ...right, cell: ({ segments }) => segments[0]!.startOffset },
     { title: "TO", ...right, cell: ({ segments }) => Math.max(...segments.map(({ endOffset }) => endOffset)) },
     { title: "BYTES", ...right, cell: ({ sizeBytes }) => sizeBytes },
   ];
+  if (partitions.some((one) => skippedCount(one) > 0)) columns.push({ title: "SKIPPED", ...right, cell: skippedCount });
   return textTable(columns, partitions);
 }
 

@@ -24,14 +24,20 @@ const tasks: Readonly<Record<string, readonly [what: string, nextStep: string]>>
 
 /** `auditsBucket`: whether the brokers list the bucket for this check, which the store charges for. */
 export async function checkTiering(admin: Admin, options: SampleOptions, auditsBucket: boolean): Promise<Finding[]> {
-  // The check of the disks reports the brokers that do not respond to this request.
-  const { states } = await describeTiering(admin, auditsBucket);
-  const findings = tieringFindings(states);
+  const { errors, states } = await describeTiering(admin, auditsBucket);
+  const findings = [...tieringFindings(states), ...(auditsBucket ? unauditedFindings(errors) : [])];
   const isStalled = ({ failures, refusal }: TieringState): boolean =>
     refusal !== null || failures.some(({ task }) => task === "round" || task === "metadata");
   return states.some(isStalled) && options.sampleMs > 0
     ? [...findings, ...(await fillingDisks(admin, options))]
     : findings;
+}
+
+/** Without this, a user with few permissions would take the doctor's silence for a sound bucket. */
+function unauditedFindings(errors: readonly string[]): Finding[] {
+  if (errors.length === 0) return [];
+  const text = `a bucket, if there is one, was not checked on ${someOf(errors)}`;
+  return [warning(check, text, "ask again as a user with the Describe permission on the cluster")];
 }
 
 export function tieringFindings(states: readonly TieringState[]): Finding[] {
