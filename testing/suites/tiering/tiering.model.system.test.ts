@@ -27,8 +27,8 @@ class History {
   private startMax = 0;
   private committed = 0;
   /**
-   * The highest log start offset that was seen. After a kill, the log starts where the last checkpoint says, as in Kafka, so records that were deleted since
-   * may be there or not.
+   * The highest log start offset that was seen. After a kill, the log starts where the last checkpoint says. This test
+   * deletes records without the checkpoint that a DeleteRecords request waits for, so they may be there again.
    */
   private startSeen = 0;
   /** Describes the state that was checked last, so that an unchanged state is not checked again. */
