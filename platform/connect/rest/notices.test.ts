@@ -15,3 +15,14 @@ test("a gap in a topic of change data capture is repaired by reading its table a
   expect(repairOf("shop.public.a-b-0", source("a"))).toBeUndefined();
   expect(repairOf("recreated:shop.public.a-b-0", source("a", { "connector.class": "JdbcSource" }))).toBeUndefined();
 });
+
+test("a sink's own notice gets the name of the source that writes its topic, also if that topic was renamed", () => {
+  const given = { subject: "s", kind: "missing", text: "", sinceMs: 0, table: "copy", repair: "a guess" } as const;
+  const shown = (topic: string, topics: readonly string[], ...sources: ReturnType<typeof source>[]) =>
+    withRepair({ ...given, resync: { topic, table: "public.my orders" } }, sources, () => topics);
+  const repaired = { ...given, repair: "blum resync a 'public.my orders'" };
+  expect(shown("orders", ["orders"], source("a"))).toEqual(repaired);
+  expect(shown("shop.public.my_orders", [], source("a"))).toEqual(repaired);
+  expect(shown("shop.public.my_orders", [], source("a"), source("b"))).toEqual(given);
+  expect(shown("orders", ["others"], source("a"))).toEqual(given);
+});

@@ -18,23 +18,40 @@ export function noticesOf(worker: Worker, connector: string, tasks?: readonly nu
   return [...stored, ...passing.filter(({ text }) => !texts.has(text))];
 }
 
-/** Adds the command that reads a table again, if the notice is about a gap in the topic of one of these connectors. */
+type Source = Pick<ConnectorEntry, "name" | "config">;
+type TopicsOf = (connector: string) => readonly string[];
+
+const isCapture = ({ config }: Source): boolean =>
+  /^io\.debezium\.connector\.(?!jdbc)|Cdc$/.test(config["connector.class"] ?? "");
+
+/** The table that a topic is named after. Undefined if the topic lacks the connector's prefix. */
+function tableIn(topic: string, { config }: Source): string | undefined {
+  const prefix = `${config["topic.prefix"]}.`;
+  return topic.startsWith(prefix) ? topic.slice(prefix.length) : undefined;
+}
+
+function sourceOf(topic: string, connectors: readonly Source[], topicsOf: TopicsOf): Source | undefined {
+  const captures = connectors.filter(isCapture);
+  const writer = captures.find(({ name }) => topicsOf(name).includes(topic));
+  if (writer !== undefined) return writer;
+  // A worker may not track the topics of its connectors.
+  const named = captures.filter((one) => topicsOf(one.name).length === 0 && tableIn(topic, one) !== undefined);
+  return named.length === 1 ? named[0] : undefined;
+}
+
+/** Adds the command that reads a table again, if the notice is about the topic of one of these connectors. */
 export function withRepair(
-  notice: ShownNotice,
-  connectors: readonly Pick<ConnectorEntry, "name" | "config">[],
-  topicsOf: (connector: string) => readonly string[],
+  { resync, ...notice }: ShownNotice,
+  connectors: readonly Source[],
+  topicsOf: TopicsOf,
 ): ShownNotice {
-  const topic = topicOfGap(notice.subject);
-  if (topic === null || notice.repair !== undefined) return notice;
-  const source = connectors.find(
-    ({ config, name }) =>
-      /^io\.debezium\.connector\.(?!jdbc)|Cdc$/.test(config["connector.class"] ?? "") &&
-      topic.startsWith(`${config["topic.prefix"]}.`) &&
-      topicsOf(name).includes(topic),
-  );
-  if (source === undefined) return notice;
-  const table = topic.slice(source.config["topic.prefix"]!.length + 1);
-  return { ...notice, repair: `blum resync ${shellWord(source.name)} ${shellWord(table)}` };
+  const topic = resync?.topic ?? topicOfGap(notice.subject);
+  const source = topic === null ? undefined : sourceOf(topic, connectors, topicsOf);
+  if (topic === null || source === undefined) return notice;
+  const table = resync?.table ?? tableIn(topic, source);
+  if (table === undefined) return notice;
+  const repair = `blum resync ${shellWord(source.name)} ${shellWord(table)}`;
+  return { ...notice, table: notice.table ?? table, repair };
 }
 
 /** Every worker reports all connectors, because a stopped one runs on no worker and still has its notices. */

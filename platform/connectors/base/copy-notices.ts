@@ -1,5 +1,7 @@
 // The notices of a sink whose copy of a table differs from the table, or may. They never quote a row.
 import type { NoticeBoard, NoticeInit, TopicPartition } from "@blumfeld/connect";
+import { shellWord } from "@blumfeld/core/base";
+import { gapsBefore } from "@blumfeld/service/notices";
 
 export type CopyFault = "truncate" | "deletes" | "refused" | "order" | "columns" | "key" | "emptied";
 
@@ -33,8 +35,17 @@ export class CopyNotices {
     const isKnown = this.#foundMs.has(subject) && (isLasting || this.#unsent.has(subject));
     this.#foundMs.set(subject, Date.now());
     if (isKnown) return;
-    const [kind, { table }] = [doubtful.includes(fault) ? ("doubtful" as const) : ("missing" as const), place];
-    this.#unsent.set(subject, { subject, kind, table, text: text(), repair: `blum resync SOURCE_CONNECTOR ${table}` });
+    const { table, topic } = place;
+    // The topic stands in for a table that no record has named.
+    const isNamed = table !== topic;
+    this.#unsent.set(subject, {
+      subject,
+      kind: doubtful.includes(fault) ? "doubtful" : "missing",
+      table,
+      text: text(),
+      repair: `blum resync SOURCE_CONNECTOR ${isNamed ? shellWord(table) : "TABLE"}`,
+      resync: isNamed ? { topic, table } : { topic },
+    });
   }
 
   get hasUnsent(): boolean {
@@ -89,5 +100,12 @@ export class CopyNotices {
       this.#unsent.delete(subject);
       await this.#board?.withdraw(subject);
     }
+  }
+
+  /** Call this when the copy has followed the truncate of a new reading, before it takes further batches. */
+  async withdrawGaps(place: TopicPartition, partitionCount: number): Promise<void> {
+    const board = this.#board;
+    if (board === undefined) return;
+    for (const { subject } of gapsBefore(board, place, partitionCount)) await board.withdraw(subject);
   }
 }

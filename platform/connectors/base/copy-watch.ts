@@ -136,12 +136,16 @@ export class CopyWatch {
     );
   }
 
-  /** Call this for each record of a truncate that the copy has followed. It ends the notices of `repaired`. */
+  /**
+   * Call this for each record of a truncate that the copy has followed. It ends the notices of `repaired` and, if it
+   * begins a new reading, those of the gaps before it.
+   */
   async onPassed(truncate: TableChange, repaired: readonly CopyFault[]): Promise<void> {
     const lane = this.#laneOf(truncate);
     lane.passed = { position: truncate.position, resyncId: truncate.resyncId };
     lane.shapes.delete(truncate.table);
     await this.notices.withdraw(repaired, truncate);
+    if (truncate.resyncId !== null) await this.notices.withdrawGaps(truncate, this.partitionCountOf(truncate.topic));
   }
 
   /**

@@ -6,12 +6,15 @@ import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { assert, BinaryHeap } from "@blumfeld/core/base";
 import { isTruncate, type LogPosition, operationOf, positionOf } from "../base/log-position.ts";
 import { orderOf } from "./follow/change-order.ts";
+import { gapsRepairedBy } from "./repaired-gaps.ts";
 import type { Context } from "./table-sink.ts";
 
 export interface Placed {
   readonly record: SinkRecord;
   /** A tombstone has that of the deletion before it. Null for other records without an envelope. */
   readonly position: LogPosition | null;
+  /** For a truncate: the fingerprints of the gaps that it repairs. */
+  readonly gaps?: readonly string[];
 }
 
 interface Queue {
@@ -85,13 +88,16 @@ export class LogOrder {
 
   #add(record: SinkRecord): void {
     const { offset, partition, topic } = record.original;
-    const queue = this.#topics.get(topic)?.get(partition);
-    assert(queue !== undefined, "records come only from the partitions that the task has");
+    const queues = this.#topics.get(topic);
+    const queue = queues?.get(partition);
+    assert(queues !== undefined && queue !== undefined, "records come only from the partitions that the task has");
     if (offset < queue.end) return;
     const position = record.value === null ? queue.deletion : positionOf(record.value);
-    queue.deletion = operationOf(record.value) === "d" ? position : null;
+    const operation = operationOf(record.value);
+    queue.deletion = operation === "d" ? position : null;
     queue.end = offset + 1;
-    queue.waiting.push({ record, position });
+    if (operation !== "t") queue.waiting.push({ record, position });
+    else queue.waiting.push({ record, position, gaps: gapsRepairedBy(record, this.#context.notices, queues.size) });
   }
 
   async #findUnread(queues: readonly Queue[]): Promise<void> {

@@ -59,8 +59,13 @@ export class Target {
   }
 
   /** Whether the table has had records of the input's topic. */
-  follows({ topic }: Input): boolean {
+  follows({ topic }: Pick<Input, "topic">): boolean {
     return this.#followed.has(topic) || Object.hasOwn(this.#marks, topic);
+  }
+
+  /** The fingerprints of the topic's gaps that are repaired in the table. Call it after `settle`. */
+  repairedGaps(topic: string): readonly string[] {
+    return this.#followed.get(topic)?.problems.repairedGaps ?? [];
   }
 
   /** Raises the notices that have come up. Await it before the offsets pass their records. */

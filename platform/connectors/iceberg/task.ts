@@ -21,6 +21,7 @@ import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
 import type { Lake } from "./lake.ts";
 import { LogOrder, type Placed } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
+import { withdrawRepairedGaps } from "./repaired-gaps.ts";
 import { router } from "./routes.ts";
 import { isKeyed } from "./settings.ts";
 import { type Context, type Step, TableSink } from "./table-sink.ts";
@@ -195,7 +196,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#inputs = inputs;
     this.#order?.reset(partitions);
     this.#skipped = [];
-    for (const target of targets) await target.settle(this.#allInputs);
+    await this.#settle();
     this.#state = "writing";
     // Each task has its own moment in the interval, so that few commits meet.
     this.#commitDueMs = this.#lake.clock.monotonicMs() + withJitter(this.#intervalMs * 0.75, this.#lake.random, 1 / 3);
@@ -380,12 +381,24 @@ export class IcebergSinkTask implements SinkTask {
     if (!isInStep) return this.#onOutOfStep();
     for (const input of inputs) input.stored = input.position;
     this.#context.requestCommit();
+    await this.#settle();
     for (const target of targets) {
-      await target.settle(inputs);
       if (!target.isMaintainedBy(inputs)) continue;
       void target.sink.maintenance?.run();
       await target.watchSnapshots();
     }
+  }
+
+  /** Makes the notices agree with the tables. Call it when all that the task has taken is committed. */
+  async #settle(): Promise<void> {
+    const { notices } = this.#context;
+    const inputs = this.#allInputs;
+    const targets = [...this.#targets.values()];
+    for (const target of targets) await target.settle(inputs);
+    if (notices === undefined) return;
+    await withdrawRepairedGaps(notices, (topic) =>
+      targets.filter((target) => target.follows({ topic })).map((target) => target.repairedGaps(topic)),
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 // The notices about gaps in the input of a sink, a mirror, a SQL job or a query. Each partition has its own, so that
 // tasks on different workers never overwrite each other's.
-import type { PositionGap } from "@blumfeld/client";
-import type { NoticeBoard } from "./notice.ts";
+import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import type { Notice, NoticeBoard } from "./notice.ts";
 
 /** How many ranges of offsets a notice names. Beyond that, it keeps the first ones and the latest. */
 const rangeCountMax = 8;
@@ -50,5 +50,27 @@ function rangesText(before: string, added: Range): string {
   return ranges.map(([first, last]) => `${first} to ${last}`).join(", ") + more;
 }
 
+function placeOfGap(subject: string): TopicPartitionInput | null {
+  const [, topic, partition] = /^(?:gap|recreated):(.+)-(\d+)$/.exec(subject) ?? [];
+  return topic === undefined ? null : { topic, partition: Number(partition) };
+}
+
 /** The topic that the notice of a gap is about. Null for any other notice. */
-export const topicOfGap = (subject: string): string | null => /^(?:gap|recreated):(.+)-\d+$/.exec(subject)?.[1] ?? null;
+export const topicOfGap = (subject: string): string | null => placeOfGap(subject)?.topic ?? null;
+
+/**
+ * The notices that end when a copy follows the truncate of a new reading in this partition. Call this when the truncate
+ * arrives: a reader raises a gap's notice after the records before the gap, so those that stand then lie before it.
+ */
+export function gapsBefore(board: NoticeBoard, place: TopicPartitionInput, partitionCount: number): Notice[] {
+  const notices = board.list();
+  const isRecreated = notices.some(({ subject }) => subject === `recreated:${place.topic}-${place.partition}`);
+  return notices.filter(({ subject }) => {
+    const gap = placeOfGap(subject);
+    // No truncate will ever come in a partition that only the old topic had.
+    return (
+      gap?.topic === place.topic &&
+      (gap.partition === place.partition || (isRecreated && gap.partition >= partitionCount))
+    );
+  });
+}

@@ -1,6 +1,6 @@
 // Notices, and how readers of topics find the gaps in their input. This entry loads neither HTTP nor the Kafka client.
 export { ConsumerWatch } from "./consumer-watch.ts";
-export { raiseGap, topicOfGap } from "./gap-notices.ts";
+export { gapsBefore, raiseGap, topicOfGap } from "./gap-notices.ts";
 export { InputLedger, type InputMark, type InputMarks } from "./input-ledger.ts";
 export { MemoryNoticeBoard } from "./memory-notice-board.ts";
 export type { Notice, NoticeBoard, NoticeInit, ShownNotice } from "./notice.ts";

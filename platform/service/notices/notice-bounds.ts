@@ -11,6 +11,8 @@ const overflowSubject = "more-notices";
 const cut = (text: string, charsMax: number): string =>
   text.length <= charsMax ? text : `${text.slice(0, charsMax - 1)}…`;
 
+const isWhole = (text: unknown): text is string => typeof text === "string" && text.length <= textCharsMax;
+
 /** A long subject ends with its hash, so that two of them stay different. */
 export function boundedSubject(subject: string): string {
   if (subject.length <= nameCharsMax) return subject;
@@ -19,7 +21,7 @@ export function boundedSubject(subject: string): string {
 }
 
 /** Throws a TypeError if a plug-in has passed something else than a notice. */
-export function boundedNotice({ kind, repair, subject, table, text }: NoticeInit): NoticeInit {
+export function boundedNotice({ kind, repair, resync, subject, table, text }: NoticeInit): NoticeInit {
   if (typeof subject !== "string" || subject === "" || typeof text !== "string")
     throw new TypeError(`the notice ${JSON.stringify(subject)} needs the strings subject and text`);
   if (kind !== "missing" && kind !== "doubtful")
@@ -30,7 +32,10 @@ export function boundedNotice({ kind, repair, subject, table, text }: NoticeInit
     text: cut(text, textCharsMax),
     ...(typeof table === "string" && { table: cut(table, nameCharsMax) }),
     // A shortened command would do something else.
-    ...(typeof repair === "string" && repair.length <= textCharsMax && { repair }),
+    ...(isWhole(repair) && { repair }),
+    ...(isWhole(resync?.topic) && {
+      resync: { topic: resync.topic, ...(isWhole(resync.table) && { table: resync.table }) },
+    }),
   };
 }
 

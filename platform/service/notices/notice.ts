@@ -11,6 +11,11 @@ export interface NoticeInit {
   readonly table?: string;
   /** The command that repairs it. */
   readonly repair?: string;
+  /**
+   * Set if reading a table again repairs it: the topic of that table's changes, and the table's name in its database.
+   * A worker that runs the source of this topic shows the command with that source's name in place of `repair`.
+   */
+  readonly resync?: { readonly topic: string; readonly table?: string };
 }
 
 export interface Notice extends NoticeInit {

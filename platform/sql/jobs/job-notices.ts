@@ -51,20 +51,23 @@ export class JobNotices {
   readonly onGap = (gap: PositionGap): Promise<void> => raiseGap(this.#boardOf(""), gap);
 
   /** Returns the host with the notices of this table. Its getter `login` stays a getter. */
-  hostOf<Host extends ConnectorHost>(host: Host, { path }: Pick<ConnectedTable, "path">): Host {
+  hostOf<Host extends ConnectorHost>(host: Host, { applied, path }: Pick<ConnectedTable, "applied" | "path">): Host {
     const prefix = `${path.join(".")}:`;
-    const own: Pick<ConnectorHost, "notices" | "onReport"> = {
-      notices: this.#boardOf(prefix),
+    const notices = this.#boardOf(prefix);
+    const own: Pick<ConnectorHost, "notices" | "onReport" | "onGap"> = {
+      notices,
       onReport: (task, text) => this.#report(`${prefix}task-${task}`, text),
+      // A new reading repairs the gaps of a table whose rows the job keeps, but not those of another one on its topic.
+      onGap: applied === undefined ? host.onGap : (gap) => raiseGap(notices, gap),
     };
-    return Object.defineProperties(own, Object.getOwnPropertyDescriptors(host)) as Host;
+    return Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(host)), own) as Host;
   }
 
   /** A board whose subjects begin with `prefix`. Repairs are left out: those of connectors name a Connect worker's. */
   #boardOf(prefix: string): NoticeBoard {
     const { hide, onWarning } = this.#options;
     return {
-      raise: async ({ repair: _, ...given }) => {
+      raise: async ({ repair: _repair, resync: _resync, ...given }) => {
         const notice = withTexts({ ...given, subject: prefix + given.subject }, hide);
         const isNew = !this.#store.of(owner).some(({ text }) => text === notice.text);
         await this.#store.boardOf(owner).raise(notice);

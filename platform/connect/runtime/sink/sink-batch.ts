@@ -13,6 +13,8 @@ export class SinkBatch {
   #records: readonly SinkRecord[] | null = null;
   /** The messages that could not be converted, and are left out of the records. */
   skipped: { readonly message: Message; readonly reason: string }[] = [];
+  /** Whether the notices of the gaps before these messages are stored. A gap that is found later lies behind them. */
+  areGapsNoticed = false;
 
   constructor(messages: readonly Message[]) {
     this.#messages = messages;

@@ -4,7 +4,7 @@
 //   a RetriableError     the partitions are paused, the consumer stays in its group, and `put` gets the same records again
 //   a failed flush       the partitions are read again from the committed offsets
 //   the end              flush, commit, close. What `put` has not accepted is not committed
-//   a gap in the input   its notice is stored before `put` gets a record behind it
+//   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
 import type { Consumer, Message, Subscription } from "@blumfeld/client";
 import type { ConsumerWatch } from "@blumfeld/service/notices";
 import type { SinkTask } from "../../api/connector.ts";
@@ -183,7 +183,8 @@ export class SinkTaskRun {
     // There is nothing to hand over if the group has taken the partitions away (`batch` is then null), or if the task has been told to end.
     if (batch === null || control.signal.aborted) return 0;
     try {
-      if (this.#parts.watch.isDue) await this.#noticeGaps(task, batch);
+      if (this.#parts.watch.isDue && !batch.areGapsNoticed) await this.#noticeGaps(task, batch);
+      batch.areGapsNoticed = true;
     } catch (error) {
       return retrier.failed(error);
     }

@@ -257,9 +257,9 @@ export class FollowedTopic {
     return true;
   }
 
-  async #truncate({ position, record }: Placed, change: Change): Promise<void> {
+  async #truncate({ gaps = [], position, record }: Placed, change: Change): Promise<void> {
     const order = this.#order;
-    if (order.hasHad(record, position)) return;
+    if (order.hasHad(record, position)) return this.problems.onRepaired(gaps);
     if (this.#reading.isShared || (position === null && !order.hasOnePartition))
       throw new DataError(
         this.#reading.isShared
@@ -274,6 +274,7 @@ export class FollowedTopic {
     }
     const isAnew = resyncIdOf(record) !== null || this.problems.has("stopped");
     order.onTruncated(record, position, kept.length > 0);
+    this.problems.onRepaired(gaps);
     if (kept.length > 0) return;
     this.problems.onEmptied();
     this.#mark({ empty: isAnew ? "anew" : "truncated", unknown: undefined });

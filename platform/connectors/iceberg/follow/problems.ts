@@ -1,7 +1,9 @@
 // Why a table may differ from its source, and the notices that say so. The problems are committed with the table's
 // offsets, so a task that starts knows them too.
 import type { NoticeInit, SinkRecord } from "@blumfeld/connect";
-import { memberOf } from "../../base/log-position.ts";
+import { shellWord } from "@blumfeld/core/base";
+import { memberOf, sourceTableOf } from "../../base/log-position.ts";
+import { standingGaps } from "../repaired-gaps.ts";
 import type { Context } from "../table-sink.ts";
 
 const kinds = {
@@ -17,6 +19,10 @@ export type Matter = keyof typeof kinds;
 export interface ProblemMarks {
   readonly problems?: Readonly<Partial<Record<Matter, string>>> | undefined;
   readonly repair?: string | undefined;
+  /** The table in the source's database. */
+  readonly source?: string | undefined;
+  /** The fingerprints of the gaps in the topic that a new reading has repaired, while their notices stand. */
+  readonly gaps?: readonly string[] | undefined;
   /** Whether the table was ever emptied, which repairs what came before. */
   readonly wasEmptied?: true | undefined;
 }
@@ -33,20 +39,40 @@ export class Problems {
   readonly #texts: Map<Matter, string>;
   readonly #unsaid = new Set<Matter>();
   #repair: string | undefined;
+  #source: string | undefined;
+  #gaps: readonly string[];
   #wasEmptied: true | undefined;
 
-  constructor(context: Context, table: string, topic: string, { problems = {}, repair, wasEmptied }: ProblemMarks) {
+  constructor(context: Context, table: string, topic: string, marks: ProblemMarks) {
+    const { gaps = [], problems = {}, repair, source, wasEmptied } = marks;
     this.#context = context;
     this.#table = table;
     this.#topic = topic;
     this.#texts = new Map(Object.entries(problems) as [Matter, string][]);
     this.#repair = repair;
+    this.#source = source;
+    this.#gaps = gaps;
     this.#wasEmptied = wasEmptied;
   }
 
   get marks(): ProblemMarks {
     const problems = this.#texts.size === 0 ? undefined : Object.fromEntries(this.#texts);
-    return { problems, repair: problems && this.#repair, wasEmptied: this.#wasEmptied };
+    const gaps = standingGaps(this.#gaps, this.#context.notices);
+    return {
+      problems,
+      repair: problems && this.#repair,
+      source: problems && this.#source,
+      gaps: gaps.length === 0 ? undefined : gaps,
+      wasEmptied: this.#wasEmptied,
+    };
+  }
+
+  get repairedGaps(): readonly string[] {
+    return this.#gaps;
+  }
+
+  onRepaired(gaps: readonly string[]): void {
+    this.#gaps = standingGaps([...this.#gaps, ...gaps], this.#context.notices);
   }
 
   has(matter: Matter): boolean {
@@ -58,7 +84,7 @@ export class Problems {
     const former = this.#texts.get(matter);
     const isNamed = former !== undefined && (matter !== "columns" || former.includes(cause));
     if (!isNamed) this.#texts.set(matter, shortened(former === undefined ? cause : `${cause}; ${former}`));
-    this.#repair = this.#repairFor(record?.value) ?? this.#repair;
+    this.#noteSource(memberOf(record?.value, "source"));
     this.#unsaid.add(matter);
   }
 
@@ -109,21 +135,25 @@ export class Problems {
       matter === "stopped"
         ? `The table ${table} has stopped, and takes no changes until its source is read again`
         : `The table ${table} ${kinds[matter] === "missing" ? "differs" : "may differ"} from its source`;
-    const repair = matter === "key" || matter === "documents" ? undefined : this.#repair;
     const text = `${start}: ${this.#texts.get(matter)}.`;
-    return { subject: this.#subjectOf(matter), kind: kinds[matter], text, table, ...(repair && { repair }) };
+    const notice = { subject: this.#subjectOf(matter), kind: kinds[matter], text, table };
+    if (matter === "key" || matter === "documents") return notice;
+    // Without the setting, the connector in the command is a guess, which the worker may know better.
+    const isGuessed = !this.#context.settings.get("iceberg.tables.source-connector");
+    return {
+      ...notice,
+      ...(this.#repair && { repair: this.#repair }),
+      ...(isGuessed && this.#source && { resync: { topic: this.#topic, table: this.#source } }),
+    };
   }
 
   /** Only an envelope names its table, and only a topic of envelopes gets the truncate that begins a reading. */
-  #repairFor(value: unknown): string | undefined {
-    const source = memberOf(value, "source");
-    const [name, db, schema, table, collection] = ["name", "db", "schema", "table", "collection"].map((field) =>
-      memberOf(source, field),
-    );
-    const connector = this.#context.settings.get("iceberg.tables.source-connector") || name;
-    return connector && (table ?? collection)
-      ? `blum resync ${connector} ${schema || db}.${table ?? collection}`
-      : undefined;
+  #noteSource(source: unknown): void {
+    const table = sourceTableOf(source);
+    const connector = this.#context.settings.get("iceberg.tables.source-connector") || memberOf(source, "name");
+    if (table === null || typeof connector !== "string") return;
+    this.#source = table;
+    this.#repair = `blum resync ${shellWord(connector)} ${shellWord(table)}`;
   }
 }
 

@@ -97,7 +97,9 @@ export class ChangeOrder {
           this.#tell(() => this.#notices.missLaterRows(this.#placeOf(other)));
     }
     this.#lanes.get(partition)!.passed = mark;
-    this.#afterStored(() => this.#notices.withdraw(["order", "emptied"], this.#placeOf(partition)));
+    const place = this.#placeOf(partition);
+    this.#afterStored(() => this.#notices.withdraw(["order", "emptied"], place));
+    if (mark.resyncId !== null) this.#afterStored(() => this.#notices.withdrawGaps(place, kept.splitCount));
   }
 
   /** Raises a notice if the table's primary key is only a part of the records' keys, which have these fields. */

@@ -1,0 +1,39 @@
+// Ends the notices of the gaps that a new reading of the source has repaired. The gaps that lie before a truncate are
+// known when it arrives, but their notices end only when the tables have committed it. So each table has their
+// fingerprints in its marks, and a task that is killed after the commit leaves no notice behind.
+import { createHash } from "node:crypto";
+import type { Notice, NoticeBoard, SinkRecord } from "@blumfeld/connect";
+import { gapsBefore, topicOfGap } from "@blumfeld/service/notices";
+import { resyncIdOf } from "../base/log-position.ts";
+
+/** Another gap in the same partition changes the text, and so the fingerprint. */
+const fingerprintOf = ({ sinceMs, subject, text }: Notice): string =>
+  createHash("sha256").update(`${sinceMs} ${subject} ${text}`).digest("base64url").slice(0, 12);
+
+/** The fingerprints of the gaps that a truncate repairs. Call this when it arrives. */
+export function gapsRepairedBy(truncate: SinkRecord, board: NoticeBoard | undefined, partitionCount: number): string[] {
+  if (board === undefined || resyncIdOf(truncate) === null) return [];
+  return gapsBefore(board, truncate.original, partitionCount).map(fingerprintOf);
+}
+
+/** Those of the fingerprints whose notices still stand. */
+export function standingGaps(fingerprints: readonly string[], board: NoticeBoard | undefined): string[] {
+  if (board === undefined || fingerprints.length === 0) return [];
+  return board
+    .list()
+    .map(fingerprintOf)
+    .filter((one) => fingerprints.includes(one));
+}
+
+/** `repairedIn`: for each table that has records of the topic, the fingerprints that it has committed. */
+export async function withdrawRepairedGaps(
+  board: NoticeBoard,
+  repairedIn: (topic: string) => readonly (readonly string[])[],
+): Promise<void> {
+  for (const notice of board.list()) {
+    const topic = topicOfGap(notice.subject);
+    const tables = topic === null ? [] : repairedIn(topic);
+    const isRepaired = tables.length > 0 && tables.every((repaired) => repaired.includes(fingerprintOf(notice)));
+    if (isRepaired) await board.withdraw(notice.subject);
+  }
+}
