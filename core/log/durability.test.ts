@@ -324,3 +324,21 @@ describe("while a flush in the background syncs the indexes of closed segments",
     expect(again.logEndOffset).toBeGreaterThanOrEqual(recoveryPoint);
   });
 });
+
+test.each([0, 3, 6])("a power loss right after a truncation to %i brings no later segment back", async (offset) => {
+  const disk = new FaultyDisk({ seed: 1 });
+  const manager = await open(disk, { directories: ["/one"] });
+  const log = manager.getOrCreate(place(0), { topicId: null });
+  for (let count = 1; count <= 6; count++) {
+    append(log);
+    if (count % 2 === 0) log.roll();
+  }
+  log.writePending();
+  log.flush();
+  await manager.checkpointTick();
+  log.truncateTo(offset as Offset);
+  disk.crash({ writes: "none", names: "all" });
+  const recovered = (await open(disk, { directories: ["/one"] })).getOrCreate(place(0), { topicId: null });
+  expect(recovered.logEndOffset).toBe(offset);
+  expect(servedRecords(recovered)).toHaveLength(offset);
+});

@@ -204,17 +204,24 @@ export class LogState {
     });
   }
 
-  /** Removes the segments and their files at once, because their offsets will be written again. */
+  /**
+   * Removes the segments and their files at once, because their offsets will be written again. The newest goes first, so
+   * that a crash leaves no gap. The removal is on the device when this returns: if a power failure brought them back
+   * after the caller has truncated the segment before them, recovery would take that segment for a complete one.
+   */
   dropSegments(segments: readonly Segment[]): void {
+    const { disk } = this.environment;
+    const hadRecords = this.segments.some(({ sizeBytes }) => sizeBytes > 0);
     this.segments = this.segments.filter((segment) => !segments.includes(segment));
     this.reshapeCount++;
-    for (const segment of segments) {
+    for (const segment of segments.toReversed()) {
       const paths = segment.filePaths();
       segment.release();
       segment.indexes.forget();
-      for (const path of paths) this.environment.disk.removeFile(path);
+      for (const path of paths) disk.removeFile(path);
     }
     this.noteFolderChange();
+    if (hadRecords && segments.length > 0) disk.syncDirectory(this.folder);
   }
 
   /** Writes a snapshot of the producers, unless there is one at this offset or later. */
