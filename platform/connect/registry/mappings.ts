@@ -3,3 +3,4 @@ export { avroMapping } from "./avro-format.ts";
 export type { Encode, FormatMapping } from "./format-mapping.ts";
 export { jsonSchemaFormatMapping } from "./json-schema-format.ts";
 export { protobufMapping } from "./protobuf-format.ts";
+export { protobufParameters } from "./protobuf-names.ts";

@@ -1,5 +1,6 @@
 // Reads Connect's data as values of ksqlDB's types. The columns need not be those of the writer's schema.
 import { isLogical, logicalNames, type Schema } from "@blumfeld/connect/data";
+import { protobufParameters } from "@blumfeld/connect/mappings";
 import { type Decimal, dayMs, javaDoubleText, javaFloatText } from "@blumfeld/core/java";
 import { whole } from "@blumfeld/sql/formats";
 import type { Value, Whole } from "@blumfeld/sql/values";
@@ -7,7 +8,7 @@ import type { Field } from "../base/columns.ts";
 import { type SqlType, typeText } from "../base/types.ts";
 import type { Format } from "./format.ts";
 import { storedName } from "./mappings.ts";
-import { Misfit, within } from "./misfit.ts";
+import { Misfit, misfit, within } from "./misfit.ts";
 import { inRange, readDecimal } from "./scalar-text.ts";
 
 type Read = (value: unknown) => Value;
@@ -30,6 +31,7 @@ export function connectReader(format: Format, schema: Schema, type: SqlType): Re
 }
 
 function readerOf(format: Format, schema: Schema, type: SqlType): Read | null {
+  if (isUnsignedLong(schema)) return unsignedReader(type);
   switch (type.kind) {
     case "BOOLEAN":
       return schema.type === "boolean" ? (value) => value as boolean : null;
@@ -61,6 +63,19 @@ function readerOf(format: Format, schema: Schema, type: SqlType): Read | null {
     default:
       return integerReader(schema, type);
   }
+}
+
+const isUnsignedLong = ({ parameters, type }: Schema): boolean =>
+  type === "int64" && /^(uint|fixed)64$/.test(parameters?.[protobufParameters.type] ?? "");
+
+/** Reads Protobuf's `uint64` and `fixed64`, whose 64 bits Connect has in a signed number. */
+function unsignedReader(type: SqlType): Read | null {
+  const digitsOf = (value: unknown): string => String(BigInt.asUintN(64, value as bigint));
+  if (type.kind === "VARCHAR") return digitsOf;
+  if (type.kind === "DECIMAL") return (value) => readDecimal(digitsOf(value), type);
+  if (type.kind !== "BIGINT" && type.kind !== "TIMESTAMP") return null;
+  const why = "it is above 9223372036854775807; declare the column as DECIMAL(20, 0)";
+  return (value) => ((value as bigint) < 0n ? misfit(digitsOf(value), type, why) : whole(value as bigint));
 }
 
 /** Reads an integer, or the number that a date or a time is stored as. */

@@ -289,6 +289,24 @@ describe("PROTOBUF", () => {
     expect(read(write([null, 0]))).toEqual([null, 0]);
   });
 
+  test.each(["uint64", "fixed64"])("never makes a negative number of a %s", async (scalar) => {
+    const text = `syntax = "proto3"; message M { ${scalar} n = 1; }`;
+    const client = await registryWith("PROTOBUF", text);
+    const message = protobuf.parse(text).root.lookupType("M");
+    const read = (type: types.SqlType, n: bigint): Row => {
+      const payload = message.encode(message.fromObject({ n: String(n) })).finish();
+      return codec({ name: "PROTOBUF" }, fieldsOf({ N: type }), client).read(
+        framed(7, Buffer.concat([Buffer.of(0), payload])),
+      );
+    };
+    const large = 2n ** 63n;
+    expect(read(bigintType, large - 1n)).toEqual([large - 1n]);
+    expect(() => read(bigintType, large)).toThrow(
+      /column N: 9223372036854775808 cannot be read as BIGINT.*DECIMAL\(20, 0\)/,
+    );
+    expect([read(decimalType(20, 0), large), read(stringType, large)]).toEqual([[large], [String(large)]]);
+  });
+
   test("uses the message that is named", async () => {
     const text = 'syntax = "proto3"; package shop; message A { bool a = 1; } message B { uint32 n = 1; string s = 2; }';
     const client = await registryWith("PROTOBUF", text);
