@@ -16,7 +16,6 @@ import { commonProblems } from "./settings/rules.ts";
 import { parseSignal, parseSnapshotRequest } from "./signals/signal.ts";
 import type { Column } from "./table.ts";
 import { type ReaderRun, startChangeTask } from "./task/change-task.ts";
-import { Notices } from "./task/notices.ts";
 import { RecordQueue } from "./task/record-queue.ts";
 import { plainType, withScale } from "./types/plain-types.ts";
 import { isoTimestamp } from "./types/time-text.ts";
@@ -178,11 +177,9 @@ const tableOf = (name: string, ...columns: string[]) => ({
   ),
 });
 
-test("tables may share a topic with a notice, but columns never share a field", () => {
-  const [config, notices] = [{ "topic.prefix": "p", "sanitize.field.names": "true" }, new Notices()];
-  const formats = new TableFormats(config, struct({}), new TopicNames(config), notices);
+test("tables may share a topic, but columns never share a field", () => {
+  const formats = new TableFormats({ "topic.prefix": "p", "sanitize.field.names": "true" }, struct({}));
   expect(["订单", "用户"].map((name) => formats.of(tableOf(name, "id")).topic)).toEqual(["p.zh.__", "p.zh.__"]);
-  expect(notices.text).toContain("topic.naming.strategy=io.debezium.schema.SchemaUnicodeTopicNamingStrategy");
   expect(() => formats.of(tableOf("t", "姓名", "地址"))).toThrow("set field.name.adjustment.mode=avro_unicode");
 });
 

@@ -13,12 +13,17 @@ export interface DatabaseFinding {
   readonly sql: readonly string[];
   /** Set if the finding is about tables whose records have no key. */
   readonly keyless?: readonly TableId[];
+  /** The tables that a connector would read. One finding has them, if the check was asked for `publishes`. */
+  readonly chosen?: readonly TableId[];
 }
 
 export interface DatabaseCheckOptions {
   /** The tables that a connector is to read, as in `table.include.list`. Default: all. */
   readonly tables?: string;
-  /** Whether the connector makes a publication of its own, for which PostgreSQL wants the tables' owner. */
+  /**
+   * Whether the caller is about to create the connector. The findings then list its tables, and PostgreSQL wants their
+   * owner for a publication of its own.
+   */
   readonly publishes?: boolean;
 }
 
@@ -31,6 +36,11 @@ export const fine = (check: string, text: string): DatabaseFinding => ({
   text,
   nextStep: null,
   sql: [],
+});
+
+export const listing = (chosen: readonly TableId[]): DatabaseFinding => ({
+  ...fine("tables", `${chosen.length} are chosen`),
+  chosen: chosen.map(({ name, namespace }) => ({ namespace, name })),
 });
 
 export function lacking(

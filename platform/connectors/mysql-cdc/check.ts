@@ -1,5 +1,5 @@
 // Checks whether a MySQL or MariaDB server is ready for a connector: its binlog, the user's privileges, the keys of tables. Changes nothing.
-import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../cdc/finding.ts";
+import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../cdc/finding.ts";
 import { TableChoice } from "../cdc/index.ts";
 import type { ServerConnection } from "./protocol/connection.ts";
 import { logIn } from "./protocol/login.ts";
@@ -14,10 +14,10 @@ const connectTimeoutMs = 10_000;
 const tablesShownMax = 10;
 const daySeconds = 86_400;
 
-export const checkMysql: DatabaseCheck = async (url, { tables: included }) => {
+export const checkMysql: DatabaseCheck = async (url, { publishes = false, tables: included }) => {
   const database = decodeURIComponent(url.pathname.slice(1));
   const connection = await logIn({
-    host: url.hostname || "localhost",
+    host: url.hostname.replace(/^\[(.*)\]$/, "$1") || "localhost",
     port: Number(url.port || 3306),
     user: decodeURIComponent(url.username) || "root",
     password: decodeURIComponent(url.password),
@@ -29,7 +29,7 @@ export const checkMysql: DatabaseCheck = async (url, { tables: included }) => {
     const facts = await learnFacts(connection);
     const config = {
       ...(included === undefined ? {} : { "table.include.list": included }),
-      ...(database === "" ? {} : { "database.include.list": database }),
+      ...(database === "" ? {} : { "database.include.list": database.replaceAll(/\W/gu, "\\$&") }),
     };
     const choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     const tables = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
@@ -39,6 +39,7 @@ export const checkMysql: DatabaseCheck = async (url, { tables: included }) => {
       await checkKeptLog(connection),
       ...(await checkRights(connection)),
       await checkKeys(connection, tables),
+      ...(publishes ? [listing(tables.map(idOf))] : []),
       ...(cascades === null ? [] : [lacking("warning", "foreign keys", cascades, { nextStep: cascadeStep })]),
     ];
   } finally {
@@ -131,8 +132,10 @@ async function checkRights(connection: ServerConnection): Promise<DatabaseFindin
 async function checkKeys(connection: ServerConnection, tables: readonly TableName[]): Promise<DatabaseFinding> {
   if (tables.length === 0)
     return lacking("warning", "tables", "no table is chosen", { nextStep: "Check the URL's database and --tables" });
+  // A unique index that allows NULL is no key. Names that differ by case are different tables.
   const rows = await connection.query(
-    "SELECT DISTINCT TABLE_SCHEMA, TABLE_NAME FROM information_schema.STATISTICS WHERE NON_UNIQUE = 0",
+    `SELECT MIN(TABLE_SCHEMA), MIN(TABLE_NAME) FROM information_schema.STATISTICS WHERE NON_UNIQUE = 0
+     GROUP BY HEX(TABLE_SCHEMA), HEX(TABLE_NAME), INDEX_NAME HAVING SUM(NULLABLE = 'YES') = 0`,
   );
   const keyed = new Set(rows.map((row) => row.join("\0")));
   const keyless = tables.filter(({ database, name }) => !keyed.has(`${database}\0${name}`));
@@ -142,7 +145,7 @@ async function checkKeys(connection: ServerConnection, tables: readonly TableNam
   const finding = lacking(
     "warning",
     "keys",
-    `records of ${names}${more} have no key, so compaction cannot be used for them`,
+    `records of ${names}${more} have no key, so a sink cannot apply their updates and deletes`,
     {
       nextStep: "Add a primary key, or choose columns with message.key.columns",
     },

@@ -1,5 +1,5 @@
 // Checks whether a PostgreSQL database is ready for a connector: settings, privileges, keys of tables, replication slots. Changes nothing.
-import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../cdc/finding.ts";
+import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../cdc/finding.ts";
 import { TableChoice, type TableId } from "../cdc/index.ts";
 import { placeholderOf } from "../cdc/types/stand-ins.ts";
 import { Database, type Session } from "./base/database.ts";
@@ -38,7 +38,7 @@ export const checkPostgres: DatabaseCheck = async (url, { publishes = false, tab
       ...(await checkRowSecurity(session, tables)),
       ...(publishes ? [] : await checkPublications(session, tables)),
       ...checkTables(tables),
-      ...(publishes ? checkKeyless(tables) : []),
+      ...(publishes ? [...checkKeyless(tables), listing(chooseTables(all, { ...choosing, isViaRoot: true }))] : []),
       ...(publishes ? [] : [...(await checkOldRows(catalog, tables)), ...(await checkSlots(session))]),
     ];
   } finally {

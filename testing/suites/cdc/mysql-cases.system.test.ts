@@ -15,6 +15,16 @@ import { silentLogger } from "../../support/connect/connector-lab.ts";
 
 const options = ["--log-bin=bin", "--binlog-format=ROW", "--server-id=1", "--lower-case-table-names=1"];
 
+/** A connector that waits for long also polls records that only store its position. These are not to be counted. */
+const withoutPositions: typeof mariadbCdc = {
+  ...mariadbCdc,
+  async startTask(context) {
+    const task = await mariadbCdc.startTask(context);
+    const poll = async () => (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
+    return { poll, close: () => task.close?.() };
+  },
+};
+
 test("names in any case, transactions of other servers, and signals from a file", {
   timeout: 120_000,
 }, async () => {
@@ -45,7 +55,7 @@ test("names in any case, transactions of other servers, and signals from a file"
     "incremental.snapshot.watermarking.strategy": "insert_delete",
   };
   const run = async (offsets: readonly SourceOffset[], recordsMax: number) => {
-    const result = await runSource(mariadbCdc, config, { offsets, recordsMax, emptyPollsMax: 30 });
+    const result = await runSource(withoutPositions, config, { offsets, recordsMax, emptyPollsMax: 30 });
     const shown = result.records.map(({ topic, value }) => {
       const { after, op } = value as { readonly op: string; readonly after: { readonly id: number } };
       return `${topic} ${op} ${after.id}`;

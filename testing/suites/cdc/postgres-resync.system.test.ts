@@ -54,6 +54,7 @@ testResyncs(
   [
     ["ALTER TABLE t ALTER zip TYPE text", /type of zip in \w+\.t was changed/],
     ["ALTER TABLE t ALTER zip TYPE int USING zip * 100", /rewritten and its column zip altered/],
+    ["ALTER TABLE t ALTER zip TYPE smallint USING zip * 100", /column zip of \w+\.t has got another integer type/],
     ["ALTER TABLE t ADD luck int DEFAULT random() * 100", /column luck was added/],
     ["ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (tenant, id)", /key of \w+\.t .* \(id\) to \(tenant, id\)/],
   ],
@@ -111,6 +112,24 @@ test("a new empty partition is no loss, unlike one that is attached or detached"
   await equal(shop, copy);
   await shop.sql("ALTER TABLE t ATTACH PARTITION p3 FOR VALUES IN (3); ALTER TABLE t DETACH PARTITION p1");
   await eventually(() => expect(copy.notices("t")).toMatch(/was detached[\s\S]*was attached/));
+  await copy.resync("t");
+  await equal(shop, copy);
+});
+
+test("TRUNCATE of one partition is a notice, unlike that of the whole table, which has a record", async () => {
+  const shop = await open();
+  await shop.sql(`CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF t FOR VALUES IN (1);
+    CREATE TABLE p2 PARTITION OF t FOR VALUES IN (2); INSERT INTO t VALUES (1), (2)`);
+  await using copy = await shop
+    .copy("t", { "publish.via.partition.root": "true", "skipped.operations": "none" })
+    .start();
+  await shop.sql("TRUNCATE t", "INSERT INTO t VALUES (2)");
+  await equal(shop, copy);
+  await copy.stop();
+  await shop.sql("TRUNCATE t", "INSERT INTO t VALUES (1), (2)", "TRUNCATE p1");
+  await copy.start();
+  await eventually(() => expect(copy.operations("t")).toBe("rrtctcc"));
+  expect(copy.board.list()).toMatchObject([{ kind: "doubtful", text: expect.stringContaining("A partition of") }]);
   await copy.resync("t");
   await equal(shop, copy);
 });

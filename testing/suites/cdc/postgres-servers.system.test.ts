@@ -105,7 +105,7 @@ describe("a migration during the snapshot", () => {
     await Promise.all([proceed(), migrated]);
     await other.end();
     expect((await reading.catchUp()).rebuilt("waits_b")).toEqual(rows);
-    expect(reading.notice).toBeNull();
+    expect(reading.notice).toMatch(/^The column v of public\.waits_b has got another integer type[^\n]*$/);
   });
 
   test.each([

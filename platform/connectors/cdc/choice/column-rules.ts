@@ -35,10 +35,16 @@ export class ColumnRules {
     return (this.#included.isEmpty || this.#included.matches(name)) && !this.#excluded.matches(name);
   }
 
+  /** The names of the settings that mask or truncate a column. */
+  masksOf(table: TableId, column: string): string[] {
+    const name = `${tableText(table)}.${column}`;
+    return this.#masks.filter(({ columns }) => columns.matches(name)).map(({ setting }) => setting);
+  }
+
   of(table: TableId, column: Column): ColumnRule {
     const name = `${tableText(table)}.${column.name}`;
-    const texts = this.#masks.flatMap(({ columns, setting }) => {
-      const rule = columns.matches(name) ? textRuleOf(setting, column.length ?? 0) : null;
+    const texts = this.masksOf(table, column.name).flatMap((setting) => {
+      const rule = textRuleOf(setting, column.length ?? 0);
       return rule === null || typeof rule === "string" ? [] : [rule];
     });
     const isDescribed =

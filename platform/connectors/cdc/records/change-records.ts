@@ -203,6 +203,11 @@ export class ChangeRecords {
     return this.#skipped.has(op);
   }
 
+  /** Whether the user has asked to skip TRUNCATE, so that it needs no notice. */
+  get ignoresTruncates(): boolean {
+    return this.skips("t") && this.#truncateLoss === null;
+  }
+
   /** The offset of the last change. */
   get lastOffset(): Position {
     return this.#offset ?? {};

@@ -1,9 +1,16 @@
 // The names of topics and schemas, from the names of tables.
 import type { Config } from "@blumfeld/connect";
+import type { NameAdjustment } from "@blumfeld/connect/data";
 import { namingStrategies } from "../settings/rules.ts";
 import type { TableId } from "../table.ts";
 
 export { adjustedName, type NameAdjustment } from "@blumfeld/connect/data";
+
+/** `field.name.adjustment.mode`, or what its predecessor `sanitize.field.names` says. */
+export function fieldNameAdjustment(config: Config): NameAdjustment {
+  const formerly = config["sanitize.field.names"]?.trim().toLowerCase() === "true" ? "avro" : "none";
+  return (config["field.name.adjustment.mode"]?.trim().toLowerCase() || formerly) as NameAdjustment;
+}
 
 /** The characters that a topic's name may not have. Each becomes `_`. */
 const strangeInTopics = /[^a-zA-Z0-9._-]/g;

@@ -5,11 +5,11 @@ import { type Config, DataError, type Field, type Schema, schemaOf, struct } fro
 import { setMember } from "@blumfeld/core/json";
 import { ColumnRules } from "../choice/column-rules.ts";
 import { KeyChoice } from "../choice/key-choice.ts";
-import { type Column, type Row, type Table, type TableId, tableText, unavailable } from "../table.ts";
+import { type Column, type Row, type Table, tableText, unavailable } from "../table.ts";
 import { Notices } from "../task/notices.ts";
 import { placeholderOf, zeroOf } from "../types/stand-ins.ts";
 import type { Fields } from "./fields.ts";
-import { adjustedName, type NameAdjustment, TopicNames } from "./names.ts";
+import { adjustedName, fieldNameAdjustment, type NameAdjustment, TopicNames } from "./names.ts";
 
 export interface TableFormat {
   readonly topic: string;
@@ -45,11 +45,6 @@ export class TableFormats {
   /** `event.converting.failure.handling.mode`. */
   readonly #convertingMode: string;
   readonly #known = new WeakMap<Table, TableFormat>();
-  /**
-   * The table that each topic belongs to, for finding two tables that would share a topic. This can happen if their names differ only in characters that topic
-   * names cannot have.
-   */
-  readonly #topics = new Map<string, TableId>();
 
   constructor(config: Config, sourceSchema: Schema, names = new TopicNames(config), notices = new Notices()) {
     const lower = (name: string, fallback: string): string => config[name]?.trim().toLowerCase() || fallback;
@@ -61,8 +56,7 @@ export class TableFormats {
     this.#sourceSchema = sourceSchema;
     this.#placeholder = placeholderBytes(config["unavailable.value.placeholder"] ?? "__debezium_unavailable_value");
     this.#schemaNames = lower("schema.name.adjustment.mode", "none") as NameAdjustment;
-    const formerly = lower("sanitize.field.names", "false") === "true" ? "avro" : "none";
-    this.#fieldNames = lower("field.name.adjustment.mode", formerly) as NameAdjustment;
+    this.#fieldNames = fieldNameAdjustment(config);
   }
 
   of(table: Table): TableFormat {
@@ -76,13 +70,6 @@ export class TableFormats {
 
   #make(table: Table): TableFormat {
     const topic = this.#names.ofTable(table.id);
-    const owner = this.#topics.get(topic);
-    if (owner !== undefined && tableText(owner) !== tableText(table.id))
-      this.#notices.set(
-        `topic ${topic}`,
-        `The tables ${tableText(owner)} and ${tableText(table.id)} share the topic ${topic}, so their rows can have the same keys. Set topic.naming.strategy=${this.#names.unicodeStrategy} to give each its own.`,
-      );
-    else this.#topics.set(topic, table.id);
     const schemaName = (end: string): string => adjustedName(`${topic}.${end}`, this.#schemaNames);
     // A table that is gone has no columns, and only a truncate record.
     const keyNames = table.columns.length === 0 ? [] : this.#keys.of(table);

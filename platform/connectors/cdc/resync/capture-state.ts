@@ -23,6 +23,10 @@ export interface KnownTables<Shape = unknown> {
   readonly facts: Readonly<Record<string, string | number>>;
 }
 
+export function capturedIn(known: KnownTables | null | undefined): TableId[] {
+  return [...(known?.tables.values() ?? [])].filter(({ shape }) => shape !== null).map(({ id }) => id);
+}
+
 export interface PlannedReading {
   readonly id: string;
   readonly table: TableId;

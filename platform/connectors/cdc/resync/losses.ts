@@ -9,10 +9,7 @@ export interface Loss {
   readonly about: string;
   /** What repairs it. `rows`: the table's present rows. `truncate`: copies must also lose the rows that they have. */
   readonly needs: "rows" | "truncate";
-  /**
-   * `possible`: too unlikely for a notice, but a reason to read the table again where the connector does so by itself.
-   */
-  readonly kind: "missing" | "doubtful" | "possible";
+  readonly kind: "missing" | "doubtful";
   readonly text: string;
   /** Set if reading the table again does not help before the user has done what the text says. */
   readonly isBlocked?: boolean;
@@ -20,7 +17,7 @@ export interface Loss {
 
 const unlogged = "The log does not have what that did to existing rows";
 
-function columnLoss(id: TableId, column: string, text: string, kind: Loss["kind"] = "missing"): Loss {
+export function columnLoss(id: TableId, column: string, text: string, kind: Loss["kind"] = "missing"): Loss {
   return { table: tableText(id), about: `column ${column}`, needs: "rows", kind, text };
 }
 
@@ -34,14 +31,26 @@ export function columnDropped(id: TableId, column: string): Loss {
   return columnLoss(id, column, text);
 }
 
-export function columnRetyped(id: TableId, column: string, kind: Loss["kind"] = "missing"): Loss {
+export function columnRetyped(id: TableId, column: string): Loss {
   const text = `The type of ${column} in ${tableText(id)} was changed. ${unlogged}, so their records are outdated.`;
-  return columnLoss(id, column, text, kind);
+  return columnLoss(id, column, text);
 }
 
 export function columnFilled(id: TableId, column: string, kind: Loss["kind"] = "missing"): Loss {
   const text = `The column ${column} was added to ${tableText(id)} with values for existing rows. The log does not have these values, so the records of those rows lack them.`;
   return { ...columnLoss(id, column, text, kind), about: `new column ${column}` };
+}
+
+export function columnIncluded(id: TableId, column: string): Loss {
+  const text = `The records of ${tableText(id)} have the column ${column} now, but those of existing rows lack it.`;
+  return { ...columnFilled(id, column), text };
+}
+
+/** New values of a key's column are new keys, so the present rows alone would leave the old ones in the copies. */
+export function withKey(losses: readonly Loss[], key: readonly string[]): Loss[] {
+  const isOfKey = ({ about }: Loss): boolean =>
+    key.some((name) => about.toLowerCase() === `column ${name.toLowerCase()}`);
+  return losses.map((loss) => (isOfKey(loss) ? { ...loss, needs: "truncate" } : loss));
 }
 
 /** A loss after which copies may have rows that the table does not have. */

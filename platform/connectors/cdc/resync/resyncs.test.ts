@@ -4,6 +4,7 @@ import { MemoryNoticeBoard } from "@blumfeld/service";
 import { expect, test } from "vitest";
 import { type ReaderRun, startChangeTask } from "../task/change-task.ts";
 import { RecordQueue } from "../task/record-queue.ts";
+import type { KnownTable } from "./capture-state.ts";
 import { columnDropped, tableReplaced } from "./losses.ts";
 import { TableReading } from "./table-reading.ts";
 
@@ -66,8 +67,8 @@ async function start({
       run = given;
       run.resyncs.open({
         partition: {},
-        topicOf: ({ name }) => name,
-        sampleTruncate: ({ name }) => record(name, "t", null),
+        topicOf: ({ name }) => name.trim(),
+        sampleTruncate: ({ name }) => record(name.trim(), "t", null),
       });
       await run.resyncs.report({ known });
       run.resyncs.attach({ read, fail: expect.unreachable });
@@ -203,6 +204,36 @@ test("on a compacted topic, the automatic mode sends only rows, and keeps the no
     expect.stringContaining("public.orders was replaced"),
     expect.stringMatching(/public.others was emptied by TRUNCATE.*is compacted/),
   ]);
+});
+
+const withTable = (name: string, shape: 1 | null) => ({
+  ...known,
+  tables: new Map<string, KnownTable>(known.tables).set(`public.${name}`, { id: { namespace: "public", name }, shape }),
+});
+
+test("the notices about names that differ by case outlast the reading of the new table", async () => {
+  await using shop = await start({ config: { "blumfeld.resync.mode": "auto" } });
+  await shop.run.resyncs.report({ known: withTable("Orders", 1), joined: [{ ...orders, name: "Orders" }] });
+  await shop.untilDone();
+  await shop.until(() => shop.board.list().every(({ text }) => text.includes("differ only by case")));
+  expect(
+    shop.board
+      .list()
+      .map(({ table }) => table)
+      .sort(),
+  ).toEqual(["public.Orders", "public.orders"]);
+});
+
+test("a table that has shared its topic is repaired once the other has left", async () => {
+  await using shop = await start();
+  await shop.run.resyncs.report({ known: withTable("orders ", 1) });
+  expect(await shop.request("orders")).toMatchObject({ reason: "impossible" });
+  expect(shop.board.list().map(({ table }) => table)).toEqual(["public.orders", "public.orders "]);
+  await shop.run.resyncs.report({ known: withTable("orders ", null) });
+  await shop.request("orders");
+  await shop.untilDone();
+  expect(shown(shop.records)).toEqual(["orders t", "orders r 1", "orders r 2"]);
+  expect(shop.board.list().map(({ table }) => table)).not.toContain("public.orders");
 });
 
 test("the log waits when too many changes wait, but not while the reading waits for the log", async () => {

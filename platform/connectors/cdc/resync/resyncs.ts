@@ -20,18 +20,18 @@ import { isResyncAutomatic } from "../settings/resync-mode.ts";
 import { type TableId, tableText } from "../table.ts";
 import type { Notices } from "../task/notices.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
-import { CaptureState, type KnownTables, type PlannedReading } from "./capture-state.ts";
+import { CaptureState, capturedIn, type KnownTables, type PlannedReading } from "./capture-state.ts";
 import { keptByTruncate, type Loss, staleRows } from "./losses.ts";
+import { type Naming, nameClashes } from "./name-clashes.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { StateMarks } from "./state-marks.ts";
 import { TableReading } from "./table-reading.ts";
 
-export type { KnownTable, KnownTables } from "./capture-state.ts";
+export { capturedIn, type KnownTable, type KnownTables } from "./capture-state.ts";
 
 /** How the connector for a database names its records. */
-export interface TableRecords {
+export interface TableRecords extends Naming {
   readonly partition: Position;
-  topicOf(table: TableId): string;
   /** A truncate record of the table that is never sent. It shows what the transforms would do with one. */
   sampleTruncate(table: TableId): SourceRecord;
 }
@@ -129,19 +129,16 @@ export class Resyncs implements TableResyncs {
     const returned = wanted.filter((id) => before?.tables.get(tableText(id))?.shape === null);
     const all = [...losses, ...returned.map(returnedLoss)];
     const plans = new Map(wanted.map((id) => [tableText(id), plannedReading(id, true, "joined")]));
-    const tables = (known ?? before)?.tables;
-    if (this.isAutomatic)
-      for (const name of new Set([
-        ...plans.keys(),
-        ...all.filter((loss) => !loss.isBlocked).map(({ table }) => table),
-      ])) {
-        const id = tables?.get(name)?.id;
-        const isPossible = id !== undefined && (await this.#obstacleOf(id)) === null;
-        if (isPossible) plans.set(name, plannedReading(id, false, "loss"));
-        else if (tables?.get(name)?.shape != null && !plans.has(name))
-          plans.set(name, plannedReading(id!, true, "loss"));
-      }
-    for (const loss of [...all, ...wanted.map(joinedLoss)]) notices.lose(loss);
+    const now = known ?? before;
+    const repairable = all.filter(({ isBlocked }) => !isBlocked).map(({ table }) => table);
+    for (const name of this.isAutomatic ? new Set([...plans.keys(), ...repairable]) : []) {
+      const table = now?.tables.get(name);
+      if (table === undefined) continue;
+      if ((await this.#obstacleOf(table.id, now)) === null) plans.set(name, plannedReading(table.id, false, "loss"));
+      else if (table.shape !== null && !plans.has(name)) plans.set(name, plannedReading(table.id, true, "loss"));
+    }
+    const added = capturedIn(known).filter((id) => !before?.tables.get(tableText(id))?.shape);
+    for (const loss of [...all, ...wanted.map(joinedLoss), ...this.#clashesOf(added, now)]) notices.lose(loss);
     if (this.#options.destinations !== undefined) for (const planned of plans.values()) this.#plan(planned);
     const hasChanged = known !== undefined && this.#state.remember(known);
     const isFirstLook = before === null && queue.lastOffset !== null;
@@ -222,11 +219,20 @@ export class Resyncs implements TableResyncs {
     return { reason: "unknown", message: `${problem}. Name one of these: ${some}` };
   }
 
-  async #obstacleOf(id: TableId): Promise<Obstacle | null> {
+  async #obstacleOf(id: TableId, known = this.#state.known): Promise<Obstacle | null> {
     const records = this.#records!;
-    const others = [...(this.#state.known?.tables ?? [])].filter(([name]) => name !== tableText(id));
-    const topics = new Map(others.map(([name, other]) => [name, records.topicOf(other.id)]));
+    const [own, topics] = [records.topicOf(id), new Map<string, string>()];
+    for (const [name, other] of known?.tables ?? []) {
+      const topic = records.topicOf(other.id);
+      // A table that had this topic by a clash of names, and has left, must not keep its rows there.
+      const hasLeft = other.shape === null && topic === own;
+      if (name !== tableText(id) && !hasLeft) topics.set(name, topic);
+    }
     return obstacleOf(records.sampleTruncate(id), topics, this.#options.destinations);
+  }
+
+  #clashesOf(concerned: readonly TableId[], known = this.#state.known): Loss[] {
+    return nameClashes(capturedIn(known), concerned, this.#records!, this.isAutomatic);
   }
 
   /** Adds a reading, or merges it with one of the same table that has not taken its snapshot yet. */
@@ -276,6 +282,7 @@ export class Resyncs implements TableResyncs {
       onHold: () => {
         notices.repair(table, "rows");
         if (!isRowsOnly) notices.repair(table, "truncate");
+        for (const clash of this.#clashesOf([planned.table])) notices.lose(clash);
         notices.lose(
           readingLoss(planned, `${table} is being read again. Its copies are incomplete until that has ended.`),
         );

@@ -1,6 +1,7 @@
 // Brings the connector's state into its offsets at no cost for each record. A change of the state is a mark in the
 // queue. The last record of a poll, whose offset alone the worker stores, gets the state of the last mark before it.
 import type { Position, SourceRecord } from "@blumfeld/connect";
+import { positionRecord } from "../records/position-record.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 
 interface Mark {
@@ -22,10 +23,7 @@ export class StateMarks {
 
   /** With `onStored`, the worker stores the state at once. Before the connector has an offset, that has to wait. */
   add(partition: Position, fields: Position, onStored: (() => void) | null): void {
-    const sourceOffset = this.#queue.lastOffset;
-    const nothing = { partition: null, timestamp: null, keySchema: null, key: null, valueSchema: null, value: null };
-    const record = { ...nothing, topic: "", headers: [], sourcePartition: partition, isOffsetOnly: true };
-    const mark = { ...record, sourceOffset: sourceOffset ?? noOffset };
+    const mark = positionRecord({ partition }, this.#queue.lastOffset ?? noOffset);
     this.#marks.set(mark, { fields, onStored });
     this.#queue.push([mark], 0);
   }

@@ -50,7 +50,7 @@ export const otherCommonOptions = otherOptions({
     "signal.consumer.*": "signals/channels.ts",
     "topic.heartbeat.prefix": "records/names.ts",
     "transaction.topic": "records/names.ts",
-    "sanitize.field.names": "records/table-format.ts",
+    "sanitize.field.names": "records/names.ts",
     "truncate.handling.mode": "records/change-records.ts",
   },
 });

@@ -47,7 +47,7 @@ export class Notices {
   /** Reports a loss. The task stores it before it gives the worker another record. */
   lose(loss: Loss): void {
     const subject = prefixOf(loss.table, loss.needs) + loss.about;
-    if (loss.kind === "possible" || this.#bySubject.get(subject) === loss.text) return;
+    if (this.#bySubject.get(subject) === loss.text) return;
     this.set(subject, loss.text);
     if (this.#store !== undefined) this.#unstored.set(subject, loss);
   }
@@ -90,9 +90,9 @@ export class Notices {
     const { board, connector } = this.#store!;
     if (loss === null) await board.withdraw(subject);
     else {
-      const { table, text } = loss;
+      const { kind, table, text } = loss;
       const repair = connector === null ? {} : { repair: `blum resync ${shellWord(connector)} ${shellWord(table)}` };
-      await board.raise({ subject, kind: loss.kind === "missing" ? "missing" : "doubtful", text, table, ...repair });
+      await board.raise({ subject, kind, text, table, ...repair });
     }
     if (this.#unstored.get(subject) !== loss) return;
     this.#unstored.delete(subject);

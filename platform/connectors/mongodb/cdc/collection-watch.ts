@@ -2,14 +2,18 @@
 // collections that are dropped, renamed or replaced, and those of which MongoDB sends no changes.
 import type { Config } from "@blumfeld/connect";
 import { choiceText } from "../../cdc/choice/table-choice.ts";
-import { logLost, tableGone, tableReplaced } from "../../cdc/resync/losses.ts";
-import type { KnownTable, Resyncs } from "../../cdc/resync/resyncs.ts";
+import { columnLoss, type Loss, logLost, tableGone, tableReplaced } from "../../cdc/resync/losses.ts";
+import { capturedIn, type KnownTable, type Resyncs } from "../../cdc/resync/resyncs.ts";
+import { rowSettingsText, type SettingChange, settingChangeOf, topicLosses } from "../../cdc/resync/row-settings.ts";
 import { type TableId, tableText } from "../../cdc/table.ts";
 import type { Notices } from "../../cdc/task/notices.ts";
 import type { ListedCollection, Namespace } from "../base/follow.ts";
 import type { Raw } from "../base/raw-document.ts";
+import { excludedPaths } from "./excluded-fields.ts";
 
 export const idOf = ({ coll, db }: Namespace): TableId => ({ namespace: db, name: coll });
+
+export const namespaceFor = ({ name, namespace }: TableId): Namespace => ({ db: namespace, coll: name });
 
 export function namespaceOf(ns: Raw | undefined): Namespace {
   return { db: ns?.get("db")?.text ?? "", coll: ns?.get("coll")?.text ?? "" };
@@ -24,28 +28,32 @@ export interface CollectionWatchOptions {
 
 export class CollectionWatch {
   readonly #options: CollectionWatchOptions;
-  readonly #facts: { readonly choice: string };
+  readonly #facts: { readonly choice: string; readonly rowSettings: string };
 
   constructor(options: CollectionWatchOptions) {
     const { config } = options;
     this.#options = options;
-    this.#facts = { choice: choiceText(config, ["database", "collection"]) + (config["capture.target"] ?? "") };
+    const choice = choiceText(config, ["database", "collection"]) + (config["capture.target"] ?? "");
+    this.#facts = { choice, rowSettings: rowSettingsText(config) };
   }
 
   /** Call this with the server's collections before the snapshot or the change stream. */
   async begin(listed: readonly ListedCollection[], isSnapshot: boolean): Promise<void> {
-    const { isCaptured, resyncs } = this.#options;
+    const { config, isCaptured, resyncs } = this.#options;
     this.noticeUnwatchable(listed);
     const before = resyncs.known();
+    const change = settingChangeOf(before, config);
+    const kept = capturedIn(before).filter((id) => isCaptured(namespaceFor(id)));
+    const losses = change === null ? [] : kept.flatMap((id) => settingLosses(change, id));
     // With the same settings, the change stream tells of each collection that has come since.
-    if (before?.facts.choice === this.#facts.choice && !isSnapshot) return;
+    if (before?.facts.choice === this.#facts.choice && !isSnapshot)
+      return resyncs.report({ known: { ...before, facts: this.#facts }, losses });
     const tables = this.#tables();
-    for (const [name, { id }] of tables)
-      if (!isCaptured({ db: id.namespace, coll: id.name })) tables.set(name, { id, shape: null });
+    for (const [name, { id }] of tables) if (!isCaptured(namespaceFor(id))) tables.set(name, { id, shape: null });
     const present = listed.filter((each) => each.type === "collection" && isCaptured(each)).map(idOf);
     const joined = present.filter((id) => before !== null && !isSnapshot && !tables.get(tableText(id))?.shape);
     for (const id of present) tables.set(tableText(id), { id, shape: 1 });
-    await resyncs.report({ known: { tables, facts: this.#facts }, joined });
+    await resyncs.report({ known: { tables, facts: this.#facts }, losses, joined });
   }
 
   /** A view has no documents of its own, so it is worth a word only if the settings name collections. */
@@ -98,11 +106,28 @@ export class CollectionWatch {
     const tables = this.#tables();
     for (const id of listed.filter((each) => each.type === "collection" && isCaptured(each)).map(idOf))
       tables.set(tableText(id), { id, shape: 1 });
-    const losses = [...tables.values()].filter(({ shape }) => shape !== null).map(({ id }) => logLost(id, reason));
-    return resyncs.report({ known: { tables, facts: this.#facts }, losses });
+    const known = { tables, facts: this.#facts };
+    return resyncs.report({ known, losses: capturedIn(known).map((id) => logLost(id, reason)) });
   }
 
   #tables(): Map<string, KnownTable> {
     return new Map(this.#options.resyncs.known()?.tables);
   }
+}
+
+function settingLosses(change: SettingChange, id: TableId): Loss[] {
+  const excludedBy = (config: Config): string[] =>
+    excludedPaths(config["field.exclude.list"] ?? "", namespaceFor(id)).map((path) => path.join("."));
+  const [former, present] = [excludedBy(change.former), excludedBy(change.present)];
+  const lossOf = (path: string, news: string): Loss =>
+    columnLoss(id, path, `The field ${path} of ${tableText(id)} ${news}.`);
+  return [
+    ...topicLosses(change, "mongodb", id),
+    ...present
+      .filter((path) => !former.includes(path))
+      .map((path) => lossOf(path, "is left out now, but the records of existing documents still have it")),
+    ...former
+      .filter((path) => !present.includes(path))
+      .map((path) => lossOf(path, "is no longer left out, but the records of existing documents lack it")),
+  ];
 }

@@ -8,7 +8,7 @@ import type { ChangeReader, ReaderRun } from "../../cdc/task/change-task.ts";
 import { pipelineOf } from "../base/documents.ts";
 import { Follower, type FollowPlan, HistoryLost, type Namespace } from "../base/follow.ts";
 import type { Raw } from "../base/raw-document.ts";
-import { CollectionWatch, namespaceOf } from "./collection-watch.ts";
+import { CollectionWatch, namespaceFor, namespaceOf } from "./collection-watch.ts";
 import { readAgain } from "./read-again.ts";
 import { type DocumentRecords, offsetOf, tokenOf } from "./records.ts";
 import { serverFilter } from "./server-filter.ts";
@@ -19,8 +19,6 @@ type Context = SourceTaskContext<typeof cdcSettings>;
 const operations: Readonly<Record<string, string>> = { insert: "c", update: "u", replace: "u", delete: "d" };
 /** How often the connector looks for collections of which MongoDB sends no changes. */
 const listEveryMs = 30_000;
-
-const namespaceFor = ({ name, namespace }: TableId): Namespace => ({ db: namespace, coll: name });
 
 export function chooser(include: string, exclude = ""): (name: string) => boolean {
   const [included, excluded] = [NamePatterns.of(include), NamePatterns.of(exclude)];
@@ -92,12 +90,18 @@ export class MongodbReader implements ChangeReader {
       this.#isCaptured(namespaceFor(id))
         ? readAgain({ client, follower, records: this.#records }, namespaceFor(id), reading)
         : Promise.reject(new Error("the connector does not get its changes; add it to collection.include.list"));
+    const plan = this.#plan(from, watch);
     let listedMs = performance.now();
     const follower: Follower = new Follower(
       client,
       {
-        ...this.#plan(from, watch),
-        onConnected: async (isCopying) => watch.begin(await follower.collections(), isCopying),
+        ...plan,
+        onConnected: async (isCopying) => {
+          const listed = await follower.collections();
+          await watch.begin(listed, isCopying);
+          const copied = isCopying ? listed.filter((each) => plan.copyPipeline(each) !== null) : [];
+          for (const { coll, db } of copied) run.notices.repair(`${db}.${coll}`, "rows");
+        },
         onStreaming: () => {
           this.#hasStarted = true;
           resyncs.attach({ read, fail });

@@ -28,7 +28,7 @@ import type { FoundValues, ValueSearch } from "./missing-values.ts";
 import type { PreparedSearch } from "./prepared-search.ts";
 import { RowRecords } from "./row-records.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
-import type { ServerFacts } from "./server-facts.ts";
+import { isStrictMode, type ServerFacts } from "./server-facts.ts";
 import type { Signals } from "./signals.ts";
 import type { ChangePlace, SourceFields } from "./source-fields.ts";
 import { checkRowStatement, effectsOf, recordsOf } from "./statement-records.ts";
@@ -326,7 +326,7 @@ export class LogReader {
     for (const effect of effects)
       if (effect.kind === "rows" && !this.#isLeftOut) await checkRowStatement(effect, this.#options);
     signals?.onStatement(effects);
-    await this.#options.watch?.onStatement(effects, moves[0]);
+    await this.#options.watch?.onStatement(effects, { moves: moves[0], isStrict: isStrictMode(body.session.sqlMode) });
     const made: SourceRecord[] = [];
     const place = { ...this.placeOf(header, start), query: null };
     // `at` is the position from which the new table definitions apply. It is stored in the schema history. After a restart, the connector may continue at the

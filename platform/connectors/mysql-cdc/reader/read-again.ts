@@ -32,6 +32,7 @@ export function tableRecordsOf(records: ChangeRecords, source: SourceFields): Ta
   return {
     partition: records.partition,
     topicOf: (id) => records.names.ofTable(id),
+    unicodeStrategy: records.names.unicodeStrategy,
     sampleTruncate: (id) =>
       records.ofReading(withoutColumns(id), null, source.of(nowhere, id.namespace, id.name, 0, "false")),
   };

@@ -3,15 +3,12 @@
 import { type Config, javaRegExp, type OwnerLogin, type Position } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
 import {
-  type BinaryMode,
   ChangeRecords,
   ColumnRules,
-  type DecimalMode,
   type ReaderRun,
   SchemaChangeRecords,
   splitPatterns,
   TableChoice,
-  type TimePrecisionMode,
   tableText,
 } from "../../cdc/index.ts";
 import { type HistoryTopic, noHistory } from "../history/history-topic.ts";
@@ -19,6 +16,7 @@ import { GtidSources } from "../position/gtid-sources.ts";
 import type { Login } from "../protocol/login.ts";
 import { ServerCharacterSets } from "../values/server-character-sets.ts";
 import { RowFormats } from "../values/table-format.ts";
+import { valueModes } from "../values/value-modes.ts";
 import type { FailureMode } from "./failure.ts";
 import type { LogReaderOptions } from "./log-reader.ts";
 import { findValues } from "./missing-values.ts";
@@ -76,7 +74,7 @@ export class RunParts {
     this.#partition = { server: settings.get("topic.prefix") };
     this.choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     this.source = new SourceFields(connector, settings.get("topic.prefix"));
-    this.watch = new TableWatch(run.resyncs, this.choice, config);
+    this.watch = new TableWatch(run.resyncs, this.choice, config, connector);
     const skipped = config["skipped.operations"];
     this.#skipped = new Set(skipped?.split(",").map((each) => each.trim()));
     // Rows are skipped by their events, before they become records.
@@ -125,15 +123,12 @@ export class RunParts {
   }
 
   #formats(facts: ServerFacts): RowFormats {
-    const { settings } = this.#options;
-    return new RowFormats({
-      isMariadb: facts.isMariadb,
-      decimals: settings.get("decimal.handling.mode").toLowerCase() as DecimalMode,
-      hasPreciseBigints: settings.get("bigint.unsigned.handling.mode").toLowerCase() === "precise",
-      times: settings.get("time.precision.mode").toLowerCase() as TimePrecisionMode,
-      binary: settings.get("binary.handling.mode").toLowerCase() as BinaryMode,
-      characterSets: new ServerCharacterSets((sql) => this.#sessions.query(sql)),
-    });
+    const { config } = this.#options;
+    const characterSets = new ServerCharacterSets((sql) => this.#sessions.query(sql));
+    const modes = { ...valueModes(config, facts.isMariadb), characterSets };
+    // A user who has written the mode `long` has asked for negative numbers.
+    const isChosen = Boolean(config["bigint.unsigned.handling.mode"]?.trim());
+    return new RowFormats(modes, isChosen ? null : (loss) => this.#run.notices.lose(loss));
   }
 
   /** The options that the snapshot and the reader of the binlog have in common. */

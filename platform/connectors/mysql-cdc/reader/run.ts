@@ -16,7 +16,7 @@ import { LogPosition, type LogStart, readOffset } from "../position/log-position
 import type { ServerConnection } from "../protocol/connection.ts";
 import { chunkSource } from "./chunk-source.ts";
 import { cascadeProblem, cascadeStep } from "./foreign-keys.ts";
-import { heartbeats } from "./heartbeats.ts";
+import { heartbeats, positions } from "./heartbeats.ts";
 import { LogProgress } from "./log-progress.ts";
 import { LogReader } from "./log-reader.ts";
 import { explained, LogRemoved } from "./problems.ts";
@@ -236,6 +236,7 @@ export class Run {
     const options = this.#parts.snapshotOptions(facts, store);
     const parts = { options, progress, scratchStore: () => this.#parts.storeFor(facts, noHistory) };
     const heartbeat = heartbeats({ reader, records, queue, sessions: this.#sessions, settings, nowMs });
+    const position = positions({ reader, records, queue, nowMs });
     queue.lastOffset ??= records.lastOffset;
     resyncs.attach({ read: (id, reading) => readAgain(parts, id, reading), fail });
     return {
@@ -247,7 +248,7 @@ export class Run {
         const { newestSeconds } = reader;
         this.delaySeconds = newestSeconds === null ? 0 : Math.max(0, Math.round(nowMs() / 1000) - newestSeconds);
         progress.onPause();
-        return heartbeat();
+        return heartbeat() ?? position();
       },
     };
   }

@@ -97,6 +97,11 @@ const ansiQuotes = 4n;
 const oracle = 1n << 9n;
 const maxdb = 1n << 12n;
 const noBackslashEscapes = 1n << 20n;
+const strictTransTables = 1n << 21n;
+const strictAllTables = 1n << 22n;
+
+/** Whether a statement fails instead of adjusting a value. */
+export const isStrictMode = (sqlMode: bigint): boolean => (sqlMode & (strictTransTables | strictAllTables)) !== 0n;
 
 export function dialectOf({ isMariadb, version }: ServerFacts, sqlMode: bigint): Dialect {
   return {

@@ -112,7 +112,7 @@ const ownSettings = definePluginSettings({
   ),
   "bigint.unsigned.handling.mode": pluginSetting(
     string("long", medium, oneOfAnyCase("long", "precise")),
-    "What BIGINT UNSIGNED becomes. long: an int64, in which numbers from 2^63 on are negative. precise: Connect's Decimal.",
+    "What BIGINT UNSIGNED becomes. long: an int64, in which numbers from 2^63 on are negative; unless this is set, such a number raises a notice. precise: Connect's Decimal.",
     display("Records", "BIGINT UNSIGNED Handling"),
   ),
   "time.precision.mode": timePrecisionSetting("adaptive_time_microseconds"),

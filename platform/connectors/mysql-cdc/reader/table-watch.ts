@@ -3,6 +3,7 @@
 import type { Config } from "@blumfeld/connect";
 import {
   ColumnRules,
+  capturedIn,
   choiceText,
   KeyChoice,
   type KnownTable,
@@ -10,16 +11,22 @@ import {
   type Loss,
   logLost,
   type Resyncs,
+  rowSettingsText,
+  settingChangeOf,
+  settingLosses,
   staleRows,
   type TableChoice,
   type TableId,
   tableGone,
   tableReplaced,
   tableText,
+  withKey,
 } from "../../cdc/index.ts";
 import type { SchemaChange, StatementEffect, TableChange } from "../ddl/statements.ts";
-import { columnLosses } from "../tables/definition-changes.ts";
-import type { ColumnMoves, TableDefinition } from "../tables/definitions.ts";
+import { type Circumstances, columnLosses } from "../tables/definition-changes.ts";
+import type { TableDefinition } from "../tables/definitions.ts";
+import { RowFormats } from "../values/table-format.ts";
+import { valueModes } from "../values/value-modes.ts";
 import { idOf } from "./schema-store.ts";
 
 /** The schema history has the definitions, so the connector's offset only says which tables are captured. */
@@ -36,16 +43,20 @@ export class TableWatch {
   readonly #choice: TableChoice;
   readonly #rules: ColumnRules;
   readonly #keys: KeyChoice;
-  readonly #facts: { readonly choice: string };
+  readonly #config: Config;
+  readonly #connector: string;
+  readonly #facts: { readonly choice: string; readonly rowSettings: string };
   /** The captured tables at the place that the connector has reached in the binlog, by their names. */
   readonly #definitions = new Map<string, TableDefinition>();
 
-  constructor(resyncs: Resyncs, choice: TableChoice, config: Config) {
+  constructor(resyncs: Resyncs, choice: TableChoice, config: Config, connector: "mysql" | "mariadb") {
     this.#resyncs = resyncs;
+    this.#config = config;
+    this.#connector = connector;
     this.#choice = choice;
     this.#rules = new ColumnRules(config);
     this.#keys = new KeyChoice(config["message.key.columns"]);
-    this.#facts = { choice: choiceText(config, ["table", "database"]) };
+    this.#facts = { choice: choiceText(config, ["table", "database"]), rowSettings: rowSettingsText(config) };
   }
 
   /** Whether the settings that choose the tables have changed since the stored offset. */
@@ -70,17 +81,28 @@ export class TableWatch {
     const present = [...[...this.#definitions.values()].map(idOf), ...undefinedTables];
     const joined = present.filter((id) => before !== null && !isSnapshot && !tables.get(tableText(id))?.shape);
     for (const id of present) tables.set(tableText(id), { id, shape: 1 });
-    await this.#resyncs.report({ known: { tables, facts: this.#facts }, joined });
+    await this.#resyncs.report({ known: { tables, facts: this.#facts }, losses: await this.#settingLosses(), joined });
+  }
+
+  /** What the records of the tables that were captured before lack, because the settings have changed. */
+  async #settingLosses(): Promise<Loss[]> {
+    const known = this.#resyncs.known();
+    const change = settingChangeOf(known, this.#config);
+    if (change === null) return [];
+    const kept = [...this.#definitions].filter(([name]) => known!.tables.get(name)?.shape);
+    return settingLosses(change, this.#connector, (config) => {
+      const formats = new RowFormats(valueModes(config, this.#connector === "mariadb"));
+      return kept.map(([, definition]) => formats.of(definition).table);
+    });
   }
 
   /** Reports that changes of all tables may be lost. */
   onLogLost(reason: string): Promise<void> {
-    const tables = [...(this.#resyncs.known()?.tables.values() ?? [])].filter(({ shape }) => shape !== null);
-    return this.#resyncs.report({ losses: tables.map(({ id }) => logLost(id, reason)) });
+    return this.#resyncs.report({ losses: capturedIn(this.#resyncs.known()).map((id) => logLost(id, reason)) });
   }
 
   /** Call this with what a statement of the binlog has done, and wait for it before the next change. */
-  async onStatement(effects: readonly StatementEffect[], moves: ColumnMoves | undefined): Promise<void> {
+  async onStatement(effects: readonly StatementEffect[], circumstances: Circumstances): Promise<void> {
     const isOurs = ({ table, ...change }: TableChange): boolean =>
       [table, "previous" in change ? change.previous : null].some((each) => each && this.#choice.has(idOf(each)));
     const changes = effects.flatMap((effect) =>
@@ -91,7 +113,7 @@ export class TableWatch {
       .filter(({ table }) => this.#choice.has(idOf(table)));
     if (changes.length + moved.length === 0) return;
     const found: Found = { tables: new Map(this.#resyncs.known<Captured>()?.tables), losses: [], joined: [] };
-    for (const { change, effect } of changes) this.#apply(found, change, effect, moves);
+    for (const { change, effect } of changes) this.#apply(found, change, effect, circumstances);
     for (const { operation, table } of moved) {
       const text = `${operation} has removed or added rows of ${tableText(idOf(table))}, which the binlog does not have, so its topic lacks these changes. An incremental snapshot would bring only the added ones.`;
       found.losses.push(staleRows(idOf(table), "partitions", text));
@@ -99,7 +121,7 @@ export class TableWatch {
     await this.#resyncs.report({ ...found, known: { tables: found.tables, facts: this.#facts } });
   }
 
-  #apply(found: Found, change: TableChange, { ddl }: SchemaChange, moves: ColumnMoves | undefined): void {
+  #apply(found: Found, change: TableChange, { ddl }: SchemaChange, circumstances: Circumstances): void {
     const id = idOf(change.table);
     if (change.type === "DROP") return this.#remove(found, id, "was dropped");
     const previous = change.type === "ALTER" && change.previous !== null ? idOf(change.previous) : id;
@@ -112,7 +134,8 @@ export class TableWatch {
     found.tables.set(name, { id, shape: 1 });
     if (isRenamed && known === undefined) found.joined.push(id);
     else if (isRenamed || (change.type === "CREATE" && before !== undefined)) found.losses.push(tableReplaced(id));
-    else if (before !== undefined) found.losses.push(...this.#alterationLosses(id, before, change.table, moves));
+    else if (before !== undefined)
+      found.losses.push(...this.#alterationLosses(id, before, change.table, circumstances));
     if (/^\s*ALTER\s+(ONLINE\s+)?IGNORE\b/i.test(ddl))
       found.losses.push(
         staleRows(id, "ignore", `ALTER IGNORE TABLE may have deleted rows of ${name} without a record.`, "doubtful"),
@@ -125,12 +148,12 @@ export class TableWatch {
     found.losses.push(tableGone(id, fate));
   }
 
-  #alterationLosses(id: TableId, before: TableDefinition, after: TableDefinition, moves: ColumnMoves | undefined) {
+  #alterationLosses(id: TableId, before: TableDefinition, after: TableDefinition, circumstances: Circumstances) {
     const [oldKey, key] = [before, after].map(({ keyColumns }) => this.#keys.chosenFor(id) ?? keyColumns);
     const isSent = (column: string): boolean => this.#rules.includes(id, column) || key!.includes(column);
     return [
       ...(oldKey!.join("\0") === key!.join("\0") ? [] : [keyChanged(id, oldKey!, key!)]),
-      ...columnLosses(id, { before, after, moves, isSent }),
+      ...withKey(columnLosses(id, { ...circumstances, before, after, isSent }), key!),
     ];
   }
 }

@@ -14,7 +14,9 @@ test.each([
   ["MODIFY n bigint, MODIFY s text, MODIFY d decimal(9, 2), MODIFY e enum('b', 'a', 'c')", ""],
   ["ALTER n SET DEFAULT 1, MODIFY s varchar(9) COMMENT 'as default' FIRST", ""],
   ["DROP secret", ""],
-  ["MODIFY n int NOT NULL", "possible column n"],
+  ["MODIFY n int NOT NULL", ""],
+  ["MODIFY at timestamp NOT NULL", "doubtful column at"],
+  ["MODIFY n int AUTO_INCREMENT UNIQUE", "doubtful column n"],
   ["MODIFY n int unsigned", "missing column n"],
   ["MODIFY s varchar(8)", "missing column s"],
   ["MODIFY s blob", "missing column s"],
@@ -25,9 +27,17 @@ test.each([
   ["ADD x timestamp NULL DEFAULT CURRENT_TIMESTAMP, ADD y int", "missing new column x"],
   ["ADD x int AS (n + 1)", "missing new column x"],
 ])("ALTER TABLE t %s", (change, expected) => {
+  expect(lossesOf(change, true)).toBe(expected);
+});
+
+test("without a strict sql_mode, NOT NULL may replace values", () => {
+  expect(lossesOf("MODIFY n int NOT NULL", false)).toBe("doubtful column n");
+});
+
+function lossesOf(change: string, isStrict: boolean): string {
   const catalog = new Catalog();
   applyStatement(
-    "CREATE TABLE t (n int, s varchar(9), d decimal(5, 2), e enum('a', 'b'), secret int)",
+    "CREATE TABLE t (n int, s varchar(9), d decimal(5, 2), e enum('a', 'b'), secret int, at timestamp NULL)",
     catalog,
     context,
   );
@@ -38,8 +48,9 @@ test.each([
     before,
     after: catalog.table(name)!,
     moves: moves[0],
+    isStrict,
     isSent: (each: string) => each !== "secret",
   };
   const losses = columnLosses({ namespace: "shop", name: "t" }, alteration);
-  expect(losses.map(({ about, kind }) => `${kind} ${about}`).join()).toBe(expected);
-});
+  return losses.map(({ about, kind }) => `${kind} ${about}`).join();
+}

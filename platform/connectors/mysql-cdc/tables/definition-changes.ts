@@ -1,6 +1,15 @@
 // Compares a table's definitions before and after ALTER TABLE, and says what the table's topic lacks because of the
 // difference. The binlog has the statement, but not what it did to existing rows. Does no I/O.
-import { columnDropped, columnFilled, columnRenamed, columnRetyped, type Loss, type TableId } from "../../cdc/index.ts";
+import {
+  columnDropped,
+  columnFilled,
+  columnLoss,
+  columnRenamed,
+  columnRetyped,
+  type Loss,
+  type TableId,
+  tableText,
+} from "../../cdc/index.ts";
 import { type ColumnDefinition, type ColumnMoves, sameName, type TableDefinition } from "./definitions.ts";
 
 const integerTypes = /^(TINY|SMALL|MEDIUM|BIG)?INT(EGER)?( UNSIGNED)?/;
@@ -8,15 +17,21 @@ const integerRanks: Readonly<Record<string, number>> = { TINY: 1, SMALL: 2, MEDI
 /** How many characters or bytes the types without a length hold. */
 const largeSizes: Readonly<Record<string, number>> = { TINY: 255, "": 2 ** 16 - 1, MEDIUM: 2 ** 24 - 1, LONG: 2 ** 32 };
 
-export interface Alteration {
+/** What the definitions do not show of a statement. */
+export interface Circumstances {
+  readonly moves: ColumnMoves | undefined;
+  /** Whether the statement would have failed instead of adjusting a value. */
+  readonly isStrict: boolean;
+}
+
+export interface Alteration extends Circumstances {
   readonly before: TableDefinition;
   readonly after: TableDefinition;
-  readonly moves: ColumnMoves | undefined;
   /** Whether the records have a column. */
   readonly isSent: (column: string) => boolean;
 }
 
-export function columnLosses(id: TableId, { after, before, isSent, moves }: Alteration): Loss[] {
+export function columnLosses(id: TableId, { after, before, isSent, isStrict, moves }: Alteration): Loss[] {
   const losses: Loss[] = [];
   const kept = new Set<ColumnDefinition>();
   for (const old of before.columns) {
@@ -28,10 +43,11 @@ export function columnLosses(id: TableId, { after, before, isSent, moves }: Alte
     if (now === undefined) losses.push(columnDropped(id, old.name));
     else if (now.name !== old.name) losses.push(columnRenamed(id, old.name, now.name));
     else if (!keepsValues(old, now)) losses.push(columnRetyped(id, name));
-    // Without a strict sql_mode, NULL becomes zero. AUTO_INCREMENT gives a number to each row that has zero.
-    else if ((old.isOptional && !now.isOptional) || (now.isAutoIncremented && !old.isAutoIncremented))
-      losses.push(columnRetyped(id, name, "possible"));
-    else if (moves?.computed.has(key)) losses.push(columnRetyped(id, name, "doubtful"));
+    else {
+      const doubt = moves?.computed.has(key) ? "has got a new expression" : fillingOf(old, now, isStrict);
+      const text = `The column ${name} of ${tableText(id)} ${doubt}, so the records of existing rows may be outdated.`;
+      if (doubt !== null) losses.push(columnLoss(id, name, text, "doubtful"));
+    }
   }
   for (const column of after.columns.filter((each) => !kept.has(each) && isSent(each.name))) {
     const key = column.name.toLowerCase();
@@ -39,6 +55,16 @@ export function columnLosses(id: TableId, { after, before, isSent, moves }: Alte
     if (hasDefault || !column.isOptional || column.isAutoIncremented) losses.push(columnFilled(id, column.name));
   }
   return losses;
+}
+
+/** How the statement may have replaced NULL or zero in a column that keeps its other values. Null if it has not. */
+function fillingOf(old: ColumnDefinition, now: ColumnDefinition, isStrict: boolean): string | null {
+  if (now.isAutoIncremented && !old.isAutoIncremented) return "has got AUTO_INCREMENT, which replaces NULL and zero";
+  // In a TIMESTAMP, NULL may become the present time in a strict mode too.
+  const canReplaceNull = !isStrict || now.typeName === "TIMESTAMP";
+  return old.isOptional && !now.isOptional && canReplaceNull
+    ? "has become NOT NULL, which may have replaced NULL"
+    : null;
 }
 
 /** Whether each value of the old type is the same value in the new one. */

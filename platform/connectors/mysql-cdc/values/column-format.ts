@@ -47,6 +47,8 @@ export interface ColumnFormat {
   /** What records have in place of a zero date if the column allows no null. */
   readonly zero?: unknown;
   readonly isText?: true;
+  /** Set if a negative value stands for one from 2^63 on. */
+  readonly wraps?: true;
 }
 
 const same = (value: unknown): unknown => value;
@@ -88,8 +90,8 @@ function integerFormat(word: string, isUnsigned: boolean, { hasPreciseBigints }:
   if (bits === undefined) return null;
   if (bits === 64) {
     if (!isUnsigned) return { type: plainType("int64"), fromLog: same, fromText: bigintOf };
-    if (!hasPreciseBigints)
-      return { type: plainType("int64"), fromLog: same, fromText: (text) => BigInt.asIntN(64, bigintOf(text)) };
+    const wrapped = (text: Buffer): bigint => BigInt.asIntN(64, bigintOf(text));
+    if (!hasPreciseBigints) return { type: plainType("int64"), fromLog: same, fromText: wrapped, wraps: true };
     const type = readAs(decimalType("precise", { precision: 20, scale: 0 }), (value: bigint) => new Decimal(value, 0));
     return { type, fromLog: (value) => BigInt.asUintN(64, value as bigint), fromText: bigintOf };
   }

@@ -1,6 +1,16 @@
 // Brings a table's definition into the form that all connectors for change data capture share (../../cdc/table.ts), with functions that convert its rows.
 
-import { type Column, type Row, type Table, unavailable } from "../../cdc/index.ts";
+import {
+  type Column,
+  columnLoss,
+  type Loss,
+  type Row,
+  type Table,
+  type TableId,
+  tableText,
+  unavailable,
+  type ValueType,
+} from "../../cdc/index.ts";
 import type { BinlogValue } from "../binlog/column-values.ts";
 import type { Row as LogRow } from "../binlog/rows.ts";
 import type { TextRow } from "../protocol/connection.ts";
@@ -14,13 +24,18 @@ export interface RowFormat {
   fromText(row: TextRow): Row;
 }
 
+type Lose = (loss: Loss) => void;
+
 export class RowFormats {
   readonly #modes: ValueModes;
+  readonly #lose: Lose | null;
   /** What was prepared for each table. After a change of a table its definition is a new object, so nothing outdated is found here. */
   readonly #known = new WeakMap<TableDefinition, RowFormat>();
 
-  constructor(modes: ValueModes) {
+  /** `lose` is called each time that a record gets a negative number for a BIGINT UNSIGNED. */
+  constructor(modes: ValueModes, lose: Lose | null = null) {
     this.#modes = modes;
+    this.#lose = lose;
   }
 
   /** Returns a promise if something has to be learned from the server before this table's rows in the binlog can be read. */
@@ -31,20 +46,24 @@ export class RowFormats {
   of(definition: TableDefinition): RowFormat {
     let format = this.#known.get(definition);
     if (format === undefined) {
-      format = makeFormat(definition, this.#modes);
+      format = makeFormat(definition, this.#modes, this.#lose);
       this.#known.set(definition, format);
     }
     return format;
   }
 }
 
-function makeFormat(definition: TableDefinition, modes: ValueModes): RowFormat {
+function makeFormat(definition: TableDefinition, modes: ValueModes, lose: Lose | null): RowFormat {
   const columns = definition.columns.map((column) => columnFormat(column, modes));
   const count = columns.length;
+  const id = { namespace: definition.database, name: definition.name };
   const table: Table = {
-    id: { namespace: definition.database, name: definition.name },
+    id,
     keyColumns: definition.keyColumns,
-    columns: definition.columns.map((column, index) => columnOf(column, columns[index]!)),
+    columns: definition.columns.map((own, index) => {
+      const column = columnOf(own, columns[index]!);
+      return columns[index]!.wraps && lose !== null ? { ...column, type: watchedType(id, column, lose) } : column;
+    }),
   };
   return {
     table,
@@ -65,6 +84,18 @@ function makeFormat(definition: TableDefinition, modes: ValueModes): RowFormat {
         values[index] = value === null ? null : columns[index]!.fromText(value);
       }
       return values;
+    },
+  };
+}
+
+function watchedType(id: TableId, { name, type }: Column, lose: Lose): ValueType {
+  const text = `The column ${name} of ${tableText(id)} has values above 9223372036854775807, which are negative in its records. Set bigint.unsigned.handling.mode=precise and read the table again, or set it to long to accept negative numbers.`;
+  const loss = { ...columnLoss(id, name, text), about: `sign of ${name}` };
+  return {
+    schema: type.schema,
+    convert(value) {
+      if ((value as bigint) < 0n) lose(loss);
+      return type.convert(value);
     },
   };
 }

@@ -8,7 +8,7 @@ const column: ColumnShape = { number: 1, name: "v", type: int4, modifier: -1, xi
 const table: TableShape = { oid: 1, file: 1, columnCount: 1, columns: [column], key: [], entry: ["p", 1], parts: [] };
 
 function kindsOf(before: Partial<TableShape>, after: Partial<TableShape>): string {
-  const now = { hasColumn: () => true, wasAttached: () => false };
+  const now = { hasColumn: () => true, wasAttached: () => false, ignoresTruncates: false };
   const losses = lossesBetween({ namespace: "s", name: "t" }, { ...table, ...before }, { ...table, ...after }, now);
   return losses.map(({ kind }) => kind).join();
 }
@@ -21,7 +21,7 @@ test.each<[string, Partial<ColumnShape>, Partial<ColumnShape>, boolean, string]>
   ["a string with USING", { type: varchar, modifier: 9 }, { type: text, xid: 2 }, true, "missing"],
   ["more digits", { type: numeric, modifier: 9 }, { type: numeric, modifier: 99, xid: 2 }, false, ""],
   ["any number of digits", { type: numeric, modifier: 9 }, { type: numeric, xid: 2 }, false, "missing"],
-  ["a wider integer", {}, { type: int8, xid: 2 }, true, "possible"],
+  ["a wider integer", {}, { type: int8, xid: 2 }, true, "doubtful"],
   ["the same type with USING", {}, { xid: 2 }, true, "doubtful"],
   ["a new value of an enumeration", { labels: ["a"] }, { labels: ["a", "b"] }, false, ""],
   ["a renamed value of an enumeration", { labels: ["a"] }, { labels: ["b"] }, false, "doubtful"],
@@ -35,7 +35,7 @@ test.each<[Partial<ColumnShape>, Partial<TableShape>, string]>([
   [{ isFilled: true }, {}, ""],
   [{ hasMissing: true }, {}, "missing"],
   [{ isFilled: true }, { file: 2 }, "missing"],
-  [{}, { file: 2 }, "possible"],
+  [{}, { file: 2 }, "doubtful"],
 ])("a new column with %j in a table with %j", (added, rest, kinds) => {
   expect(kindsOf({}, { ...rest, columns: [column, { ...column, number: 2, name: "w", ...added }] })).toBe(kinds);
 });
@@ -46,4 +46,33 @@ test("a column that the settings have left out until now is missing in existing 
 
 test("a new entry in the same publication is doubtful, and another publication is not", () => {
   expect([kindsOf({}, { entry: ["p", 2] }), kindsOf({}, { entry: ["q", 2] })]).toEqual(["doubtful", ""]);
+});
+
+test.each<[string, TableShape["parts"], string]>([
+  ["a partition with a new file", [[5, 9]], "doubtful"],
+  [
+    "a new partition",
+    [
+      [5, 5],
+      [6, 6],
+    ],
+    "",
+  ],
+  [
+    "a new partition that was truncated already",
+    [
+      [5, 5],
+      [6, 9],
+    ],
+    "doubtful",
+  ],
+])("%s", (_, parts, kinds) => {
+  expect(kindsOf({ parts: [[5, 5]] }, { parts })).toBe(kinds);
+});
+
+test("new values in the key's column need a truncate record", () => {
+  const keyed = { ...table, key: ["v"] };
+  const retyped = { ...keyed, file: 2, columns: [{ ...column, type: text, xid: 2 }] };
+  const now = { hasColumn: () => true, wasAttached: () => false, ignoresTruncates: false };
+  expect(lossesBetween({ namespace: "s", name: "t" }, keyed, retyped, now)).toMatchObject([{ needs: "truncate" }]);
 });

@@ -2,6 +2,8 @@
 import {
   columnDropped,
   columnFilled,
+  columnIncluded,
+  columnLoss,
   columnRenamed,
   columnRetyped,
   keyChanged,
@@ -10,6 +12,7 @@ import {
   type TableId,
   tableReplaced,
   tableText,
+  withKey,
 } from "../../cdc/index.ts";
 import type { ColumnShape, TableShape } from "./shapes.ts";
 
@@ -23,7 +26,12 @@ export interface Surroundings {
   hasColumn(number: number): boolean;
   /** Whether a partition existed before it was attached. */
   wasAttached(oid: number): boolean;
+  /** Whether the user has asked to skip TRUNCATE without a notice. */
+  readonly ignoresTruncates: boolean;
 }
+
+/** What the loss is about when a partition has got a new file. */
+export const aboutPartitionFiles = "partitions";
 
 export function lossesBetween(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
   if (before.oid !== after.oid) return [tableReplaced(id)];
@@ -31,8 +39,14 @@ export function lossesBetween(id: TableId, before: TableShape, after: TableShape
   const isPartRewritten = after.parts.some(([oid, file]) => (files.get(oid) ?? file) !== file);
   const isRewritten = before.file !== after.file || isPartRewritten;
   const losses = partitionLosses(id, before, after, now);
+  // The first file of a table has the table's own number.
+  const hasNewFile = ([oid, file]: TableShape["parts"][number]): boolean =>
+    files.has(oid) ? files.get(oid) !== file : file !== oid && !now.wasAttached(oid);
   // TRUNCATE of a partition is not published under its table's name. It looks like VACUUM FULL, which does no harm.
-  if (isPartRewritten) losses.push(staleRows(id, "partitions", "A partition was truncated or rewritten.", "possible"));
+  if (after.parts.some(hasNewFile) && !now.ignoresTruncates) {
+    const text = `A partition of ${tableText(id)} was truncated or rewritten. The log has no TRUNCATE of a partition, so the topic may still have its rows. If it was VACUUM FULL or CLUSTER, dismiss this notice.`;
+    losses.push(staleRows(id, aboutPartitionFiles, text, "doubtful"));
+  }
   if (before.entry[0] === after.entry[0] && before.entry[1] !== after.entry[1]) {
     const text = `The entry of ${tableText(id)} in the publication ${after.entry[0]} was replaced, so the connector may have missed changes, or gets other rows now.`;
     losses.push(staleRows(id, "publication", text, "doubtful"));
@@ -43,18 +57,13 @@ export function lossesBetween(id: TableId, before: TableShape, after: TableShape
   for (const column of after.columns) {
     const old = known.get(column.number);
     if (old !== undefined) losses.push(...alteredLosses(id, old, column, isRewritten));
-    else if (column.number <= before.columnCount) losses.push(includedLoss(id, column.name));
+    else if (column.number <= before.columnCount) losses.push(columnIncluded(id, column.name));
     else if (column.hasMissing === true) losses.push(columnFilled(id, column.name));
     // A default such as random() is written to each row at once. A partition keeps a constant one by itself.
-    else if (isRewritten) losses.push(columnFilled(id, column.name, column.isFilled ? "missing" : "possible"));
+    else if (isRewritten) losses.push(columnFilled(id, column.name, column.isFilled ? "missing" : "doubtful"));
     else if (column.isFilled && after.parts.length > 0) losses.push(columnFilled(id, column.name, "doubtful"));
   }
-  return losses;
-}
-
-function includedLoss(id: TableId, column: string): Loss {
-  const text = `The records of ${tableText(id)} have the column ${column} now, but those of existing rows lack it.`;
-  return { ...columnFilled(id, column), text };
+  return withKey(losses, after.key);
 }
 
 function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRewritten: boolean): Loss[] {
@@ -63,7 +72,7 @@ function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRew
   const isSameType = old.type === column.type && old.modifier === column.modifier;
   // Any rewrite stores the default in the rows that are older than the column, and notes that in the column's entry.
   const isConverted = isRewritten && old.xid !== column.xid && !(isSameType && old.hasMissing);
-  const doubtful = (text: string): Loss[] => [{ ...columnRetyped(id, name, "doubtful"), text }];
+  const doubtful = (text: string): Loss[] => [columnLoss(id, name, text, "doubtful")];
   const label = isSameType ? old.labels?.find((each) => column.labels?.includes(each) === false) : undefined;
   if (label !== undefined)
     return doubtful(
@@ -73,8 +82,11 @@ function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRew
     return isConverted
       ? doubtful(`${tableText(id)} was rewritten and its column ${name} altered, which may have changed its values.`)
       : [];
-  // Another size of integer keeps the values, unless the statement has USING.
-  if (integers.has(old.type) && integers.has(column.type)) return [columnRetyped(id, name, "possible")];
+  // The catalog is the same with and without USING.
+  if (integers.has(old.type) && integers.has(column.type))
+    return doubtful(
+      `The column ${name} of ${tableText(id)} has got another integer type. If the statement had USING, the records of existing rows may be outdated; if not, dismiss this notice.`,
+    );
   const isLonger = strings.has(old.type) && strings.has(column.type);
   const hasMoreDigits = [old, column].every(({ modifier, type }) => type === numeric && modifier >= 0);
   return (isLonger || hasMoreDigits) && !isConverted ? [] : [columnRetyped(id, name)];

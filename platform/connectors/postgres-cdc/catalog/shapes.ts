@@ -24,6 +24,8 @@ export interface ColumnShape {
 export interface CatalogTable extends TableOutline {
   /** The number of the table's file. It changes when the rows are rewritten or truncated. */
   readonly file: number;
+  /** The transaction that has last altered the table or given it a new file. */
+  readonly xid: number;
   /** The highest number that a column has ever had. */
   readonly columnCount: number;
   readonly columns: readonly ColumnShape[];
@@ -57,7 +59,7 @@ export async function readCatalog(session: Session, publication: string, oid?: n
   const hasMissing = session.version >= 110_000 ? "a.atthasmissing" : "false";
   const [row] = await session.query<{ seen: string; tables: string }>(
     `SELECT txid_current_snapshot()::text AS seen, coalesce(json_agg(json_build_object(${outlineSql},
-       'file', c.relfilenode::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
+       'file', c.relfilenode::int8, 'xid', c.xmin::text::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
        'hasIdentity', ${hasIdentitySql},
        'wasAttached', EXISTS (SELECT FROM pg_catalog.pg_inherits h, pg_catalog.pg_type t
          WHERE h.inhrelid = c.oid AND t.oid = c.reltype AND h.xmin::text <> t.xmin::text),

@@ -63,6 +63,8 @@ export interface ChangeStreamOptions {
   readonly onReached?: (lsn: bigint) => void;
   /** Called when the log announces a table, unless the snapshot has seen the transaction. The next message waits. */
   readonly onRelation?: (relation: MessageOf<"relation">, xid: number) => Promise<void>;
+  /** Called before the record of a TRUNCATE is made. If it returns a promise, the record waits for that. */
+  readonly onTruncate?: (table: Table["id"], xid: number) => Promise<void> | null;
   /** Called for each new row of the signal table that is no mark of an incremental snapshot. If it returns a promise, the next message waits for that. */
   readonly onSignal: (id: string, type: string, data: string | null) => Promise<void> | null;
 }
@@ -306,15 +308,17 @@ export class ChangeStream {
   }
 
   /** One TRUNCATE may empty several tables. Each counts as a change of its own, so that a restart between two of them sends only the second again. */
-  #onTruncate(message: MessageOf<"truncate">, lsn: bigint): Promise<void> | null {
+  async #onTruncate(message: MessageOf<"truncate">, lsn: bigint): Promise<void> {
     let room: Promise<void> | null = null;
     for (const oid of message.oids) {
       if (!this.#isNews(lsn) || !this.#isWanted(oid, message)) continue;
       const relation = this.#relationOf(oid);
+      const checked = this.#options.onTruncate?.(relation.table.id, this.#transaction?.xid ?? 0);
+      if (checked) await checked;
       this.#options.snapshot.onTruncate(relation.table);
       room = this.#emit(relation, "t", null, null, lsn) ?? room;
     }
-    return room;
+    await room;
   }
 
   #relationOf(oid: number): Relation {

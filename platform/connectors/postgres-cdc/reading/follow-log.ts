@@ -62,6 +62,7 @@ export async function followLog({ from, offset, onStream, replication, running, 
     from,
     onReached: (lsn) => running.catalog.keys.onReached(lsn),
     onRelation: (relation, xid) => watch.onRelation(relation, xid),
+    onTruncate: (table, xid) => watch.onTruncate(table, xid),
     fetch: (wanted) => fetchUnchanged(running, wanted),
     onSignal: (id, type, data) => answerSignal(running, snapshot, commits, { id, type, data }),
   });

@@ -41,6 +41,7 @@ export function tableRecordsOf({ records, source }: Running): TableRecords {
   return {
     partition: records.partition,
     topicOf: (id) => records.names.ofTable(id),
+    unicodeStrategy: records.names.unicodeStrategy,
     sampleTruncate: (table) => records.ofReading(withoutColumns(table), null, source.at({ ...place, table })),
   };
 }

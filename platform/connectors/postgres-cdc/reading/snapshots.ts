@@ -1,13 +1,12 @@
 // Reads whole tables: in the first snapshot, and in those that a signal asks for, during which the connector reads no changes from the write-ahead log.
 import type { Position } from "@blumfeld/connect";
-import { type Loss, NamePatterns, type SnapshotRequest } from "../../cdc/index.ts";
+import { type Loss, NamePatterns, positionRecord, type SnapshotRequest } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { snapshotOffset } from "../base/position.ts";
 import { isFiltered } from "../base/settings.ts";
 import { literal } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
-import { positionRecord } from "./position-record.ts";
 import { chosenTables, type Running } from "./running.ts";
 import type { CreatedSlot, SlotFacts } from "./slot.ts";
 import { readTables, type SnapshotRow } from "./snapshot.ts";

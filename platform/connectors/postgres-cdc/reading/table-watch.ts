@@ -6,6 +6,7 @@ import { groupBy, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import {
   ColumnRules,
+  capturedIn,
   choiceText,
   columnDropped,
   KeyChoice,
@@ -13,6 +14,7 @@ import {
   type KnownTables,
   type Loss,
   logLost,
+  rowSettingsText,
   staleRows,
   type TableId,
   tableGone,
@@ -23,10 +25,11 @@ import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
 import { quoted, tableSql } from "../base/sql.ts";
 import { ancestry, chooseTables } from "../catalog/partitions.ts";
 import { type Publication, readPublication } from "../catalog/publication.ts";
-import { lossesBetween } from "../catalog/shape-changes.ts";
+import { aboutPartitionFiles, lossesBetween } from "../catalog/shape-changes.ts";
 import { type CatalogState, type CatalogTable, readCatalog, type TableShape } from "../catalog/shapes.ts";
 import { namesOf } from "../catalog/tables.ts";
 import type { RelationMessage } from "../replication/pgoutput.ts";
+import { changedSettingLosses } from "./changed-settings.ts";
 import type { Running } from "./running.ts";
 
 interface Look extends CatalogState {
@@ -72,24 +75,45 @@ export class TableWatch {
   /** Reports that changes of all tables may be lost. */
   onLogLost(reason: string): Promise<void> {
     const { resyncs } = this.#running;
-    const tables = [...(resyncs.known()?.tables.values() ?? [])].filter(({ shape }) => shape !== null);
-    return resyncs.report({ losses: tables.map(({ id }) => logLost(id, reason)) });
+    return resyncs.report({ losses: capturedIn(resyncs.known()).map((id) => logLost(id, reason)) });
   }
 
   /** Call this when the log announces a table in the transaction `xid`, and wait for it before the next change. */
   onRelation(relation: RelationMessage, xid: number): Promise<void> {
     return this.#inTurn(async () => {
-      const { config, session, signal } = this.#running;
-      let now = await readCatalog(session, publicationOf(config), relation.oid);
-      for (let attempt = 1; attempt < visibleAttemptsMax && !now.visible.sees(xid); attempt++) {
-        await sleep(systemTimers, visiblePauseMs, signal);
-        now = await readCatalog(session, publicationOf(config), relation.oid);
-      }
+      const now = await this.#readAfter(xid, relation.oid);
       const seen = this.#look?.byOid.get(relation.oid);
       const isAsSeen = seen !== undefined && JSON.stringify(now.tables[0]) === JSON.stringify(seen);
       if (!isAsSeen) await this.#check(false);
       if (now.visible.sees(xid)) await this.#checkLogged(relation);
     });
+  }
+
+  /**
+   * Call this when the log has a TRUNCATE of a table in the transaction `xid`. If that has given all partitions their
+   * present files, no rows are in doubt. Returns null for a table without partitions.
+   */
+  onTruncate(id: TableId, xid: number): Promise<void> | null {
+    const { notices, resyncs } = this.#running;
+    const shapeOf = () => resyncs.known<TableShape>()?.tables.get(tableText(id))?.shape;
+    const before = shapeOf();
+    if (!before?.parts.length) return null;
+    return this.#inTurn(async () => {
+      await this.#readAfter(xid, before.oid);
+      await this.#check(false);
+      if (shapeOf()?.parts.every(([oid]) => this.#look!.byOid.get(oid)?.xid === xid))
+        notices.repair(tableText(id), "truncate", aboutPartitionFiles);
+    });
+  }
+
+  /** Reads one table from the catalog, and waits a moment if that does not show the transaction's work yet. */
+  async #readAfter(xid: number, oid: number): Promise<CatalogState> {
+    const { config, session, signal } = this.#running;
+    for (let attempt = 1; ; attempt++) {
+      const now = await readCatalog(session, publicationOf(config), oid);
+      if (now.visible.sees(xid) || attempt === visibleAttemptsMax) return now;
+      await sleep(systemTimers, visiblePauseMs, signal);
+    }
   }
 
   /** With `publication.autocreate.mode=filtered`, adds the tables to the publication that have come since the start. */
@@ -136,9 +160,12 @@ export class TableWatch {
     const before = resyncs.known<TableShape>();
     const present = this.#shapesOf(look);
     const choice = choiceText(config, ["table", "schema"]);
-    const facts = { choice, oidMax: look.tables.reduce((max, { oid }) => Math.max(max, oid), 0) };
+    const oidMax = look.tables.reduce((max, { oid }) => Math.max(max, oid), 0);
+    const facts = { choice, oidMax, rowSettings: rowSettingsText(config) };
+    const ignoresTruncates = this.#running.records.ignoresTruncates;
     const tables = new Map<string, KnownTable<TableShape>>([...(before?.tables ?? []), ...present]);
-    const [losses, joined] = [[] as Loss[], [] as TableId[]];
+    const losses = await changedSettingLosses(this.#running, before);
+    const joined: TableId[] = [];
     for (const [name, { id, shape }] of before?.tables ?? []) {
       if (shape === null || present.has(name)) continue;
       tables.set(name, { id, shape: null });
@@ -155,6 +182,7 @@ export class TableWatch {
           ...lossesBetween(id, old, shape, {
             hasColumn: (wanted) => columns.some(({ number }) => number === wanted),
             wasAttached: (part) => look.byOid.get(part)!.wasAttached,
+            ignoresTruncates,
           }),
         );
       else if (isNew && look.publication!.isForAllTables && old === undefined) this.#newborn.add(oid);

@@ -1,12 +1,11 @@
 // The regular work of a run that follows the write-ahead log: tells the database that the connector is alive, stores how far the log is read even if no table
 // changes, and watches the replication slot.
 import type { Position, TaskReport } from "@blumfeld/connect";
-import { heartbeatRecord } from "../../cdc/index.ts";
+import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
 import { isConfirmed } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
 import { Outbox } from "./outbox.ts";
-import { positionRecord } from "./position-record.ts";
 import type { Running } from "./running.ts";
 import { noticeSetup } from "./setup-notices.ts";
 import { type SlotFacts, slotFacts } from "./slot.ts";

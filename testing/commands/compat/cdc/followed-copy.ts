@@ -100,6 +100,11 @@ export class FollowedCopy implements AsyncDisposable {
     this.#offsets.last = this.#offsets.milestone;
   }
 
+  /** The offset that the worker would store now. */
+  get offset(): Position | null {
+    return this.#offsets.last;
+  }
+
   get status(): string | null {
     return this.#running!.task.report!().notice;
   }

@@ -1,5 +1,5 @@
 // Tests with a real MySQL or MariaDB that a copy is equal to its table or has a notice, and that a resync repairs it.
-import { mariadbCdc, mysqlCdc } from "@blumfeld/connectors/mysql-cdc";
+import { checkMysql, mariadbCdc, mysqlCdc } from "@blumfeld/connectors/mysql-cdc";
 import { startBroker } from "blumfeld";
 import mysql from "mysql2/promise";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -72,9 +72,48 @@ export function testMysqlResyncs(isMariadb: boolean): void {
   testResyncs(
     open,
     migrations,
-    "ALTER TABLE t MODIFY city text, MODIFY zip bigint, ALTER id SET DEFAULT 1, ADD INDEX (zip)",
+    "ALTER TABLE t MODIFY city text, MODIFY zip bigint, ALTER id SET DEFAULT 1, ADD INDEX (zip); ALTER TABLE t MODIFY zip bigint NOT NULL",
   );
+  testValues(open);
+  test("the check lists the tables, and takes no unique index with nulls for a key", async () => {
+    const shop = await open();
+    await shop.sql("CREATE TABLE t (n int NOT NULL UNIQUE, m int UNIQUE)", "CREATE TABLE T (n int UNIQUE)");
+    const login = `blumfeld:${encodeURIComponent(databasePassword)}@127.0.0.1:${server.port}`;
+    const url = new URL(`${isMariadb ? "mariadb" : "mysql"}://${login}/${shop.name}?allowPublicKeyRetrieval=true`);
+    const findings = await checkMysql(url, { publishes: true });
+    const namesOf = (part: "chosen" | "keyless") =>
+      findings.flatMap((each) => each[part] ?? []).map(({ name }) => name);
+    expect([namesOf("chosen").sort(), namesOf("keyless")]).toEqual([["T", "t"], ["T"]]);
+  });
   testBinlogs(open);
+}
+
+function testValues(open: () => Promise<Shop>): void {
+  test.each([
+    ["is a notice until it is sent exactly", {}, /column n of \w+\.t has values above 9223372036854775807/],
+    ["is no notice if the user has chosen that", { "bigint.unsigned.handling.mode": "long" }, /^$/],
+  ])("an unsigned number that becomes negative %s", async (_, settings, notice) => {
+    const shop = await open();
+    await shop.sql("CREATE TABLE t (id int PRIMARY KEY, n bigint unsigned)", "INSERT INTO t VALUES (1, 1)");
+    await using copy = await shop.copy("t", settings).start();
+    await shop.sql("UPDATE t SET n = 18446744073709551615");
+    await eventually(() => expect(copy.operations("t")).toBe("ru"));
+    expect(copy.notices("t")).toMatch(notice);
+    await copy.start({ "bigint.unsigned.handling.mode": "precise" });
+    await copy.resync("t");
+    await eventually(() => expect(copy.board.list()).toEqual([]));
+    expect(String((copy.of("t").at(-1)!.value as { after: { n: unknown } }).after.n)).toBe("18446744073709551615");
+  });
+
+  test("NOT NULL without a strict sql_mode is a notice", async () => {
+    const shop = await open();
+    await shop.sql(...tableT, "UPDATE t SET zip = NULL");
+    await using copy = await shop.copy("t").start();
+    await shop.sql("SET sql_mode = ''", "ALTER TABLE t MODIFY zip int NOT NULL", "SET sql_mode = DEFAULT");
+    await eventually(() => expect(copy.notices("t")).toContain("may have replaced NULL"));
+    await copy.resync("t");
+    await equal(shop, copy);
+  });
 }
 
 function testBinlogs(open: () => Promise<Shop>): void {
@@ -86,6 +125,20 @@ function testBinlogs(open: () => Promise<Shop>): void {
     await copy.resync("t");
     await shop.sql("DELETE FROM t WHERE id = 1");
     await equal(shop, copy);
+  });
+
+  test("the offset reaches the binlog's end while only other tables change, and a restart there loses nothing", async () => {
+    const shop = await open();
+    await shop.sql(...tableT, "CREATE TABLE u (id int)");
+    await using copy = await shop.copy("t").start();
+    await shop.sql("DELETE FROM t WHERE id = 1", "INSERT INTO u VALUES (1)");
+    const newest = ((await shop.sql("SHOW BINARY LOGS")) as { Log_name: string; File_size: number }[]).at(-1)!;
+    await eventually(() => expect(copy.offset).toMatchObject({ file: newest.Log_name, pos: newest.File_size }));
+    await copy.stop();
+    await shop.sql("UPDATE t SET zip = 5");
+    await copy.start();
+    await equal(shop, copy);
+    expect(copy.operations("t")).toBe("rrdu");
   });
 
   test("a table joins the capture although the schema history has only the captured ones", async () => {

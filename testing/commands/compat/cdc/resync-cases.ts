@@ -88,8 +88,42 @@ export function testResyncs(open: () => Promise<Shop>, own: readonly Migration[]
       await copy.expectEqual("t", async () => []);
     });
   });
+  testSettings(open);
   testJoining(open);
   testReading(open);
+}
+
+function testSettings(open: () => Promise<Shop>): void {
+  /** A setting, its value after the name of the schema, and what the notice of the table `t` says. */
+  const changes = [
+    ["column.exclude.list", "t.zip", /leave out the column zip of \w+\.t/],
+    ["column.mask.with.3.chars", "t.city", /give the column city of \w+\.t another form/],
+    ["message.key.columns", "t:tenant,id", /key of \w+\.t .* \(id\) to \(tenant, id\)/],
+  ] as const;
+  test.concurrent.each(changes)("a new %s is a notice for its table until the resync", async (name, value, notice) => {
+    const shop = await open();
+    await shop.sql(...tableT, "CREATE TABLE u (id int PRIMARY KEY)");
+    await using copy = await shop.copy("[tu]").start();
+    await equal(shop, copy);
+    await copy.start({ [name]: `${shop.name}.${value}` });
+    await eventually(() => expect(copy.notices("t")).toMatch(notice));
+    await copy.resync("t");
+    await eventually(() => expect(copy.board.list()).toEqual([]));
+  });
+
+  test.concurrent("the automatic mode reads the tables again whose types a new mode changes", async () => {
+    const shop = await open();
+    await shop.sql(
+      ...tableT,
+      "CREATE TABLE u (id int PRIMARY KEY, price decimal(5, 2))",
+      "INSERT INTO u VALUES (1, 2.5)",
+    );
+    await using copy = await shop.copy("[tu]", auto).start();
+    await eventually(() => expect(copy.operations("u")).toBe("r"));
+    await copy.start({ "decimal.handling.mode": "string" });
+    await equal(shop, copy, "u");
+    expect([copy.operations("t"), copy.operations("u")]).toEqual(["rr", "rtr"]);
+  });
 }
 
 function testJoining(open: () => Promise<Shop>): void {

@@ -1,8 +1,7 @@
-// Records for no topic, which only make the worker store how far the connector has read the write-ahead log.
+// Records for no topic, which only make the worker store how far the connector has read the database's log.
 import type { Position, SourceRecord } from "@blumfeld/connect";
-import type { ChangeRecords } from "../../cdc/index.ts";
 
-export function positionRecord({ partition }: ChangeRecords, offset: Position): SourceRecord {
+export function positionRecord({ partition }: { readonly partition: Position }, offset: Position): SourceRecord {
   return {
     topic: "",
     partition: null,

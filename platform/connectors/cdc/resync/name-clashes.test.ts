@@ -1,0 +1,24 @@
+// Tests which names of tables clash, and what their notices advise.
+import { expect, test } from "vitest";
+import { TopicNames } from "../records/names.ts";
+import type { TableId } from "../table.ts";
+import { nameClashes } from "./name-clashes.ts";
+
+const names = new TopicNames({ "topic.prefix": "p" });
+const naming = { topicOf: (id: TableId) => names.ofTable(id), unicodeStrategy: names.unicodeStrategy };
+const tables = ["订单", "用户", "Orders", "orders", "items"].map((name) => ({ namespace: "s", name }));
+
+test("each of two tables with one topic has a loss, which names the strategy that parts them", () => {
+  const text = expect.stringMatching(
+    /share the topic p\.s\.__.*strategy=io\.debezium\.schema\.SchemaUnicodeTopicNamingStrategy/,
+  );
+  expect(nameClashes(tables, tables, naming, false)).toMatchObject([
+    { table: "s.订单", kind: "missing", text },
+    { table: "s.用户", kind: "missing", text },
+  ]);
+});
+
+test("names that differ by case clash in the automatic mode, and only those of the given tables count", () => {
+  const losses = nameClashes(tables, tables.slice(3), naming, true);
+  expect(losses.map(({ kind, table }) => `${kind} ${table}`)).toEqual(["doubtful s.Orders", "doubtful s.orders"]);
+});

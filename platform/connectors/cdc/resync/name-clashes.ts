@@ -1,0 +1,44 @@
+// Finds the tables whose rows get mixed because of their names. Does no I/O.
+import { groupBy } from "@blumfeld/core/base";
+import { type TableId, tableText } from "../table.ts";
+import { type Loss, staleRows } from "./losses.ts";
+
+export interface Naming {
+  topicOf(table: TableId): string;
+  /** The value of `topic.naming.strategy` that gives each table its own topic, if the connector has that setting. */
+  readonly unicodeStrategy?: string;
+}
+
+/**
+ * Returns a loss for each table in a clash that one of `concerned` is part of. `isAutomatic`: the connector keeps
+ * copies, whose sinks name their tables after the topics. So case does not count, and the topics must keep their names.
+ */
+export function nameClashes(
+  tables: readonly TableId[],
+  concerned: readonly TableId[],
+  { topicOf, unicodeStrategy }: Naming,
+  isAutomatic: boolean,
+): Loss[] {
+  if (concerned.length === 0) return [];
+  const foldedTopicOf = (id: TableId): string => (isAutomatic ? topicOf(id).toLowerCase() : topicOf(id));
+  const groups = groupBy(tables, foldedTopicOf);
+  const clashes = [...new Set(concerned.map(foldedTopicOf))].map((topic) => groups.get(topic) ?? []);
+  const strategy =
+    isAutomatic || unicodeStrategy === undefined ? "" : `, or set topic.naming.strategy=${unicodeStrategy}`;
+  const step = `Rename one of them or leave it out${strategy}.`;
+  const lossOf = (id: TableId, others: readonly TableId[]): Loss => {
+    const sharing = others.find((other) => topicOf(other) === topicOf(id));
+    const both = `${tableText(id)} and ${tableText(sharing ?? others[0]!)}`;
+    if (sharing !== undefined)
+      return staleRows(
+        id,
+        "name",
+        `The tables ${both} share the topic ${topicOf(id)}, so their rows can have the same keys. ${step}`,
+      );
+    const text = `The topics of ${both} differ only by case, so a sink that ignores case, such as that of the lake, mixes their rows. ${step}`;
+    return staleRows(id, "name", text, "doubtful");
+  };
+  return clashes
+    .filter((group) => group.length > 1)
+    .flatMap((group) => group.map((id, index) => lossOf(id, group.toSpliced(index, 1))));
+}

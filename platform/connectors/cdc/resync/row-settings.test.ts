@@ -1,0 +1,47 @@
+// Tests which changes of the settings make a table's existing records outdated.
+import type { Config } from "@blumfeld/connect";
+import { expect, test } from "vitest";
+import type { Table, ValueType } from "../table.ts";
+import { type BinaryMode, binaryType, plainType } from "../types/plain-types.ts";
+import { rowSettingsText, settingChangeOf, settingLosses } from "./row-settings.ts";
+
+function tablesWith(config: Config): Table[] {
+  const bytes = binaryType((config["binary.handling.mode"] ?? "bytes") as BinaryMode) as ValueType;
+  const common = { isOptional: false, typeName: "" };
+  const columns = [
+    { ...common, name: "id", type: plainType("string"), isText: true },
+    { ...common, name: "full name", type: plainType("string"), isText: true },
+    { ...common, name: "photo", type: bytes },
+  ];
+  return [{ id: { namespace: "s", name: "t" }, keyColumns: ["id"], columns }];
+}
+
+const changeOf = (former: Config, present: Config) =>
+  settingChangeOf({ tables: new Map(), facts: { rowSettings: rowSettingsText(former) } }, present);
+const hashed = (salt: string): Config => ({ [`column.mask.hash.SHA-256.with.salt.${salt}`]: "s.t.full name" });
+
+test.each<[Config, Config, string]>([
+  [{}, { "column.exclude.list": "s.t.photo" }, "rows: column photo"],
+  [{ "column.include.list": "s.t.(id|photo)" }, {}, "rows: new column full name"],
+  [{}, { "column.exclude.list": "s.other.photo", "message.key.columns": "s.other:a" }, ""],
+  [{}, { "message.key.columns": "s.t:ID", "binary.handling.mode": "bytes" }, ""],
+  [{}, { "message.key.columns": "s.t:photo" }, "truncate: key"],
+  [{}, { "column.mask.with.3.chars": "s.t.(id|photo)" }, "truncate: column id"],
+  [{ "column.truncate.to.3.chars": "s.t.f.*" }, { "column.truncate.to.4.chars": "s.t.f.*" }, "rows: column full name"],
+  [hashed("a"), hashed("b"), "rows: column full name"],
+  [{ "binary.handling.mode": "base64" }, { "binary.handling.mode": "hex" }, "rows: column photo"],
+  [{}, { "field.name.adjustment.mode": "avro" }, "rows: column full name"],
+  [{}, { "topic.delimiter": "-" }, "rows: topic"],
+])("from %j to %j", async (former, present, expected) => {
+  const losses = await settingLosses(changeOf(former, present)!, "mysql", tablesWith);
+  expect(losses.map(({ about, needs }) => `${needs}: ${about}`).join()).toBe(expected);
+});
+
+test("other settings are no change, and neither is an offset that remembers none", () => {
+  expect(changeOf(hashed("a"), { "max.batch.size": "5", ...hashed("a") })).toBeNull();
+  expect(settingChangeOf({ tables: new Map(), facts: {} }, hashed("a"))).toBeNull();
+});
+
+test("neither a salt nor a password is remembered", () => {
+  expect(rowSettingsText({ ...hashed("tulip"), "database.password": "tulip" })).not.toContain("tulip");
+});

@@ -1,0 +1,122 @@
+// The settings that decide how rows look in records. When they change, the records of existing rows keep their former
+// look. The connector remembers them, and compares what the former and the present ones make of each table. Does no I/O.
+import { createHash } from "node:crypto";
+import type { Config } from "@blumfeld/connect";
+import { ColumnRules } from "../choice/column-rules.ts";
+import { KeyChoice } from "../choice/key-choice.ts";
+import { adjustedName, fieldNameAdjustment, TopicNames } from "../records/names.ts";
+import { type Table, type TableId, tableText } from "../table.ts";
+import type { KnownTables } from "./capture-state.ts";
+import { columnIncluded, columnLoss, keyChanged, type Loss, withKey } from "./losses.ts";
+
+const binaryMode = "binary.handling.mode";
+const rowSettingNames = new Set([
+  ...["column.include.list", "column.exclude.list", "field.exclude.list", "message.key.columns"],
+  ...["decimal", "binary", "bigint.unsigned", "hstore", "interval"].map((type) => `${type}.handling.mode`),
+  ...["time.precision.mode", "money.fraction.digits", "include.unknown.datatypes"],
+  ...["field.name.adjustment.mode", "sanitize.field.names"],
+  ...["topic.prefix", "topic.delimiter", "topic.naming.strategy"],
+]);
+
+export interface SettingChange {
+  readonly former: Config;
+  readonly present: Config;
+}
+
+/** The value of the fact `rowSettings`, which a connector remembers with its tables. */
+export function rowSettingsText(config: Config): string {
+  const names = Object.keys(config).filter(
+    (name) => rowSettingNames.has(name) || /^column\.(mask|truncate)\./.test(name),
+  );
+  return JSON.stringify(Object.fromEntries(names.sort().map((name) => [withoutSalt(name), config[name]])));
+}
+
+/** A mask's salt is a secret, and those who read the offsets may not know it. */
+const withoutSalt = (setting: string): string =>
+  setting.replace(/(?<=\.with\.salt\.).+$/, (salt) => createHash("sha256").update(salt).digest("base64url"));
+
+/** Null if the settings are as the connector remembers them, or if it remembers none. */
+export function settingChangeOf(known: KnownTables | null, config: Config): SettingChange | null {
+  const [former, present] = [known?.facts.rowSettings, rowSettingsText(config)];
+  if (typeof former !== "string" || former === present) return null;
+  return { former: JSON.parse(former) as Config, present: JSON.parse(present) as Config };
+}
+
+/** `connector`: as in the field `source.connector`. */
+export function topicLosses({ former, present }: SettingChange, connector: string, id: TableId): Loss[] {
+  const [old, topic] = [former, present].map((config) => new TopicNames(config, connector).ofTable(id));
+  if (old === topic) return [];
+  const text = `The settings have moved ${tableText(id)} from the topic ${old}, which gets no further changes, to ${topic}, which lacks its existing rows.`;
+  return [{ table: tableText(id), about: "topic", needs: "rows", kind: "missing", text }];
+}
+
+/** `tablesWith` describes the same tables in the same order each time, with the types that these settings give. */
+export async function settingLosses(
+  change: SettingChange,
+  connector: string,
+  tablesWith: (config: Config) => Promise<readonly Table[]> | readonly Table[],
+): Promise<Loss[]> {
+  const encodingOf = (config: Config): string => config[binaryMode]?.trim().toLowerCase() || "bytes";
+  // All encodings of bytes have the same schema. With these two, the schemas tell which columns are concerned.
+  const isRecoded = encodingOf(change.former) !== encodingOf(change.present);
+  const former = isRecoded ? { ...change.former, [binaryMode]: "bytes" } : change.former;
+  const present = isRecoded ? { ...change.present, [binaryMode]: "hex" } : change.present;
+  const before = (await tablesWith(former)).map(looksUnder(former));
+  const after = (await tablesWith(present)).map(looksUnder(present));
+  return after.flatMap((look, index) => [
+    ...topicLosses(change, connector, look.id),
+    ...lossesBetween(before[index]!, look),
+  ]);
+}
+
+interface Look {
+  readonly id: TableId;
+  readonly key: readonly string[];
+  /** For each column that the records have, all that decides about its field. */
+  readonly fields: ReadonlyMap<string, string>;
+}
+
+function looksUnder(config: Config): (table: Table) => Look {
+  const rules = new ColumnRules(config);
+  const keys = new KeyChoice(config["message.key.columns"]);
+  const adjustment = fieldNameAdjustment(config);
+  return ({ columns, id, keyColumns }) => {
+    const key = keys.chosenFor(id) ?? keyColumns;
+    const fields = new Map<string, string>();
+    for (const { isHidden, isText, name, type } of columns) {
+      const isInRow = rules.includes(id, name) && isHidden !== true;
+      if (!isInRow && !key.includes(name)) continue;
+      const masks = isText === true ? rules.masksOf(id, name) : [];
+      fields.set(name, JSON.stringify([isInRow, adjustedName(name, adjustment, true), type.schema, masks]));
+    }
+    return { id, key, fields };
+  };
+}
+
+function lossesBetween(before: Look, { fields, id, key }: Look): Loss[] {
+  const losses: Loss[] = [];
+  for (const name of new Set([...before.fields.keys(), ...fields.keys()])) {
+    const [old, field] = [before.fields.get(name), fields.get(name)];
+    const column = `the column ${name} of ${tableText(id)}`;
+    if (old === field) continue;
+    if (old === undefined) losses.push(columnIncluded(id, name));
+    else if (field === undefined)
+      losses.push(
+        columnLoss(
+          id,
+          name,
+          `The settings leave out ${column} now, but the records of existing rows still have its values.`,
+        ),
+      );
+    else
+      losses.push(
+        columnLoss(
+          id,
+          name,
+          `The settings give ${column} another form now, but the records of existing rows have the former one.`,
+        ),
+      );
+  }
+  const isSameKey = before.key.join("\0").toLowerCase() === key.join("\0").toLowerCase();
+  return [...(isSameKey ? [] : [keyChanged(id, before.key, key)]), ...withKey(losses, key)];
+}
