@@ -19,8 +19,11 @@ import {
   databaseOf,
   type PlannedConnector,
   slotOf,
+  type TableWay,
+  waysOf,
   withoutSecrets,
 } from "./database-connectors.ts";
+import { refuseClashes, refuseCompacted, refuseTaken } from "./database-obstacles.ts";
 import { catalogOf, catalogUrl } from "./lake-flags.ts";
 
 export interface AddDatabaseFlags extends AddFlags {
@@ -86,12 +89,17 @@ async function addDatabase(io: CliIo, address: string, flags: AddDatabaseFlags):
     sinkOptions: (connector) => sinkOptions(connector, flags),
     sourceOptions: parsePairs("--set-source", flags.setSource ?? []),
   });
+  const ways = waysOf(
+    name,
+    findings.flatMap(({ chosen = [] }) => chosen),
+    connectors,
+  );
+  refuseClashes(ways, flags.tables !== undefined);
   if (flags.dryRun === true) {
     const shown = connectors.map((each) => ({ ...each, config: withoutSecrets(each.config) }));
     return io.out(`${JSON.stringify(shown, null, 2)}\n`);
   }
-  await catalogOf(io, flags);
-  await create(io, flags, name, connectors);
+  await create(io, flags, name, connectors, ways);
   const [source, ...sinks] = connectors.map((each) => each.name);
   const slot = url.protocol.startsWith("postgres") ? slotOf(name) : null;
   const lines = [
@@ -129,7 +137,14 @@ async function checked(io: CliIo, url: URL, check: DatabaseCheck, tables: string
   );
 }
 
-async function create(io: CliIo, flags: AddDatabaseFlags, name: string, connectors: readonly PlannedConnector[]) {
+async function create(
+  io: CliIo,
+  flags: AddDatabaseFlags,
+  name: string,
+  connectors: readonly PlannedConnector[],
+  ways: readonly TableWay[],
+) {
+  const catalog = await catalogOf(io, flags);
   const worker = clientOf(io, flags);
   const source = connectors[0]!;
   const existing = (await worker.call("GET", "/connectors?expand=info")) as Record<
@@ -141,6 +156,12 @@ async function create(io: CliIo, flags: AddDatabaseFlags, name: string, connecto
     if (!isSame && (other === source.name || info.config["topic.prefix"] === name))
       throw usage(`the connector ${other} uses the name ${name} already`, "choose another with --name");
   }
+  const changes = changesSinkOf(name);
+  const others = Object.keys(existing).filter(
+    (other) => other !== changes && !connectors.some((each) => each.name === other),
+  );
+  await refuseTaken(catalog, ways, others);
+  await withAdmin(io, flags, (admin) => refuseCompacted(admin, ways));
   // A deleted sink leaves its offsets, at which new tables would begin.
   const groups = connectors
     .slice(1)
@@ -148,7 +169,6 @@ async function create(io: CliIo, flags: AddDatabaseFlags, name: string, connecto
   const deleted = groups.length === 0 ? [] : await withAdmin(io, flags, (admin) => admin.deleteGroups(groups));
   for (const { error } of deleted) if (error && !/NOT_FOUND|AUTHORIZATION/.test(error.code)) throw error;
   for (const { config, name: connector } of connectors) await worker.call("PUT", `${pathOf(connector)}/config`, config);
-  const changes = changesSinkOf(name);
   // All its tables have got keys since an earlier run of this command.
   if (connectors.length === 2 && existing[changes]?.info.config["topics.regex"]?.startsWith(`${name}\\.`))
     await worker.call("DELETE", pathOf(changes));

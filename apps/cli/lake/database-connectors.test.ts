@@ -23,6 +23,13 @@ test("each table's topic has one sink, and other topics have none", () => {
   expect(topics.map(readersOf)).toEqual(["lake-shop-tables", "lake-shop-changes", "lake-shop-changes", "", ""]);
 });
 
+test("the source sends unsigned numbers exactly, to topics that are not compacted", () => {
+  expect(connectorsOf("mysql://127.0.0.1/shop")[0]!.config).toMatchObject({
+    "bigint.unsigned.handling.mode": "precise",
+    "topic.creation.default.cleanup.policy": "delete",
+  });
+});
+
 test.each(["postgres", "mysql", "mariadb", "mongodb"])(
   "%s: the source has the password, and what is shown has not",
   (kind) => {

@@ -2,6 +2,7 @@
 // tables with a key, and one for those without. Does no I/O.
 import type { TableId } from "@blumfeld/connectors/cdc";
 import { converterOptions } from "./record-format.ts";
+import { inTopic, matchesTopic, routedTable, tableField } from "./topic-routes.ts";
 
 type Config = Readonly<Record<string, string>>;
 
@@ -24,9 +25,8 @@ export interface PlannedConnector {
 }
 
 const records = { ...converterOptions("key", "json-with-schemas"), ...converterOptions("value", "json-with-schemas") };
-const tableField = "__table";
 
-const literalPattern = (text: string): string => text.replaceAll(/[^\w]/g, (character) => `\\${character}`);
+export const literalPattern = (text: string): string => text.replaceAll(/[^\w]/gu, (character) => `\\${character}`);
 const isPostgres = ({ protocol }: URL): boolean => protocol.startsWith("postgres");
 
 export const databaseOf = (url: URL): string =>
@@ -38,29 +38,53 @@ export const slotOf = (name: string): string => `blum_lake_${name}`;
 /** The name of the sink for the tables without a key. */
 export const changesSinkOf = (name: string): string => `lake-${name}-changes`;
 
+const sourceNameOf = (name: string): string => `lake-${name}-source`;
+const topicOf = (prefix: string, { name, namespace }: TableId): string => inTopic(`${prefix}.${namespace}.${name}`);
+
+/** The way of a database's table into the lake. */
+export interface TableWay {
+  /** Such as `public.orders`. */
+  readonly table: string;
+  readonly topic: string;
+  /** Null if options of the user route its records in a way that cannot be followed. */
+  readonly copy: string | null;
+}
+
+export function waysOf(
+  name: string,
+  tables: readonly TableId[],
+  [, ...sinks]: readonly PlannedConnector[],
+): TableWay[] {
+  return tables.map((id) => {
+    const topic = topicOf(name, id);
+    const sink = sinks.find(({ config }) => matchesTopic(config, topic));
+    return { table: `${id.namespace}.${id.name}`, topic, copy: sink ? routedTable(sink.config, topic) : null };
+  });
+}
+
 /** The source comes first. */
 export function databaseConnectors(plan: DatabasePlan): PlannedConnector[] {
   const { keyless, name, sourceOptions } = plan;
-  const sourceName = `lake-${name}-source`;
   const source = {
     ...databaseOptions(plan),
     "topic.prefix": name,
     "blumfeld.resync.mode": "auto",
     "tombstones.on.delete": "false",
+    // A compacted topic refuses truncate records, and the brokers' default may be compaction.
+    "topic.creation.default.cleanup.policy": "delete",
+    "topic.creation.default.partitions": "-1",
+    "topic.creation.default.replication.factor": "-1",
     ...records,
     ...sourceOptions,
   };
-  const topicPattern = (id: TableId): string =>
-    literalPattern(`${name}.${id.namespace}.${id.name}`.replaceAll(/[^\w.-]/g, "_"));
-  const unkeyed = keyless.map(topicPattern).join("|");
+  const unkeyed = keyless.map((id) => literalPattern(topicOf(name, id))).join("|");
   const keyed = `${unkeyed === "" ? "" : `(?!(?:${unkeyed})$)`}${name}\\.[^.]+\\..+`;
   return [
-    { name: sourceName, config: source },
+    { name: sourceNameOf(name), config: source },
     sinkOf(plan, `lake-${name}-tables`, {
       "topics.regex": keyed,
       "iceberg.tables.upsert-mode-enabled": "true",
       "iceberg.tables.follow-source-enabled": "true",
-      "iceberg.tables.source-connector": sourceName,
     }),
     ...(unkeyed === "" ? [] : [sinkOf(plan, changesSinkOf(name), { "topics.regex": unkeyed }, "_changes")]),
   ];
@@ -124,6 +148,7 @@ function sinkOf(
   const config = {
     "connector.class": "IcebergSink",
     ...own,
+    "iceberg.tables.source-connector": sourceNameOf(name),
     // A new table has a new topic, which the sink finds only when it asks for the cluster's topics again.
     "consumer.override.metadata.max.age.ms": "5000",
     ...records,

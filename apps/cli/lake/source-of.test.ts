@@ -1,6 +1,7 @@
 // `blum lake` finds the source of a topic, and knows whether it sends a TRUNCATE.
 import { expect, test } from "vitest";
-import { sourceOf, truncateAdvice } from "./source-of.ts";
+import { databaseConnectors } from "./database-connectors.ts";
+import { sourceNoticesOf, sourceOf, truncateAdvice } from "./source-of.ts";
 
 const postgres = { "connector.class": "PostgresCdc", "topic.prefix": "shop" };
 
@@ -24,4 +25,29 @@ test.each([
 ])("with %j, the user is told of TRUNCATE: %s", (config, isTold) => {
   const advice = truncateAdvice(sourceOf("shop.public.a", { shop: { ...postgres, ...config } }));
   expect(advice.includes("skipped.operations=none")).toBe(isTold);
+});
+
+test("a source's notices reach the tables that they concern, also those of a whole database", () => {
+  const [source, keyed, keyless] = databaseConnectors({
+    url: new URL("postgres://127.0.0.1/shop"),
+    name: "shop",
+    tables: undefined,
+    keyless: [{ namespace: "public", name: "log" }],
+    bootstrap: "127.0.0.1:9092",
+    sinkOptions: () => ({}),
+    sourceOptions: {},
+  });
+  const notices: { table?: string }[] = [
+    { table: "public.My orders" },
+    { table: "hr.pay" },
+    { table: "public.log" },
+    {},
+  ];
+  const found = (sink: Readonly<Record<string, string>>) =>
+    sourceNoticesOf(sink, { [source!.name]: source!.config }, () => notices).map(
+      ({ copy, notice }) => `${notice.table} ${copy}`,
+    );
+  expect(found(keyed!.config)).toEqual(["public.My orders shop.my_orders", "hr.pay shop_hr.pay", "undefined null"]);
+  expect(found(keyless!.config)).toEqual(["public.log shop.log_changes", "undefined null"]);
+  expect(found({ topics: "shop.public.My_orders" })).toEqual(["public.My orders null", "undefined null"]);
 });

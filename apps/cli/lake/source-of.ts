@@ -1,4 +1,5 @@
 // Finds the connector that writes a topic of change records, and what the lake's user has to know about it.
+import { inTopic, matchesTopic, routedTable } from "./topic-routes.ts";
 
 type Config = Readonly<Record<string, string | undefined>>;
 
@@ -25,6 +26,35 @@ export function sourceOf(topic: string, configs: Readonly<Record<string, Config>
     .filter(([, config]) => topic.startsWith(`${prefixOf(config)}.`))
     .sort(([, one], [, other]) => prefixOf(other).length - prefixOf(one).length);
   return found === undefined ? null : { connector: found[0], skipsTruncates: skipsTruncates(found[1]) };
+}
+
+export interface SourceNotice<Notice> {
+  readonly notice: Notice;
+  /** The table of the lake that it concerns. Null: all tables of the sink. */
+  readonly copy: string | null;
+}
+
+/** What the sources of a sink say about its topics, or about all their tables, holds for the copies too. */
+export function sourceNoticesOf<Notice extends { readonly table?: string }>(
+  sink: Config,
+  configs: Readonly<Record<string, Config>>,
+  noticesOf: (connector: string) => readonly Notice[],
+): SourceNotice<Notice>[] {
+  const connector = sink["iceberg.tables.source-connector"] ?? "";
+  const prefix = configs[connector]?.["topic.prefix"]?.trim();
+  if (sink["topics.regex"] && prefix !== undefined)
+    return noticesOf(connector).flatMap((notice): SourceNotice<Notice>[] => {
+      if (!notice.table) return [{ notice, copy: null }];
+      const topic = inTopic(`${prefix}.${notice.table}`);
+      return matchesTopic(sink, topic) ? [{ notice, copy: routedTable(sink, topic) }] : [];
+    });
+  const topics = (sink.topics ?? "").split(",").map((topic) => topic.trim());
+  return topics.flatMap((topic) => {
+    const source = sourceOf(topic, configs);
+    const notices = source === null ? [] : noticesOf(source.connector);
+    const own = notices.filter(({ table }) => !table || topic.endsWith(`.${inTopic(table)}`));
+    return own.map((notice) => ({ notice, copy: null }));
+  });
 }
 
 /** Empty if the table is known to follow a TRUNCATE. */

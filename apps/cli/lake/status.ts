@@ -11,7 +11,7 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
-import { sourceOf } from "./source-of.ts";
+import { sourceNoticesOf } from "./source-of.ts";
 
 type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
 
@@ -26,25 +26,17 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
   const configs = Object.fromEntries(Object.entries(all).map(([name, { info }]) => [name, info?.config ?? {}]));
   const noticesOf = (connector: string) =>
     (all[connector]?.status?.notices ?? []).map((one) => ({ ...one, connector }));
-  /** What the source of a topic says about its table, or about all tables, holds for the copy too. */
-  const ofSource = (topic: string) => {
-    const source = sourceOf(topic, configs);
-    return source === null
-      ? []
-      : noticesOf(source.connector).filter(({ table }) => !table || topic.endsWith(`.${table}`));
-  };
   return Object.entries(all).flatMap(([name, { info, status }]) => {
     if (!info?.config["connector.class"]?.includes("IcebergSink")) return [];
     const parts = status === undefined ? [] : [status.connector, ...status.tasks];
+    const named = (info.config["iceberg.tables"] ?? "").split(",").map((table) => table.trim());
+    const sourceNotices = sourceNoticesOf(info.config, configs, noticesOf);
     return {
       name,
-      tables:
-        info.config["iceberg.tables"]
-          ?.split(",")
-          .map((table) => table.trim())
-          .filter(Boolean) ?? [],
+      // A table whose rows have not come yet is shown for its notice.
+      tables: [...named.filter(Boolean), ...sourceNotices.flatMap(({ copy }) => copy ?? [])],
       notices: noticesOf(name),
-      sourceNotices: (info.config.topics ?? "").split(",").flatMap((topic) => ofSource(topic.trim())),
+      sourceNotices,
       deadLetters: info.config["errors.deadletterqueue.topic.name"] || null,
       state: (parts.find(({ state }) => state !== "RUNNING") ?? parts[0])?.state ?? "UNASSIGNED",
       problem: parts.find(({ trace }) => trace)?.trace?.split("\n")[0] ?? null,
@@ -83,7 +75,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
       problem,
       notices: [
         ...(sink?.notices.filter((one) => one.table === table || !tables.includes(one.table ?? "")) ?? []),
-        ...(sink?.sourceNotices ?? []),
+        ...(sink?.sourceNotices.filter(({ copy }) => (copy ?? table) === table).map(({ notice }) => notice) ?? []),
       ],
     };
   };

@@ -11,7 +11,7 @@ import { connectors } from "@blumfeld/connectors";
 import { plainFetch } from "@blumfeld/host/http";
 import { totalsOf } from "@blumfeld/iceberg";
 import { startBroker } from "blumfeld";
-import { afterAll, expect, test, vi } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { eventually } from "../../commands/compat/cdc/followed-copy.ts";
 import { PostgresRuns } from "../../commands/compat/cdc/postgres-runs.ts";
 import { databasePassword } from "../../commands/compat/connect/databases.ts";
@@ -114,6 +114,11 @@ test("a whole database reaches the lake, also a table that is created later", as
   expect(refused.error).toMatch(/may not read the log.*only their owner may publish.*ALTER ROLE "guest" REPLICATION/s);
   const login = `postgres:${encodeURIComponent(databasePassword)}`;
   expect((await add(login, "--dry-run")).out).toContain('"database.password": "[hidden]"');
+  await shop.query('CREATE TABLE "Orders" (id int PRIMARY KEY)');
+  expect((await add(login)).error).toContain("public.Orders and public.orders would both become shop.orders");
+  await shop.query('DROP TABLE "Orders"');
+  await admin.createTopics([{ name: "old.hr.orders", partitions: 1, configs: { "cleanup.policy": "compact" } }]);
+  expect((await add(login, "--name", "old")).error).toContain("the topic old.hr.orders is compacted");
   await eventually(async () => expect(await add(login, "--interval", "0.3")).toMatchObject({ code: 0 }));
   await shop.query("CREATE TABLE bare (id int); ALTER TABLE bare REPLICA IDENTITY FULL; INSERT INTO bare VALUES (1)");
   const worker = new ConnectClient({ url: workers[0]!.url });
@@ -127,4 +132,16 @@ test("a whole database reaches the lake, also a table that is created later", as
   const rowsIn = async (table: string) => totalsOf((await lake.load(table))!.metadata).rows;
   const tables = ["shop.orders", "shop_hr.orders", "shop.visits_changes", "shop.later"];
   await eventually(async () => expect(await Promise.all(tables.map(rowsIn))).toEqual([2, 1, 2, 3]));
+  expect((await add(login, "--name", "shop_hr")).error).toContain(
+    "which the connector lake-shop-tables writes already",
+  );
+  onTestFinished(() => {
+    process.exitCode = undefined;
+  });
+  await shop.query('CREATE TABLE "Later" (id int PRIMARY KEY)');
+  await eventually(async () =>
+    expect((await blum("lake", "status", "--catalog", catalog.url)).out).toMatch(
+      /^shop\.later: doubtful: .* differ only by case/m,
+    ),
+  );
 });
