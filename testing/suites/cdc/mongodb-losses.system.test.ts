@@ -42,11 +42,11 @@ test("a new field.exclude.list is a notice for its collection until the document
   await using shop = await open();
   const { copy, equal } = shop;
   await copy.start({ "field.exclude.list": "shop.t.note" });
-  await eventually(() => expect(copy.notices("t")).toContain("The field note of shop.t is left out now"));
+  await eventually(() => expect(copy.notices("t")).toContain("The field note of shop.t is omitted now"));
   await copy.resync("t");
   await copy.expectEqual("t", async () => [{ _id: "a" }, { _id: "b" }]);
   await copy.start({ "field.exclude.list": "" });
-  await eventually(() => expect(copy.notices("t")).toContain("is no longer left out"));
+  await eventually(() => expect(copy.notices("t")).toContain("is no longer omitted"));
   await copy.start({ "snapshot.mode": "always" });
   await eventually(() => expect([copy.operations("t"), copy.board.list()]).toEqual(["rrtrrrr", []]));
   await equal("u");

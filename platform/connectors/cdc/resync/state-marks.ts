@@ -1,7 +1,7 @@
 // Brings the connector's state into its offsets at no cost for each record. A change of the state is a mark in the
 // queue. The last record of a poll, whose offset alone the worker stores, gets the state of the last mark before it.
 import type { Position, SourceRecord } from "@blumfeld/connect";
-import { positionRecord } from "../records/position-record.ts";
+import { positionRecord } from "../position-record.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 
 interface Mark {

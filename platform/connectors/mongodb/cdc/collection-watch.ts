@@ -2,9 +2,14 @@
 // collections that are dropped, renamed or replaced, and those of which MongoDB sends no changes.
 import type { Config } from "@blumfeld/connect";
 import { choiceText } from "../../cdc/choice/table-choice.ts";
+import {
+  rowSettingsText,
+  type SettingChange,
+  settingChangeOf,
+  topicLosses,
+} from "../../cdc/reconfiguration/row-settings.ts";
 import { columnLoss, type Loss, logLost, tableGone, tableReplaced } from "../../cdc/resync/losses.ts";
 import { capturedIn, type KnownTable, type Resyncs } from "../../cdc/resync/resyncs.ts";
-import { rowSettingsText, type SettingChange, settingChangeOf, topicLosses } from "../../cdc/resync/row-settings.ts";
 import { type TableId, tableText } from "../../cdc/table.ts";
 import type { Notices } from "../../cdc/task/notices.ts";
 import type { ListedCollection, Namespace } from "../base/follow.ts";
@@ -125,9 +130,9 @@ function settingLosses(change: SettingChange, id: TableId): Loss[] {
     ...topicLosses(change, "mongodb", id),
     ...present
       .filter((path) => !former.includes(path))
-      .map((path) => lossOf(path, "is left out now, but the records of existing documents still have it")),
+      .map((path) => lossOf(path, "is omitted now, but the records of existing documents still have it")),
     ...former
       .filter((path) => !present.includes(path))
-      .map((path) => lossOf(path, "is no longer left out, but the records of existing documents lack it")),
+      .map((path) => lossOf(path, "is no longer omitted, but the records of existing documents lack it")),
   ];
 }

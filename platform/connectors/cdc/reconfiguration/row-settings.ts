@@ -5,9 +5,9 @@ import type { Config } from "@blumfeld/connect";
 import { ColumnRules } from "../choice/column-rules.ts";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { adjustedName, fieldNameAdjustment, TopicNames } from "../records/names.ts";
+import type { KnownTables } from "../resync/capture-state.ts";
+import { columnIncluded, columnLoss, keyChanged, type Loss, withKey } from "../resync/losses.ts";
 import { type Table, type TableId, tableText } from "../table.ts";
-import type { KnownTables } from "./capture-state.ts";
-import { columnIncluded, columnLoss, keyChanged, type Loss, withKey } from "./losses.ts";
 
 const binaryMode = "binary.handling.mode";
 const rowSettingNames = new Set([
