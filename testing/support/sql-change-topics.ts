@@ -56,6 +56,7 @@ export async function startChangeTopics() {
     };
   };
   return {
+    bootstrap: broker.bootstrap,
     /** The options of a declared table that reads this topic from its beginning. */
     optionsFor: (topic: string, format = "debezium-avro-confluent", startup = "earliest-offset"): string =>
       `'connector' = 'kafka', 'topic' = '${topic}', 'properties.bootstrap.servers' = '${broker.bootstrap}',

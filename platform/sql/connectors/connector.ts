@@ -120,6 +120,8 @@ export interface ConnectorHost {
   readonly onReport?: ((task: number, notice: string | null) => void) | undefined;
   /** Raises the notice for a gap in a topic that the job reads. Resolves when it is stored. */
   readonly onGap?: ((gap: PositionGap) => Promise<void>) | undefined;
+  /** Raises the notice for a table that has stopped. Rejects if the job has to fail instead. */
+  readonly onStop?: ((stop: TableStop) => Promise<void>) | undefined;
   /** The login of the job's user, for tables that name the gateway's cluster and have none of their own. */
   readonly login?: ClusterLogin | undefined;
   /** Rejects if the job's user may not use this file. Missing: the job may use all files. */
@@ -158,12 +160,23 @@ export interface SourceOutput {
    * a sink is full, when that sink has room again.
    */
   deliver(split: string, position: number, push: (input: RowInput) => void): Promise<void>;
+  /** Call this within `push` if it has sent only the rows before `position`. A restart continues the split there. */
+  stopAt?(split: string, position: number): void;
   /** Ends a split, such as a Kafka partition: no more rows will come from it. Resolves when the query has been told. */
   end(split: string): Promise<void>;
   /** Numbers that each checkpoint stores beside the positions. Only a split's own subtask sets those about it. */
   readonly notes?: { get(name: string): number | null; set(name: string, value: number): void };
   /** Missing: the source reads all splits. Otherwise it reads only those that belong to this subtask. */
   readonly share?: SourceShare | undefined;
+}
+
+/** Says that a table of changes takes no more of them, because it cannot follow one. The job's other tables continue. */
+export interface TableStop {
+  readonly path: ObjectPath;
+  /** Tells the parts of one table apart, such as its partitions. */
+  readonly split: string;
+  /** What has happened, and the next step. */
+  readonly cause: string;
 }
 
 export interface SourceShare extends Subtask {

@@ -28,6 +28,7 @@ export interface JobHostOptions {
   readonly print: (line: string) => void;
   readonly onWarning?: (message: string) => void;
   readonly onGap?: ConnectorHost["onGap"];
+  readonly onStop?: ConnectorHost["onStop"];
 }
 
 export interface JobCounts {
@@ -68,6 +69,7 @@ export class JobHost {
       checkFile,
       gateway: options.gateway,
       onGap: options.onGap,
+      onStop: options.onStop,
       logger,
       timers,
       now: () => clock.wallMs(),

@@ -10,7 +10,7 @@ import {
   withTexts,
 } from "@blumfeld/service/notices";
 import type { StateStore } from "@blumfeld/state";
-import type { ConnectedTable, ConnectorHost } from "../connectors/connector.ts";
+import type { ConnectedTable, ConnectorHost, TableStop } from "../connectors/connector.ts";
 import { Checkpoints } from "./checkpoints.ts";
 
 export interface JobNoticesOptions {
@@ -49,6 +49,12 @@ export class JobNotices {
   }
 
   readonly onGap = (gap: PositionGap): Promise<void> => raiseGap(this.#boardOf(""), gap);
+
+  onStop({ cause, path, split }: TableStop): Promise<void> {
+    const table = path.join(".");
+    const text = `The table ${table} has stopped, so the job's results keep its former rows: ${cause}.`;
+    return this.#boardOf(`${table}:`).raise({ subject: `stopped:${split}`, kind: "missing", table, text });
+  }
 
   /** Returns the host with the notices of this table. Its getter `login` stays a getter. */
   hostOf<Host extends ConnectorHost>(host: Host, { applied, path }: Pick<ConnectedTable, "applied" | "path">): Host {

@@ -1,11 +1,11 @@
 // The first subtask's view of the other subtasks of a run: starts their threads, takes their part of each checkpoint, and collects their figures.
-import type { PositionGap } from "@blumfeld/client";
 import { type Logger, type Timers, unlessAborted, within } from "@blumfeld/core/base";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import type { ExchangeMessage, StateShare } from "../operators/index.ts";
 import type { JobCounts } from "./job-host.ts";
 import type { SubtaskFigures } from "./subtask-figures.ts";
 import {
+  type InputNews,
   type RunBeginning,
   receivedError,
   type SubtaskAnswers,
@@ -26,8 +26,8 @@ export interface OtherSubtasksOptions {
   readonly logger: Logger;
   /** Gets the counts of the rows that another subtask has dropped, and of the values that it has changed. */
   readonly onCounts: (counts: JobCounts) => void;
-  /** Resolves when the notice for a gap that another subtask has met is stored. */
-  readonly onGap: (gap: PositionGap) => Promise<void>;
+  /** Resolves when the notice for what another subtask has met is stored. */
+  readonly onInputNews: (news: InputNews) => Promise<void>;
 }
 
 export interface FirstSubtask {
@@ -181,8 +181,8 @@ export class OtherSubtasks {
         this.#reading.delete(from);
         if (this.#reading.size === 0) this.#onAllIsRead();
         return;
-      case "gap":
-        return void this.#options.onGap(message.gap).then(
+      case "notice":
+        return void this.#options.onInputNews(message.news).then(
           () => this.#first.signal.aborted || this.send(from, { kind: "noticed", id: message.id }),
           (error: unknown) => this.#first.fail(error),
         );

@@ -2,7 +2,7 @@
 import { unlessAborted } from "@blumfeld/core/base";
 import { Restarter } from "@blumfeld/host/process";
 import { StateWriteError } from "@blumfeld/state";
-import type { LookUp, Sink } from "../connectors/connector.ts";
+import type { LookUp, Sink, TableStop } from "../connectors/connector.ts";
 import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.ts";
 import { SqlError } from "../errors.ts";
 import { isRefusal } from "./job-guard.ts";
@@ -12,6 +12,7 @@ import { JobRun } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
 import type { OtherSubtasksOptions } from "./other-subtasks.ts";
+import type { InputNews } from "./subtask-messages.ts";
 
 export class RunningJob {
   readonly id: string;
@@ -70,6 +71,7 @@ export class RunningJob {
       gateway: guard?.gateway ?? options.gateway,
       login: () => this.#login,
       onGap: (gap) => this.notices.onGap(gap),
+      onStop: (stop) => this.#onStop(stop),
     });
     const { logger } = this.#host.connector;
     this.notices = new JobNotices({
@@ -419,7 +421,13 @@ export class RunningJob {
     if (subtasks === undefined) return undefined;
     const job = { ...settings, id: this.id, name, timeZone, program: subtasks.program, login: this.#login?.data };
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
-    return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts, onGap: this.notices.onGap };
+    const onInputNews = (news: InputNews) => ("gap" in news ? this.notices.onGap(news.gap) : this.#onStop(news.stop));
+    return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts, onInputNews };
+  }
+
+  /** The client of a SELECT looks at rows and not at notices, so only an error reaches it. */
+  #onStop(stop: TableStop): Promise<void> {
+    return this.#results === null ? this.notices.onStop(stop) : Promise.reject(new SqlError("run", stop.cause));
   }
 }
 

@@ -54,6 +54,8 @@ export interface AwaitedSplit {
 export class SourceFeed implements SourceOutput {
   readonly #options: SourceFeedOptions;
   readonly #splits = new Map<string, OpenSplit>();
+  /** The positions of the splits that have stopped. */
+  readonly #stops = new Map<string, number>();
   readonly #rate: RowRate;
   #rows = 0;
   /** Whether a row of this source could not be decoded or processed. */
@@ -127,9 +129,13 @@ export class SourceFeed implements SourceOutput {
     const rowsBefore = this.#rows;
     this.#work(() => push(open.input));
     this.#rate.add(this.#rows - rowsBefore, open.lastRowsMs);
-    this.#options.positions.set(this.#keyOf(split), position);
+    this.#options.positions.set(this.#keyOf(split), this.#stops.get(split) ?? position);
     if (Number.isFinite(open.mark.time)) this.#options.positions.set(this.#markKeyOf(split), open.mark.time);
     await this.#options.settled();
+  }
+
+  stopAt(split: string, position: number): void {
+    this.#stops.set(split, position);
   }
 
   async end(split: string): Promise<void> {

@@ -1,6 +1,7 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
 
 import type { PositionGap } from "@blumfeld/client";
+import type { TableStop } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import { type Place, SqlError, type Stage } from "../errors.ts";
 import { type ExchangeMessage, RowError, type StateShare, type Subtask } from "../operators/index.ts";
@@ -82,8 +83,8 @@ export type SubtaskMessage =
   | ({ readonly kind: "report"; readonly figures: SubtaskFigures } & JobCounts)
   | { readonly kind: "login"; readonly login: LoginData }
   | { readonly kind: "allIsRead" }
-  /** The first subtask stores the gap's notice, and then sends `noticed`. */
-  | { readonly kind: "gap"; readonly id: number; readonly gap: PositionGap }
+  /** The first subtask stores the notice, and then sends `noticed`. */
+  | { readonly kind: "notice"; readonly id: number; readonly news: InputNews }
   | { readonly kind: "noticed"; readonly id: number }
   | { readonly kind: "warning"; readonly text: string; readonly cause: SentError | null }
   | { readonly kind: "failure"; readonly error: SentError };
@@ -117,3 +118,6 @@ export function receivedError({ answer, message, name, sql, stack }: SentError):
   const error = sql === null ? (ofRow ?? new Error(message)) : new SqlError(sql.stage, message, sql.at);
   return Object.assign(error, { name, stack }, answer);
 }
+
+/** What a subtask has met in its input that needs a notice. */
+export type InputNews = { readonly gap: PositionGap } | { readonly stop: TableStop };

@@ -1,6 +1,5 @@
 // Runs a subtask that is not the first one of its job, in a thread of its own. It has neither sinks nor a state store: its results, and what it has changed in
 // its state, go to the first subtask.
-import type { PositionGap } from "@blumfeld/client";
 import { type Clock, type Logger, type Random, type Timers, unlessAborted } from "@blumfeld/core/base";
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
@@ -11,6 +10,7 @@ import { dividedOperators, type RunnablePlan, type StatementPlan } from "./runna
 import { figuresOf } from "./subtask-figures.ts";
 import {
   type BeginMessage,
+  type InputNews,
   type SubtaskAnswers,
   type SubtaskLink,
   type SubtaskMessage,
@@ -72,7 +72,7 @@ class ThreadSubtask {
   /** The changes of the present checkpoint that are not sent yet. */
   #changes: Iterator<Uint8Array> = [].values();
   readonly #onNoticed = new Map<number, () => void>();
-  #gapCount = 0;
+  #noticeCount = 0;
 
   constructor({ clock, forms, link, open, random, timers }: SubtaskThreadOptions, begin: BeginMessage) {
     const { job, operatorNumbers, positions, saved, sourceNumbers, subtask } = begin;
@@ -90,7 +90,8 @@ class ThreadSubtask {
       random,
       logger: loggerOf(link),
       print() {},
-      onGap: (gap) => this.#tellGap(gap),
+      onGap: (gap) => this.#tell({ gap }),
+      onStop: (stop) => this.#tell({ stop }),
     });
     const plan = planned.createJob(this.#host.ofSubtask(subtask, job, []));
     this.#plan = plan;
@@ -179,10 +180,10 @@ class ThreadSubtask {
     }
   }
 
-  #tellGap(gap: PositionGap): Promise<void> {
-    const id = this.#gapCount++;
+  #tell(news: InputNews): Promise<void> {
+    const id = this.#noticeCount++;
     const noticed = new Promise<void>((resolve) => this.#onNoticed.set(id, resolve));
-    this.#link.send(0, { kind: "gap", id, gap });
+    this.#link.send(0, { kind: "notice", id, news });
     return unlessAborted(noticed, this.#abort.signal);
   }
 

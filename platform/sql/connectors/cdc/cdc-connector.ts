@@ -12,6 +12,13 @@ const allKinds = [rowKinds.insert, rowKinds.updateBefore, rowKinds.updateAfter, 
 const isOutsideSnapshot = (offset: Position): boolean =>
   !offset.snapshot || offset.snapshot === "INCREMENTAL" || offset.snapshot_completed === true;
 
+/** What a checkpoint has of the source. */
+interface Saved {
+  readonly history: string[];
+  readonly offsets: string;
+  readonly stoppedBy?: string | null;
+}
+
 async function load(name: CdcName, history: string[]): Promise<SourceConnector> {
   const connector =
     name === "postgres-cdc"
@@ -56,6 +63,7 @@ export function cdcConnector(name: CdcName): Connector {
           config: options.config,
           start: options.start,
           send: (record, input) => rows.send(record, input),
+          tell: () => rows.tellStop(),
           canResumeAt: isOutsideSnapshot,
         },
         host,
@@ -66,11 +74,15 @@ export function cdcConnector(name: CdcName): Connector {
         },
         run(output, signal, saved) {
           if (saved === null) return source.run(output, signal, null);
-          const stored = JSON.parse(Buffer.from(saved).toString()) as { history: string[]; offsets: string };
+          const stored = JSON.parse(Buffer.from(saved).toString()) as Saved;
           history = stored.history;
+          rows.stoppedBy = stored.stoppedBy ?? null;
           return source.run(output, signal, Buffer.from(stored.offsets));
         },
-        save: () => Buffer.from(JSON.stringify({ history, offsets: Buffer.from(source.save()).toString() })),
+        save() {
+          const saved: Saved = { history, offsets: Buffer.from(source.save()).toString(), stoppedBy: rows.stoppedBy };
+          return Buffer.from(JSON.stringify(saved));
+        },
         saved: () => source.saved(),
       };
     },

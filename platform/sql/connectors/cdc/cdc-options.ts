@@ -14,6 +14,8 @@ export interface CdcTable {
   readonly readsChanges: boolean;
   /** Whether each change is sent as an inserted row. */
   readonly isAppendOnly: boolean;
+  /** Whether the options name one table of the database, and are no patterns. */
+  readonly isOneTable: boolean;
   /** The zone in which a TIMESTAMP column shows a point in time. Null: that of the session. */
   readonly zone: string | null;
 }
@@ -123,6 +125,10 @@ export function cdcTable(name: CdcName, { table }: ConnectedTable): CdcTable {
     ...Object.fromEntries(given),
     "topic.prefix": server,
   };
+  const names = [name === "postgres-cdc" ? "schema-name" : "database-name", "table-name"].map((one) =>
+    options.text(one),
+  );
+  const isOneTable = !given.has("table.include.list") && names.every((one) => /^[\p{L}\p{N}_ -]+$/u.test(one ?? ""));
   const isAppendOnly = options.boolean("scan.read-changelog-as-append-only.enabled");
   options.refuse("scan.newly-added-table.enabled", "start a new job to read the rows of further tables", "false");
   // The one snapshot is consistent and has no chunks, which is right for every value of these two.
@@ -144,5 +150,5 @@ export function cdcTable(name: CdcName, { table }: ConnectedTable): CdcTable {
   options.finish();
   const mode = config["snapshot.mode"]!.trim().toLowerCase();
   const readsRows = ["initial", "initial_only", "always", "when_needed"].includes(mode);
-  return { ...own, config, isAppendOnly, readsRows, readsChanges: mode !== "initial_only" };
+  return { ...own, config, isAppendOnly, isOneTable, readsRows, readsChanges: mode !== "initial_only" };
 }

@@ -57,6 +57,9 @@ function fieldConverter(schema: Schema, column: Field, zone: string, onMisfit: O
   return converterOf(schema, column, onMisfit);
 }
 
+const truncateRefusal = (name: string): string =>
+  `the table ${name} was truncated, which a query follows only for a single table of postgres-cdc with a PRIMARY KEY, if it has read its rows and none can have expired by 'table.exec.state.ttl'; empty the results, and start a new job. With 'debezium.skipped.operations' = 't', a job keeps the rows`;
+
 export class ChangeRows {
   readonly #table: ConnectedTable;
   readonly #columns: readonly ConnectedColumn[];
@@ -67,6 +70,12 @@ export class ChangeRows {
   /** For each schema of messages: how their rows are read. Null: they are no changes of rows, but heartbeats, say. */
   readonly #readers = new WeakMap<Schema, readonly ReadColumn[] | null>();
   readonly #missing = new Set<string>();
+  /**
+   * The database's table whose truncate has stopped this one. Later changes are skipped and not left unread, because
+   * the server would keep its log for them.
+   */
+  stoppedBy: string | null = null;
+  #isStopTold = false;
 
   constructor(table: ConnectedTable, columns: readonly number[], options: CdcTable, host: ConnectorHost) {
     this.#table = table;
@@ -78,16 +87,12 @@ export class ChangeRows {
   }
 
   send({ value, valueSchema }: SourceRecord, input: RowInput): void {
-    if (value === null || valueSchema === null) return;
+    if (value === null || valueSchema === null || this.stoppedBy !== null) return;
     if (!this.#readers.has(valueSchema)) this.#readers.set(valueSchema, this.#readersFor(valueSchema));
     const readers = this.#readers.get(valueSchema)!;
     if (readers === null) return;
     const { after, before, op, source } = value as Struct;
-    if (op === "t")
-      throw new SqlError(
-        "run",
-        `the table ${(source as Struct).table} was truncated, which a query cannot follow: start a new job, and use DELETE in the future. With 'debezium.skipped.operations' = 't', a job keeps the rows`,
-      );
+    if (op === "t") return this.#truncate(String((source as Struct).table), input);
     const rowOf = (row: unknown): Row | null =>
       row === null || row === undefined ? null : readers.map((read) => read(row as Struct, source as Struct));
     const take = (kind: RowKind, row: Row): void => {
@@ -96,6 +101,21 @@ export class ChangeRows {
     };
     const message = { op: op as string, before: rowOf(before), after: rowOf(after) };
     debeziumChanges(message, take, { appliedKey: this.#appliedKey });
+  }
+
+  /** Raises the notice of a table that has stopped, once in each run. */
+  async tellStop(): Promise<void> {
+    if (this.stoppedBy === null || this.#isStopTold) return;
+    this.#isStopTold = true;
+    await this.#host.onStop?.({ path: this.#table.path, split: "changes", cause: truncateRefusal(this.stoppedBy) });
+  }
+
+  #truncate(name: string, { kept }: RowInput): void {
+    const { isAppendOnly, isOneTable } = this.#options;
+    if (isOneTable && kept?.isComplete === true) kept.truncate("");
+    // Unlike a copy, a history of changes could not get the skipped ones back from a new snapshot.
+    else if (isAppendOnly || this.#host.onStop === undefined) throw new SqlError("run", truncateRefusal(name));
+    else this.stoppedBy = name;
   }
 
   #readersFor(message: Schema): readonly ReadColumn[] | null {

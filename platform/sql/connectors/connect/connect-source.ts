@@ -33,6 +33,8 @@ export interface ConnectSourceOptions {
   readonly config: Config;
   /** Sends the rows that a record stands for. */
   readonly send: (record: SourceRecord, input: RowInput) => void;
+  /** Awaited before each poll. Raises the notices about what was sent so far. */
+  readonly tell?: () => Promise<void>;
   /** Whether the connector can continue after this offset without repeating records. Default: always. */
   readonly canResumeAt?: (offset: Position) => boolean;
   /** The offsets at which a job without a checkpoint begins. */
@@ -120,6 +122,7 @@ export class ConnectSource implements Source {
     this.#progress.set(task, progress);
     let count = 0;
     while (!signal.aborted) {
+      await this.#options.tell?.();
       if (progress.stored.length > 0) await tellStored(task, progress);
       const records = await this.#polled(task, signal);
       this.#tellNotices(task, number);

@@ -49,3 +49,15 @@ test("a truncate that comes after later rows, and a key with more fields, get no
   order.checkKey(["tenant", "id"], ["id"], 0);
   expect(await subjects()).toEqual([`copy-emptied:topic-${home} s.t`, "copy-key:topic-0 s.t"]);
 });
+
+test("a truncate changes nothing if the job lacks rows, but the copy of one that it has followed passes", () => {
+  const { kept, order } = setUp(false);
+  const truncate = (name: string): void => {
+    kept.lastTruncate = name;
+  };
+  expect(order.onTruncate(at(10), 0, { ...kept, truncate, isComplete: false })).toBe(false);
+  expect(kept.lastTruncate).toBe("");
+  for (const partition of [0, 1]) order.admits({ ...at(10), key: null } as RecordCursor, partition, kept);
+  expect(order.onTruncate(at(10), 0, { ...kept, truncate })).toBe(true);
+  expect(order.onTruncate(at(10), 1, { ...kept, isComplete: false })).toBe(true);
+});

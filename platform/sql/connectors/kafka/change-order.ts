@@ -16,7 +16,6 @@ import {
   truncateText,
 } from "@blumfeld/connectors/changes";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
-import { truncateRefusal } from "../../formats/json/debezium-changes.ts";
 import type { KeptTable } from "../../operators/index.ts";
 import type { ConnectorHost } from "../connector.ts";
 
@@ -84,13 +83,14 @@ export class ChangeOrder {
     return true;
   }
 
-  /** Follows the truncate at the cursor. Throws if the job cannot. */
-  onTruncate(cursor: RecordCursor, partition: number, kept: KeptTable): void {
+  /** Follows the truncate at the cursor. Returns false, and changes nothing, if the job cannot. */
+  onTruncate(cursor: RecordCursor, partition: number, kept: KeptTable): boolean {
     const mark = this.#markOf(cursor);
-    if (mark.position === null || !kept.isComplete) throw new Error(truncateRefusal);
+    if (mark.position === null) return false;
     const last = this.#lastOf(kept);
     // In a single partition, whatever is repeated after a truncate is followed by the truncate again.
     if (kept.splitCount === 1 || isNewTruncate(mark, last)) {
+      if (!kept.isComplete) return false;
       kept.truncate(truncateText(afterTruncate(mark, last)));
       for (const [other, { appliedMs }] of this.#lanes)
         if (other !== partition && appliedMs > cursor.timestamp)
@@ -100,6 +100,7 @@ export class ChangeOrder {
     const place = this.#placeOf(partition);
     this.#afterStored(() => this.#notices.withdraw(["order", "emptied"], place));
     if (mark.resyncId !== null) this.#afterStored(() => this.#notices.withdrawGaps(place, kept.splitCount));
+    return true;
   }
 
   /** Raises a notice if the table's primary key is only a part of the records' keys, which have these fields. */

@@ -16,7 +16,7 @@ import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import { InputGaps } from "./input-gaps.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
-import type { BatchReader } from "./record-reader.ts";
+import type { BatchReader, PartitionStop } from "./record-reader.ts";
 import { isReadBy, type Offsets, offsetsAt, splitName } from "./split-places.ts";
 
 /** How long a source that has read all its records waits for the last commit to its consumer group. */
@@ -87,7 +87,8 @@ export class KafkaSource implements Source {
     const until = this.#ends === null ? undefined : this.#untilOf(partitions);
     try {
       const reading = { signal: AbortSignal.any([signal, gaps.failed]), ...(until && { until }) };
-      for await (const batch of consumer.batches(reading)) await gaps.inOrder(() => this.#deliver(batch, output));
+      for await (const batch of consumer.batches(reading))
+        await gaps.inOrder(() => this.#deliver(batch, consumer, output));
       if (!signal.aborted) await gaps.settled();
       this.#hasReadAll = !signal.aborted;
     } finally {
@@ -149,8 +150,9 @@ export class KafkaSource implements Source {
 
   holdBack(splits: ReadonlySet<string>): void {
     const partitions = this.#consumer?.assignment() ?? [];
-    this.#consumer?.pause(partitions.filter((each) => splits.has(splitName(each))));
-    this.#consumer?.resume(partitions.filter((each) => !splits.has(splitName(each))));
+    const isHeld = (place: TopicPartitionInput) => splits.has(splitName(place)) || this.#stopIn(place) !== null;
+    this.#consumer?.pause(partitions.filter(isHeld));
+    this.#consumer?.resume(partitions.filter((each) => !isHeld(each)));
   }
 
   hasBacklog(split: string): boolean {
@@ -206,7 +208,12 @@ export class KafkaSource implements Source {
     return { ...options, autoOffsetReset: options.autoOffsetReset ?? "earliest", metadataAgeMsMax, autoCommit: false };
   }
 
-  async #deliver(batch: MessageBatch, output: SourceOutput): Promise<void> {
+  #stopIn(place: TopicPartitionInput): PartitionStop | null {
+    return this.#reader.stopIn?.(place) ?? null;
+  }
+
+  async #deliver(batch: MessageBatch, consumer: Consumer, output: SourceOutput): Promise<void> {
+    if (this.#stopIn(batch) !== null) return;
     const split = splitName(batch);
     const until = this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
     const missing = this.#reader.prepare(batch, until);
@@ -215,10 +222,18 @@ export class KafkaSource implements Source {
     const offset = Math.min(batch.nextOffset, until);
     await output.deliver(split, offset, (input) => {
       this.#reader.read(batch, batch.firstOffset, until, input);
-      this.#read.set(split, { topic, partition, offset });
+      const stop = this.#stopIn(batch);
+      this.#read.set(split, { topic, partition, offset: stop?.offset ?? offset });
+      if (stop === null) return;
+      // The position stays before the record, so the lag grows, and a restart meets the record again.
+      output.stopAt?.(split, stop.offset);
+      consumer.pause([{ topic, partition }]);
+      consumer.seek({ topic, partition }, stop.offset);
     });
     const storing = this.#reader.stored?.();
     if (storing) await storing;
+    const stop = this.#stopIn(batch);
+    if (stop !== null) await this.#host.onStop?.(stop);
   }
 
   /** Opens a split for each of these partitions, and returns the offset from which each is read. */

@@ -1,5 +1,5 @@
 // Turns Kafka records into rows with the columns that a query reads.
-import type { MessageBatch } from "@blumfeld/client";
+import type { MessageBatch, TopicPartitionInput } from "@blumfeld/client";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
@@ -7,14 +7,19 @@ import type { Format, RowReader } from "../../formats/format.ts";
 import { truncateRefusal } from "../../formats/json/debezium-changes.ts";
 import { asTombstone, type KeptTable, type RowInput, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
-import type { ConnectedTable, ConnectorHost } from "../connector.ts";
+import type { ConnectedTable, ConnectorHost, TableStop } from "../connector.ts";
 import { ChangeOrder } from "./change-order.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { columnPlaces, formatTable, metadataCaster, type Place, type RecordMetadata } from "./record-columns.ts";
+import { splitName } from "./split-places.ts";
 
 type Part =
   | { readonly from: "key" | "value"; readonly at: number }
   | { readonly from: "record"; readonly metadata: RecordMetadata; readonly cast: (value: Value) => Value };
+
+export interface PartitionStop extends TableStop {
+  readonly offset: number;
+}
 
 /** Decodes the records of a batch, and sends them to the job. */
 export interface BatchReader {
@@ -22,6 +27,8 @@ export interface BatchReader {
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null;
   /** Sends the rows of the records to `input`: those of all records whose offsets are at least `from` and less than `until`. */
   read(batch: MessageBatch, from: number, until: number, input: RowInput): void;
+  /** Says at which record of this partition `read` has stopped, and why. Null: it has sent all records. */
+  stopIn?(place: TopicPartitionInput): PartitionStop | null;
   /** Settles when the notices that `read` has raised are stored. Null: there are none. */
   stored?(): Promise<void> | null;
 }
@@ -41,6 +48,11 @@ export class RecordReader implements BatchReader {
   readonly #appliedKey: readonly string[] | undefined;
   /** Null unless the job keeps the rows of one topic of Debezium's messages. */
   readonly #order: ChangeOrder | null;
+  readonly #path: TableStop["path"];
+  readonly #host: ConnectorHost;
+  /** What a truncate does that the job cannot follow. A table with an end fails, because its result would be final. */
+  readonly #unfollowed: "stops" | "fails" | "is dropped";
+  readonly #stops = new Map<string, PartitionStop>();
   #isAtTruncate = false;
 
   constructor(
@@ -79,13 +91,18 @@ export class RecordReader implements BatchReader {
     const onTruncate = (): void => {
       this.#isAtTruncate = true;
     };
+    const ignoresErrors = options.value.options.get("ignore-parse-errors")?.trim().toLowerCase() === "true";
+    const canStop = options.end === null && host.onStop !== undefined;
+    this.#unfollowed = ignoresErrors ? "is dropped" : canStop ? "stops" : "fails";
+    this.#path = table.path;
+    this.#host = host;
     this.#appliedKey = appliedKey;
     this.#value = formats.value.reader(
       formatTable(places.valueColumns, options.value.options, {
         ...rest,
         appliedKey,
         isKey: false,
-        onTruncate: isFollowed ? onTruncate : undefined,
+        onTruncate,
       }),
       fromValue,
     );
@@ -156,8 +173,9 @@ export class RecordReader implements BatchReader {
           if (value !== null) this.#value.read(value, take);
           else this.#tombstones?.read(this.#prepared(cursor, "key"), take);
         } else this.#readParts(cursor, place, take);
-        if (this.#isAtTruncate) this.#truncate(cursor, partition, kept);
-        else if (this.#isKeyChecked(cursor, batch)) this.#checkKey(cursor, partition);
+        if (this.#isAtTruncate) {
+          if (!this.#passTruncate(cursor, batch, kept)) return;
+        } else if (this.#isKeyChecked(cursor, batch)) this.#checkKey(cursor, partition);
       } catch (error) {
         throw new Error(`${topic}-${partition}, offset ${offset}: ${(error as Error).message}`, { cause: error });
       }
@@ -169,10 +187,24 @@ export class RecordReader implements BatchReader {
     return this.#order?.takeStoring() ?? null;
   }
 
-  #truncate(cursor: RecordCursor, partition: number, kept: KeptTable | undefined): void {
+  stopIn(place: TopicPartitionInput): PartitionStop | null {
+    return this.#stops.size === 0 ? null : (this.#stops.get(splitName(place)) ?? null);
+  }
+
+  /** Returns false if the partition stops at the truncate. */
+  #passTruncate(cursor: RecordCursor, place: TopicPartitionInput, kept: KeptTable | undefined): boolean {
     this.#isAtTruncate = false;
-    if (kept === undefined || this.#order === null) throw new Error(truncateRefusal);
-    this.#order.onTruncate(cursor, partition, kept);
+    if (kept !== undefined && this.#order?.onTruncate(cursor, place.partition, kept) === true) return true;
+    if (this.#unfollowed === "fails") throw new Error(truncateRefusal);
+    const { offset } = cursor;
+    const where = `${place.topic}-${place.partition}, offset ${offset}`;
+    if (this.#unfollowed === "is dropped") {
+      this.#host.dropped(truncateRefusal, where);
+      return true;
+    }
+    const split = splitName(place);
+    this.#stops.set(split, { path: this.#path, split, offset, cause: `${where}: ${truncateRefusal}` });
+    return false;
   }
 
   /** The last key of a batch is compared with the table's. One of 8 bytes may be a number that looks like an id. */

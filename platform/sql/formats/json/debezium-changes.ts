@@ -15,7 +15,7 @@ const advice =
   "a table of PostgreSQL needs REPLICA IDENTITY FULL for it, unless the SQL table has a PRIMARY KEY and 'table.exec.source.cdc-events-duplicate' is not false";
 
 export const truncateRefusal =
-  "the table was truncated or read again, which a query follows only if it reads one topic from its beginning, with a PRIMARY KEY and without 'table.exec.state.ttl', and if the record has its position in the database's log; otherwise read on with a new job whose 'scan.startup.mode' begins after this record";
+  "the table was truncated or read again, which a query follows only if it reads one topic from its beginning, with a PRIMARY KEY, if no row can have expired by 'table.exec.state.ttl', and if the record has its position in the database's log; otherwise empty the results, and start a new job whose 'scan.startup.mode' begins after this record";
 
 /** Calls `take` for each row change that a message of Debezium stands for. */
 export function debeziumChanges(

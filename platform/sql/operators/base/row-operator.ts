@@ -36,7 +36,7 @@ export interface RowInput {
 
 /** What the source of a table of changes may know and do beside sending rows. */
 export interface KeptTable {
-  /** Whether the job has the row of every key that has one. */
+  /** Whether the job has the row of every key that has one. With a time to live: whether none can have expired yet. */
   readonly isComplete: boolean;
   /** Whether changes were applied before this run. */
   readonly isResumed: boolean;

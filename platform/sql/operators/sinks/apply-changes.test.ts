@@ -4,14 +4,14 @@ import { ApplyChanges, asTombstone, incompleteRowWaitMs } from "./apply-changes.
 
 const { delete: remove, insert, updateAfter, updateBefore } = rowKinds;
 
-function subject({ isNew = true, readsFromBeginning = true }) {
+function subject({ isNew = true, readsFromBeginning = true, ttlMs = 0 }) {
   const operator = new ApplyChanges({
     columns: ["id", "note"],
     key: [0],
     readsFromBeginning,
     placeholders: [[1, (value) => value === "?"]],
     changeColumns: [],
-    ttlMs: 0,
+    ttlMs,
     missingValue: ([id]) => `no value for ${id}`,
     missingOldRow: ([id]) => `no old row for ${id}`,
   });
@@ -50,4 +50,22 @@ test("a job that resumes without kept rows refuses an update of an unknown key w
   input.onRow(updateAfter, [1, "b"]);
   expect(sent).toEqual(["+I 1 a", "-U 1 a", "+U 1 b"]);
   expect(() => input.onRow(updateAfter, [2, "b"])).toThrow("no old row for 2");
+});
+
+test("with a time to live, all rows are known until the first one since the last truncate can have expired", () => {
+  const { input, operator, sent } = subject({ ttlMs: 100 });
+  let nowMs = 1000;
+  operator.host = { now: () => nowMs, onDropped() {} };
+  const isCompleteAt = (ms: number): boolean => {
+    nowMs = ms;
+    return input.kept!.isComplete;
+  };
+  input.onRow(insert, [1, "a"]);
+  expect([isCompleteAt(1100), isCompleteAt(1099)]).toEqual([false, true]);
+  input.kept!.truncate("first");
+  // The source repeats an update from before the truncate, whose old row is gone.
+  input.onRow(updateBefore, [1, "old"]);
+  input.onRow(updateAfter, [1, "a"]);
+  expect(sent).toEqual(["+I 1 a", "-D 1 a", "+I 1 a"]);
+  expect([isCompleteAt(1198), isCompleteAt(1199)]).toEqual([true, false]);
 });

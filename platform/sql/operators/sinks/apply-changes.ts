@@ -46,6 +46,10 @@ class Origin extends StateRecord {
   /** False: the job resumed from a checkpoint without this operator's state, so rows were sent that it has not seen. */
   hasSeenAll = false;
   lastTruncate = "";
+  /** When the first row since the start or the last truncate was stored. Null: none was. */
+  filledMs: number | null = null;
+  /** The shortest time to live that any run has had since then. */
+  ttlMsMin = Number.POSITIVE_INFINITY;
 }
 
 export class ApplyChanges extends RowOperator {
@@ -72,12 +76,15 @@ export class ApplyChanges extends RowOperator {
     this.#originState = new StateTable<Origin>(this, {
       ttlMs: 0,
       all: () => [this.#origin],
-      save: ({ hasSeenAll, lastTruncate }) => [hasSeenAll, layouts.all, lastTruncate],
-      load: ([hasSeenAll, stored, lastTruncate = ""]) => {
+      save: (origin) => [origin.hasSeenAll, layouts.all, origin.lastTruncate, origin.filledMs, origin.ttlMsMin],
+      // The rows in a checkpoint without the last two values may have any age.
+      load: ([hasSeenAll, stored, lastTruncate = "", filledMs = 0, formerTtlMs = this.#ttlMs]) => {
         layouts.restore(stored as RowLayouts["all"]);
-        return Object.assign(this.#origin, { hasSeenAll, lastTruncate });
+        const ttlMsMin = Math.min(formerTtlMs as number, this.#ttlMs);
+        return Object.assign(this.#origin, { hasSeenAll, lastTruncate, filledMs, ttlMsMin });
       },
     });
+    this.#origin.ttlMsMin = this.#ttlMs;
     this.#originState.add(this.#origin);
     const shared = { keyOf: this.#keyOf, layouts, mayBeOnDisk: true };
     this.#rows = new RowsByKey(this, { ...shared, ttlMs });
@@ -124,7 +131,7 @@ export class ApplyChanges extends RowOperator {
     const operator = this;
     return {
       get isComplete() {
-        return operator.#knowsAllRows;
+        return operator.#hasAllRowsNow;
       },
       get isResumed() {
         return operator.#isResumed;
@@ -141,6 +148,8 @@ export class ApplyChanges extends RowOperator {
 
   #truncate(name: string, output: RowInput): void {
     this.#origin.lastTruncate = name;
+    this.#origin.filledMs = null;
+    this.#origin.ttlMsMin = this.#ttlMs;
     this.#originState.change(this.#origin);
     this.#incomplete.clear(() => {});
     this.#incompleteSince.clear();
@@ -149,6 +158,7 @@ export class ApplyChanges extends RowOperator {
         throw new RowError(
           "the table was truncated, and the savepoint from which the job started lacks columns of its rows: start the job again without its state",
         );
+      this.#noteDeleted(this.#keyOf(row), row);
       output.onRow(rowKinds.delete, row);
     });
   }
@@ -164,6 +174,17 @@ export class ApplyChanges extends RowOperator {
   /** Whether the operator has the row of every key that has one. */
   get #knowsAllRows(): boolean {
     return this.#origin.hasSeenAll && this.#options.readsFromBeginning && this.#options.ttlMs === 0;
+  }
+
+  /** Like `#knowsAllRows`, but also true while no row is old enough to have expired. */
+  get #hasAllRowsNow(): boolean {
+    const { filledMs, hasSeenAll, ttlMsMin } = this.#origin;
+    const mayHaveExpired = filledMs !== null && this.host.now() - filledMs >= ttlMsMin;
+    return hasSeenAll && this.#options.readsFromBeginning && !mayHaveExpired;
+  }
+
+  get #ttlMs(): number {
+    return this.#options.ttlMs || Number.POSITIVE_INFINITY;
   }
 
   /** Whether this key may have a row although none is stored. The old row in a change is then taken on trust. */
@@ -190,6 +211,10 @@ export class ApplyChanges extends RowOperator {
       return;
     }
     if (old === undefined && !this.#knowsAllRows) this.#deleted.delete(key);
+    if (this.#origin.filledMs === null) {
+      this.#origin.filledMs = this.host.now();
+      this.#originState.change(this.#origin);
+    }
     const isSame = old !== undefined && areRowsEqual(old, row);
     if (!isSame || !this.#knowsAllRows) this.#rows.set(key, row);
     if (old === undefined) output.onRow(rowKinds.insert, row);
@@ -209,11 +234,14 @@ export class ApplyChanges extends RowOperator {
     const isTrusted = stored === undefined && held === undefined && this.#isUnknown(key);
     const old = isTrusted ? given : stored && completed(stored, given);
     this.#rows.delete(key);
-    if (!this.#knowsAllRows) {
-      const keyOnly = given.map((value, column) => (this.#options.key.includes(column) ? value : null));
-      this.#deleted.set(key, keyOnly);
-    }
+    this.#noteDeleted(key, given);
     if (old !== undefined) output.onRow(rowKinds.delete, isTombstone ? old : this.#retracted(old, given));
+  }
+
+  #noteDeleted(key: RowKey, row: Row): void {
+    if (this.#knowsAllRows) return;
+    const keyOnly = row.map((value, column) => (this.#options.key.includes(column) ? value : null));
+    this.#deleted.set(key, keyOnly);
   }
 
   #takeIncomplete(key: RowKey): Row | undefined {

@@ -94,7 +94,8 @@ export class RowsByKey {
   /** Deletes all rows, and calls `take` with each. */
   clear(take: (row: Row) => void): void {
     const remove = (key: RowKey): void => {
-      const row = this.get(key);
+      // A row that expires while a large table is cleared is still a row.
+      const row = this.#record(key)?.row;
       this.delete(key);
       if (row !== undefined) take(row);
     };

@@ -1,0 +1,68 @@
+// Tests which gaps in a Kafka table get a notice, and that the job's position waits for it.
+import type { Consumer, PositionGap } from "@blumfeld/client";
+import { expect, test } from "vitest";
+import type { ConnectorHost, SourceOutput } from "../connector.ts";
+import { InputGaps } from "./input-gaps.ts";
+
+const place = { topic: "events", partition: 0 };
+const deleted = (offset: number, nextOffset: number): PositionGap => ({
+  ...place,
+  reason: "deleted",
+  offset,
+  nextOffset,
+});
+
+const consumerAt = (offset: number, id = "one") =>
+  ({
+    topicInfo: () => ({ id }),
+    positions: () => [{ ...place, offset }],
+    beginningOffsets: async () => [{ ...place, offset: 3 }],
+  }) as unknown as Consumer;
+
+function watched(end = Number.POSITIVE_INFINITY, failure: Error | null = null) {
+  const events: string[] = [];
+  const notes = new Map<string, number>();
+  const output = {
+    notes: { get: (name) => notes.get(name) ?? null, set: (name, value) => void notes.set(name, value) },
+    async deliver(_split, position, push) {
+      push({ onRow() {}, onWatermark() {}, onIdle() {} });
+      events.push(`at ${position}`);
+    },
+  } as SourceOutput;
+  const onGap = async ({ nextOffset, offset, reason }: PositionGap): Promise<void> => {
+    if (failure !== null) throw failure;
+    events.push(`${reason} ${offset} to ${nextOffset}`);
+  };
+  const { signal } = new AbortController();
+  return { events, gaps: new InputGaps({ host: { onGap } as ConnectorHost, output, signal, endOf: () => end }) };
+}
+
+test("a gap's notice comes after the batches before it, and before the position passes the gap", async () => {
+  const { events, gaps } = watched();
+  void gaps.inOrder(() => Promise.resolve().then(() => void events.push("before")));
+  gaps.onGap(consumerAt(20), deleted(10, 20));
+  await gaps.inOrder(async () => void events.push("behind"));
+  expect(events).toEqual(["before", "deleted 10 to 20", "at 20", "behind"]);
+});
+
+test("neither markers that the job had passed nor records behind the table's end are missing", async () => {
+  const { events, gaps } = watched(15);
+  gaps.notePassed(consumerAt(12));
+  for (const gap of [deleted(10, 12), deleted(10, 20)]) gaps.onGap(consumerAt(20), gap);
+  await gaps.settled();
+  expect(events).toEqual(["at 12", "deleted 12 to 15", "at 15"]);
+});
+
+test("a job that resumes on another topic of the same name says so once, and reads it from its beginning", async () => {
+  const { events, gaps } = watched();
+  const resumeOn = (id: string) => gaps.resumeAt(consumerAt(0, id), place, 10);
+  expect([await resumeOn("one"), await resumeOn("two"), await resumeOn("two")]).toEqual([10, 3, 10]);
+  expect(events).toEqual(["recreated 10 to 3", "at 3"]);
+});
+
+test("the position stays if the notice cannot be stored", async () => {
+  const { events, gaps } = watched(100, new Error("the disk is full"));
+  gaps.onGap(consumerAt(20), deleted(10, 20));
+  await expect(gaps.settled()).rejects.toThrow("the disk is full");
+  expect([events, gaps.failed.aborted]).toEqual([[], true]);
+});
