@@ -1,5 +1,5 @@
 // Calls a catalog. It repeats no request whose outcome is unknown: only the caller can find out what became of a commit.
-import { assert, withoutUrlSecrets } from "@blumfeld/core/base";
+import { assert, RecentMap, withoutUrlSecrets } from "@blumfeld/core/base";
 import { parseExact, writeExact } from "@blumfeld/core/json";
 import { callHttp, HttpFailure, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
 import {
@@ -13,6 +13,7 @@ import {
   TableProblem,
 } from "@blumfeld/iceberg/format";
 import { CatalogLogin } from "./login.ts";
+import { TableResponses } from "./table-responses.ts";
 
 export interface CatalogTable {
   readonly metadata: TableMetadata;
@@ -34,12 +35,16 @@ interface Body {
 }
 
 const callMsMax = 60_000;
+/** A task of the sink writes at most so many tables. */
+const writtenTablesMax = 1000;
 
 export class RestCatalog {
   readonly #given: Properties;
   readonly #url: string;
   readonly #fetch: HttpFetch;
   readonly #login: CatalogLogin;
+  /** For the tables that this client has committed to. Those that it only reads are not worth the memory. */
+  readonly #responses = new RecentMap<string, TableResponses>(writtenTablesMax);
   #merged: Properties | null = null;
 
   /** `properties`: those of Iceberg's own client, such as `uri`, `warehouse` and `token`. */
@@ -64,7 +69,7 @@ export class RestCatalog {
   }
 
   async load(name: string): Promise<CatalogTable | null> {
-    const body = await this.#call("GET", await this.#tablePath(name), null, [404]);
+    const body = await this.#call("GET", await this.#tablePath(name), null, [404], this.#responses.get(name));
     if (body.error !== undefined) return null;
     const properties = { ...this.#merged, ...body.config };
     const keys = (body["storage-credentials"] ?? []).toSorted((one, other) => other.prefix.length - one.prefix.length);
@@ -96,7 +101,9 @@ export class RestCatalog {
   }
 
   async commit(name: string, commit: Commit): Promise<TableMetadata> {
-    const body = await this.#call("POST", await this.#tablePath(name), commit, [409]);
+    const responses = this.#responses.get(name) ?? new TableResponses();
+    this.#responses.set(name, responses);
+    const body = await this.#call("POST", await this.#tablePath(name), commit, [409], responses);
     if (body.error !== undefined) throw new CommitConflict(body.error.message);
     return this.#metadataIn(body);
   }
@@ -153,6 +160,7 @@ export class RestCatalog {
     path: string,
     sent: object | null = null,
     expected: readonly number[] = [],
+    responses?: TableResponses,
   ): Promise<Body> {
     let response = await this.#send(method, path, sent);
     if ([401, 419].includes(response.status) && this.#login.isRenewable) {
@@ -162,7 +170,7 @@ export class RestCatalog {
     const { ok, status } = response;
     let body: Body | null = null;
     try {
-      body = parseExact(response.text()) as Body | null;
+      body = (responses === undefined ? parseExact(response.text()) : responses.parse(response.body)) as Body | null;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
     }

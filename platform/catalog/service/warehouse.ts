@@ -4,6 +4,7 @@ import { type Random, RecentMap } from "@blumfeld/core/base";
 import { writeExact } from "@blumfeld/core/json";
 import {
   metadataBytesMax,
+  metadataText,
   numberProperty,
   type Properties,
   parseMetadataFile,
@@ -78,7 +79,7 @@ export class Warehouse {
     const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...last].slice(-keptCount) };
     const version = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1) + 1;
     const location = `${next.location}/metadata/${String(version).padStart(5, "0")}-${this.#random.bytes(16).toString("hex")}.metadata.json`;
-    const file = { location, metadata, text: writeExact(metadata) };
+    const file = { location, metadata, text: metadataText(metadata) };
     if (file.text.length > this.#fileBytesMax)
       throw new TableProblem(
         `the metadata would have ${file.text.length} bytes, and ${this.#fileBytesMax} are allowed; expire snapshots`,

@@ -1,10 +1,36 @@
-// Reads a table's metadata file, which may be compressed with gzip.
+// Writes a table's metadata file, and reads one, which may be compressed with gzip.
 import { mebibyte } from "@blumfeld/core/base";
 import { codecByName } from "@blumfeld/core/compression";
-import { parseExact } from "@blumfeld/core/json";
+import { parseExact, writeExact } from "@blumfeld/core/json";
+import type { TableMetadata } from "./metadata.ts";
 import { TableProblem } from "./types.ts";
 
 export const metadataBytesMax = 128 * mebibyte;
+
+/** The members of the metadata to which every commit appends an entry. */
+export const growingLists: readonly string[] = ["snapshots", "snapshot-log"];
+
+/** The entries never change, and the metadata after a commit has the same objects as that before. */
+const entryTexts = new WeakMap<object, string>();
+
+function entryText(entry: unknown): string {
+  if (typeof entry !== "object" || entry === null) return writeExact(entry);
+  const known = entryTexts.get(entry);
+  if (known !== undefined) return known;
+  const text = writeExact(entry);
+  entryTexts.set(entry, text);
+  return text;
+}
+
+/** The same as `writeExact`, but each snapshot is serialized only once. */
+export function metadataText(metadata: TableMetadata): string {
+  const members = Object.entries(metadata).flatMap(([name, member]: [string, unknown]) => {
+    if (member === undefined) return [];
+    const isGrowing = growingLists.includes(name) && Array.isArray(member);
+    return `${JSON.stringify(name)}:${isGrowing ? `[${member.map(entryText).join(",")}]` : writeExact(member)}`;
+  });
+  return `{${members.join(",")}}`;
+}
 
 /** Returns the JSON for `readMetadata`. */
 export function parseMetadataFile(location: string, bytes: Buffer): unknown {

@@ -128,13 +128,33 @@ export const headOf = (metadata: TableMetadata, branch = "main"): Snapshot | und
 
 export const sequenceOf = (snapshot: Snapshot | undefined): number => snapshot?.["sequence-number"] ?? 0;
 
-/** The head of a branch and its ancestors that have not expired, the newest first. */
-export function historyOf(metadata: TableMetadata, branch: string): Snapshot[] {
-  const unseen = new Map(metadata.snapshots.map((snapshot) => [snapshot["snapshot-id"], snapshot]));
+/**
+ * The head of a branch and its ancestors that have not expired, the newest first. The history ends early with the first
+ * one that `isLast`, and then costs only as much as it is long.
+ */
+export function historyOf(
+  metadata: TableMetadata,
+  branch: string,
+  isLast: (snapshot: Snapshot) => boolean = () => false,
+): Snapshot[] {
+  const { snapshots } = metadata;
+  const unvisited = new Map<SnapshotId, Snapshot>();
+  let unreadCount = snapshots.length;
+  // Each snapshot is found only once, so damaged metadata cannot make a cycle.
+  const take = (id: SnapshotId): Snapshot | undefined => {
+    while (!unvisited.has(id) && unreadCount > 0) {
+      const snapshot = snapshots[--unreadCount]!;
+      unvisited.set(snapshot["snapshot-id"], snapshot);
+    }
+    const found = unvisited.get(id);
+    unvisited.delete(id);
+    return found;
+  };
   const history: Snapshot[] = [];
-  for (let next = headOf(metadata, branch); next !== undefined; next = unseen.get(next["parent-snapshot-id"] ?? -1)) {
-    unseen.delete(next["snapshot-id"]);
+  let next = take(headOf(metadata, branch)?.["snapshot-id"] ?? -1);
+  while (next !== undefined) {
     history.push(next);
+    next = isLast(next) ? undefined : take(next["parent-snapshot-id"] ?? -1);
   }
   return history;
 }

@@ -1,7 +1,7 @@
 // Removes old snapshots, and the files that no snapshot has.
 
 import { dayMs } from "@blumfeld/core/java";
-import { readManifestList } from "../files/manifest-list.ts";
+import { type Manifest, readManifestList } from "../files/manifest-list.ts";
 import {
   historyOf,
   numberProperty,
@@ -61,26 +61,54 @@ export function expiredSnapshots(metadata: TableMetadata, properties: Properties
   return metadata.snapshots.filter((snapshot) => !kept.has(snapshot)).slice(0, expiredAtOnceMax);
 }
 
-/** The locations of all files of these snapshots, without those in `known` and in the manifests there. */
-async function filesOf(
+/** The manifests of these snapshots, by their locations. */
+async function manifestsOf(
   view: TableView,
   snapshots: readonly Snapshot[],
   signal: AbortSignal,
-  known: ReadonlySet<string> = new Set(),
-): Promise<Set<string>> {
-  const found = new Set<string>();
-  const isSeen = (location: string): boolean => known.has(location) || found.has(location);
+): Promise<Map<string, Manifest>> {
+  const found = new Map<string, Manifest>();
   for (const snapshot of snapshots) {
-    if (isSeen(snapshot["manifest-list"])) continue;
-    found.add(snapshot["manifest-list"]);
     signal.throwIfAborted();
-    for (const manifest of await readManifestList(view.store, snapshot)) {
-      if (isSeen(manifest.manifest_path)) continue;
-      found.add(manifest.manifest_path);
-      for (const file of await view.filesIn(manifest)) if (!known.has(file.file_path)) found.add(file.file_path);
-    }
+    for (const manifest of await readManifestList(view.store, snapshot)) found.set(manifest.manifest_path, manifest);
   }
   return found;
+}
+
+/** The locations of these snapshots' manifest lists, of these manifests, and of their files. */
+async function locationsOf(
+  view: TableView,
+  snapshots: readonly Snapshot[],
+  manifests: Iterable<Manifest>,
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const found = new Set(snapshots.map((snapshot) => snapshot["manifest-list"]));
+  for (const manifest of manifests) {
+    signal.throwIfAborted();
+    found.add(manifest.manifest_path);
+    for (const file of (await view.filesIn(manifest)).all) found.add(file.file_path);
+  }
+  return found;
+}
+
+/** The files that only the expired snapshots have. The work depends on their changes, and not on the table's size. */
+async function unusedFiles(
+  view: TableView,
+  expired: readonly Snapshot[],
+  kept: readonly Snapshot[],
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const needed = await manifestsOf(view, kept, signal);
+  const gone = [...(await manifestsOf(view, expired, signal)).values()].filter((one) => !needed.has(one.manifest_path));
+  const unused = await locationsOf(view, expired, gone, signal);
+  for (const snapshot of kept) unused.delete(snapshot["manifest-list"]);
+  for (const manifest of needed.values()) {
+    signal.throwIfAborted();
+    const { locations } = await view.filesIn(manifest);
+    for (const location of locations.size < unused.size ? locations : unused)
+      if (locations.has(location)) unused.delete(location);
+  }
+  return unused;
 }
 
 /** Resolves with whether more snapshots are waiting to expire. */
@@ -101,12 +129,8 @@ export async function expireSnapshots(table: Table, signal: AbortSignal): Promis
   // A later snapshot of ours has only its parent's files and new ones. So thousands of them need not be read.
   const addsOnlyNew = (one: Snapshot): boolean =>
     sequenceOf(one) > newest && ids.has(one["parent-snapshot-id"] ?? -1) && one.summary?.["engine-name"] === engineName;
-  const needed = await filesOf(
-    view,
-    snapshots.filter((one) => !addsOnlyNew(one)),
-    signal,
-  );
-  await view.discard(await filesOf(view, expired, signal, needed));
+  const kept = snapshots.filter((one) => !addsOnlyNew(one));
+  await view.discard(await unusedFiles(view, expired, kept, signal));
   return expired.length === expiredAtOnceMax;
 }
 
@@ -116,8 +140,10 @@ export async function removeOrphans(table: Table, signal: AbortSignal): Promise<
   // This waits for its turn among the commits. A slow `load` could replace the writer's view with an older one.
   const view = await table.update(() => null);
   const nameOf = (location: string): string => location.slice(location.lastIndexOf("/") + 1);
+  const { snapshots } = view.metadata;
+  const manifests = await manifestsOf(view, snapshots, signal);
   // Only names are compared, because one file has several locations, such as s3://… and s3a://….
-  const needed = new Set([...(await filesOf(view, view.metadata.snapshots, signal))].map(nameOf));
+  const needed = new Set([...(await locationsOf(view, snapshots, manifests.values(), signal))].map(nameOf));
   for (const kind of ["data", "metadata"] as const)
     for await (const location of view.store.list(view.folder(kind), view.filePrefix)) {
       signal.throwIfAborted();

@@ -1,7 +1,7 @@
 // Keeps a table tidy beside its writer. A failure only delays this work, so it is logged and tried again later.
 
 import { dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
-import { isGcEnabled } from "../format/index.ts";
+import { isGcEnabled, totalsOf } from "../format/index.ts";
 import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { expireSnapshots, removeOrphans, snapshotAgeMsMax, snapshotsMax } from "./expiry.ts";
@@ -10,6 +10,11 @@ import { mergeFiles } from "./merge.ts";
 const roundsMax = 10;
 /** Snapshots above the limit expire in groups, so that one commit in many is an expiry. */
 const surplusFactor = 1.1;
+/**
+ * The search for files to merge looks at all files of the table. So one with many, such as years of partitions, is
+ * searched only so often that each run pays for this many, or when it has a tenth more.
+ */
+const filesSearchedInRun = 100;
 
 export class Maintenance {
   readonly #table: Table;
@@ -21,6 +26,8 @@ export class Maintenance {
   /** How many snapshots the last expiry has left. Tags and branches may keep more than the limit. */
   #keptCount = 0;
   #orphansDueMs: number;
+  /** How many files the table had when no more were worth a merge, and how many runs have come since. */
+  #searched = { fileCount: 0, runCount: 0 };
 
   constructor(table: Table, mayExpire: (view: TableView) => boolean = () => true) {
     this.#mayExpire = mayExpire;
@@ -44,7 +51,7 @@ export class Maintenance {
   async #work(): Promise<void> {
     const table = this.#table;
     const { signal } = this.#stop;
-    await this.#repeat("files were not merged", () => mergeFiles(table, this.#unreadable, signal));
+    await this.#merge();
     const { metadata, ports, properties } = table.view;
     const nowMs = ports.clock.monotonicMs();
     if (!isGcEnabled(properties)) return;
@@ -62,6 +69,19 @@ export class Maintenance {
     if (nowMs < this.#orphansDueMs) return;
     this.#orphansDueMs = nowMs + dayMs;
     await this.#repeat("orphan files were not removed", () => removeOrphans(table, signal).then(() => false));
+  }
+
+  async #merge(): Promise<void> {
+    const table = this.#table;
+    const fileCountNow = (): number => totalsOf(table.view.metadata, table.view.use.branch).files;
+    const { fileCount } = this.#searched;
+    const isPaidFor = ++this.#searched.runCount * filesSearchedInRun >= fileCount;
+    if (!isPaidFor && fileCountNow() <= fileCount * surplusFactor) return;
+    await this.#repeat("files were not merged", async () => {
+      const hasMerged = await mergeFiles(table, this.#unreadable, this.#stop.signal);
+      this.#searched = { fileCount: hasMerged ? 0 : fileCountNow(), runCount: 0 };
+      return hasMerged;
+    });
   }
 
   /** Calls `step` while it finds work, but only so often that the other steps get their turn. */

@@ -1,7 +1,7 @@
 // Which files are merged, by the rules in the manual: ten of similar size, or one with a fifth of its rows deleted.
 import { expect, test } from "vitest";
 import { contents } from "../files/manifest.ts";
-import { type LiveFile, LiveFiles } from "../table/live-files.ts";
+import { FileIndex, type LiveFile, LiveFiles } from "../table/live-files.ts";
 import { range } from "../test-support/table-lab.ts";
 import { mergePlan } from "./merge-plan.ts";
 
@@ -23,7 +23,9 @@ const deleting = (sequence: number, rows: number): LiveFile =>
   file(9000, { content: contents.positionDeletes, record_count: rows, referenced_data_file: `file ${sequence}` });
 /** The groups, each with its files' sequence numbers. */
 const plan = (all: readonly LiveFile[], targetBytes = 1_000_000, isReadable = (_: LiveFile) => true): number[][] =>
-  mergePlan(new LiveFiles(all), targetBytes, isReadable).map((group) => group.map(({ sequence }) => sequence));
+  mergePlan(new LiveFiles([new FileIndex(all)]), targetBytes, isReadable).map((group) =>
+    group.map(({ sequence }) => sequence),
+  );
 
 test("ten small files are merged in the order of their arrival, and nine are not", () => {
   expect(plan(files(0, 9))).toEqual([]);

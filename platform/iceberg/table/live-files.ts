@@ -43,45 +43,90 @@ export function liveFileOf({ data_file: file, sequence_number }: Entry, manifest
 
 export const partitionKey = ({ partition, specId }: Partition): string => identityOf([specId, ...partition]);
 
-export class LiveFiles {
+/** Some files, such as those of one manifest, and how to find them. */
+export class FileIndex {
   readonly all: readonly LiveFile[];
   /** The data files by their locations. */
   readonly data: ReadonlyMap<string, LiveFile>;
   /** The position delete files, by their data file if they have only one, and otherwise by their partition. */
-  readonly #deletes: ReadonlyMap<string, readonly LiveFile[]>;
-  readonly #equalitySequence: number;
+  readonly deletes: ReadonlyMap<string, readonly LiveFile[]>;
+  readonly equalitySequence: number;
+  #locations: ReadonlySet<string> | null = null;
 
   constructor(all: readonly LiveFile[]) {
     const byContent = groupBy(all, ({ content }) => content);
     this.all = all;
     this.data = new Map(byContent.get(contents.rows)?.map((file) => [file.file_path, file]));
-    this.#deletes = groupBy(
+    this.deletes = groupBy(
       byContent.get(contents.positionDeletes) ?? [],
       (file) => file.referenced_data_file ?? partitionKey(file),
     );
-    this.#equalitySequence = (byContent.get(contents.equalityDeletes) ?? []).reduce(
+    this.equalitySequence = (byContent.get(contents.equalityDeletes) ?? []).reduce(
       (most, { sequence }) => Math.max(most, sequence),
       0,
     );
   }
 
+  get locations(): ReadonlySet<string> {
+    this.#locations ??= new Set(this.all.map((file) => file.file_path));
+    return this.#locations;
+  }
+}
+
+/**
+ * A commit asks for a few files, and finds them in the indexes of the manifests, which outlast it. Only `all` and
+ * `data` cost as much as the table has files.
+ */
+export class LiveFiles {
+  #parts: readonly FileIndex[];
+  readonly #found = new Map<string, LiveFile | undefined>();
+
+  constructor(parts: readonly FileIndex[]) {
+    this.#parts = parts;
+  }
+
+  get all(): readonly LiveFile[] {
+    return this.#whole.all;
+  }
+
+  /** The data files by their locations. */
+  get data(): ReadonlyMap<string, LiveFile> {
+    return this.#whole.data;
+  }
+
+  dataFile(location: string): LiveFile | undefined {
+    if (!this.#found.has(location))
+      this.#found.set(location, this.#parts.findLast(({ data }) => data.has(location))?.data.get(location));
+    return this.#found.get(location);
+  }
+
   /** The delete files that are about this data file alone. */
   ownDeletes(file: ContentFile): readonly LiveFile[] {
-    return this.#deletes.get(file.file_path) ?? [];
+    return this.#deletesOf(file.file_path);
   }
 
   /** All position delete files that may name rows of this data file. */
   deletes(file: LiveFile): readonly LiveFile[] {
-    const all = [...this.ownDeletes(file), ...(this.#deletes.get(partitionKey(file)) ?? [])];
+    const all = [...this.ownDeletes(file), ...this.#deletesOf(partitionKey(file))];
     return all.filter(({ sequence }) => sequence >= file.sequence);
   }
 
   mayHaveEqualityDeletes({ sequence }: LiveFile): boolean {
-    return sequence < this.#equalitySequence;
+    return this.#parts.some(({ equalitySequence }) => sequence < equalitySequence);
   }
 
   /** The delete files whose data file somebody has removed. */
   get dangling(): readonly LiveFile[] {
     return this.all.filter(({ referenced_data_file: path }) => typeof path === "string" && !this.data.has(path));
+  }
+
+  /** Who goes through all files asks about each, so from here on one index serves all questions. */
+  get #whole(): FileIndex {
+    if (this.#parts.length !== 1) this.#parts = [new FileIndex(this.#parts.flatMap(({ all }) => all))];
+    return this.#parts[0]!;
+  }
+
+  #deletesOf(key: string): readonly LiveFile[] {
+    return this.#parts.flatMap(({ deletes }) => deletes.get(key) ?? []);
   }
 }

@@ -75,8 +75,9 @@ export function decidesProgress(snapshot: Snapshot, metadata: TableMetadata, bra
 export function progressOf(metadata: TableMetadata, branch: string, writer: string, expired?: Snapshot): Progress {
   const { properties } = metadata;
   const names = propertyNames(branch, writer);
-  const history = [...historyOf(metadata, branch), ...(expired ? [expired] : [])];
-  const { summary } = history.find((one) => one.summary?.[offsetsPrefix + writer] !== undefined) ?? {};
+  const hasOffsets = ({ summary }: Snapshot): boolean => summary?.[offsetsPrefix + writer] !== undefined;
+  const history = [...historyOf(metadata, branch, hasOffsets), ...(expired ? [expired] : [])];
+  const { summary } = history.find(hasOffsets) ?? {};
   let [text, marks] = [summary?.[offsetsPrefix + writer], summary?.[marksPrefix + writer]];
   if (text === undefined) {
     // The sequence numbers of the writer's first and last commit tell an expiry from a rollback.

@@ -27,7 +27,7 @@ import {
   sequenceOf,
   type TableMetadata,
 } from "../format/index.ts";
-import { type LiveFile, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
+import { FileIndex, LiveFiles, liveFileOf, positionDeleteSchema } from "./live-files.ts";
 import { type Progress, progressOf } from "./progress.ts";
 
 export interface TablePorts {
@@ -48,7 +48,7 @@ export interface TableUse {
 }
 
 /** The files of the manifests that were read last. Manifests never change, so the views of a table share this. */
-export type ManifestCache = Map<string, readonly LiveFile[]>;
+export type ManifestCache = Map<string, FileIndex>;
 
 export interface TracedTable extends LoadedTable {
   /** If no snapshot of the branch has the writer's offsets: what was found of the expired ones. */
@@ -122,9 +122,10 @@ export class TableView implements LoadedTable {
     return this.#manifests;
   }
 
-  async filesIn(manifest: Manifest): Promise<readonly LiveFile[]> {
+  async filesIn(manifest: Manifest): Promise<FileIndex> {
     const path = manifest.manifest_path;
-    return this.#cache.get(path) ?? (await readManifest(this, manifest)).map((entry) => liveFileOf(entry, path));
+    const known = this.#cache.get(path);
+    return known ?? new FileIndex((await readManifest(this, manifest)).map((entry) => liveFileOf(entry, path)));
   }
 
   async files(): Promise<LiveFiles> {
@@ -133,7 +134,7 @@ export class TableView implements LoadedTable {
     for (const manifest of await this.manifests()) read.set(manifest.manifest_path, await this.filesIn(manifest));
     this.#cache.clear();
     for (const [path, files] of read) this.#cache.set(path, files);
-    this.#files = new LiveFiles([...read.values()].flat());
+    this.#files = new LiveFiles([...read.values()]);
     return this.#files;
   }
 

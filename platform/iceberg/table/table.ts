@@ -140,7 +140,7 @@ export class Table {
   async #take(loaded: LoadedTable): Promise<TableView> {
     const { branch, writer } = this.#use;
     const decides = (snapshot: Snapshot): boolean => decidesProgress(snapshot, loaded.metadata, branch, writer);
-    const history = historyOf(loaded.metadata, branch);
+    const history = historyOf(loaded.metadata, branch, decides);
     const oldest = history.some(decides) ? undefined : history.at(-1);
     if (oldest !== undefined && this.#traced?.from !== oldest["snapshot-id"])
       this.#traced = { from: oldest["snapshot-id"], expired: await expiredAncestor(loaded, oldest, decides) };

@@ -179,8 +179,8 @@ test("it is rebuilt for other key columns, for another table, and before its fil
   lab.lake.tables.set(tableName, { ...lab.metadata, "table-uuid": "f79c3e09-677c-4bbd-a479-3f349cb785e7" });
   expect(await filesRead(lab, new KeyIndex(store, [1]))).toBe(1);
   const readsAt = (nextNumber: number): Promise<number> => {
-    const [indexed, paths] = JSON.parse(String(store.get(Buffer.of(0))));
-    store.put(Buffer.of(0), Buffer.from(JSON.stringify([{ ...indexed, nextNumber }, paths])));
+    const indexed = JSON.parse(String(store.get(Buffer.of(0xff))));
+    store.put(Buffer.of(0xff), Buffer.from(JSON.stringify({ ...indexed, nextNumber })));
     return filesRead(lab, new KeyIndex(store, [1]));
   };
   expect([await readsAt(2 ** 22 - 1), await readsAt(2 ** 22)]).toEqual([0, 1]);

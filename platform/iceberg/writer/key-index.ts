@@ -28,8 +28,11 @@ interface Indexed {
   hasDuplicates: boolean;
 }
 
-/** No row's key is a zero byte. */
-const aboutKey = Buffer.of(0);
+/** UTF-8 has neither of these bytes, so no row's key begins with one. */
+const aboutKey = Buffer.of(0xff);
+/** With a file's number, the key of its location. Each has an entry of its own, so that a commit writes only new ones. */
+const pathPrefix = Buffer.of(0xfe);
+const pathKeyOf = (number: number): Buffer => Buffer.concat([pathPrefix, Buffer.from(String(number))]);
 const keyCharactersMax = 256;
 const keysInTurn = 10_000;
 const noId = "undefined";
@@ -60,15 +63,15 @@ export class KeyIndex {
   readonly keyIds: readonly number[];
   readonly #store: StateStore;
   /** The locations of the data files by their numbers. An entry that names another number is outdated. */
-  readonly #paths: Map<number, string>;
+  readonly #paths = new Map<number, string>();
   #indexed: Indexed | null;
 
   constructor(store: StateStore, keyIds: readonly number[]) {
     this.#store = store;
     this.keyIds = keyIds;
-    const [indexed, paths] = JSON.parse(store.get(aboutKey)?.toString() ?? "[null,[]]");
-    this.#indexed = indexed;
-    this.#paths = new Map(paths);
+    this.#indexed = JSON.parse(store.get(aboutKey)?.toString() ?? "null");
+    for (const { key, value } of store.prefix(pathPrefix))
+      this.#paths.set(Number(key.subarray(pathPrefix.length).toString()), value.toString());
   }
 
   /** The rows of a key, the newest last. Another writer may have deleted one; it does no harm to delete it again. */
@@ -88,8 +91,9 @@ export class KeyIndex {
       this.#indexed?.subject === subject && this.#indexed.nextNumber < fileNumbersMax / 2 ? this.#indexed : null;
     if (known?.snapshotId === headId) return;
     const live = await view.files();
-    const history = historyOf(view.metadata, view.use.branch);
-    const since = history.slice(0, history.findIndex((one) => parentIdOf(one) === known?.snapshotId) + 1);
+    const isFirstUnknown = (snapshot: Snapshot): boolean => parentIdOf(snapshot) === known?.snapshotId;
+    const history = historyOf(view.metadata, view.use.branch, isFirstUnknown);
+    const since = history.some(isFirstUnknown) ? history : [];
     // After a rollback, deleted rows are back in files that the index knows.
     const isRebuilt = since.length === 0;
     const indexed = isRebuilt ? { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false } : known;
@@ -98,14 +102,14 @@ export class KeyIndex {
       !isRebuilt && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
     await this.#change(indexed, headId, async () => {
       if (isRebuilt) this.#store.deleteRange({});
-      for (const [number, path] of this.#paths) if (isRebuilt || !live.data.has(path)) this.#paths.delete(number);
+      for (const [number, path] of this.#paths) if (isRebuilt || !live.data.has(path)) this.#setPath(number, null);
       const had = new Set(this.#paths.values());
       const schema = selected(view.schema, this.keyIds);
       const keyOf = keyReader(schema, this.keyIds);
       const added = [...live.data.values()].filter((file) => !had.has(file.file_path));
       for (const file of added.sort((one, other) => one.sequence - other.sequence)) {
         const number = indexed.nextNumber++;
-        this.#paths.set(number, file.file_path);
+        this.#setPath(number, file.file_path);
         const deleted = await view.deletedRows(file, live.deletes(file));
         for await (const { rows, start } of readRows(view.store, file, schema))
           for (const [at, row] of rows.entries()) {
@@ -130,7 +134,7 @@ export class KeyIndex {
     if (indexed?.snapshotId !== parentIdOf(snapshot)) return;
     await this.#change(indexed, String(snapshot["snapshot-id"]), () => {
       const first = placeOf(indexed.nextNumber, 0);
-      for (const file of files) this.#paths.set(indexed.nextNumber++, file.file_path);
+      for (const file of files) this.#setPath(indexed.nextNumber++, file.file_path);
       return forEachKey(view, keys, ([key, place]) =>
         this.#set(Buffer.from(key), place === null ? [] : [first + place]),
       );
@@ -142,9 +146,19 @@ export class KeyIndex {
     this.#store.delete(aboutKey);
     await work();
     indexed.snapshotId = snapshotId;
-    this.#store.put(aboutKey, Buffer.from(JSON.stringify([indexed, [...this.#paths]])));
+    this.#store.put(aboutKey, Buffer.from(JSON.stringify(indexed)));
     this.#store.commit();
     this.#indexed = indexed;
+  }
+
+  #setPath(number: number, path: string | null): void {
+    if (path === null) {
+      this.#paths.delete(number);
+      this.#store.delete(pathKeyOf(number));
+    } else {
+      this.#paths.set(number, path);
+      this.#store.put(pathKeyOf(number), Buffer.from(path));
+    }
   }
 
   #placesOf(key: Buffer): RowPlace[] {

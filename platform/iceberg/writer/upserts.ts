@@ -34,7 +34,7 @@ function newFileAt(files: readonly ContentFile[], place: RowPlace): ContentFile 
 }
 
 function indexedFile(live: LiveFiles, path: string): LiveFile {
-  const file = live.data.get(path);
+  const file = live.dataFile(path);
   assert(file !== undefined, "an index that has caught up names only files of the snapshot");
   return file;
 }

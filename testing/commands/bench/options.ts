@@ -25,7 +25,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     cdc: changes of PostgreSQL, MariaDB and MySQL through a Connect worker: snapshot, log, delay, memory;
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb,
                     lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
-                    lake-verify,
+                    lake-verify, lake-commits,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,

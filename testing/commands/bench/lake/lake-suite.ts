@@ -10,6 +10,7 @@ import type { Options } from "../options.ts";
 import { cpuSeconds, peakResidentMegabytes, threadCpuSeconds } from "../process-figures.ts";
 import { comparedRows, ownRows } from "../rounds.ts";
 import type { Suite } from "../suite.ts";
+import { commitFigures, measureCommits } from "./commit-measure.ts";
 import { measureScan, orderOf, scanFigures } from "./scan-measure.ts";
 import { measureVerify, verifyFigures } from "./verify-measure.ts";
 
@@ -116,8 +117,12 @@ async function ages(stage: Stage, sampleCount: number): Promise<number[]> {
   return [seconds.sort((one, other) => one - other)[Math.floor(0.99 * sampleCount)]!];
 }
 
+/** These need no S3 server. */
+const withoutStage = ["lake-verify", "lake-commits"];
+const upsertOptions = ["iceberg.tables.upsert-mode-enabled=true", "iceberg.tables.default-id-columns=id"];
+
 export function lakeSuite({ against, isQuick, rounds }: Options): Suite {
-  const names = ["lake-appends", "lake-upserts", "lake-age", "lake-scan", "lake-verify"];
+  const names = ["lake-appends", "lake-upserts", "lake-age", "lake-scan", ...withoutStage];
   const scale = isQuick ? 0.1 : 1;
   return {
     names,
@@ -126,7 +131,12 @@ export function lakeSuite({ against, isQuick, rounds }: Options): Suite {
     async *run(chosen) {
       if (chosen.includes("lake-verify"))
         yield ownRows("lake-verify", verifyFigures, 1, () => measureVerify(10_000_000 * scale));
-      if (chosen.every((name) => name === "lake-verify")) return;
+      if (chosen.includes("lake-commits")) {
+        const commitCount = isQuick ? 600 : 3000;
+        yield ownRows("lake-commits, appends", commitFigures, 1, () => measureCommits(commitCount, []));
+        yield ownRows("lake-commits, upserts", commitFigures, 1, () => measureCommits(commitCount, upsertOptions));
+      }
+      if (chosen.every((name) => withoutStage.includes(name))) return;
       await using stage = await startStage();
       const subjects = against === "java" ? (["blumfeld", "kafka"] as const) : (["blumfeld"] as const);
       if (chosen.includes("lake-appends"))
