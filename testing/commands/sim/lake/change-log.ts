@@ -14,7 +14,12 @@ const envelopeWith = (amount: typeof int) => struct({ after: struct({ id: int, a
 const [withNumbers, withStrings] = [envelopeWith(int), envelopeWith(text)];
 
 const lsnOf = ({ value }: SinkRecord): number => Number(positionOf(value)!.place[0]);
+const placeOf = ({ offset, partition }: SinkRecord): string => `offset ${offset} of partition ${partition}`;
 const isTruncate = ({ value }: SinkRecord): boolean => (value as Value).op === "t";
+
+/** A truncate comes before the rows that have the same position. A tombstone has only its timestamp to show it. */
+const rankOf = (record: SinkRecord): number =>
+  2 * record.timestamp! + Number(record.value === null || !isTruncate(record));
 
 export class ChangeLog implements Topic {
   readonly partitions: SinkRecord[][] = [[]];
@@ -70,6 +75,20 @@ export class ChangeLog implements Topic {
       else rows.set((key as Value).id, after as Value);
     }
     return [...rows.values()].map(rowText).sort();
+  }
+
+  /**
+   * A commit that moves the offsets from `before` to `after` must not take a record while an earlier one of these
+   * partitions is left. Returns which it has taken all the same, or null.
+   */
+  overtaking(before: readonly number[], after: readonly number[], partitions: readonly number[]): string | null {
+    const left = partitions.flatMap((partition) => this.partitions[partition]![after[partition] ?? 0] ?? []);
+    const taken = this.partitions.flatMap((some, at) => some.slice(before[at] ?? 0, after[at] ?? 0));
+    for (const record of taken) {
+      const earlier = left.find((one) => rankOf(one) < rankOf(record));
+      if (earlier !== undefined) return `${placeOf(record)} is committed before the earlier ${placeOf(earlier)}`;
+    }
+    return null;
   }
 
   #alter(): void {

@@ -4,6 +4,7 @@ import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts
 import { sinkSettings } from "@blumfeld/connectors/iceberg/settings.ts";
 import { IcebergSinkTask } from "@blumfeld/connectors/iceberg/task.ts";
 import { sleep } from "@blumfeld/core/base";
+import type { Catalog } from "@blumfeld/iceberg";
 import { MemoryStore } from "@blumfeld/state";
 import { topic } from "./topic.ts";
 import { connector, type LakeWorld } from "./world.ts";
@@ -32,6 +33,12 @@ export async function runTask(
   const hasUnread = (one: TopicPartition): boolean => {
     const last = world.topic.partitions[one.partition]!.at(-1);
     return last !== undefined && last.offset >= positions.get(one)! && !batch?.includes(last);
+  };
+  const catalog = world.lake.catalog(world.wayOf(timers));
+  const commit: Catalog["commit"] = (table, given) => {
+    for (const update of given.updates)
+      if (update.action === "add-snapshot") world.readPartitions.set(update.snapshot["snapshot-id"], numbers);
+    return catalog.commit(table, given);
   };
   const task = new IcebergSinkTask(
     {
@@ -62,7 +69,7 @@ export async function runTask(
       random,
       logger,
       close: nothing,
-      catalog: world.lake.catalog(world.wayOf(timers)),
+      catalog: { ...catalog, commit },
       openIndex: (name) => ({
         store: process.indexes.get(name) ?? process.indexes.set(name, new MemoryStore()).get(name)!,
         close: async () => {},

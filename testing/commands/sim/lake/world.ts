@@ -22,6 +22,8 @@ export class LakeWorld {
   readonly notices = new MemoryNoticeBoard();
   readonly groupOffsets: number[] = [];
   readonly deadLetters = new Set<SinkRecord>();
+  /** For each snapshot that a task has tried to commit: the partitions that the task has. */
+  readonly readPartitions = new Map<SnapshotId, readonly number[]>();
   readonly trace: string[] = [];
   hasFaults = true;
   failure: string | null = null;
@@ -91,7 +93,11 @@ export class LakeWorld {
     const head = headOf(table.metadata);
     if (head === undefined) return;
     const [stated] = Object.values(JSON.parse(head.summary![`blumfeld.offsets.${connector}`] ?? "{}"));
-    const offsets = Object.assign([], this.#offsets.get(head["parent-snapshot-id"]), stated);
+    const before = this.#offsets.get(head["parent-snapshot-id"]) ?? [];
+    const offsets = Object.assign([], before, stated);
+    const partitions = this.readPartitions.get(head["snapshot-id"]) ?? [];
+    // The rows alone do not show a wrong order, because the task corrects it from memory as long as it lives.
+    const overtaking = this.topic instanceof ChangeLog ? this.topic.overtaking(before, offsets, partitions) : null;
     this.#offsets.set(head["snapshot-id"], offsets);
     this.note(
       `${name}: ${head.summary!.operation} ${head["sequence-number"]} at ${offsets}, ${table.metadata.snapshots.length} snapshots`,
@@ -103,6 +109,7 @@ export class LakeWorld {
     const isBeforeReshape = sequenceOf(head) < Number(table.metadata.properties[reshapedProperty] ?? 0);
     const hasDeadLetters = this.topic.misfits(offsets).every((record) => this.deadLetters.has(record));
     const check = async (): Promise<void> => {
+      ok(overtaking === null, overtaking ?? "");
       ok(hasDeadLetters, "the offsets have passed a refused record without a dead letter");
       for (const snapshot of table.metadata.snapshots) {
         const id = snapshot["snapshot-id"];

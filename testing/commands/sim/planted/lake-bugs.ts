@@ -1,4 +1,7 @@
 // Bugs of the Iceberg sink that the lake's simulation has to find.
+import type { SinkRecord } from "@blumfeld/connect";
+import { positionOf } from "@blumfeld/connectors/base/log-position.ts";
+import { LogOrder, type Placed } from "@blumfeld/connectors/iceberg/log-order.ts";
 import { KeyIndex, Table, TableWriter } from "@blumfeld/iceberg";
 import type { Change } from "@blumfeld/iceberg/table/snapshot.ts";
 import type { TableView } from "@blumfeld/iceberg/table/table-view.ts";
@@ -61,6 +64,29 @@ export const lakeBugs: readonly PlantedBug[] = [
     name: "truncate-keeps-rows",
     what: "the rows from before a truncate stay in the table",
     plant: () => replaceMethod(TableWriter, "truncate", () => async () => {}),
+  },
+  {
+    name: "partitions-not-awaited",
+    what: "the changes of one partition do not wait for the earlier ones that another has not delivered yet",
+    plant: () =>
+      replaceMethod(LogOrder, "next", () => async (records) => {
+        const sorted = (records as SinkRecord[]).toSorted((one, other) => one.timestamp! - other.timestamp!);
+        return sorted.map((record): Placed => ({ record, position: positionOf(record.value) }));
+      }),
+  },
+  {
+    name: "partitions-merged-in-turn",
+    what: "the changes whose turn has come are applied partition by partition, and not in the order of the log",
+    plant: () =>
+      replaceMethod(
+        LogOrder,
+        "next",
+        (real) =>
+          async function (records) {
+            const ready = (await real.call(this, records)) as Placed[];
+            return ready.sort((one, other) => one.record.partition - other.record.partition);
+          },
+      ),
   },
   {
     name: "merge-forgets-new-deletes",
