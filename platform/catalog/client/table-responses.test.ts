@@ -11,7 +11,8 @@ function outcomeOf(parse: () => unknown): unknown {
   try {
     return parse();
   } catch (error) {
-    return (error as Error).name;
+    if (error instanceof SyntaxError) return "invalid JSON";
+    throw error;
   }
 }
 
@@ -50,7 +51,7 @@ test("a response costs as much after 2,000 snapshots as after 20", () => {
     responses.parse(bodyOf(snapshots.slice(0, -1)));
     const body = bodyOf(snapshots);
     const characters = (_self: unknown, _args: unknown, text: unknown): number => (text as string).length;
-    return costOfCalls(Buffer.prototype, "toString", () => responses.parse(body), characters);
+    return costOfCalls(Buffer.prototype as Buffer, "toString", () => responses.parse(body), characters);
   };
   expect(decodedAfter(20)).toBeGreaterThan(0);
   expect(decodedAfter(2000)).toBe(decodedAfter(20));

@@ -145,7 +145,11 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       asksForLogin: settings.get("authentication.method") !== "NONE",
       dryRun: (config, owner) => parts.dryRun(config, owner, { workerConfig, connectorRights }),
       verifier() {
-        verifier ??= parts.createVerifier(workerConfig, connectorRights);
+        verifier ??= parts.createVerifier(workerConfig, connectorRights).catch((error: unknown) => {
+          // Otherwise every later request, and the worker's end, would fail with this error.
+          verifier = undefined;
+          throw error;
+        });
         return verifier;
       },
       loggers,

@@ -54,7 +54,7 @@ export const sinkSettings = definePluginSettings({
     "In upserts, a column follows the source to another type, and a change that does not fit stops its table until the source is read again.",
   ),
   "iceberg.tables.source-connector": text(
-    "The connector that notices name in `blum resync`. Default: the `topic.prefix` in the change records.",
+    "The connector that notices name in `blum resync`. Default: the one that writes the topic, if it runs on the same workers, and otherwise the `topic.prefix` in the change records.",
   ),
   "iceberg.tables.maintenance-enabled": flag(
     "Merges files, removes the sink's orphan files, and expires the snapshots of the tables that the sink has created. If it is set, those of other tables expire too.",

@@ -177,8 +177,12 @@ export class IcebergSinkTask implements SinkTask {
       const isRemade =
         !known.includes(name) &&
         known.some((one) => one.startsWith(`${topic}/`) && !one.startsWith(name.replace(/\d+$/, "")));
-      const first = unread.find(({ original }) => original.topic === topic && original.partition === partition)
-        ?.original.offset;
+      const isOwn = (place: TopicPartition): boolean => place.topic === topic && place.partition === partition;
+      // A record that a converter has refused must come again too, or no notice would name it.
+      const first = lowest([
+        unread.find(({ original }) => isOwn(original))?.original.offset,
+        this.#skipped.find(isOwn)?.offset,
+      ]);
       // Where a table begins that has no offset yet, or that no record has named yet.
       const otherwise = isRemade
         ? 0

@@ -408,3 +408,25 @@ test("users see, read and change only what they may, and a query stops with its 
   await ana.execute(order(2, "Linz", 1));
   await untilRows(ana, "SELECT * FROM totals;", ['["Linz",6]']);
 });
+
+test("a query whose unread records were deleted has a notice, through a restart and until it is dismissed", async () => {
+  const first = await serve("gap_");
+  const send = (count: number) =>
+    producer.send(Array.from({ length: count }, () => ({ topic: "gapped", value: '{"n":1}' })));
+  await first.client.execute(`CREATE STREAM s (n INT) WITH (KAFKA_TOPIC='gapped', PARTITIONS=1, VALUE_FORMAT='JSON');
+    CREATE STREAM copy WITH (KAFKA_TOPIC='gapped-copy') AS SELECT * FROM s;`);
+  await send(1);
+  await valuesOf("gapped-copy", 1);
+  await first.close();
+  await send(3);
+  await admin.deleteRecords([{ topic: "gapped", partition: 0, beforeOffset: 3 }]);
+  const noticed = [{ notices: [{ kind: "missing", text: expect.stringContaining("offsets 1 to 2 of partition 0") }] }];
+  const second = await serve("gap_");
+  await expect.poll(() => second.client.notices(), patiently).toMatchObject(noticed);
+  await valuesOf("gapped-copy", 2);
+  await second.close();
+  const { client } = await serve("gap_");
+  await expect.poll(() => client.notices(), patiently).toMatchObject(noticed);
+  expect(await client.dismissNotices((await client.notices())[0]!.id, null)).toEqual(["gap:gapped-0"]);
+  expect(await client.notices()).toMatchObject([{ notices: [] }]);
+});

@@ -80,14 +80,16 @@ test("with a time to live, a table follows a truncate unless a row can have expi
   const { lines, runner, start, stop, subjects } = await session("expiring", keyed, { "table.exec.state.ttl": "1 d" });
   await start();
   await expect.poll(() => lines, patiently).toEqual(["+I[1]", "-D[1]", "+I[3]"]);
-  for (const ttl of ["1 ms", "0 ms"]) {
+  for (const [at, ttl] of ["1 ms", "0 ms"].entries()) {
     await stop();
     await runner.execute(`SET 'table.exec.state.ttl' = '${ttl}'`);
     await start();
+    await write("expiring", [insert(4 + at)]);
+    await expect.poll(() => lines.at(-1), patiently).toBe(`+I[${4 + at}]`);
   }
-  await write("expiring", [{ op: "t", lsn: 4 }, insert(5)]);
+  await write("expiring", [{ op: "t", lsn: 6 }, insert(7)]);
   await expect.poll(subjects, patiently).toEqual(["t:stopped:expiring-0"]);
-  expect(lines).toHaveLength(3);
+  expect(lines).toHaveLength(5);
 });
 
 test("the notice of a gap outlasts a plain truncate, and ends with a new reading", async () => {

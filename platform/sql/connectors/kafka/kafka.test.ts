@@ -141,3 +141,25 @@ test("partitions that were added while a job was stopped are read from their beg
     await broker.close();
   }
 });
+
+test("records that were deleted from an added partition before the job found it are a gap", async () => {
+  const broker = await startSubject({});
+  try {
+    await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+    await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+    await admin.createTopic({ name: "grown", partitions: 2 });
+    await producer.send(["a", "b", "c"].map((value) => ({ topic: "grown", partition: 1, value })));
+    await admin.deleteRecords([{ topic: "grown", partition: 1, beforeOffset: 2 }]);
+    const table = tableOf(broker.bootstrap, { topic: "grown", "scan.startup.mode": "earliest-offset" });
+    const gapsWith = async (positions: ReadonlyMap<string, number>): Promise<unknown[]> => {
+      const gaps: unknown[] = [];
+      const source = kafka.source!(table, [0], { ...jobHost(), onGap: async (gap) => void gaps.push(gap) });
+      await source.findStarts!((split) => positions.get(split) ?? null, null);
+      return gaps;
+    };
+    expect(await gapsWith(new Map())).toEqual([]);
+    expect(await gapsWith(new Map([["grown-0", 0]]))).toMatchObject([{ partition: 1, offset: 0, nextOffset: 2 }]);
+  } finally {
+    await broker.close();
+  }
+});

@@ -1,0 +1,65 @@
+// Tests which changes of its source topics give a persistent query a notice.
+import type { Admin } from "@blumfeld/client";
+import { silentLogger } from "@blumfeld/host/logging";
+import { VirtualTime } from "@blumfeld/host/simulated";
+import { NoticeStore } from "@blumfeld/service/notices";
+import { expect, test } from "vitest";
+import type { Context } from "../base/server-settings.ts";
+import { QueryInputs } from "./query-inputs.ts";
+
+const place = { topic: "orders", partition: 0 };
+
+function query() {
+  const time = new VirtualTime();
+  const store = NoticeStore.inDocument(null, { clock: time, logger: silentLogger });
+  const topic = { id: "one", firstOffset: 0, committed: -1 };
+  const admin = {
+    describeTopics: async () => [{ name: place.topic, id: topic.id, error: null, partitions: [place] }],
+    listOffsets: async () => [{ ...place, offset: topic.firstOffset }],
+    listGroupOffsets: async () => [{ ...place, offset: topic.committed, error: null }],
+  } as unknown as Admin;
+  const context = { clock: time, timers: time, logger: silentLogger } as unknown as Context;
+  const options = { context, store, folder: "q", groupId: "g", topics: [place.topic], startOffsets: undefined };
+  return {
+    time,
+    topic,
+    said: () => store.of("q").map(({ text }) => text),
+    async start(): Promise<QueryInputs> {
+      const inputs = new QueryInputs({ ...options, admin: async () => admin });
+      await inputs.compare();
+      return inputs;
+    },
+  };
+}
+
+test("deletions before a query's first start are no gap, and one that its application meets is", async () => {
+  const { said, start, topic } = query();
+  topic.firstOffset = 10;
+  const inputs = await start();
+  expect(said()).toEqual([]);
+  await inputs.onGap({ ...place, reason: "deleted", offset: 12, nextOffset: 20 });
+  expect(said()).toEqual([expect.stringContaining("offsets 12 to 19 of partition 0 of the topic orders")]);
+});
+
+test("a query whose group has lost its offsets knows from its last stop what it has missed", async () => {
+  const { said, start, topic } = query();
+  const stop = new AbortController();
+  const followed = (await start()).follow(stop.signal);
+  topic.committed = 30;
+  stop.abort();
+  await followed;
+  Object.assign(topic, { committed: -1, firstOffset: 50 });
+  await start();
+  expect(said()).toEqual([expect.stringContaining("offsets 30 to 49 of")]);
+});
+
+test("a running query notices within a minute that its topic was created again", async () => {
+  const { said, start, time, topic } = query();
+  const stop = new AbortController();
+  const followed = (await start()).follow(stop.signal);
+  topic.id = "two";
+  await time.advance(60_000);
+  stop.abort();
+  await followed;
+  expect(said()).toEqual([expect.stringContaining("the topic orders was deleted and created again")]);
+});
