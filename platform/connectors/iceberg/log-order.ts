@@ -6,7 +6,7 @@ import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { assert, BinaryHeap } from "@blumfeld/core/base";
 import { isTruncate, type LogPosition, operationOf, positionOf } from "../base/log-position.ts";
 import { orderOf } from "./follow/change-order.ts";
-import { gapsRepairedBy } from "./repaired-gaps.ts";
+import { gapsRepairedBy } from "./follow/repaired-gaps.ts";
 import type { Context } from "./table-sink.ts";
 
 export interface Placed {

@@ -18,10 +18,10 @@ import {
 import { assert, groupBy, mebibyte, rareBranch, withJitter } from "@blumfeld/core/base";
 import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
+import { withdrawRepairedGaps } from "./follow/repaired-gaps.ts";
 import type { Lake } from "./lake.ts";
 import { LogOrder, type Placed } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
-import { withdrawRepairedGaps } from "./repaired-gaps.ts";
 import { router } from "./routes.ts";
 import { isKeyed } from "./settings.ts";
 import { type Context, type Step, TableSink } from "./table-sink.ts";

@@ -3,8 +3,8 @@
 import type { NoticeInit, SinkRecord } from "@blumfeld/connect";
 import { shellWord } from "@blumfeld/core/base";
 import { memberOf, sourceTableOf } from "../../base/log-position.ts";
-import { standingGaps } from "../repaired-gaps.ts";
 import type { Context } from "../table-sink.ts";
+import { standingGaps } from "./repaired-gaps.ts";
 
 const kinds = {
   stopped: "missing",

@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import type { Notice, NoticeBoard, SinkRecord } from "@blumfeld/connect";
 import { gapsBefore, topicOfGap } from "@blumfeld/service/notices";
-import { resyncIdOf } from "../base/log-position.ts";
+import { resyncIdOf } from "../../base/log-position.ts";
 
 /** Another gap in the same partition changes the text, and so the fingerprint. */
 const fingerprintOf = ({ sinceMs, subject, text }: Notice): string =>

@@ -3,8 +3,8 @@ import { RetriableError } from "@blumfeld/connect";
 import { outage } from "@blumfeld/iceberg/test-support/watched-lake.ts";
 import { raiseGap } from "@blumfeld/service/notices";
 import { expect, test } from "vitest";
-import { ChangeLab, following } from "./test-support/change-lab.ts";
-import { table } from "./test-support/sink-lab.ts";
+import { ChangeLab, following } from "../test-support/change-lab.ts";
+import { table } from "../test-support/sink-lab.ts";
 
 const row = { id: 1, note: "a" };
 const subjectsOf = (lab: ChangeLab): string[] => lab.notices.list().map(({ subject }) => subject);
