@@ -94,8 +94,20 @@ export class CopyNotices {
     }
   }
 
-  async withdraw(faults: readonly CopyFault[], place: TopicPartition): Promise<void> {
-    for (const subject of faults.map((fault) => subjectOf(fault, place))) {
+  /** Also ends the notices of the partitions that the topic had before it was created again. No reading reaches them. */
+  async withdraw(
+    faults: readonly CopyFault[],
+    place: TopicPartition,
+    partitionCount = Number.POSITIVE_INFINITY,
+  ): Promise<void> {
+    const isOfFormerPartition = (subject: string): boolean => {
+      const partition = Number(subject.slice(subject.lastIndexOf("-") + 1));
+      return (
+        partition >= partitionCount && faults.some((fault) => subjectOf(fault, { ...place, partition }) === subject)
+      );
+    };
+    const former = this.#board?.list().flatMap(({ subject }) => (isOfFormerPartition(subject) ? subject : [])) ?? [];
+    for (const subject of [...faults.map((fault) => subjectOf(fault, place)), ...former]) {
       this.#foundMs.delete(subject);
       this.#unsent.delete(subject);
       await this.#board?.withdraw(subject);

@@ -113,6 +113,8 @@ export class CopyWatch {
       if (begun.has(lane)) continue;
       begun.add(lane);
       const start = { offset: change.record.original.offset, position: change.position };
+      // The offsets go back when the partition is read again, and when its topic was created again.
+      while ((lane.starts.at(-1)?.offset ?? -1) >= start.offset) lane.starts.pop();
       if (lane.starts.push(start) > startsMax) lane.starts.shift();
     }
   }
@@ -144,8 +146,10 @@ export class CopyWatch {
     const lane = this.#laneOf(truncate);
     lane.passed = { position: truncate.position, resyncId: truncate.resyncId };
     lane.shapes.delete(truncate.table);
-    await this.notices.withdraw(repaired, truncate);
-    if (truncate.resyncId !== null) await this.notices.withdrawGaps(truncate, this.partitionCountOf(truncate.topic));
+    await this.#look(truncate, true);
+    const partitionCount = this.partitionCountOf(truncate.topic);
+    await this.notices.withdraw(repaired, truncate, partitionCount);
+    if (truncate.resyncId !== null) await this.notices.withdrawGaps(truncate, partitionCount);
   }
 
   /**
@@ -228,7 +232,7 @@ export class CopyWatch {
   }
 
   /** Finds out how many partitions the topic has, and which of them this task has read from their beginning. */
-  async #look({ partition, topic }: TopicPartition): Promise<void> {
+  async #look({ partition, topic }: TopicPartition, isForced = false): Promise<void> {
     const { assignment, worker } = this.#context;
     const known: Topic = this.#topics.get(topic) ?? {
       lanes: new Map(),
@@ -239,10 +243,11 @@ export class CopyWatch {
     this.#topics.set(topic, known);
     const own = [...(assignment?.() ?? []).filter((each) => each.topic === topic), { topic, partition }];
     const fresh = own.filter((each) => !known.lanes.has(each.partition));
-    if (fresh.length === 0 && performance.now() - known.askedMs < partitionCountAgeMsMax) return;
-    const described = (await worker?.describeTopics([topic]))?.get(topic)?.partitionCount ?? 1;
+    if (!isForced && fresh.length === 0 && performance.now() - known.askedMs < partitionCountAgeMsMax) return;
+    const described = (await worker?.describeTopics([topic]))?.get(topic)?.partitionCount;
     const committed = fresh.length === 0 ? [] : await worker?.committed(fresh);
-    known.partitionCount = Math.max(described, known.partitionCount, ...own.map((each) => each.partition + 1));
+    // A topic that was created again may have fewer partitions than before.
+    known.partitionCount = Math.max(described ?? known.partitionCount, ...own.map((each) => each.partition + 1));
     known.askedMs = performance.now();
     for (const [at, each] of fresh.entries()) {
       known.lanes.set(each.partition, { last: null, applied: null, starts: [], passed: null, shapes: new Map() });

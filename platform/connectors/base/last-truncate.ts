@@ -11,6 +11,8 @@ export interface Mark {
 export interface LastTruncate extends Mark {
   /** The ids of the readings before it. Those of an idle database have the same position. */
   readonly earlierIds: readonly string[];
+  /** Set from a reading until the next row, which decides the columns and the key of a copy that is created anew. */
+  readonly awaitsRow?: true | undefined;
 }
 
 const earlierIdsMax = 8;
@@ -50,8 +52,8 @@ export function afterTruncate({ position, resyncId }: Mark, last: LastTruncate |
 /** The form in which a copy stores it. No truncate is the empty string. */
 export function truncateText(last: LastTruncate | null): string {
   if (last === null) return "";
-  const { earlierIds, position, resyncId } = last;
-  return JSON.stringify({ position: position && positionText(position), resyncId, earlierIds });
+  const { awaitsRow, earlierIds, position, resyncId } = last;
+  return JSON.stringify({ position: position && positionText(position), resyncId, earlierIds, awaitsRow });
 }
 
 export function parseTruncate(text: string): LastTruncate | null {

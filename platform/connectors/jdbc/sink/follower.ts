@@ -4,11 +4,12 @@ import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
 import type { CopyFault } from "../../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../../base/copy-watch.ts";
 import { afterTruncate, isNewTruncate, isSameTruncate } from "../../base/last-truncate.ts";
+import { memberOf } from "../../base/log-position.ts";
 import { plainTable, type QuoteNames, quoteTable, type TableName } from "../base/table-name.ts";
 import { type Column, DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
 import { RecordRefused, type Row } from "./row.ts";
 import type { InsertMode } from "./settings.ts";
-import type { KnownTable, KnownTables } from "./tables.ts";
+import type { KnownTable, KnownTables, NamedColumn } from "./tables.ts";
 import { Overtaken, rowsOf, TruncateRow, truncateTableName } from "./truncate-table.ts";
 import { inTransaction, type Writer } from "./writer.ts";
 
@@ -33,12 +34,11 @@ interface Copy {
   readonly topic: string;
   /** The table in the source's database. */
   readonly source: string;
-  /** Null while the topic has one partition, whose order says everything. */
+  /** Null while the topic has one partition, whose order says everything, unless a reading has to be remembered. */
   shared: TruncateRow | null;
   /** Why the database does not let the tasks share the last truncate. */
   obstacle: string | null;
-  /** The id of the last reading that is known here, and of the last one for which the table is prepared. */
-  readingId: string | null;
+  /** The id of the last reading for which the table is prepared. */
   preparedId: string | null;
 }
 
@@ -135,6 +135,46 @@ export class Follower {
     );
   }
 
+  /**
+   * Returns the columns that become null because the document that the row stands for has no such field. An upsert
+   * would leave them as they are. In a table that is not the sink's own they may be the user's, so they only raise a notice.
+   */
+  clearedColumns({ isDelete, record }: Row, table: KnownTable, written: readonly NamedColumn[]): NamedColumn[] {
+    const change = this.#entries.get(record)?.change;
+    if (isDelete || change?.position?.database !== "mongodb" || this.#options.mode === "insert") return [];
+    const { value } = change.whole;
+    if (typeof memberOf(value, "after") !== "string") return [];
+    const lacking = [...new Set(table.byName.values())].filter((named) => {
+      const { isComputed, isGenerated, isKey, isNullable } = named.column;
+      return isNullable && !isKey && !isGenerated && isComputed !== true && !written.includes(named);
+    });
+    if (this.#options.recreates) return lacking;
+    // A document that has replaced another comes without a description.
+    const description = memberOf(value, "updateDescription") ?? null;
+    const removed = (memberOf(description, "removedFields") ?? []) as readonly string[];
+    if (lacking.length > 0 && change.op === "u" && (description === null || removed.length > 0))
+      this.#watch.notices.add(
+        "columns",
+        change,
+        () =>
+          `A document of ${change.table} may have lost a field, whose value stays in its row of the copy. Set resync.recreate.enabled=true, which writes null to every column that a document lacks.`,
+      );
+    return [];
+  }
+
+  /** Call this before columns with a default are added to a table for these rows. */
+  async onFilling(session: Session, quoted: string, rows: readonly Row[], names: readonly string[]): Promise<void> {
+    const change = rows.map(({ record }) => this.#entries.get(record)?.change).find((each) => each !== undefined);
+    if (change === undefined || (await isEmpty(session, this.#options.dialect, quoted))) return;
+    this.#watch.notices.add(
+      "columns",
+      change,
+      () =>
+        `The older rows in the copy of ${change.table} get the present default of the new column ${names.join(", ")}. That is wrong if the column was added with another default, or without one.`,
+    );
+    await this.#watch.notices.store();
+  }
+
   onSkipped(message: SinkRecord["original"]): void {
     this.#watch.onSkipped(message);
   }
@@ -155,7 +195,7 @@ export class Follower {
     const table = unlessRefused(() => this.#options.copyOf(change));
     if (table === null) return null;
     const name = plainTable(table);
-    const fresh = { table, name, topic, source, shared: null, obstacle: null, readingId: null, preparedId: null };
+    const fresh = { table, name, topic, source, shared: null, obstacle: null, preparedId: null };
     const copy = this.#copies.get(`${topic}\n${name}`) ?? fresh;
     this.#copies.set(`${topic}\n${name}`, copy);
     this.#routes.set(route, copy);
@@ -175,9 +215,11 @@ export class Follower {
 
   /** Reads the copy's last truncate, if another task has changed it. */
   async #refresh(session: Session, copy: Copy): Promise<void> {
-    const { dialect, followsTruncates } = this.#options;
-    if (!followsTruncates || copy.obstacle !== null || this.#watch.partitionCountOf(copy.topic) === 1) return;
+    const { dialect, followsTruncates, recreates } = this.#options;
+    const isNeeded = recreates || copy.shared !== null || this.#watch.partitionCountOf(copy.topic) > 1;
+    if (!followsTruncates || copy.obstacle !== null || !isNeeded) return;
     if (await copy.shared?.isCurrent(session)) return;
+    const former = copy.shared?.last ?? null;
     const shared =
       copy.shared ?? new TruncateRow(dialect, copy.table, [this.#connector, copy.topic, copy.name].join("\n"));
     try {
@@ -189,9 +231,8 @@ export class Follower {
     }
     copy.shared = shared;
     if (shared.last === null) return;
-    copy.readingId = shared.last.resyncId;
     this.#tables.forget();
-    this.#watch.onEmptied(copy.topic, copy.source, shared.last, null);
+    if (!isSameTruncate(shared.last, former)) this.#watch.onEmptied(copy.topic, copy.source, shared.last, null);
   }
 
   async #writeRows(session: Session, records: readonly SinkRecord[]): Promise<void> {
@@ -228,7 +269,7 @@ export class Follower {
   }
 
   async #truncate(session: Session, truncate: TableChange, copy: Copy): Promise<void> {
-    const { deletes, dialect, followsTruncates, quoteNames } = this.#options;
+    const { deletes, dialect, followsTruncates, quoteNames, recreates } = this.#options;
     await this.#refresh(session, copy);
     const obstacle = followsTruncates
       ? (copy.obstacle ?? this.#watch.obstacleTo(truncate, copy.name))
@@ -239,13 +280,14 @@ export class Follower {
     if (isNewTruncate(truncate, last)) {
       const quoted = quoteTable(copy.table, dialect, quoteNames);
       const exists = (await session.columns(copy.table, quoted)) !== null;
+      // The reading of an empty table has no row. The first one may come after a restart, or after a real truncate.
+      const awaitsRow = recreates && truncate.resyncId !== null ? true : last?.awaitsRow;
       await inTransaction(session, async () => {
-        await shared?.replace(session, afterTruncate(truncate, last));
+        await shared?.replace(session, { ...afterTruncate(truncate, last), awaitsRow });
         // Another task may have created the table until the row was locked.
         if (exists || (await session.columns(copy.table, quoted)) !== null) await session.run(`DELETE FROM ${quoted}`);
       });
       await shared?.load(session);
-      copy.readingId = truncate.resyncId;
       copy.preparedId = null;
       this.#watch.onEmptied(copy.topic, truncate.table, truncate, truncate.partition);
     } else if (!isSameTruncate(truncate, last)) return;
@@ -255,8 +297,9 @@ export class Follower {
 
   /** Creates a table anew for the first row after the truncate of a reading. It is the first if the table is empty. */
   async #prepare(session: Session, { change, copy }: Entry): Promise<void> {
-    const id = change.resyncId ?? copy.readingId;
-    if (id === null || id === copy.preparedId) return;
+    const { shared } = copy;
+    const awaited = shared?.last?.awaitsRow ? shared.last : null;
+    if (awaited === null && (change.resyncId === null || change.resyncId === copy.preparedId)) return;
     const { dialect, quoteNames } = this.#options;
     const row = unlessRefused(() => this.#options.rowOf(change.record));
     if (row === null || this.#watch.obstacleTo(change, copy.name) !== null) return;
@@ -271,14 +314,15 @@ export class Follower {
     const holder = dialect.name === "MySQL" ? await dialect.connect("sink") : session;
     try {
       await inTransaction(holder, async () => {
-        await copy.shared?.lock(holder);
+        await (awaited === null ? shared?.lock(holder) : shared!.replace(holder, { ...awaited, awaitsRow: undefined }));
         await recreate();
       });
     } finally {
       if (holder !== session) await holder.close();
     }
+    if (awaited !== null) await shared!.load(session);
     this.#tables.forget();
-    copy.preparedId = id;
+    copy.preparedId = change.resyncId;
   }
 }
 

@@ -23,6 +23,7 @@ export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): Si
     names: dialect,
     words: settingNames,
   };
+  const mode = settings.get("insert.mode").toLowerCase() as InsertMode;
   const hasDefaults = settings.get("replace.null.with.default");
   const isChosen = config["replace.null.with.default"] !== undefined;
   return new JdbcSinkTask(context, {
@@ -33,10 +34,14 @@ export function startSinkTask(context: SinkTaskContext<typeof sinkSettings>): Si
     canEvolve: settings.get("auto.evolve"),
     zone: zoneOf(settings.get("db.timezone")) ?? utc,
     hasDefaults: ({ valueSchema }) => hasDefaults && (isChosen || valueSchema === null || !isCaptured(valueSchema)),
-    mode: settings.get("insert.mode").toLowerCase() as InsertMode,
+    mode,
     rowOf: (record) => rowOf(record, rules),
-    copyOf: ({ record }) =>
-      rules.keyMode === "kafka" || operationOf(record.value) !== null ? null : tableOf(record.topic, rules),
+    copyOf({ op, position, record }) {
+      // ExtractNewDocumentState leaves a truncate in its envelope, also for a table that has a row for each document.
+      const isOfDocuments = op === "t" && position?.database === "mongodb" && mode === "upsert";
+      const isHistory = rules.keyMode === "kafka" || (operationOf(record.value) !== null && !isOfDocuments);
+      return isHistory ? null : tableOf(record.topic, rules);
+    },
     followsTruncates: settings.get("truncate.enabled"),
     recreates: settings.get("resync.recreate.enabled"),
     deletes: rules.canDelete ? "followed" : "unwanted",

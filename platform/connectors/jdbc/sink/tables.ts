@@ -17,6 +17,13 @@ export interface TableOptions {
   readonly zone: TimeZone;
   readonly words: SettingNames;
   readonly logger: Logger;
+  /** Called before the rows that a table has get the defaults of these new columns. */
+  readonly onFilling: (
+    session: Session,
+    quoted: string,
+    rows: readonly Row[],
+    names: readonly string[],
+  ) => Promise<void>;
 }
 
 /** A table as the database defines it. */
@@ -138,11 +145,15 @@ export class KnownTables {
     const typed = missing.filter(({ schema }) => schema !== null);
     if (typed.length === 0) return known;
     // The rows that are already in the table may have no value for the new column, so it always allows null.
+    const filled: string[] = [];
     const definitions = typed.map(({ name, schema }) => {
       const type = dialect.columnType(schema!, false) ?? "TEXT";
       const quoted = quoteName(dialect.shortName(name), dialect, quoteNames);
-      return `${quoted} ${type} NULL${defaultClause(name, schema!, type, dialect, zone)}`;
+      const clause = defaultClause(name, schema!, type, dialect, zone);
+      if (clause !== "") filled.push(name);
+      return `${quoted} ${type} NULL${clause}`;
     });
+    if (filled.length > 0) await this.#options.onFilling(session, known.quoted, rows, filled);
     for (const sql of dialect.addColumns(known.quoted, definitions)) await this.#change(session, sql);
     return this.#load(session, table, rows);
   }

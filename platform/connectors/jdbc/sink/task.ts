@@ -20,8 +20,8 @@ type Context = Pick<SinkTaskContext, "connector" | "logger" | "report" | "signal
 
 /** What the settings of a sink ask for. Confluent's and Debezium's settings are both translated to this. */
 export interface SinkPlan
-  extends Omit<TableOptions, "logger">,
-    Omit<WriterOptions, "tables" | "report" | "checkKey">,
+  extends Omit<TableOptions, "logger" | "onFilling">,
+    Omit<WriterOptions, "tables" | "report" | "checkKey" | "clearedColumns">,
     FollowOptions {
   readonly retriesMax: number;
   readonly retryWaitMs: number;
@@ -40,11 +40,16 @@ export class JdbcSinkTask implements SinkTask {
   constructor(context: Context, plan: SinkPlan) {
     this.#context = context;
     this.#plan = plan;
-    this.#tables = new KnownTables({ ...plan, logger: context.logger });
+    this.#tables = new KnownTables({
+      ...plan,
+      logger: context.logger,
+      onFilling: (session, quoted, rows, names) => this.#follower.onFilling(session, quoted, rows, names),
+    });
     const writer = new Writer({
       ...plan,
       tables: this.#tables,
       checkKey: (row, table, keys) => this.#follower.checkKey(row, table, keys),
+      clearedColumns: (row, table, written) => this.#follower.clearedColumns(row, table, written),
       report: (refused) => this.#report(refused),
     });
     this.#follower = new Follower(context, plan, this.#tables, writer);
@@ -108,6 +113,11 @@ export class JdbcSinkTask implements SinkTask {
 
   skipped(message: SinkRecord["original"]): void {
     this.#follower.onSkipped(message);
+  }
+
+  /** The task that had these partitions may have added columns. */
+  open(): void {
+    this.#tables.forget();
   }
 
   close(partitions: readonly TopicPartition[]): void {

@@ -7,7 +7,7 @@ import { type Column, DatabaseError, type Dialect, type Session } from "../diale
 import { type Cell, RecordRefused, type Row } from "./row.ts";
 import type { InsertMode } from "./settings.ts";
 import { type ReadyCell, type ReadyRow, type Statement, statementsFor } from "./statements.ts";
-import type { KnownTable, KnownTables } from "./tables.ts";
+import type { KnownTable, KnownTables, NamedColumn } from "./tables.ts";
 import { sqlValue } from "./value.ts";
 
 export interface Refused {
@@ -32,6 +32,8 @@ export interface WriterOptions {
   readonly batchSize: number;
   /** Throws RecordRefused if these columns may not be the key of this row. */
   readonly checkKey: (row: Row, table: KnownTable, keys: readonly Column[]) => void;
+  /** Returns the columns that the row lacks, and that become null. */
+  readonly clearedColumns: (row: Row, table: KnownTable, written: readonly NamedColumn[]) => readonly NamedColumn[];
   /** Reports records that cannot be written. If it rejects, nothing of the batch is written. */
   readonly report: (refused: readonly Refused[]) => Promise<void>;
 }
@@ -126,6 +128,8 @@ export class Writer {
       return result;
     };
     const [keys, others] = [ready(row.keys, true), ready(row.others, false)];
+    for (const { column, quoted } of this.#options.clearedColumns(row, table, columns))
+      others.push({ column, quoted, value: null });
     return { record, table, isDelete, keys, others, isPartial };
   }
 
