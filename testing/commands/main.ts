@@ -12,6 +12,7 @@ const commands: Readonly<Record<string, string>> = {
   fuzz: "invalid frames and damaged log files",
   hunt: "all seeded checks and kill tests in turn, on fresh seeds, in the background",
   "ksql-tables": "random ksqlDB statements with NULLs, tombstones, joins and windows, against SQLite",
+  migrations: "real databases get random DDL and DML, and each copy is equal or has a notice",
   mutants: "small changes to a folder that no test notices",
   packages: "the packed packages work with Jest, webpack and vite, and from a git URL",
   properties: "the property and model tests on another seed",

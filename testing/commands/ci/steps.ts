@@ -77,10 +77,11 @@ function seededStage({ hasJudges, seed }: RunFacts): Stage {
 }
 
 function killsStage({ seed }: RunFacts): Stage {
-  const alone = killTests.filter(({ isAlone }) => isAlone === true);
+  const own = killTests.filter(({ needsServers }) => needsServers !== true);
+  const alone = own.filter(({ isAlone }) => isAlone === true);
   const waiting = alone.filter((_, index) => index !== seed % alone.length);
   return {
-    steps: killTests.filter((test) => !waiting.includes(test)).map(killStep),
+    steps: own.filter((test) => !waiting.includes(test)).map(killStep),
     leftOut: waiting.map(({ name }) => `the kill test ${name}: .ci/run slice ${name}`),
   };
 }
@@ -108,6 +109,7 @@ export const stages: Readonly<Record<string, (facts: RunFacts) => Stage>> = {
     steps: [
       // This step runs beside `released`.
       npmRun("test:system -- --install"),
+      ...killTests.filter(({ needsServers }) => needsServers === true).map(killStep),
       {
         name: systemTestsName,
         command: `BLUMFELD_SEED=${seed} BLUMFELD_ROTATION_FOLDER=${rotationFolder} npm run --silent test:system`,

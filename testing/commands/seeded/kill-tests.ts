@@ -13,6 +13,8 @@ export interface KillTest {
   readonly seconds: number;
   /** Whether it keeps all cores busy. A CI run takes only one of these. */
   readonly isAlone?: boolean;
+  /** Whether it needs the servers of the system tests. Every CI run then takes it in their stage, and alone. */
+  readonly needsServers?: boolean;
 }
 
 export const killTests: readonly KillTest[] = [
@@ -65,5 +67,17 @@ export const killTests: readonly KillTest[] = [
     ciSeed: 1,
     seconds: 100,
     isAlone: true,
+  },
+  {
+    name: "migrations",
+    folders: ["base", "cdc", "postgres-cdc", "mysql-cdc", "mongodb", "iceberg", "jdbc", "elasticsearch"].map(
+      (name) => `platform/connectors/${name}`,
+    ),
+    short: "migrations --seeds 6",
+    full: "migrations --seeds 200 --search",
+    ciSeed: 1,
+    seconds: 40,
+    isAlone: true,
+    needsServers: true,
   },
 ];

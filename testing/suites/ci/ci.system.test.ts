@@ -133,9 +133,17 @@ test("every seeded check runs in every CI run, on a fixed number of the commit's
 test("a kill test keeps its seed, and the one that waits for its turn is named", () => {
   const [even, odd] = [2, 3].map((seed) => stepsOf("kills", seed));
   const names = [...even!.steps, ...odd!.steps].map(({ name }) => name);
-  expect(new Set(names)).toEqual(new Set(killTests.map(({ name }) => name)));
+  expect(new Set([...names, "migrations"])).toEqual(new Set(killTests.map(({ name }) => name)));
   expect(even!.steps[0]).toEqual(odd!.steps[0]);
   expect(even!.leftOut).toEqual(["the kill test chaos-bucket: .ci/run slice chaos-bucket"]);
+});
+
+test("a kill test that needs servers runs only after their installation", () => {
+  expect(stepsOf("kills", 1).steps.map(({ name }) => name)).not.toContain("migrations");
+  expect(stepsOf("system", 1).steps.slice(0, 2)).toMatchObject([
+    { command: expect.stringContaining("--install") },
+    { name: "migrations", isAlone: true },
+  ]);
 });
 
 test("missing reference cases are named", () => {

@@ -1,0 +1,196 @@
+// Carries out the plan of one seed. After each round it judges the copies, repairs them, and judges them again.
+import { setTimeout as delay } from "node:timers/promises";
+import type { ShownNotice } from "@blumfeld/service/notices";
+import type { SeedOutcome } from "../seeded/checks.ts";
+import { type Copy, jdbcCopy, lakeCopy, searchCopy, sourceConnector } from "./copies.ts";
+import { faultOf, namesTable, noticeLine } from "./judge.ts";
+import { Pipeline } from "./pipeline.ts";
+import type { Plan, Round, Step } from "./plan.ts";
+import type { Servers } from "./servers.ts";
+import type { SharedWorker } from "./shared-worker.ts";
+import { openSource, type Source, type Trace } from "./sources.ts";
+import { Topics } from "./topics.ts";
+
+/** PostgreSQL's connector looks at the catalog every three seconds. A false alarm needs this long to show. */
+const catalogLookMs = 4000;
+/** On a busy machine it looks far less often. So a fault counts only when it has stood for a minute. */
+const faultLooksMax = 30;
+const lookPauseMs = 2000;
+
+export interface Surroundings {
+  readonly servers: Servers;
+  readonly worker: SharedWorker;
+  readonly hasSearch: boolean;
+}
+
+export interface Outcome extends SeedOutcome {
+  /** How many copies were equal at the end of a round, and how many had a notice. */
+  readonly counts: { equal: number; noticed: number };
+}
+
+interface Run {
+  readonly plan: Plan;
+  readonly worker: SharedWorker;
+  readonly source: Source;
+  readonly sourceName: string;
+  readonly topics: Topics;
+  readonly pipeline: Pipeline;
+  readonly copies: readonly Copy[];
+  readonly trace: Trace;
+  readonly counts: Outcome["counts"];
+  /** The tables that may have a notice. A late one belongs to an earlier round, unless a repair has followed that. */
+  readonly harmed: Set<string>;
+  /** When a table was last created or altered. */
+  alteredMs: number;
+}
+
+type Notices = ReadonlyMap<string, readonly ShownNotice[]>;
+
+export async function runSeed(plan: Plan, { hasSearch, servers, worker }: Surroundings): Promise<Outcome> {
+  const { seed, setup } = plan;
+  const lines = [`seed ${seed}: ${JSON.stringify(setup)}`];
+  const trace: Trace = (line) => void lines.push(`${new Date().toISOString().slice(11, 23)}  ${line}`);
+  const counts = { equal: 0, noticed: 0 };
+  let failure: string | null = null;
+  try {
+    const name = `s${seed}`;
+    const source = await openSource(servers, setup.engine, name, trace);
+    await source.apply(plan.start, false);
+    const parts = { servers, source, setup, name, serverId: 2 + seed };
+    const copies = [
+      lakeCopy(parts),
+      await jdbcCopy(parts),
+      ...(hasSearch && setup.hasIndex ? [await searchCopy(parts)] : []),
+    ];
+    const topics = new Topics(servers, `${name}.${source.namespace}.`, trace);
+    const capture = sourceConnector(parts);
+    const sinks = copies.map(({ sink }) => sink);
+    const pipeline = new Pipeline({ worker, source, topics, sourceConnector: capture, sinks, trace });
+    const run = {
+      plan,
+      worker,
+      source,
+      sourceName: capture.name,
+      topics,
+      pipeline,
+      copies,
+      trace,
+      counts,
+      harmed: new Set<string>(),
+      alteredMs: 0,
+    };
+    try {
+      await pipeline.create();
+      for (const round of plan.rounds) await runRound(run, round);
+      await pipeline[Symbol.asyncDispose]();
+    } finally {
+      await source[Symbol.asyncDispose]();
+    }
+  } catch (error) {
+    failure = (error as Error).message;
+  } finally {
+    worker.leave();
+  }
+  return { failure, trace: lines.join("\n"), counts };
+}
+
+async function runRound(run: Run, { harms, steps }: Round): Promise<void> {
+  const { copies, counts, harmed, pipeline, plan, trace } = run;
+  await takeSteps(run, steps);
+  const tables = Object.keys(harms);
+  for (const [table, harm] of Object.entries(harms))
+    if (harm === "damage" || (harm === "migration" && !plan.setup.isAutomatic)) harmed.add(table);
+  trace(`judging, after ${JSON.stringify(harms)}`);
+  if (plan.setup.engine === "postgresql") await delay(Math.max(0, run.alteredMs + catalogLookMs - performance.now()));
+  const notices = await judge(run, tables);
+  for (const [connector, own] of notices) for (const notice of own) trace(`${connector}: ${noticeLine(notice)}`);
+  for (const table of tables)
+    for (const copy of copies) counts[noticesFor(run, notices, copy, table).length === 0 ? "equal" : "noticed"]++;
+  const noticed = tables.filter((table) => copies.some((copy) => noticesFor(run, notices, copy, table).length > 0));
+  if (noticed.length === 0) return;
+  for (const table of noticed) {
+    for (const copy of copies)
+      for (const notice of notices.get(copy.sink.name)!)
+        if (namesTable(notice, table)) await copy.prepareRepair?.(table, notice.text);
+    await pipeline.mustResync(table);
+    harmed.delete(table);
+  }
+  trace("judging, after the repair");
+  await judge(run, tables);
+}
+
+async function takeSteps(run: Run, steps: readonly Step[]): Promise<void> {
+  for (const step of steps) await takeStep(run, step);
+}
+
+async function takeStep(run: Run, step: Step): Promise<void> {
+  const { pipeline, source, topics, trace, worker } = run;
+  switch (step.kind) {
+    case "change":
+      await source.apply(step.changes, step.isTransaction);
+      if (step.changes.some(({ kind }) => !/^(insert|update|delete|move)$/.test(kind)))
+        run.alteredMs = performance.now();
+      return;
+    case "wait":
+      return delay(step.ms);
+    case "catch up":
+      await pipeline.untilSourceHasRead();
+      await pipeline.untilAtRest();
+      return trace("the sinks have caught up");
+    case "request resync":
+      // The connector refuses during its snapshot, and for a table that it has not found yet.
+      return void (await pipeline.resync(step.table));
+    case "rest":
+      await pipeline.setSinks(step.how);
+      await takeSteps(run, step.steps);
+      await pipeline.untilSourceHasRead();
+      await topics.apply(step.event);
+      return pipeline.setSinks("resume");
+    case "kill":
+      await worker.crash(
+        () => takeSteps(run, step.racing),
+        () => {
+          trace("the worker is killed");
+          return takeSteps(run, step.meanwhile);
+        },
+      );
+      run.alteredMs = performance.now();
+      return trace("the worker is back");
+    default:
+      return topics.apply(step);
+  }
+}
+
+const noticesFor = ({ sourceName }: Run, notices: Notices, { sink }: Copy, table: string): ShownNotice[] =>
+  [sourceName, sink.name].flatMap((name) => notices.get(name)!).filter((notice) => namesTable(notice, table));
+
+/** Throws if a fault stands. Otherwise returns the notices of a moment at which the whole pipeline was at rest. */
+async function judge(run: Run, tables: readonly string[]): Promise<Notices> {
+  const { copies, pipeline, source } = run;
+  await pipeline.untilSourceHasRead();
+  for (let look = 1; ; look++) {
+    const before = await pipeline.untilAtRest();
+    const notices = await pipeline.notices();
+    // A notice that passes cannot stand for a difference that stays.
+    const strays = [...notices.values()]
+      .flat()
+      .filter((notice) => notice.isPassing === true || !tables.some((table) => namesTable(notice, table)));
+    const faults = strays.map((notice) => `a notice has no cause: ${noticeLine(notice)}`);
+    for (const table of tables) {
+      const sourceRows = await source.rowsOf(table);
+      for (const copy of copies) {
+        const state = {
+          title: copy.title,
+          rows: await copy.rowsOf(table),
+          notices: noticesFor(run, notices, copy, table),
+        };
+        faults.push(faultOf(table, sourceRows, state, run.harmed.has(table)) ?? "");
+      }
+    }
+    if ((await pipeline.untilAtRest()) !== before) faults.push("the topics do not come to rest");
+    const found = faults.filter((fault) => fault !== "");
+    if (found.length === 0) return notices;
+    if (look === faultLooksMax) throw new Error(found.join("\n  "));
+    await delay(lookPauseMs);
+  }
+}
