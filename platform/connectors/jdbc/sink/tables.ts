@@ -155,7 +155,10 @@ export class KnownTables {
     });
     if (filled.length > 0) await this.#options.onFilling(session, known.quoted, rows, filled);
     for (const sql of dialect.addColumns(known.quoted, definitions)) await this.#change(session, sql);
-    return this.#load(session, table, rows);
+    const evolved = await this.#load(session, table, rows);
+    // If another task has just added one of the columns, the database refuses the statement with all the others.
+    const left = this.#missingCells(evolved, rows);
+    return left.length < missing.length ? this.#evolve(session, table, evolved, rows, left) : evolved;
   }
 
   /**
