@@ -195,7 +195,7 @@ export const longRuns: readonly LongRun[] = [
     name: "tutorials",
     folders: ["docs/tutorials", "testing/suites/tutorials"],
     full: "BLUMFELD_LONG_TESTS=1 npx vitest run testing/commands/examples/tutorials.long.test.ts",
-    seconds: 120,
+    seconds: 270,
     isAlone: true,
   },
   {

@@ -1,6 +1,11 @@
-// Runs two pages of docs/tutorials with the real OpenSearch and the real Apache Kafka.
+// Runs pages of docs/tutorials with the real OpenSearch and the real Apache Kafka.
 import { test } from "vitest";
-import { followDatabaseToSearch, followMovingFromKafka, kafkaScripts } from "../../suites/tutorials/other-servers.ts";
+import {
+  followAllInARow,
+  followDatabaseToSearch,
+  followMovingFromKafka,
+  kafkaScripts,
+} from "../../suites/tutorials/other-servers.ts";
 import { startOpenSearch } from "../compat/connect/search.ts";
 import { fetchKafkaJars, javaCommand } from "../compat/runner/kafka.ts";
 
@@ -11,8 +16,17 @@ test("database-to-search, with OpenSearch", slow, async () => {
   await followDatabaseToSearch(search.url);
 });
 
-test("moving-from-kafka, with Apache Kafka", slow, async () => {
+async function kafkaCommands() {
   const { classPath, clientLogArguments } = await fetchKafkaJars();
   const java = [javaCommand(), "-XX:TieredStopAtLevel=1", "-Xmx512m", ...clientLogArguments, "-cp", classPath];
-  await followMovingFromKafka((script) => [...java, kafkaScripts[script]]);
+  return (script: keyof typeof kafkaScripts) => [...java, kafkaScripts[script]];
+}
+
+test("moving-from-kafka, with Apache Kafka", slow, async () => {
+  await followMovingFromKafka(await kafkaCommands());
+});
+
+test("all tutorials in a row, on one database", slow, async () => {
+  await using search = await startOpenSearch();
+  await followAllInARow(search.url, await kafkaCommands());
 });

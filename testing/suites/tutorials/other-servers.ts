@@ -1,12 +1,12 @@
 // The tutorials that need other people's servers. The system tests give them stand-ins for those that need a JVM,
 // and the long tests the real ones.
 
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
 import { databasePassword, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { fetchTableReaders } from "../../commands/compat/lake/readers.ts";
-import { Reader } from "./reader.ts";
+import { Reader, tutorialText } from "./reader.ts";
 
 async function startDatabase() {
   const server = await startPostgresql(["wal_level=logical"]);
@@ -25,8 +25,12 @@ async function startDatabase() {
 export async function followDatabaseToDuckDb(): Promise<void> {
   await using server = await startDatabase();
   await using reader = await Reader.begin({ 5432: server.port });
-  symlinkSync(join(await fetchTableReaders(), "..", ".."), join(reader.project, "venv"));
+  await installDuckDb(reader);
   await reader.follow("database-to-duckdb");
+}
+
+async function installDuckDb({ project }: Reader): Promise<void> {
+  symlinkSync(join(await fetchTableReaders(), "..", ".."), join(project, "venv"));
 }
 
 export async function followDatabaseToSearch(searchUrl: string): Promise<void> {
@@ -44,14 +48,34 @@ export const kafkaScripts = {
 } as const;
 type Script = keyof typeof kafkaScripts;
 
-/** `commandOf` returns the program and the arguments that stand for a script. */
-export async function followMovingFromKafka(commandOf: (script: Script) => readonly string[]): Promise<void> {
-  await using reader = await Reader.begin();
-  const folder = join(reader.project, "kafka", "bin");
+/** Returns the program and the arguments that stand for a script. */
+type CommandOf = (script: Script) => readonly string[];
+
+function installKafkaScripts({ project }: Reader, commandOf: CommandOf): void {
+  const folder = join(project, "kafka", "bin");
   mkdirSync(folder, { recursive: true });
   for (const script of Object.keys(kafkaScripts) as Script[]) {
     const words = commandOf(script).map((word) => `'${word}'`);
     writeFileSync(join(folder, `${script}.sh`), `#!/bin/sh\nexec ${words.join(" ")} "$@"\n`, { mode: 0o755 });
   }
+}
+
+export async function followMovingFromKafka(commandOf: CommandOf): Promise<void> {
+  await using reader = await Reader.begin();
+  installKafkaScripts(reader, commandOf);
   await reader.follow("moving-from-kafka");
+}
+
+/** In one project and on one database, without the steps that clean up, so that all pipelines exist together. */
+export async function followAllInARow(searchUrl: string, commandOf: CommandOf): Promise<void> {
+  await using server = await startDatabase();
+  await using reader = await Reader.begin({ 5432: server.port, 9200: Number(new URL(searchUrl).port) });
+  await installDuckDb(reader);
+  installKafkaScripts(reader, commandOf);
+  const names = ["first-application", "topic-to-sql", "database-to-search", "database-to-duckdb", "moving-from-kafka"];
+  for (const name of names) {
+    await reader.followText(tutorialText(name).replace(/^## \d+\. Clean up$.*/ms, ""));
+    await reader.interruptAll();
+  }
+  await reader.followText(readFileSync(join(import.meta.dirname, "after-all-tutorials.md"), "utf8"));
 }

@@ -22,6 +22,10 @@ interface Terminal {
   readonly logFile: string;
 }
 
+export function tutorialText(name: string): string {
+  return readFileSync(join(projectDir, "docs", "tutorials", `${name}.md`), "utf8");
+}
+
 export class Reader implements AsyncDisposable {
   readonly project: string;
   readonly #ports: ReadonlyMap<number, number>;
@@ -43,8 +47,11 @@ export class Reader implements AsyncDisposable {
     return reader;
   }
 
-  async follow(name: string): Promise<void> {
-    const page = readFileSync(join(projectDir, "docs", "tutorials", `${name}.md`), "utf8");
+  follow(name: string): Promise<void> {
+    return this.followText(tutorialText(name));
+  }
+
+  async followText(page: string): Promise<void> {
     let commandCount = 0;
     for (const [, language, title = "", text = ""] of page.matchAll(/^```(\w+)(?: (\S+))?\n(.*?)^```$/gms)) {
       if (language !== "console") {
@@ -60,6 +67,11 @@ export class Reader implements AsyncDisposable {
       }
     }
     expect(commandCount).toBeGreaterThan(5);
+  }
+
+  /** Presses Ctrl+C in every terminal that still runs a command. */
+  async interruptAll(): Promise<void> {
+    for (const name of [...this.#terminals.keys()]) await this.#interrupt(name);
   }
 
   async #run(command: string, expected: string, isRepeated: boolean): Promise<void> {
