@@ -14,8 +14,11 @@ export interface Place {
 interface Adapter<Store> {
   /** The connector's name, as in the table of README.md. */
   readonly connector: string;
-  /** The server's own port. Null for files: the scenarios with a faulty network do not apply to them. */
-  readonly serverPort: number | null;
+  /**
+   * The server's own port, or a function that returns it once `create` has started a server for the scenario. Null for
+   * files: the scenarios with a faulty network do not apply to them.
+   */
+  readonly serverPort: number | ((name: string) => number) | null;
   /** Creates an empty store for one scenario. The adapter itself reaches the server without the proxy. */
   create(place: Place): Promise<Store> | Store;
 }
@@ -36,6 +39,8 @@ export interface SinkAdapter extends Adapter<SinkStore> {
   readonly needsReport?: boolean;
   /** The statement that makes a batch durable, if writing the batch does not. */
   readonly commitStatement?: string;
+  /** What marks the request of a write, if the ids of its rows do not pass the proxy. */
+  readonly writeMarker?: string;
 }
 
 export interface SentRecord {
@@ -66,6 +71,11 @@ export interface SourceStore {
   traces?(): Promise<unknown> | unknown;
   /** How many messages a queue would still deliver. */
   backlog?(): Promise<number>;
+}
+
+/** Where the proxy of the scenario with this name leads. */
+export function serverPortOf({ serverPort }: Adapter<unknown>, name: string): number {
+  return typeof serverPort === "function" ? serverPort(name) : (serverPort ?? 0);
 }
 
 /** The `changeOf` of a source whose values are rows in JSON. */

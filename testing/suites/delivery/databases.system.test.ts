@@ -1,36 +1,35 @@
 // The delivery scenarios for the JDBC connectors and for change data capture, on PostgreSQL and MariaDB.
-import type { Message } from "@blumfeld/client";
 import type { Config } from "@blumfeld/connect";
-import mysql from "mysql2/promise";
 import pg from "pg";
 import { afterAll } from "vitest";
-import { databasePassword, startMariadb, startPostgresql } from "../../commands/compat/connect/databases.ts";
-import { type Place, refusedByText, rowIn, type SinkAdapter, type SourceStore } from "./adapter.ts";
+import {
+  databasePassword as password,
+  startMariadb,
+  startPostgresql,
+} from "../../commands/compat/connect/databases.ts";
+import { type Place, refusedByText, rowIn, type SinkAdapter } from "./adapter.ts";
 import { ConnectCluster } from "./connect-cluster.ts";
 import { describeCopy, unwrapping } from "./copy-scenarios.ts";
-import { batchSize, type Change, type Row } from "./rows.ts";
+import {
+  binlogAdapter,
+  captureConfig,
+  changeInEnvelope,
+  createTable,
+  type Database,
+  host,
+  mysqlDatabase,
+} from "./database-adapters.ts";
+import { batchSize, type Row } from "./rows.ts";
 import { describeSink } from "./sink-scenarios.ts";
 import { describeSource } from "./source-scenarios.ts";
 
-interface Database {
-  readonly port: number;
-  readonly user: string;
-  readonly textType: string;
-  urlOf(place: Place): string;
-  /** Runs a statement whose parameters are question marks. */
-  query(sql: string, values?: string[]): Promise<unknown>;
-}
-
-const host = "127.0.0.1";
-const password = databasePassword;
 const postgresqlServer = await startPostgresql(["wal_level=logical", "fsync=off"]);
 afterAll(() => postgresqlServer[Symbol.asyncDispose]());
 const mariadbServer = await startMariadb(["--log-bin=bin", "--binlog-format=ROW", "--server-id=1"]);
 afterAll(() => mariadbServer[Symbol.asyncDispose]());
 const postgresqlPool = new pg.Pool({ host, port: postgresqlServer.port, user: "postgres", password, max: 1 });
 afterAll(() => postgresqlPool.end());
-const mariadbPool = mysql.createPool({ host, port: mariadbServer.port, user: "blumfeld", password, database: "test" });
-afterAll(() => mariadbPool.end());
+const mariadb = mysqlDatabase(mariadbServer.port);
 const cluster = await ConnectCluster.start();
 
 const postgresql: Database = {
@@ -44,48 +43,6 @@ const postgresql: Database = {
     return (await postgresqlPool.query(numbered, values)).rows;
   },
 };
-
-const mariadb: Database = {
-  port: mariadbServer.port,
-  user: "blumfeld",
-  textType: "mediumtext CHARACTER SET utf8mb4",
-  urlOf: ({ port }) => `jdbc:mariadb://${host}:${port}/test`,
-  query: async (sql, values) => (await mariadbPool.query(sql, values))[0],
-};
-
-async function createTable({ query, textType }: Database, name: string, moreColumns = "") {
-  const columns = `id varchar(20) PRIMARY KEY, text ${textType} CHECK (text <> 'refused')${moreColumns}`;
-  await query(`CREATE TABLE ${name} (${columns})`);
-  return {
-    insert: (rows) =>
-      query(
-        `INSERT INTO ${name} (id, text) VALUES ${rows.map(() => "(?, ?)").join(", ")}`,
-        rows.flatMap(({ id, text }) => [id, text]),
-      ),
-    change: ({ id, text }) =>
-      text === null
-        ? query(`DELETE FROM ${name} WHERE id = ?`, [id])
-        : query(`UPDATE ${name} SET text = ? WHERE id = ?`, [text, id]),
-    rows: () => query(`SELECT id, text FROM ${name}`) as Promise<Row[]>,
-  } satisfies Partial<SourceStore>;
-}
-
-function changeInEnvelope(message: Message): Change | null {
-  const envelope = JSON.parse(message.valueText() ?? "null") as { before: Row; after: Row | null } | null;
-  if (envelope === null) return null;
-  return { id: (envelope.after ?? envelope.before).id, text: envelope.after?.text ?? null };
-}
-
-const captureConfig = ({ user }: Database, { name, port }: Place): Config => ({
-  "database.hostname": host,
-  "database.port": String(port),
-  "database.user": user,
-  "database.password": password,
-  "topic.prefix": name,
-  "max.batch.size": String(batchSize),
-  "snapshot.fetch.size": String(batchSize),
-  "key.converter": "JsonConverter",
-});
 
 describeSource(cluster, {
   connector: "PostgresCdc",
@@ -111,23 +68,7 @@ describeSource(cluster, {
   }),
 });
 
-describeSource(cluster, {
-  connector: "MariadbCdc",
-  serverPort: mariadb.port,
-  changeOf: changeInEnvelope,
-  create: async (place) => ({
-    ...(await createTable(mariadb, place.name)),
-    topic: `${place.name}.test.${place.name}`,
-    config: {
-      ...captureConfig(mariadb, place),
-      "database.server.id": String(place.port),
-      "table.include.list": `test.${place.name}`,
-      "include.schema.changes": "false",
-      "schema.history.internal.kafka.bootstrap.servers": cluster.bootstrap,
-      "schema.history.internal.kafka.topic": `${place.name}-history`,
-    },
-  }),
-});
+describeSource(cluster, binlogAdapter("MariadbCdc", mariadb, cluster.bootstrap));
 
 const jdbcConfig = (database: Database, place: Place): Config => ({
   "connection.url": database.urlOf(place),

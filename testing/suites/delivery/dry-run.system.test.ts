@@ -1,4 +1,4 @@
-// The dry runs of the connectors that have no adapter in this suite, and of sources that could use up what they read.
+// The dry runs that need more than the scenarios check: they create no topic, and use up nothing that they read.
 import { execFileSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

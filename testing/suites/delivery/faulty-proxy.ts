@@ -27,15 +27,15 @@ export class FaultyProxy implements Disposable {
   refusedCount = 0;
   readonly #listener = createServer((client) => this.#accept(client));
   readonly #links = new Set<Link>();
-  readonly #serverPort: number;
+  readonly #serverPort: () => number;
   #trigger: Trigger | null = null;
   #isDown = false;
 
-  private constructor(serverPort: number) {
+  private constructor(serverPort: () => number) {
     this.#serverPort = serverPort;
   }
 
-  static async start(serverPort: number): Promise<FaultyProxy> {
+  static async start(serverPort: () => number): Promise<FaultyProxy> {
     const proxy = new FaultyProxy(serverPort);
     await once(proxy.#listener.listen(0, "127.0.0.1"), "listening");
     return proxy;
@@ -87,7 +87,7 @@ export class FaultyProxy implements Disposable {
       client.resetAndDestroy();
       return;
     }
-    const server = connect({ host: "127.0.0.1", port: this.#serverPort, noDelay: true });
+    const server = connect({ host: "127.0.0.1", port: this.#serverPort(), noDelay: true });
     const link: Link = { client, server, tails: { request: "", response: "" }, isMuted: false };
     this.#links.add(link);
     client.setNoDelay(true);

@@ -1,7 +1,7 @@
 // The scenarios of every sink. The verdict is what the server holds once the sink has committed its offsets.
 import type { Config } from "@blumfeld/connect";
 import { describe, expect, test } from "vitest";
-import type { SentRecord, SinkAdapter, SinkStore } from "./adapter.ts";
+import { type SentRecord, type SinkAdapter, type SinkStore, serverPortOf } from "./adapter.ts";
 import { type ConnectCluster, TopicReader } from "./connect-cluster.ts";
 import { FaultyProxy } from "./faulty-proxy.ts";
 import { type Change, idOf, latestRows, rowsBetween, withoutRepeats } from "./rows.ts";
@@ -82,10 +82,10 @@ const recordScenarios: Scenarios = {
 // These sinks tolerate errors, so one that takes a network error for a bad record loses that record.
 const networkScenarios: Scenarios = {
   async "a write whose acknowledgement is lost is neither lost nor refused"(run) {
-    const { commitStatement } = run.adapter;
+    const { commitStatement, writeMarker = middleId } = run.adapter;
     await run.send(rowsBetween(0, 30));
     await run.sendLaterChanges(30);
-    run.proxy.muteAfter(commitStatement === undefined ? [middleId] : [middleId, commitStatement]);
+    run.proxy.muteAfter(commitStatement === undefined ? [writeMarker] : [writeMarker, commitStatement]);
     await run.start(run.deadLetterConfig);
     await run.cluster.until(run.name, async () => {
       expect((await run.store.rows()).map(({ id }) => id)).toContain(middleId);
@@ -139,7 +139,7 @@ class SinkRun implements AsyncDisposable {
   static async prepare(cluster: ConnectCluster, adapter: SinkAdapter): Promise<SinkRun> {
     const name = cluster.nextName();
     await cluster.admin.createTopics([name, `${name}-dead`].map((topic) => ({ name: topic, partitions: 1 })));
-    const proxy = await FaultyProxy.start(adapter.serverPort ?? 0);
+    const proxy = await FaultyProxy.start(() => serverPortOf(adapter, name));
     const store = await adapter.create({ name, port: proxy.port });
     return new SinkRun({ cluster, adapter, name, proxy, store });
   }
@@ -166,7 +166,7 @@ class SinkRun implements AsyncDisposable {
     await this.send(rowsBetween(0, 20));
     await this.start(this.deadLetterConfig);
     await this.expectDelivered();
-    this.proxy.failAt("request", middleId);
+    this.proxy.failAt("request", this.adapter.writeMarker ?? middleId);
     await this.send(rowsBetween(20, 40));
     await this.untilReconnectsFail();
     await this.expectCommittedAreWritten();

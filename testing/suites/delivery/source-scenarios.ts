@@ -2,7 +2,7 @@
 // "Snapshot" means the rows that exist when the connector starts, also for a queue, a file or an API.
 import type { Config } from "@blumfeld/connect";
 import { describe, expect, test } from "vitest";
-import type { SourceAdapter, SourceStore } from "./adapter.ts";
+import { type SourceAdapter, type SourceStore, serverPortOf } from "./adapter.ts";
 import { type ConnectCluster, eventually, TopicReader, withTripwire } from "./connect-cluster.ts";
 import { FaultyProxy } from "./faulty-proxy.ts";
 import { type Change, idOf, latestRows, type Row, rowsBetween, withoutRepeats } from "./rows.ts";
@@ -141,7 +141,7 @@ class SourceRun implements AsyncDisposable {
 
   static async prepare(cluster: ConnectCluster, adapter: SourceAdapter): Promise<SourceRun> {
     const name = cluster.nextName();
-    const proxy = await FaultyProxy.start(adapter.serverPort ?? 0);
+    const proxy = await FaultyProxy.start(() => serverPortOf(adapter, name));
     const store = await adapter.create({ name, port: proxy.port });
     const configs = { "max.message.bytes": String(messageBytesMax) };
     await cluster.admin.createTopic({ name: store.topic, partitions: 1, configs });

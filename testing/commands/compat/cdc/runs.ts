@@ -40,6 +40,7 @@ const runs: readonly CdcRun[] = [
       "mariadb-resync.system",
       "mysql-in-use.long",
       "mysql-resync.long",
+      "mysql-delivery.long",
       "mysql-kills.long",
       "mysql-servers.long",
       "debezium-turns.long",

@@ -68,7 +68,7 @@ export async function startReaders(url: string, store: Store = {}, hasEngines = 
   child.stderr.on("data", (text) => {
     log = `${log}${text}`.slice(-3000);
   });
-  const call = async (...request: unknown[]): Promise<unknown[][]> => {
+  const exchange = async (request: unknown[]): Promise<unknown[][]> => {
     child.stdin.write(`${JSON.stringify(request)}\n`);
     for (let line = await lines.next(); !line.done; line = await lines.next()) {
       if (!line.value.startsWith("answer ")) continue;
@@ -77,6 +77,13 @@ export async function startReaders(url: string, store: Store = {}, hasEngines = 
       return result;
     }
     throw new Error(`the readers have ended: ${log}`);
+  };
+  // Answers do not name their requests, so callers take turns.
+  let turn: Promise<unknown> = Promise.resolve();
+  const call = (...request: unknown[]): Promise<unknown[][]> => {
+    const answer = turn.then(() => exchange(request));
+    turn = Promise.allSettled([answer]);
+    return answer;
   };
   const sql = (text: string) => call("sql", text);
   const { "s3.access-key-id": key, "s3.endpoint": endpoint, "s3.secret-access-key": secret } = store;
