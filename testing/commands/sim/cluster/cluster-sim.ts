@@ -251,10 +251,14 @@ class ClusterSim {
   // --- the end -----------------------------------------------------------------------------------
 
   private async heal(): Promise<void> {
-    const { world } = this;
-    world.trace.add("healing");
+    this.world.trace.add("healing");
     this.faults.heal();
     for (const load of this.loads) load.finish();
+    await this.untilWell();
+  }
+
+  private async untilWell(): Promise<void> {
+    const { world } = this;
     const beganMs = world.nowMs;
     let lastLookMs = 0;
     const isWell = (): boolean => {
@@ -312,6 +316,8 @@ class ClusterSim {
     const hasGroups = this.nodes[0]!.process!.metadata!.image.topics.get(commitTopic) !== undefined;
     if (hasGroups && !this.loads.some(({ rewindsOffsets }) => rewindsOffsets))
       judgeOffsets(await this.done(readAll(commitTopic), 30_000, "the commits could not be read"));
+    // A reassignment that was requested during the faults may have reached the controller only now.
+    if (this.outOfSync().length > 0) await this.untilWell();
     const unequal = unequalReplica(this.nodes);
     if (unequal !== null) throw new InvariantBroken(unequal);
   }
