@@ -80,6 +80,8 @@ async function takeTurn(check: HuntedCheck): Promise<void> {
     check.findingCount++;
     const name = `${check.name}-${seed}-${index + 1}`;
     const facts = [`Found at ${new Date().toISOString()} in ${code}, with Node ${process.version}.`];
+    if (result.timedOut)
+      facts.push(`The turn was ended after ${turnMsMax / 60_000} minutes: it has hung, or has got no CPU time.`);
     console.log(`FAIL  ${writeFinding(values.output, name, finding, facts)}: ${finding.command}`);
     // At idle priority a busy machine can cause timeouts, so it helps to know whether the failure repeats.
     const again = await runInCopy(finding.command);
