@@ -13,7 +13,7 @@ export interface DatabaseFinding {
   readonly sql: readonly string[];
   /** Set if the finding is about tables whose records have no key. */
   readonly keyless?: readonly TableId[];
-  /** The tables that a connector would read. Only the checks of SQL databases list them, for `publishes`. */
+  /** The tables that a connector would read. A check lists them only for `publishes`. */
   readonly chosen?: readonly TableId[];
 }
 

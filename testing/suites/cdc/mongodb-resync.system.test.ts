@@ -1,5 +1,6 @@
 // Tests with a real MongoDB that a copy is equal to its collection or has a notice, and that a resync repairs it.
 import type { Config } from "@blumfeld/connect";
+import { checkMongodb } from "@blumfeld/connectors/mongodb/cdc/check.ts";
 import { mongodbCdc } from "@blumfeld/connectors/mongodb/index.ts";
 import { afterAll, describe, expect, test, vi } from "vitest";
 import { eventually, FollowedCopy } from "../../commands/compat/cdc/followed-copy.ts";
@@ -123,4 +124,13 @@ test("the status names a time series collection", async () => {
   await shop.db.createCollection("ticks", { timeseries: { timeField: "at" } });
   await shop.copy.start();
   await eventually(() => expect(shop.copy.status).toContain(`${shop.db.databaseName}.ticks`));
+});
+
+test("the check lists the collections that a connector would read", async () => {
+  await using shop = await open("t");
+  const namespace = shop.db.databaseName;
+  await shop.db.createCollection("tv", { viewOn: "t", pipeline: [] });
+  const url = Object.assign(new URL(server.uri), { pathname: `/${namespace}` });
+  const findings = await checkMongodb(url, { publishes: true, tables: `${namespace}.t.*` });
+  expect(findings.flatMap(({ chosen = [] }) => chosen)).toEqual([{ namespace, name: "t" }]);
 });

@@ -1,11 +1,12 @@
 // Checks whether MongoDB is ready for a connector: a replica set, and the right to watch the database. Changes nothing.
 import { MongoClient, MongoServerError } from "mongodb";
-import { type DatabaseCheck, type DatabaseFinding, fine, lacking } from "../../cdc/finding.ts";
+import { NamePatterns } from "../../cdc/choice/patterns.ts";
+import { type DatabaseCheck, type DatabaseFinding, fine, lacking, listing } from "../../cdc/finding.ts";
 
 const selectionMsMax = 10_000;
 const unauthorized = 13;
 
-export const checkMongodb: DatabaseCheck = async (url) => {
+export const checkMongodb: DatabaseCheck = async (url, { publishes = false, tables }) => {
   const isLimited = url.searchParams.has("serverSelectionTimeoutMS");
   await using client = await MongoClient.connect(
     url.href,
@@ -19,8 +20,23 @@ export const checkMongodb: DatabaseCheck = async (url) => {
       }),
     ];
   const server = fine("replica set", setName === undefined ? "a sharded cluster" : `the replica set ${setName}`);
-  return [server, await checkRights(client, decodeURIComponent(url.pathname.slice(1)))];
+  const database = decodeURIComponent(url.pathname.slice(1));
+  const rights = await checkRights(client, database);
+  if (!publishes || rights.level !== "ok") return [server, rights];
+  return [server, rights, await listCollections(client, database, NamePatterns.of(tables))];
 };
+
+async function listCollections(
+  client: MongoClient,
+  namespace: string,
+  included: NamePatterns,
+): Promise<DatabaseFinding> {
+  const options = { nameOnly: true, authorizedCollections: true } as const;
+  const all = await client.db(namespace).listCollections({ type: "collection" }, options).toArray();
+  const isChosen = (name: string): boolean =>
+    !name.startsWith("system.") && (included.isEmpty || included.matches(`${namespace}.${name}`));
+  return listing(all.filter(({ name }) => isChosen(name)).map(({ name }) => ({ namespace, name })));
+}
 
 async function checkRights(client: MongoClient, database: string): Promise<DatabaseFinding> {
   const name = database === "" ? "all databases" : database;
