@@ -1,4 +1,5 @@
 // Apache Iceberg's tables. The catalog, the store, the clock and chance are arguments: docs/design/lake.md.
+export { type FileColumn, openColumns } from "./files/column-reader.ts";
 export { readRows } from "./files/file-reader.ts";
 export * from "./format/index.ts";
 export { expiryProperty, isOwnTable, mayExpire, snapshotsMaxProperty } from "./maintenance/expiry.ts";

@@ -21,7 +21,7 @@ import { storedValueReader } from "../format/values.ts";
 import type { ContentFile } from "./manifest.ts";
 
 /** Other writers' row groups have millions of rows, which are decoded in parts. */
-const partRowsMax = 100_000;
+export const partRowsMax = 100_000;
 
 const inflater = (name: "gzip" | "zstd") => (input: Uint8Array, outputBytesMax: number) => {
   const bytes = outputBytesMax === 0 ? Buffer.alloc(0) : codecByName(name)!.decompress(input, { outputBytesMax });
@@ -88,13 +88,15 @@ const isForeign = ({ converted_type, field_id, logical_type, num_children, type 
   (!num_children && field_id === undefined) ||
   /MILLIS|NANOS|UINT_(32|64)/.test(`${converted_type} ${JSON.stringify(logical_type)}`);
 
-/** Yields the rows in parts, each with the position of its first row. `isWanted` lets it skip parts. */
-export async function* readRows(
+export type OpenedFile = Awaited<ReturnType<typeof openFile>>;
+type Parts = AsyncGenerator<{ readonly start: number; readonly rows: readonly Row[] }>;
+type IsWanted = (start: number, end: number) => boolean;
+
+/** Reads a file's footer. */
+export async function openFile(
   store: Store,
   { file_format: format, file_path: path, file_size_in_bytes: byteLength }: ContentFile,
-  schema: StructType,
-  isWanted: (start: number, end: number) => boolean = () => true,
-): AsyncGenerator<{ readonly start: number; readonly rows: readonly Row[] }> {
+) {
   const unreadable = (why: string) =>
     new TableProblem(`${path} ${why}; rewrite it as Parquet, for example with Spark's rewrite_data_files`);
   if (format.toUpperCase() !== "PARQUET") throw unreadable(`has the format ${format}`);
@@ -103,7 +105,19 @@ export async function* readRows(
   const file = { byteLength, slice };
   const metadata = await parquetMetadataAsync(file, { initialFetchSize: 64 * 1024 });
   if (metadata.schema.some(isForeign)) throw unreadable("has columns without ids, or of types that are not Iceberg's");
-  const root = makePlain(metadata);
+  return { file, metadata, root: makePlain(metadata), unreadable };
+}
+
+/** Yields the rows in parts, each with the position of its first row. `isWanted` lets it skip parts. */
+export async function* readRows(store: Store, file: ContentFile, schema: StructType, isWanted?: IsWanted): Parts {
+  yield* readParts(await openFile(store, file), schema, isWanted);
+}
+
+export async function* readParts(
+  { file, metadata, root, unreadable }: OpenedFile,
+  schema: StructType,
+  isWanted: IsWanted = () => true,
+): Parts {
   const read = valueReader(schema, root);
   const used = root.children.filter(({ element }) => schema.fields.some(({ id }) => id === element.field_id));
   const options = {

@@ -1,0 +1,83 @@
+// Reads a table's Parquet file by columns, for a caller that looks at each value once and keeps none. Columns with
+// nesting or rare encodings, and large row groups, are left to the reader of rows.
+import type { ColumnMetaData, RowGroup, SchemaElement } from "hyparquet";
+import type { Field, Row, Store, StructType } from "../format/index.ts";
+import { storedValueReader } from "../format/values.ts";
+import { type OpenedFile, openFile, partRowsMax, readParts } from "./file-reader.ts";
+import type { ContentFile } from "./manifest.ts";
+import { hasKnownEncodings, StoredColumn } from "./stored-column.ts";
+
+/** One field in the present part of a file. Rows are counted from the part's beginning. */
+export interface FileColumn {
+  /** The value as `readRows` has it. Its bytes are valid until the next part. */
+  value(row: number): unknown;
+  /** Null if the file's values are not available as they are stored. */
+  readonly stored: StoredColumn | null;
+}
+
+export interface FileColumns {
+  /** In the order of the schema's fields. */
+  readonly columns: readonly FileColumn[];
+  /** Fills the columns with one part after another. `start`: the position of the part's first row in the file. */
+  readonly parts: AsyncIterable<{ readonly start: number; readonly count: number }>;
+}
+
+const chunkOf = ({ columns }: RowGroup, { name }: SchemaElement): ColumnMetaData =>
+  columns.find(({ meta_data }) => meta_data!.path_in_schema[0] === name)!.meta_data!;
+
+function flatElementOf({ metadata, root }: OpenedFile, { id, type }: Field): SchemaElement | null {
+  const element = root.children.find((child) => child.element.field_id === id)?.element;
+  if (typeof type !== "string" || element?.type === undefined || element.repetition_type === "REPEATED") return null;
+  const fits = (group: RowGroup) => group.num_rows <= partRowsMax && hasKnownEncodings(chunkOf(group, element));
+  return metadata.row_groups.every(fits) ? element : null;
+}
+
+export async function openColumns(store: Store, file: ContentFile, schema: StructType): Promise<FileColumns> {
+  const opened = await openFile(store, file);
+  const flat: { readonly element: SchemaElement; readonly stored: StoredColumn }[] = [];
+  const others: Field[] = [];
+  let rows: readonly Row[] = [];
+  const columns = schema.fields.map((field): FileColumn => {
+    const element = flatElementOf(opened, field);
+    if (element === null) {
+      const place = others.push(field) - 1;
+      return { stored: null, value: (row) => rows[row]![place] };
+    }
+    const [stored, read] = [new StoredColumn(element, file.file_path), storedValueReader(field.type as string)];
+    flat.push({ element, stored });
+    return { stored, value: (row) => (stored.starts[row]! < 0 ? null : read(stored.value(row))) };
+  });
+
+  async function load(group: RowGroup): Promise<void> {
+    const chunks = flat.map(({ element, stored }) => {
+      const { codec, data_page_offset, dictionary_page_offset, total_compressed_size } = chunkOf(group, element);
+      const start = Number(dictionary_page_offset || data_page_offset);
+      return { codec, stored, start, end: start + Number(total_compressed_size) };
+    });
+    const [first, end] = [Math.min(...chunks.map(({ start }) => start)), Math.max(...chunks.map(({ end }) => end))];
+    const bytes = await store.read(file.file_path, { start: first, end });
+    for (const { codec, end, start, stored } of chunks)
+      stored.load(bytes.subarray(start - first, end - first), codec, Number(group.num_rows));
+  }
+
+  async function* parts() {
+    const groups = opened.metadata.row_groups.filter(({ num_rows }) => num_rows > 0);
+    if (others.length === 0) {
+      let start = 0;
+      for (const group of groups) {
+        await load(group);
+        yield { start, count: Number(group.num_rows) };
+        start += Number(group.num_rows);
+      }
+      return;
+    }
+    for await (const part of readParts(opened, { type: "struct", fields: others })) {
+      // With a flat column, no row group is larger than a part.
+      if (flat.length > 0) await load(groups.shift()!);
+      rows = part.rows;
+      yield { start: part.start, count: rows.length };
+    }
+  }
+
+  return { columns, parts: parts() };
+}

@@ -1,0 +1,175 @@
+// A Parquet column without nesting, for one row group at a time. It finds where each row's value lies in the
+// decompressed pages, and makes a JavaScript value only on demand (decision 0073).
+import { codecByName } from "@blumfeld/core/compression";
+import type { ColumnMetaData, SchemaElement } from "hyparquet";
+import { parquetHeader } from "hyparquet/src/column.js";
+import { decompressPage } from "hyparquet/src/datapage.js";
+import { readRleBitPackedHybrid } from "hyparquet/src/encoding.js";
+import { TableProblem } from "../format/index.ts";
+
+type Codec = ColumnMetaData["codec"];
+type PageHeader = ReturnType<typeof parquetHeader>;
+
+const widths: Readonly<Record<string, number>> = { BOOLEAN: 1, INT32: 4, FLOAT: 4, INT64: 8, DOUBLE: 8 };
+/** Writers name BIT_PACKED for levels that a column does not have. */
+const knownEncodings = new Set(["PLAIN", "PLAIN_DICTIONARY", "RLE_DICTIONARY", "RLE", "BIT_PACKED"]);
+const lengthBytes = 4;
+/** The bytes begin with these two, at which all booleans point. */
+const booleanBytes = [0, 1];
+
+const viewOf = ({ buffer, byteLength, byteOffset }: Uint8Array) => new DataView(buffer, byteOffset, byteLength);
+
+export const hasKnownEncodings = ({ encodings }: ColumnMetaData): boolean =>
+  encodings.every((encoding) => knownEncodings.has(encoding));
+
+export class StoredColumn {
+  readonly physical: SchemaElement["type"];
+  readonly isText: boolean;
+  /** The size of each value. With 0, it is in the four bytes before the value. */
+  readonly width: number;
+  /** For each row: where its value begins in `view`, or -1 for null. */
+  starts = new Int32Array(0);
+  #bytes = Buffer.from(booleanBytes);
+  view = viewOf(this.#bytes);
+  #used = 0;
+  #dictionary = new Int32Array(0);
+  readonly #isOptional: boolean;
+  readonly #path: string;
+
+  constructor({ converted_type, repetition_type, type, type_length }: SchemaElement, path: string) {
+    this.physical = type;
+    this.isText = converted_type === "UTF8";
+    this.width = type === "FIXED_LEN_BYTE_ARRAY" ? type_length! : (widths[type!] ?? 0);
+    this.#isOptional = repetition_type === "OPTIONAL";
+    this.#path = path;
+  }
+
+  endOf(start: number): number {
+    return start + (this.width || this.view.getInt32(start - lengthBytes, true));
+  }
+
+  /** The value as the Parquet library has it. Bytes are valid until the next `load`. */
+  value(row: number): unknown {
+    const start = this.starts[row]!;
+    if (start < 0) return null;
+    switch (this.physical) {
+      case "BOOLEAN":
+        return start === 1;
+      case "INT32":
+        return this.view.getInt32(start, true);
+      case "INT64":
+        return this.view.getBigInt64(start, true);
+      case "FLOAT":
+        return this.view.getFloat32(start, true);
+      case "DOUBLE":
+        return this.view.getFloat64(start, true);
+      default:
+        return this.isText
+          ? this.#bytes.toString("utf8", start, this.endOf(start))
+          : this.#bytes.subarray(start, this.endOf(start));
+    }
+  }
+
+  /** `chunk`: all pages of this column in a row group. */
+  load(chunk: Buffer, codec: Codec, rowCount: number): void {
+    if (this.starts.length < rowCount) this.starts = new Int32Array(rowCount);
+    this.#used = booleanBytes.length;
+    this.#dictionary = new Int32Array(0);
+    const reader = { view: viewOf(chunk), offset: 0 };
+    for (let row = 0; row < rowCount; ) {
+      if (reader.offset >= chunk.length) throw this.#damaged(`has ${row} rows where it announces ${rowCount}`);
+      const header = parquetHeader(reader);
+      const page = chunk.subarray(reader.offset, reader.offset + header.compressed_page_size);
+      reader.offset += header.compressed_page_size;
+      if (header.dictionary_page_header !== undefined) {
+        this.#dictionary = new Int32Array(header.dictionary_page_header.num_values);
+        this.#findPlain(this.#append(page, codec, header.uncompressed_page_size), this.#dictionary);
+        continue;
+      }
+      const count = (header.data_page_header_v2 ?? header.data_page_header)?.num_values ?? 0;
+      if (row + count > rowCount) throw this.#damaged(`has more rows than the ${rowCount} that it announces`);
+      if (count > 0) this.#loadPage(header, page, codec, this.starts.subarray(row, row + count));
+      row += count;
+    }
+  }
+
+  #loadPage(header: PageHeader, page: Buffer, codec: Codec, starts: Int32Array): void {
+    const { data_page_header: first, data_page_header_v2: second, uncompressed_page_size: size } = header;
+    /** A 1 for each row that has a value. */
+    const levels = new Uint8Array(this.#isOptional ? starts.length : 0);
+    let at: number;
+    if (second === undefined) {
+      const offset = this.#append(page, codec, size);
+      const reader = { view: this.view, offset };
+      if (this.#isOptional) readRleBitPackedHybrid(reader, 1, levels);
+      at = reader.offset;
+    } else {
+      const { definition_levels_byte_length: length, repetition_levels_byte_length: offset } = second;
+      if (this.#isOptional) readRleBitPackedHybrid({ view: viewOf(page), offset }, 1, levels, length);
+      const own = second.is_compressed === false ? "UNCOMPRESSED" : codec;
+      at = this.#append(page.subarray(offset + length), own, size - offset - length);
+    }
+    let count = starts.length;
+    if (levels.includes(0)) for (let row = 0; row < levels.length; row++) count -= 1 - levels[row]!;
+    if (count > 0) this.#findValues((second ?? first)!.encoding, at, starts.subarray(0, count));
+    for (let row = starts.length - 1; row >= count; row--) starts[row] = levels[row] === 0 ? -1 : starts[--count]!;
+  }
+
+  #findValues(encoding: string, at: number, starts: Int32Array): void {
+    const { view } = this;
+    if (encoding === "PLAIN") this.#findPlain(at, starts);
+    else if (encoding === "RLE" && this.physical === "BOOLEAN") readRleBitPackedHybrid({ view, offset: at }, 1, starts);
+    else if (encoding.endsWith("_DICTIONARY")) {
+      const [bits, dictionary] = [view.getUint8(at), this.#dictionary];
+      if (bits === 0) starts.fill(0);
+      else readRleBitPackedHybrid({ view, offset: at + 1 }, bits, starts, this.#used - at - 1);
+      for (let row = 0; row < starts.length; row++) {
+        const start = dictionary[starts[row]!];
+        if (start === undefined) throw this.#damaged("has a value that is not in its dictionary");
+        starts[row] = start;
+      }
+    } else throw this.#damaged(`has a page with the encoding ${encoding}, which it does not announce`);
+  }
+
+  #findPlain(first: number, starts: Int32Array): void {
+    const { view, width } = this;
+    let at = first;
+    if (this.physical === "BOOLEAN") {
+      for (let row = 0; row < starts.length; row++) starts[row] = (view.getUint8(at + (row >> 3)) >> (row & 7)) & 1;
+      at += Math.ceil(starts.length / 8);
+    } else if (width > 0) for (let row = 0; row < starts.length; row++, at += width) starts[row] = at;
+    else
+      for (let row = 0; row < starts.length; row++) {
+        starts[row] = at + lengthBytes;
+        at += lengthBytes + view.getUint32(at, true);
+      }
+    // Behind the page lie the bytes of an earlier row group.
+    if (at > this.#used) throw this.#damaged("has a page that ends before its last value");
+  }
+
+  /** Decompresses a page behind the others, and returns where it begins. */
+  #append(page: Buffer, codec: Codec, size: number): number {
+    const start = this.#used;
+    this.#used += size;
+    if (this.#used >= this.#bytes.length) {
+      const larger = Buffer.allocUnsafeSlow(Math.ceil(1.5 * this.#used));
+      this.#bytes.copy(larger, 0, 0, start);
+      [this.#bytes, this.view] = [larger, viewOf(larger)];
+    }
+    if (size === 0) return start;
+    const reusedOutput = this.#bytes.subarray(start);
+    const output =
+      codec === "GZIP" || codec === "ZSTD"
+        ? codecByName(codec === "GZIP" ? "gzip" : "zstd")!.decompress(page, { outputBytesMax: size, reusedOutput })
+        : decompressPage(page, size, codec, undefined);
+    if (!(output instanceof Uint8Array)) throw this.#damaged(`has a page that cannot be read: ${output}`);
+    if (output.length !== size) throw this.#damaged(`has a page of ${output.length} bytes that announces ${size}`);
+    if (output.buffer !== reusedOutput.buffer || output.byteOffset !== reusedOutput.byteOffset)
+      reusedOutput.set(output);
+    return start;
+  }
+
+  #damaged(why: string): TableProblem {
+    return new TableProblem(`a column of ${this.#path} ${why}; roll the table back, or let its source read it again`);
+  }
+}
