@@ -2,7 +2,7 @@
 
 import type { CopyFacts, CopyList, Verification } from "@blumfeld/connect/client";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import { sleep } from "@blumfeld/core/base";
+import { backoffMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -20,7 +20,7 @@ Examples:
   blum verify warehouse public.orders          one table of a sink
   blum verify lake.orders --ignore password    without a column that the source masks or excludes
 
-The source is a PostgresCdc, MysqlCdc or MariadbCdc, the copy a table of the lake or of a JDBC sink, but not in SQLite.
+The source is a PostgresCdc, MysqlCdc, MariadbCdc or MongodbCdc. The copy is in the lake, a database or a search index.
 The exit code is 0 only if all rows and columns are equal.`;
 
 interface VerifyFlags extends WorkerFlags {
@@ -29,7 +29,7 @@ interface VerifyFlags extends WorkerFlags {
   readonly json?: boolean;
 }
 
-const pollMs = 200;
+const [pollMsMin, pollMsMax] = [10, 100];
 
 export function createVerifyCommand(io: CliIo): Command {
   return withWorker(new Command("verify"))
@@ -83,9 +83,9 @@ async function compare(
   const hasBar = io.isTerminal && flags.json !== true;
   try {
     let shown = (await worker.call("POST", path, request)) as Verification;
-    while (shown.state === "running") {
+    for (let attempt = 0; shown.state === "running"; attempt++) {
       if (hasBar) io.error(`\r\x1b[K${progressLine(shown).slice(0, io.columnCount - 1)}`);
-      await sleep(systemTimers, pollMs, signal);
+      await sleep(systemTimers, backoffMs(pollMsMin, pollMsMax, attempt), signal);
       if (signal.aborted) {
         await worker.call("DELETE", `${path}/${shown.id}`);
         throw new CliFailure(`the comparison of ${plainText(facts.copy)} was cancelled`);

@@ -18,13 +18,25 @@ export interface ComparedColumn {
   show(cell: string): string;
 }
 
+/** Takes one cell in any of three forms. The forms of the same cell have the same effect. */
+export interface CellWriter {
+  cell(cell: Cell): void;
+  /** The cell in UTF-8. */
+  utf8(bytes: DataView, start: number, end: number): void;
+  /** The cell of the number `unscaled` / 10^`scale`. `unscaled` is a safe integer, and `scale` is from 0 to 38. */
+  number(unscaled: number, scale: number): void;
+}
+
+/** Hands the cell in one of a request's columns to the writer, in the form that takes the least time. */
+export type WriteCell = (column: number, writer: CellWriter) => void;
+
 export interface RowsRequest {
   /** The columns of the key come first. */
   readonly columns: readonly ComparedColumn[];
   /** If set, rows with other cells in the first column may be omitted. */
   readonly firstCells?: readonly Cell[];
-  /** `cell` converts the value in one of `columns`. It is valid only during the call. */
-  onRow(cell: (column: number) => Cell): void;
+  /** `cell` converts the value in one of `columns`. It and `write` are valid only during the call. */
+  onRow(cell: (column: number) => Cell, write?: WriteCell): void;
   readonly signal: AbortSignal;
 }
 
@@ -52,18 +64,24 @@ export interface SourceTable {
   /** Why columns cannot be compared, by their names. A reading may add to it. */
   readonly skipped: ReadonlyMap<string, string>;
   readonly rowsEstimate: number | null;
-  /** Reads the rows as they are at one moment. */
+  /** For a collection of documents: the column for a field that only the copy has, where it must be NULL. */
+  columnOf?(field: string): ComparedColumn;
+  /** Reads each row once. */
   read(request: RowsRequest): Promise<void>;
   /** Resolves with a test of the connector's stored offset: has it passed all changes until a second ago? */
   mark(): Promise<(offset: Position) => boolean>;
   /** Why that may take long. */
   readonly markAdvice?: string;
+  /** Whether the connector's stored offset says that the table is being read again, or waits for that. */
+  isReadAgain(offset: Position): boolean;
 }
 
 /** A record of a table, with just enough in it to tell where a sink writes it. */
 export interface RoutedRecord {
   readonly topic: string;
   readonly value: Readonly<Record<string, unknown>>;
+  /** Whether a transform has replaced the envelope of the change with its row. */
+  readonly isUnwrapped: boolean;
 }
 
 /** The tables that a sink writes. */
@@ -78,6 +96,8 @@ export interface TableCopy {
   /** Why the copy cannot be compared in these columns, by their names. */
   skipped(columns: readonly ComparedColumn[]): Promise<ReadonlyMap<string, string>>;
   read(request: RowsRequest): Promise<void>;
+  /** For a copy that can hold documents: the fields of its columns that are neither for these nor in its key. */
+  otherFields?(fields: readonly string[]): Promise<readonly string[]>;
   /** For a copy that stores offsets with its rows: the next offset in each partition of a topic. */
   offsets?(topic: { readonly name: string; readonly id: string }): Promise<ReadonlyMap<number, number>>;
   close(): Promise<void>;

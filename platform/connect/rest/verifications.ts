@@ -5,13 +5,10 @@ import { existing } from "../herder/changes.ts";
 import type { SourceEntry } from "../verify/copies.ts";
 import type { CopyFacts, VerificationRequest } from "../verify/verification.ts";
 import type { Verifier } from "../verify/verifier.ts";
-import { noticesOf } from "./notices.ts";
 import { checkExists } from "./reading.ts";
 import { type Declare, done, isVisible, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
 
 const path = "/connectors/:connector/verifications";
-/** How the subject of the notice ends that a source has while it reads a table again. */
-const readingEnd = ": resync";
 const waitMsDefault = 300_000;
 const waitMsMax = 86_400_000;
 
@@ -38,11 +35,7 @@ export function declareVerifications(declare: Declare, parts: RestParts): void {
       authorize: (facts) => requireRows(parts, request, facts),
       offsetsOf(name) {
         const { config, owner } = existing(worker.config, name);
-        return worker.runtime.offsets(name, config, owner);
-      },
-      async isReadAgain({ source, table }) {
-        await worker.currentNotices();
-        return noticesOf(worker, source).some((one) => one.table === table && one.subject.endsWith(readingEnd));
+        return worker.runtime.offsets(name, config, owner, "whole");
       },
     });
     return answer({ status: 202, body });

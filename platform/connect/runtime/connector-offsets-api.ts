@@ -9,7 +9,7 @@ import type { Place } from "../api/place.ts";
 import type { Position } from "../api/record.ts";
 import { actingAs, connectorOf, taskClient, type WorkerParts } from "./base/worker-parts.ts";
 import { adminOptions, sinkGroupId } from "./clients/client-settings.ts";
-import { OffsetsRefused } from "./runtime.ts";
+import { type OffsetPart, OffsetsRefused } from "./runtime.ts";
 import { type ConnectorOffsets, openConnectorOffsets } from "./source/connector-offsets.ts";
 import { dividedOffset } from "./source/position-text.ts";
 
@@ -27,14 +27,14 @@ export class ConnectorOffsetsApi {
     this.#logger = logger;
   }
 
-  read(name: string, written: Config, owner: Owner | null): Promise<readonly SourceOffset[]> {
+  read(name: string, written: Config, owner: Owner | null, part: OffsetPart): Promise<readonly SourceOffset[]> {
     return this.#use(name, written, owner, {
       isUsed: ({ setting }) => setting.startsWith("admin.override."),
       source: async (offsets) => {
         await offsets.readToEnd();
         return offsets.all().map(({ offset, partition }) => ({
           partition,
-          offset: offset === null ? null : dividedOffset(offset).shared,
+          offset: offset === null || part === "whole" ? offset : dividedOffset(offset).shared,
         }));
       },
       sink: async (admin, groupId) =>

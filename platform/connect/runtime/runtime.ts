@@ -85,10 +85,13 @@ export interface ConnectRuntime {
   /**
    * The stored offsets of a connector, whether it runs here or not. A sink's are `{ kafka_topic, kafka_partition }` and `{ kafka_offset }`, as in the REST API.
    */
-  offsets(name: string, config: Config, owner?: Owner | null): Promise<readonly SourceOffset[]>;
+  offsets(name: string, config: Config, owner?: Owner | null, part?: OffsetPart): Promise<readonly SourceOffset[]>;
   /** Replaces stored offsets; an offset of null removes the stored one. The connector must be stopped. Rejects with OffsetsRefused. */
   alterOffsets(name: string, config: Config, offsets: readonly SourceOffset[], owner?: Owner | null): Promise<void>;
   /** Removes all offsets of a stopped connector. Rejects with OffsetsRefused. */
   resetOffsets(name: string, config: Config, owner?: Owner | null): Promise<void>;
   close(): Promise<void>;
 }
+
+/** `shared`: what users see of a source's offset. `whole`: also the fields that only this project's connectors have. */
+export type OffsetPart = "shared" | "whole";

@@ -28,7 +28,7 @@ import { secretsOf } from "./config/secrets.ts";
 import { ConnectorOffsetsApi } from "./connector-offsets-api.ts";
 import { Restarts } from "./errors/restarts.ts";
 import { registerConnectMetrics } from "./metrics.ts";
-import type { ConnectRuntime, RuntimeListener, TargetState, TaskId, TaskStart } from "./runtime.ts";
+import type { ConnectRuntime, OffsetPart, RuntimeListener, TargetState, TaskId, TaskStart } from "./runtime.ts";
 import { runSinkTask } from "./sink/start-sink-task.ts";
 import { openOffsetFile } from "./source/offset-file-table.ts";
 import { OffsetStore, offsetTopic } from "./source/offset-store.ts";
@@ -188,8 +188,13 @@ class WorkerRuntime implements ConnectRuntime {
     );
   }
 
-  offsets(name: string, config: Config, owner: Owner | null = null): Promise<readonly SourceOffset[]> {
-    return this.#offsets.read(name, config, owner);
+  offsets(
+    name: string,
+    config: Config,
+    owner: Owner | null = null,
+    part: OffsetPart = "shared",
+  ): Promise<readonly SourceOffset[]> {
+    return this.#offsets.read(name, config, owner, part);
   }
 
   alterOffsets(

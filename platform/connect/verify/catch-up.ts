@@ -12,9 +12,8 @@ export interface Way {
   readonly copy: TableCopy;
   readonly admin: Admin;
   readonly client: ClientOptions;
+  /** With the fields that users do not see. */
   offsetsOf(connector: string): Promise<readonly SourceOffset[]>;
-  /** Whether the source is about to read the table again, or reads it. */
-  isReadAgain(): Promise<boolean>;
 }
 
 interface Ends {
@@ -30,11 +29,12 @@ export async function markWay(way: Way): Promise<() => Promise<string | null>> {
   const advice = way.table.markAdvice === undefined ? "" : `; ${way.table.markAdvice}`;
   let ends: Ends | null = null;
   return async () => {
-    if (await way.isReadAgain()) {
+    const offsets = (await way.offsetsOf(source)).flatMap(({ offset }) => offset ?? []);
+    if (offsets.some(way.table.isReadAgain)) {
       ends = null;
       return `${source} is reading ${table} again`;
     }
-    if (ends === null && !(await way.offsetsOf(source)).some(({ offset }) => offset !== null && hasPassed(offset)))
+    if (ends === null && !offsets.some(hasPassed))
       return `${source} has not stored that it has read the database's log this far${advice}`;
     ends ??= await endsOf(way);
     const count = await countBehind(way, ends);

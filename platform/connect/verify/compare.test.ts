@@ -3,7 +3,6 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Cell, RowsRequest } from "../api/comparison.ts";
 import { schemaOf } from "../data/schema.ts";
-import { RowChecksum } from "./checksums.ts";
 import { Comparison } from "./compare.ts";
 
 type Rows = readonly (readonly Cell[])[];
@@ -18,6 +17,7 @@ interface World {
 
 const schema = schemaOf("string");
 const columns = ["id", "a", "b"].map((name) => ({ name, field: name, schema, exactSchema: schema, show: String }));
+const usual = { columns, keyCount: 1, rowsEstimate: null, waitMs: 30_000, signal: new AbortController().signal };
 const rowsOf = (count: number): Rows => Array.from({ length: count }, (_, id) => [String(id), `a${id}`, null]);
 
 async function compare({ batchRowsMax = 1000, copy, lagMs = 0, source }: World) {
@@ -31,12 +31,8 @@ async function compare({ batchRowsMax = 1000, copy, lagMs = 0, source }: World) 
   const rows = await new Comparison({
     source: side(source),
     copy: side(copy),
-    columns,
-    keyCount: 1,
-    rowsEstimate: null,
-    waitMs: 30_000,
+    ...usual,
     batchRowsMax,
-    signal: new AbortController().signal,
     async mark() {
       const markMs = nowMs;
       return async () => (nowMs >= markMs + lagMs ? null : "the sink is behind");
@@ -114,18 +110,31 @@ test("a batch that was only in flight hides no later one, and the rest after a d
   expect([many.differences.length, many.differenceCount, many.rangesLeft > 240]).toEqual([100, 150, true]);
 });
 
-test("a checksum depends on where cells end, and spreads similar keys", () => {
-  const checksum = new RowChecksum();
-  const of = (cells: readonly Cell[]) => [checksum.begin((at) => cells[at]!, cells.length), checksum.number] as const;
-  const rows = [
-    ["ab", ""],
-    ["a", "b"],
-    ["", "ab"],
-    ["ab", null],
-    [null, "ab"],
-    ["ab", "\0"],
-    ["ba", ""],
-  ];
-  expect(new Set(rows.map((cells) => of(cells)[1])).size).toBe(rows.length);
-  expect(new Set(rowsOf(10_000).map(([id]) => of([id!])[0])).size).toBeGreaterThan(9900);
+test("the failure of one side ends the reading of the other, and is the reason", async () => {
+  const waiting = {
+    read: ({ signal }: RowsRequest) =>
+      new Promise<void>((_, reject) => signal.addEventListener("abort", () => reject(new Error("ended")))),
+  };
+  const failing = { read: () => Promise.reject(new Error("the bucket is gone")) };
+  const parts = {
+    ...usual,
+    source: waiting,
+    copy: failing,
+    mark: () => Promise.reject(),
+    sleep: () => Promise.reject(),
+  };
+  await expect(new Comparison({ ...parts, nowMs: () => 0 }).run()).rejects.toThrow("the bucket is gone");
+});
+
+test("a row whose key is not valid UTF-8 is found in the range that its bytes have", async () => {
+  const bytes = new DataView(Uint8Array.of(0xff).buffer);
+  const copy = {
+    read: async ({ onRow }: RowsRequest) =>
+      onRow(
+        () => "\ufffd",
+        (_, writer) => writer.utf8(bytes, 0, 1),
+      ),
+  };
+  const parts = { ...usual, copy, source: { async read() {} }, mark: async () => async () => null, async sleep() {} };
+  expect((await new Comparison({ ...parts, nowMs: () => 0 }).run()).differences).toMatchObject([{ kind: "extra" }]);
 });

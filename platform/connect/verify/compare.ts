@@ -5,7 +5,8 @@ import type { Cell, ComparedColumn, RowsRequest } from "../api/comparison.ts";
 import { RangeSums, RowChecksum, rangeCount } from "./checksums.ts";
 import type { ComparedRows, RowDifference, VerificationProgress } from "./verification.ts";
 
-type Side = "source" | "copy";
+const sides = ["source", "copy"] as const;
+type Side = (typeof sides)[number];
 
 export interface Comparing extends Record<Side, { read(request: RowsRequest): Promise<void> }> {
   /** The columns of the key come first. */
@@ -51,13 +52,24 @@ interface Found {
   readonly rows: Map<string, readonly Cell[]>;
 }
 
+interface Search {
+  /** A 1 for each range whose rows are wanted. */
+  readonly ranges: Uint8Array;
+  /** If set, only these rows are wanted. */
+  readonly keys?: ReadonlyMap<string, unknown>;
+  readonly signal: AbortSignal;
+  /** `cell` is valid only during the call. */
+  onFound(key: string, range: number, state: number, cell: (column: number) => Cell): void;
+}
+
 export class Comparison {
   readonly #parts: Comparing;
   readonly #checksum = new RowChecksum();
   readonly #differences: RowDifference[] = [];
   #differenceCount = 0;
   #step: VerificationProgress["step"] = "source";
-  #rows = 0;
+  /** How many rows the present step has read. */
+  #rows = { source: 0, copy: 0 };
   #rowsEstimate: number | null;
   #waiting: { readonly count: number; readonly reason: string | null } = { count: 0, reason: null };
 
@@ -68,16 +80,17 @@ export class Comparison {
 
   get progress(): VerificationProgress {
     const step = this.#step;
-    return step === "waiting"
-      ? { step, rows: this.#waiting.count, rowsEstimate: null, waitingFor: this.#waiting.reason }
-      : { step, rows: this.#rows, rowsEstimate: this.#rowsEstimate, waitingFor: null };
+    const { copy, source } = this.#rows;
+    if (step === "waiting")
+      return { step, rows: this.#waiting.count, rowsEstimate: null, waitingFor: this.#waiting.reason };
+    const rows = step === "locating" ? source + copy : this.#rows[step];
+    return { step, rows, rowsEstimate: this.#rowsEstimate, waitingFor: null };
   }
 
   async run(): Promise<ComparedRows> {
     const sums = new RangeSums();
-    const sourceRows = await this.#sum("source", sums);
-    this.#rowsEstimate = sourceRows;
-    const copyRows = await this.#sum("copy", sums);
+    await this.#onBothSides((side, signal) => this.#sum(side, sums, signal));
+    const { copy: copyRows, source: sourceRows } = this.#rows;
     this.#rowsEstimate = sourceRows + copyRows;
     const batches = sums.differing(this.#parts.batchRowsMax ?? batchRowsMaxDefault);
     let unsettled: ComparedRows["unsettled"] = null;
@@ -88,55 +101,81 @@ export class Comparison {
     return { sourceRows, copyRows, differenceCount, differences, unsettled, rangesLeft };
   }
 
-  async #sum(side: Side, sums: RangeSums): Promise<number> {
-    const { columns, keyCount, signal } = this.#parts;
-    const [checksum, sign] = [this.#checksum, side === "source" ? 1 : -1] as const;
-    [this.#step, this.#rows] = [side, 0];
-    const onRow: RowsRequest["onRow"] = (cell) => {
-      const range = checksum.begin(cell, keyCount);
-      checksum.add(cell, keyCount, columns.length);
-      sums.add(range, checksum, sign);
-      this.#rows++;
+  /** Reads both at once, so that neither server waits for the other. The failure of one ends the other. */
+  async #onBothSides(read: (side: Side, signal: AbortSignal) => Promise<void>): Promise<void> {
+    const failing = new AbortController();
+    const signal = AbortSignal.any([this.#parts.signal, failing.signal]);
+    this.#rows = { source: 0, copy: 0 };
+    await Promise.all(sides.map((side) => read(side, signal).catch((error: unknown) => failing.abort(error))));
+    failing.signal.throwIfAborted();
+  }
+
+  async #sum(side: Side, sums: RangeSums, signal: AbortSignal): Promise<void> {
+    const { columns, keyCount } = this.#parts;
+    const [checksum, rows, isSource] = [this.#checksum, this.#rows, side === "source"];
+    const onRow: RowsRequest["onRow"] = (cell, write) => {
+      const range = checksum.begin(keyCount, cell, write);
+      checksum.add(keyCount, columns.length, cell, write);
+      sums.add(range, checksum, isSource ? 1 : -1);
+      if (isSource) rows.source++;
+      else rows.copy++;
     };
     await this.#parts[side].read({ columns, signal, onRow });
-    return this.#rows;
+    if (isSource) [this.#step, this.#rowsEstimate] = ["copy", rows.source];
   }
 
-  /** Reads the rows in these ranges or, with `keys`, only those. `kept`: the keys whose cells are wanted. */
-  async #read(side: Side, ranges: Iterable<number>, keys?: ReadonlyMap<string, unknown>, kept?: ReadonlySet<string>) {
-    const { columns, keyCount, signal } = this.#parts;
-    const [checksum, isWanted] = [this.#checksum, new Uint8Array(rangeCount)];
-    for (const range of ranges) isWanted[range] = 1;
-    const found: Found = { states: new Map(), rows: new Map() };
-    const cellsOf = (cell: (column: number) => Cell, length: number) => Array.from({ length }, (_, at) => cell(at));
-    const onRow: RowsRequest["onRow"] = (cell) => {
-      this.#rows++;
-      if (isWanted[checksum.begin(cell, keyCount)] === 0) return;
+  #search(side: Side, { keys, onFound, ranges, signal }: Search): Promise<void> {
+    const { columns, keyCount } = this.#parts;
+    const [checksum, rows, isSource] = [this.#checksum, this.#rows, side === "source"];
+    const onRow: RowsRequest["onRow"] = (cell, write) => {
+      if (isSource) rows.source++;
+      else rows.copy++;
+      const range = checksum.begin(keyCount, cell, write);
+      if (ranges[range] === 0) return;
       const key = JSON.stringify(cellsOf(cell, keyCount));
       if (keys?.has(key) === false) return;
-      checksum.add(cell, keyCount, columns.length);
-      found.states.set(key, found.states.has(key) ? repeated : checksum.number);
-      if (kept?.has(key)) found.rows.set(key, cellsOf(cell, columns.length));
+      checksum.add(keyCount, columns.length, cell, write);
+      onFound(key, range, checksum.value, cell);
     };
     const firstCells = keys && Array.from(keys.keys(), (key) => keyCells(key)[0]!);
-    await this.#parts[side].read({ columns, signal, onRow, ...(firstCells && { firstCells }) });
-    return found;
+    return this.#parts[side].read({ columns, signal, onRow, ...(firstCells && { firstCells }) });
   }
 
-  async #locate(ranges: Int32Array): Promise<Map<string, Suspect>> {
-    [this.#step, this.#rows] = ["locating", 0];
-    const sources = (await this.#read("source", ranges)).states;
-    const copies = (await this.#read("copy", ranges)).states;
+  async #locate(differing: Int32Array): Promise<Map<string, Suspect>> {
+    this.#step = "locating";
+    const ranges = flagsOf(differing);
+    const rows = new Map<string, { readonly range: number } & Record<Side, number>>();
+    await this.#onBothSides((side, signal) =>
+      this.#search(side, {
+        ranges,
+        signal,
+        onFound(key, range, state) {
+          const row = rows.get(key) ?? { range, source: absent, copy: absent };
+          row[side] = row[side] === absent ? state : repeated;
+          rows.set(key, row);
+        },
+      }),
+    );
     const suspects = new Map<string, Suspect>();
-    for (const states of [sources, copies])
-      for (const key of states.keys()) {
-        const [source, copy] = [sources.get(key) ?? absent, copies.get(key) ?? absent];
-        if ((source === copy && copy !== repeated) || suspects.has(key)) continue;
-        const cells = keyCells(key);
-        const range = this.#checksum.begin((at) => cells[at]!, cells.length);
-        suspects.set(key, { range, seen: [source], copy, isSteady: true });
-      }
+    for (const [key, { copy, range, source }] of rows)
+      if (source !== copy || copy === repeated) suspects.set(key, { range, seen: [source], copy, isSteady: true });
     return suspects;
+  }
+
+  /** `kept`: the keys whose cells are wanted. */
+  async #readAgain(side: Side, suspects: ReadonlyMap<string, Suspect>, kept: ReadonlySet<string>): Promise<Found> {
+    const { columns, signal } = this.#parts;
+    const { rows, states }: Found = { states: new Map(), rows: new Map() };
+    await this.#search(side, {
+      ranges: flagsOf(Array.from(suspects.values(), ({ range }) => range)),
+      keys: suspects,
+      signal,
+      onFound(key, _, state, cell) {
+        states.set(key, states.has(key) ? repeated : state);
+        if (kept.has(key)) rows.set(key, cellsOf(cell, columns.length));
+      },
+    });
+    return { rows, states };
   }
 
   /** Checks the suspects again until each is equal or different. Resolves with those that stay in doubt. */
@@ -167,13 +206,12 @@ export class Comparison {
   }
 
   async #checkAgain(suspects: Map<string, Suspect>, hasCaughtUp: boolean): Promise<void> {
-    const ranges = Array.from(suspects.values(), ({ range }) => range);
     const kept = new Set<string>();
     if (hasCaughtUp)
       for (const [key, { isSteady }] of suspects) if (isSteady && kept.size < 2 * differencesShownMax) kept.add(key);
     // The source comes last, so that it shows every change that the copy may have got.
-    const copies = await this.#read("copy", ranges, suspects, kept);
-    const sources = await this.#read("source", ranges, suspects, kept);
+    const copies = await this.#readAgain("copy", suspects, kept);
+    const sources = await this.#readAgain("source", suspects, kept);
     for (const [key, suspect] of suspects) {
       const [source, copy] = [sources.states.get(key) ?? absent, copies.states.get(key) ?? absent];
       const { seen } = suspect;
@@ -206,6 +244,13 @@ export class Comparison {
 }
 
 const keyCells = (key: string): Cell[] => JSON.parse(key) as Cell[];
+const cellsOf = (cell: (column: number) => Cell, length: number): Cell[] => Array.from({ length }, (_, at) => cell(at));
+
+function flagsOf(ranges: Iterable<number>): Uint8Array {
+  const flags = new Uint8Array(rangeCount);
+  for (const range of ranges) flags[range] = 1;
+  return flags;
+}
 
 function kindOf(source: number, copy: number): RowDifference["kind"] {
   if (source === repeated || copy === repeated) return "duplicate";

@@ -32,6 +32,8 @@ export interface SourceEntry {
 export interface FoundCopy {
   readonly facts: CopyFacts;
   readonly table: CapturedTable;
+  /** The fields that transforms add to the table's records. */
+  readonly insertedFields: readonly string[];
 }
 
 /** The connections that finding the copies has opened. They stay open for a comparison. */
@@ -104,7 +106,9 @@ export class Copies {
     const plugin = this.#pluginOf(sink);
     if (plugin.kind !== "sink") throw new Error(`${sink.name} is a source. Name the sink that writes the copy.`);
     if (plugin.copies === undefined)
-      throw new Error(`What ${sink.name} writes cannot be compared: it is a ${plugin.name}, not a lake or JDBC sink.`);
+      throw new Error(
+        `What ${sink.name} writes cannot be compared: it is a ${plugin.name}, not a lake, JDBC or search sink.`,
+      );
     const acting = await this.#act(sink);
     const { actor, config } = acting;
     const logger = acting.secrets.logger(this.#parts.logger);
@@ -146,7 +150,7 @@ export class Copies {
     const [plugin, source] = [this.#pluginOf(entry), entry.name];
     if (plugin.kind !== "source" || plugin.capturedTables === undefined)
       throw new Error(
-        `its source ${source} is a ${plugin.name}, and only PostgresCdc, MysqlCdc and MariadbCdc can be compared`,
+        `its source ${source} is a ${plugin.name}, and only PostgresCdc, MysqlCdc, MariadbCdc and MongodbCdc can be compared`,
       );
     const { config } = await this.#act(entry);
     const [before, after] = [routerOf(source, config, plugins), routerOf(sink, sinkConfig, plugins)];
@@ -155,12 +159,14 @@ export class Copies {
     const captured = await plugin.capturedTables({ config, settings: readSettings(plugin.settings, config) });
     this.onClose(() => captured.close());
     for (const table of captured.tables) {
-      const record = before.route({ topic: table.topic, value: { source: table.origin } });
+      const record = before.route({ topic: table.topic, value: { source: table.origin }, isUnwrapped: false });
       const { topic } = record;
       if (!topics.includes(topic)) continue;
       try {
-        const names = this.sink.namesOf(after.route(record));
-        for (const copy of names) this.found.push({ table, facts: { source, table: table.name, topic, sink, copy } });
+        const routed = after.route(record);
+        const insertedFields = Object.keys(routed.value).filter((name) => name !== "source");
+        for (const copy of this.sink.namesOf(routed))
+          this.found.push({ table, insertedFields, facts: { source, table: table.name, topic, sink, copy } });
         this.#refused.delete(topic);
       } catch (error) {
         this.#refused.set(topic, this.messageOf(error));

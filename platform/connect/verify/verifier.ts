@@ -6,7 +6,7 @@ import type { ComparedColumn, SourceTable, TableCopy } from "../api/comparison.t
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { markWay, type Way } from "./catch-up.ts";
 import { Comparison } from "./compare.ts";
-import { Copies, type CopiesParts, type SourceEntry } from "./copies.ts";
+import { Copies, type CopiesParts, type FoundCopy, type SourceEntry } from "./copies.ts";
 import type {
   ComparedRows,
   CopyFacts,
@@ -35,7 +35,6 @@ export interface Starting extends Pick<Way, "offsetsOf"> {
   readonly user: string | null;
   /** Rejects if the user may not see the table's rows. */
   authorize(facts: CopyFacts): Promise<void>;
-  isReadAgain(facts: CopyFacts): Promise<boolean>;
 }
 
 interface Job {
@@ -117,7 +116,7 @@ export class Verifier {
     const table = await found.table.open();
     const copy = await copies.sink.open(facts.copy);
     copies.onClose(() => copy.close());
-    const { columns, skipped } = await chooseColumns(facts, table, copy, request.ignore);
+    const { columns, skipped } = await chooseColumns(found, table, copy, request.ignore);
     if (this.#isClosed) throw new HttpError(409, "The worker is stopping. Try again in a moment.");
     const ending = new AbortController();
     const { signal } = ending;
@@ -130,8 +129,7 @@ export class Verifier {
       rowsEstimate: table.rowsEstimate,
       waitMs: request.waitMs,
       signal,
-      mark: () =>
-        markWay({ facts, table, copy, admin, client, offsetsOf, isReadAgain: () => starting.isReadAgain(facts) }),
+      mark: () => markWay({ facts, table, copy, admin, client, offsetsOf }),
       nowMs: () => clock.monotonicMs(),
       sleep: (ms) => sleep(timers, ms, signal).then(() => signal.throwIfAborted()),
     });
@@ -161,17 +159,31 @@ export class Verifier {
   }
 }
 
+/** A field that has left all documents must have left the copy too, so a collection also gets the copy's columns. */
+async function allColumns({ facts, insertedFields }: FoundCopy, table: SourceTable, copy: TableCopy) {
+  const { columnOf, columns, skipped } = table;
+  if (columnOf === undefined) return columns;
+  if (copy.otherFields === undefined)
+    throw new Error(`${facts.table} has documents, which can be compared only with the lake or a JDBC sink's table.`);
+  const known = [...columns.map(({ field }) => field), ...skipped.keys(), ...insertedFields];
+  // Debezium's transforms begin the names of their own fields with two underscores.
+  const others = (await copy.otherFields(known)).filter((field) => !field.startsWith("__"));
+  return [...columns, ...others.map(columnOf)];
+}
+
 /** The key's columns come first. Throws if one of them cannot be compared. */
-async function chooseColumns(facts: CopyFacts, table: SourceTable, copy: TableCopy, ignore: readonly string[]) {
+async function chooseColumns(found: FoundCopy, table: SourceTable, copy: TableCopy, ignore: readonly string[]) {
+  const { facts } = found;
   const { key } = table;
+  const all = await allColumns(found, table, copy);
   if (key.length === 0)
     throw new Error(`${facts.table} has no key by which its rows could be found in the copy. Give it a primary key.`);
   for (const name of ignore) {
     if (key.includes(name)) throw new Error(`The column ${name} belongs to the key, so it cannot be ignored.`);
-    if (!table.skipped.has(name) && !table.columns.some((column) => column.name === name))
+    if (!table.skipped.has(name) && !all.some((column) => column.name === name))
       throw new Error(`${facts.table} has no column ${name} to ignore.`);
   }
-  const wanted = table.columns.filter(({ name }) => !ignore.includes(name));
+  const wanted = all.filter(({ name }) => !ignore.includes(name));
   const skipped = await copy.skipped(wanted);
   const usable = wanted.filter(({ name }) => !skipped.has(name));
   const keyColumns = key.map((name) => {

@@ -8,7 +8,7 @@ import { infinityOf, readIsoNanos } from "../base/nanos.ts";
 import { isoTimestamp, timeText } from "../cdc/types/time-text.ts";
 
 export type Kind =
-  | ("number" | "float" | "boolean" | "string" | "bytes" | "json" | "uuid")
+  | ("number" | "float" | "boolean" | "string" | "bytes" | "json" | "uuid" | "document")
   | ("date" | "time" | "timestamp" | "instant")
   | ("array" | "map" | "struct");
 
@@ -22,6 +22,9 @@ export interface Storage {
 
 export type CellOf = (value: unknown) => string;
 
+/** Of a field of MongoDB's documents that has parts or several types. Each of its values says what it is. */
+export const documentSchema: Schema = { type: "string", name: "blumfeld.Document", isOptional: true };
+
 const kinds: Readonly<Record<string, Kind>> = {
   day: "date",
   time: "time",
@@ -31,6 +34,7 @@ const kinds: Readonly<Record<string, Kind>> = {
   variableDecimal: "number",
   json: "json",
   uuid: "uuid",
+  [documentSchema.name!]: "document",
   [logicalNames.decimal]: "number",
   [logicalNames.date]: "date",
   [logicalNames.time]: "time",
@@ -51,8 +55,10 @@ export const unitOf = (schema: Schema): bigint =>
 
 /** Half of a surrogate pair, which no string from a database has. */
 const foreignMark = "\udc00";
-const foreign = (value: unknown): string =>
-  foreignMark + (value instanceof Uint8Array ? bytesCell(value) : String(value));
+export function foreign(value: unknown): string {
+  if (value instanceof Uint8Array) return foreignMark + bytesCell(value);
+  return foreignMark + (typeof value === "object" ? documentText(value) : String(value));
+}
 
 const exponentMax = 200_000;
 const plainNumber = /^(?:0|-?[1-9]\d*|-?(?:0|[1-9]\d*)\.\d*[1-9])$/;
@@ -78,6 +84,7 @@ function numberOf(value: unknown, scale = 0): string {
   if (typeof value === "number") return Number.isSafeInteger(value) ? String(value) : numberCell(String(value));
   if (typeof value === "boolean") return String(Number(value));
   if (typeof value === "string" || value instanceof Decimal) return numberCell(String(value));
+  if (value instanceof JsonNumber) return numberCell(value.text);
   const { scale: digits, value: bytes } = value as { readonly scale?: unknown; readonly value?: unknown };
   return bytes instanceof Uint8Array ? numberOf(Decimal.fromBytes(bytes, Number(digits))) : foreign(value);
 }
@@ -136,8 +143,24 @@ function jsonOf(value: unknown): string {
   }
 }
 
-/** Below this, a count of days or microseconds stands for no infinity. */
-const [daysFinite, microsFinite] = [100_000_000, 8_000_000_000_000_000_000n];
+/**
+ * JSON with sorted members, and without those that are null: a column cannot tell them from missing ones. Objects are
+ * Maps and times are milliseconds. Bytes become base64, as in the JSON that sinks write.
+ */
+function documentText(value: unknown): string {
+  if (value === null || typeof value === "string" || typeof value === "boolean") return JSON.stringify(value);
+  if (value instanceof Uint8Array) return `"${Buffer.from(value).toString("base64")}"`;
+  if (Array.isArray(value)) return `[${value.map(documentText).join(",")}]`;
+  // The digits of a double depend on who has printed it.
+  if (value instanceof JsonNumber && /e/i.test(value.text)) return numberOf(Number(value.text));
+  if (typeof value !== "object" || value instanceof Decimal || value instanceof JsonNumber) return numberOf(value);
+  const members = (value instanceof Map ? [...value] : Object.entries(value)).filter(([, item]) => item !== null);
+  return `{${members.map(([name, item]) => `${JSON.stringify(name)}:${documentText(item)}`).sort()}}`;
+}
+
+/** Below these, a count of days or microseconds stands for no infinity. */
+export const daysFinite = 100_000_000;
+const microsFinite = 8_000_000_000_000_000_000n;
 
 /** A date counts days, and the others count microseconds, in UTC. */
 function timeOf(kind: Kind, { unitNanos = 1000n }: Storage): CellOf {
@@ -169,6 +192,7 @@ export function plainCellOf(kind: Kind, storage: Storage): CellOf {
   if (kind === "bytes") return bytesOf;
   if (kind === "uuid") return uuidOf;
   if (kind === "json") return jsonOf;
+  if (kind === "document") return documentText;
   return (value) => (typeof value === "string" ? value : foreign(value));
 }
 

@@ -1,6 +1,7 @@
-// Decides which columns and rows of a captured table `blum verify` reads. Does no I/O.
-import type { ComparedColumn, Config, RowsRequest } from "@blumfeld/connect";
-import { adjustedName, ColumnRules, type NameAdjustment, type Table } from "../cdc/index.ts";
+// Decides which columns and rows of a captured table `blum verify` reads, and when it has to wait. Does no I/O.
+import type { ComparedColumn, Config, Position, RowsRequest } from "@blumfeld/connect";
+import { adjustedName, ColumnRules, type NameAdjustment, type Table, type TableId, tableText } from "../cdc/index.ts";
+import { CaptureState } from "../cdc/resync/capture-state.ts";
 import { kindOf, showCell } from "./cells.ts";
 
 /**
@@ -34,3 +35,7 @@ export function integersOf({ firstCells: cells = [] }: RowsRequest): string | nu
     cells.length > 0 && cells.length <= lookupsMax && cells.every((cell) => /^-?\d{1,18}$/.test(cell ?? ""));
   return isLookup ? cells.join(",") : null;
 }
+
+/** A reading is in the connector's offset from before its first record until after its last one. */
+export const isReadAgain = (id: TableId, offset: Position): boolean =>
+  new CaptureState(offset).planned.some(({ table }) => tableText(table) === tableText(id));

@@ -22,6 +22,8 @@ export const elasticsearchSink = defineSink({
   followsChanges: true,
   start: () => sameTasks,
   startTask: (context) => startTask(elasticsearchOptions(context.settings, context.config), context),
+  copies: async ({ config, connector, settings }) =>
+    (await import("./copies.ts")).searchCopies(connector, elasticsearchOptions(settings, config)),
 });
 
 /**
@@ -52,4 +54,6 @@ export const openSearchSink = defineSink({
   followsChanges: true,
   start: () => sameTasks,
   startTask: (context) => startTask(openSearchOptions(context.settings, context.config), context),
+  copies: async ({ config, connector, settings }) =>
+    (await import("./copies.ts")).searchCopies(connector, openSearchOptions(settings, config)),
 });

@@ -44,6 +44,7 @@ export const mongodbCdc = defineSource({
   places: (config) => (cdcUri(config)[1] === "" ? [] : uriPlaces(...cdcUri(config))),
   start: oneTask,
   startTask: async (context) => (await import("./cdc/task.ts")).startCdcTask(context),
+  capturedTables: async (context) => (await import("./cdc/captured-tables.ts")).capturedTables(context),
 });
 
 export const mongoSource = defineSource({

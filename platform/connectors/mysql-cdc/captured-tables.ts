@@ -4,7 +4,7 @@ import type { CapturedTables, Cell, Config, RowsRequest, SettingsOf, SourceTable
 import type { BinaryMode, DecimalMode, TimePrecisionMode } from "../cdc/index.ts";
 import { KeyChoice, TableChoice, TopicNames, tableText } from "../cdc/index.ts";
 import { recordCellOf } from "../compare/cells.ts";
-import { comparedColumns, integersOf } from "../compare/columns.ts";
+import { comparedColumns, integersOf, isReadAgain } from "../compare/columns.ts";
 import { applyStatement } from "./ddl/statements.ts";
 import { isAtOrBefore, readOffset } from "./position/log-position.ts";
 import type { ServerConnection, TextRow } from "./protocol/connection.ts";
@@ -92,6 +92,7 @@ async function openTable(server: Server, found: FoundTable): Promise<SourceTable
       markAdvice: "without heartbeat.interval.ms, that takes up to ten minutes while its tables do not change",
     }),
     read: (request) => read(connection, definition, exact, skipped, request),
+    isReadAgain: (offset) => isReadAgain(idOf(found), offset),
     async mark() {
       const end = await currentStart(connection, facts);
       return (offset) => {

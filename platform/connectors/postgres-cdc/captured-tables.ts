@@ -1,9 +1,8 @@
 // Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
 // in records, so a setting that rounds shows as a difference.
-import type { CapturedTables, Cell, Config, RowsRequest, SourceTable } from "@blumfeld/connect";
+import type { CapturedTables, Cell, Config, RowsRequest, SourceTable, WriteCell } from "@blumfeld/connect";
 import { type Column, KeyChoice, TableChoice, type TableId, TopicNames, tableText } from "../cdc/index.ts";
-import { numberCell, recordCellOf } from "../compare/cells.ts";
-import { comparedColumns, integersOf } from "../compare/columns.ts";
+import { comparedColumns, integersOf, isReadAgain } from "../compare/columns.ts";
 import { Database, type Session } from "./base/database.ts";
 import { parseLsn } from "./base/lsn.ts";
 import { readPosition } from "./base/position.ts";
@@ -14,8 +13,8 @@ import { chooseTables } from "./catalog/partitions.ts";
 import { readPublication } from "./catalog/publication.ts";
 import { guardedTables } from "./catalog/row-security.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
-import { readRows } from "./reading/read-rows.ts";
-import { timestampUsFrom } from "./values/texts.ts";
+import { RawRow, readRawRows } from "./raw-rows.ts";
+import { isInteger, shortcutOf, textCellOf } from "./text-cells.ts";
 
 export async function capturedTables(config: Config): Promise<CapturedTables> {
   const session = await new Database(config).connect();
@@ -62,6 +61,7 @@ async function openTable(session: Session, config: Config, facts: TableFacts): P
     key: new KeyChoice(config["message.key.columns"]).of(table),
     rowsEstimate: facts.rowCount || null,
     read: (request) => read(session, facts, exact.columns, request),
+    isReadAgain: (offset) => isReadAgain(facts, offset),
     async mark() {
       const [row] = await session.query<{ lsn: string }>(
         "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END AS lsn",
@@ -76,18 +76,6 @@ async function openTable(session: Session, config: Config, facts: TableFacts): P
   };
 }
 
-const isInteger = ({ typeName }: Column): boolean => /^INT[248]$/.test(typeName);
-
-function textCellOf(column: Column): (text: string) => string {
-  const { type, typeName } = column;
-  if (isInteger(column)) return (text) => text;
-  // A Decimal has no NaN, and a zoned timestamp would be written and parsed again.
-  if (typeName === "NUMERIC") return numberCell;
-  if (typeName === "TIMESTAMPTZ") return (text) => (text.endsWith("infinity") ? text : String(timestampUsFrom(text)));
-  const cellOf = recordCellOf(type.schema);
-  return (text) => cellOf(type.convert(text));
-}
-
 function read(session: Session, facts: TableFacts, all: readonly Column[], request: RowsRequest): Promise<void> {
   const { onRow, signal } = request;
   const columns = request.columns.map(({ name }) => all.find((column) => column.name === name)!);
@@ -99,15 +87,16 @@ function read(session: Session, facts: TableFacts, all: readonly Column[], reque
   const from = `${facts.kind === "p" ? "" : "ONLY "}${tableSql(facts)}`;
   const where = conditions.length === 0 ? "" : ` WHERE ${conditions.join(" AND ")}`;
   const cellsOf = columns.map(textCellOf);
-  let row: readonly (string | null)[] = [];
-  const cell = (at: number): Cell => (row[at] === null ? null : cellsOf[at]!(row[at]!));
-  return readRows(session, {
-    sql: `SELECT ${columns.map(({ name }) => quoted(name)).join(", ")} FROM ${from}${where}`,
-    signal,
-    onRow(texts) {
-      row = texts;
-      onRow(cell);
-      return null;
-    },
-  });
+  const shortcuts = columns.map(shortcutOf);
+  const row = new RawRow(columns.length);
+  const { ends, starts } = row;
+  const cell = (at: number): Cell =>
+    starts[at]! < 0 ? null : cellsOf[at]!(row.bytes.toString("utf8", starts[at], ends[at]));
+  const write: WriteCell = (at, writer) => {
+    const shortcut = shortcuts[at] ?? null;
+    const start = starts[at]!;
+    if (shortcut === null || start < 0 || !shortcut(row.view, start, ends[at]!, writer)) writer.cell(cell(at));
+  };
+  const sql = `SELECT ${columns.map(({ name }) => quoted(name)).join(", ")} FROM ${from}${where}`;
+  return readRawRows(session, { sql, signal, row, onRow: () => onRow(cell, write) });
 }

@@ -9,7 +9,7 @@ import { type cdcSettings, cdcUri } from "./settings.ts";
 
 type Context = SourceTaskContext<typeof cdcSettings>;
 
-function clientOf({ config, settings }: Context): MongoClient {
+export function clientOf({ config, settings }: Pick<Context, "config" | "settings">): MongoClient {
   const [, uri] = cdcUri(config);
   const username = settings.get("mongodb.user");
   const defaults = {

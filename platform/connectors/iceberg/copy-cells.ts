@@ -1,0 +1,130 @@
+// Makes the cells of `blum verify` from the values of a table's data file. Does no I/O.
+import { type CellWriter, Decimal, type Schema } from "@blumfeld/connect";
+import { childrenOf, type FileColumn, parametersOf, type Row, recordNameOf, type Type } from "@blumfeld/iceberg";
+import { kindOf as kindOfType } from "@blumfeld/iceberg/format";
+import { dayNanos } from "../base/meanings.ts";
+import {
+  arrayCellOf,
+  type CellOf,
+  daysFinite,
+  isTime,
+  kindOf,
+  mapCellOf,
+  plainCellOf,
+  structCellOf,
+  unitOf,
+} from "../compare/cells.ts";
+
+type Stored = NonNullable<FileColumn["stored"]>;
+
+/** Writes the cell of the value that begins at `start`. Returns false if it leaves this value to the plain path. */
+export type Shortcut = (start: number, writer: CellWriter) => boolean;
+
+/** `exact` says what the values mean, and `sent` how records had them. Null if the type cannot hold such values. */
+export function storedCellOf(type: Type, exact: Schema, sent: Schema): CellOf | null {
+  const [kind, own] = [kindOf(exact), kindOfType(type)];
+  if (kind === "document") {
+    const cellOf = plainCellOf(kind, {});
+    return (value) => cellOf(documentOf(type, value));
+  }
+  if (typeof type === "string") {
+    if (/^(array|map|struct)$/.test(kind)) return null;
+    const isTimeType = /^(date|time)/.test(own);
+    if (isTimeType && !isTime(kind)) return null;
+    const unitNanos = !isTimeType ? unitOf(sent) : own === "date" ? dayNanos : 1000n;
+    return plainCellOf(kind, { unitNanos, scale: own === "decimal" ? parametersOf(type)[1]! : 0 });
+  }
+  const children = childrenOf(type);
+  if (own === "struct" && kind === "number") {
+    // A decimal without a fixed scale, as the records have it.
+    const [scale, bytes] = ["scale", "value"].map((name) => children.findIndex((child) => child.name === name));
+    const cellOf = plainCellOf(kind, {});
+    return (value) => cellOf({ scale: (value as unknown[])[scale!], value: (value as unknown[])[bytes!] });
+  }
+  if (kind !== (own === "list" ? "array" : own)) return null;
+  if (kind === "struct") {
+    const members = exact.fields!.flatMap(({ name, schema }) => {
+      const at = children.findIndex((child) => child.name === name);
+      const cellOf = at < 0 ? null : storedCellOf(children[at]!.type, schema, schema);
+      return cellOf === null ? [] : [[at, cellOf] as const];
+    });
+    return members.length === exact.fields!.length ? structCellOf(members) : null;
+  }
+  const item = storedCellOf(children.at(-1)!.type, exact.valueSchema!, sent.valueSchema!);
+  if (item === null || kind === "array") return item && arrayCellOf(item);
+  const key = storedCellOf(children[0]!.type, exact.keySchema!, sent.keySchema!);
+  return key && mapCellOf(key, item);
+}
+
+/** A stored value in the form that the kind `document` takes. */
+function documentOf(type: Type, value: unknown): unknown {
+  if (value === null) return null;
+  const children = childrenOf(type);
+  const last = children.at(-1)?.type;
+  switch (kindOfType(type)) {
+    case "struct":
+      return new Map(children.map((child, at) => [recordNameOf(child), documentOf(child.type, (value as Row)[at])]));
+    case "map":
+      return new Map((value as Row[]).map(([name, item]) => [String(name), documentOf(last!, item)]));
+    case "list":
+      return (value as Row).map((item) => documentOf(last!, item));
+    case "decimal":
+      return new Decimal(value as bigint, parametersOf(type as string)[1]!);
+    case "timestamp":
+    case "timestamptz":
+      return new Decimal(value as bigint, 3);
+    default:
+      return value;
+  }
+}
+
+/** For a type whose cells need no JavaScript value on their way. Null for the others. */
+export function shortcutOf(type: Type, exact: Schema, stored: Stored): Shortcut | null {
+  const scale = kindOfType(type) === "decimal" ? parametersOf(type as string)[1]! : 0;
+  switch (`${kindOf(exact)} as ${kindOfType(type)}`) {
+    case "string as string":
+      return stored.isText ? textShortcut(stored) : null;
+    case "number as int":
+    case "number as long":
+    case "number as decimal":
+    case "time as time":
+    case "timestamp as timestamp":
+    case "timestamp as timestamptz":
+    case "instant as timestamptz":
+      return numberShortcut(stored, scale, Number.MAX_SAFE_INTEGER);
+    case "date as date":
+      return numberShortcut(stored, 0, daysFinite - 1);
+    default:
+      return null;
+  }
+}
+
+function textShortcut(stored: Stored): Shortcut {
+  return (start, writer) => {
+    writer.utf8(stored.view, start, stored.endOf(start));
+    return true;
+  };
+}
+
+function numberShortcut(stored: Stored, scale: number, sizeMax: number): Shortcut | null {
+  const { physical, width } = stored;
+  const isFixed = physical === "FIXED_LEN_BYTE_ARRAY";
+  if (isFixed ? width < 8 : physical !== "INT32" && physical !== "INT64") return null;
+  return (start, writer) => {
+    const { view } = stored;
+    let number: number;
+    if (isFixed) number = bigEndianAt(view, start, start + width);
+    else if (width === 4) number = view.getInt32(start, true);
+    else number = view.getInt32(start + 4, true) * 2 ** 32 + view.getUint32(start, true);
+    if (Math.abs(number) > sizeMax) return false;
+    writer.number(number, scale);
+    return true;
+  };
+}
+
+/** An integer of eight bytes or more. It is exact if it is a safe integer, and infinite if it needs more than eight. */
+function bigEndianAt(view: DataView, start: number, end: number): number {
+  const upper = view.getInt32(end - 8);
+  for (let at = start; at < end - 8; at++) if (view.getInt8(at) !== upper >> 31) return Number.POSITIVE_INFINITY;
+  return upper * 2 ** 32 + view.getUint32(end - 4);
+}

@@ -1,0 +1,46 @@
+// Hands the rows of one data file to `blum verify`.
+import type { Cell, RowsRequest, WriteCell } from "@blumfeld/connect";
+import { type Field, openColumns, type Store } from "@blumfeld/iceberg";
+import type { CellOf } from "../compare/cells.ts";
+import { shortcutOf } from "./copy-cells.ts";
+
+/** The table's column for one of the source. */
+export interface Match {
+  readonly field: Field;
+  readonly cellOf: CellOf;
+}
+
+export interface DataFile {
+  readonly store: Store;
+  readonly file: Parameters<typeof openColumns>[1];
+  /** A 1 for each row that is deleted. */
+  readonly deleted: Uint8Array;
+  /** In the order of the request's columns. */
+  readonly matches: readonly Match[];
+}
+
+export async function readFile({ deleted, file, matches, store }: DataFile, request: RowsRequest): Promise<void> {
+  const { onRow, signal } = request;
+  const fields = matches.map(({ field }) => field);
+  const { columns, parts } = await openColumns(store, file, { type: "struct", fields });
+  const shortcuts = columns.map(
+    ({ stored }, at) => stored && shortcutOf(fields[at]!.type, request.columns[at]!.exactSchema, stored),
+  );
+  let row = 0;
+  const cell = (at: number): Cell => {
+    const value = columns[at]!.value(row);
+    return value === null ? null : matches[at]!.cellOf(value);
+  };
+  const write: WriteCell = (at, writer) => {
+    const shortcut = shortcuts[at] ?? null;
+    const start = shortcut === null ? -1 : columns[at]!.stored!.starts[row]!;
+    if (start < 0 || !shortcut!(start, writer)) writer.cell(cell(at));
+  };
+  const handOver = (start: number, count: number): void => {
+    for (row = 0; row < count; row++) if (deleted[start + row] !== 1) onRow(cell, write);
+  };
+  for await (const { count, start } of parts) {
+    signal.throwIfAborted();
+    handOver(start, count);
+  }
+}

@@ -1,0 +1,130 @@
+// Reads the captured collections for `blum verify`. Each field at the top of their documents counts as a column.
+import type { CapturedTables, Cell, RowsRequest, SourceTable } from "@blumfeld/connect";
+import type { Collection, MongoClient, Timestamp } from "mongodb";
+import { TopicNames } from "../../cdc/records/names.ts";
+import { type TableId, tableText } from "../../cdc/table.ts";
+import { isReadAgain } from "../../compare/columns.ts";
+import { Raw } from "../base/raw-document.ts";
+import { excludedPaths } from "./excluded-fields.ts";
+import { fieldCellOf, fieldColumn, nullType } from "./field-cells.ts";
+import { chooser } from "./reader.ts";
+import { clientOf } from "./task.ts";
+
+type Context = Parameters<typeof clientOf>[0];
+
+/** No table of the lake or of a database has more columns. */
+const fieldsMax = 2000;
+const batchDocumentsMax = 2000;
+/** A change stream has only what a majority of the replica set has. */
+const asStreamed = { readConcern: { level: "majority" }, readPreference: "primary" } as const;
+
+export async function capturedTables(context: Context): Promise<CapturedTables> {
+  const client = clientOf(context);
+  try {
+    const names = new TopicNames(context.config, "mongodb");
+    return {
+      tables: (await capturedIds(client, context)).map((id) => ({
+        name: tableText(id),
+        topic: names.ofTable(id),
+        origin: { name: names.prefix, db: id.namespace, collection: id.name },
+        open: () => openCollection(client, context, id),
+      })),
+      close: () => client.close(),
+    };
+  } catch (error) {
+    await client.close();
+    throw error;
+  }
+}
+
+async function capturedIds(client: MongoClient, { settings }: Context): Promise<TableId[]> {
+  const [target = "", ...path] = settings.get("capture.target").split(".");
+  const hasDatabase = chooser(settings.get("database.include.list"), settings.get("database.exclude.list"));
+  const hasCollection = chooser(settings.get("collection.include.list"), settings.get("collection.exclude.list"));
+  const databases = target
+    ? [{ name: target }]
+    : (await client.db().admin().listDatabases({ nameOnly: true })).databases;
+  const options = { nameOnly: true, authorizedCollections: true, readPreference: "primary" } as const;
+  const ids: TableId[] = [];
+  for (const { name: namespace } of databases) {
+    if (/^(admin|config|local)$/.test(namespace) || !hasDatabase(namespace)) continue;
+    for (const { name, type = "collection" } of await client.db(namespace).listCollections({}, options).toArray()) {
+      const isInScope = path.length === 0 || name === path.join(".");
+      if (type === "collection" && !name.startsWith("system.") && isInScope && hasCollection(`${namespace}.${name}`))
+        ids.push({ namespace, name });
+    }
+  }
+  return ids;
+}
+
+/** The server reads the collection for this. A field that is null wherever it occurs is left out. */
+async function fieldTypes(collection: Collection): Promise<Map<string, readonly string[]>> {
+  const pipeline = [
+    { $project: { field: { $objectToArray: "$$ROOT" } } },
+    { $unwind: "$field" },
+    { $project: { name: "$field.k", type: { $type: "$field.v" } } },
+    { $match: { type: { $ne: "null" } } },
+    { $group: { _id: "$name", types: { $addToSet: "$type" } } },
+    { $limit: fieldsMax + 1 },
+    { $sort: { _id: 1 } },
+  ];
+  // The collection's own collation may take names that differ in case for the same.
+  const options = { ...asStreamed, collation: { locale: "simple" } };
+  const found = await collection.aggregate<{ _id: string; types: string[] }>(pipeline, options).toArray();
+  if (found.length > fieldsMax)
+    throw new Error(
+      `The documents of ${collection.namespace} have more than ${fieldsMax} fields, so no table holds them.`,
+    );
+  return new Map([["_id", []], ...found.map(({ _id, types }) => [_id, types] as const)]);
+}
+
+async function openCollection(client: MongoClient, { settings }: Context, id: TableId): Promise<SourceTable> {
+  const collection = client.db(id.namespace).collection(id.name);
+  const types = await fieldTypes(collection);
+  const skipped = new Map<string, string>();
+  for (const [name, ...below] of excludedPaths(settings.get("field.exclude.list"), { db: id.namespace, coll: id.name }))
+    if (types.has(name!))
+      skipped.set(name!, `the source connector's settings exclude ${below.length === 0 ? "it" : "a part of it"}`);
+  return {
+    columns: [...types].filter(([name]) => !skipped.has(name)).map(([name, own]) => fieldColumn(name, own)),
+    columnOf: (field) => fieldColumn(field, []),
+    key: ["_id"],
+    skipped,
+    rowsEstimate: (await collection.estimatedDocumentCount()) || null,
+    read: (request) => read(collection, types, skipped, request),
+    isReadAgain: (offset) => isReadAgain(id, offset),
+    async mark() {
+      const end: Timestamp = (await client.db("admin").command({ ping: 1 })).operationTime;
+      // The changes of a transaction share their time, so only a later one shows that all are read. An idle server
+      // writes to its oplog every ten seconds.
+      return ({ initsync, ord, sec }) =>
+        !initsync && (Number(sec) > end.t || (Number(sec) === end.t && Number(ord) > end.i));
+    },
+  };
+}
+
+async function read(
+  collection: Collection,
+  known: ReadonlyMap<string, unknown>,
+  skipped: Map<string, string>,
+  { columns, onRow, signal }: RowsRequest,
+): Promise<void> {
+  const skip = (name: string, reason: string): void => {
+    if (!skipped.has(name) && skipped.size < fieldsMax) skipped.set(name, reason);
+  };
+  const places = new Map(columns.map(({ name }, at) => [name, at]));
+  const cellsOf = columns.map((column) => fieldCellOf(column, (reason) => skip(column.name, reason)));
+  const values: (Raw | null)[] = columns.map(() => null);
+  const cell = (at: number): Cell => (values[at] ? cellsOf[at]!(values[at]) : null);
+  const place = (value: Raw, name: string): void => {
+    const at = places.get(name);
+    if (at !== undefined) values[at] = value;
+    else if (value.type !== nullType && !known.has(name)) skip(name, "it has appeared during the comparison");
+  };
+  for await (const bytes of collection.find({}, { ...asStreamed, raw: true, batchSize: batchDocumentsMax })) {
+    signal.throwIfAborted();
+    values.fill(null);
+    new Raw(bytes as unknown as Buffer).map(place);
+    onRow(cell);
+  }
+}
