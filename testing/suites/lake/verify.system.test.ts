@@ -1,4 +1,4 @@
-// `blum verify` on a real PostgreSQL, with copies in the lake and in a JDBC sink's table.
+// `blum verify` on a real PostgreSQL, with copies in the lake, in PostgreSQL, in SQLite and in a search index.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,12 +6,15 @@ import { startCatalog } from "@blumfeld/catalog";
 import { startConnect } from "@blumfeld/connect";
 import { ConnectClient } from "@blumfeld/connect/client";
 import { connectors } from "@blumfeld/connectors";
+import { openSqlite } from "@blumfeld/connectors/jdbc/dialect/sqlite-driver.ts";
 import { startConsole } from "@blumfeld/console";
 import { startBroker } from "blumfeld";
 import pg from "pg";
 import { afterAll, expect, test, vi } from "vitest";
 import { databasePassword as password, startPostgresql } from "../../commands/compat/connect/databases.ts";
-import { ConsoleClient } from "../../support/console/console-client.ts";
+import { startElasticsearch } from "../../commands/compat/connect/search.ts";
+import { accessibilityFindings, openPage, startBrowser } from "../../support/console/browser.ts";
+import { buildPage } from "../../support/console/lab.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 import { passwordOf, startSecuredCluster } from "../../support/service/secured-cluster.ts";
 
@@ -48,6 +51,14 @@ const unseen = (sql: string) =>
   client.query(`ALTER PUBLICATION blum_lake_shop SET (publish = ''); ${sql};
     ALTER PUBLICATION blum_lake_shop SET (publish = 'insert, update, delete, truncate')`);
 
+const ofOrders = { topics: "shop.public.orders", "key.converter": "JsonConverter", "value.converter": "JsonConverter" };
+const asRows = {
+  "insert.mode": "upsert",
+  "primary.key.mode": "record_key",
+  "delete.enabled": "true",
+  "schema.evolution": "basic",
+};
+
 await client.query(`
   CREATE TABLE orders (id int PRIMARY KEY, note text, price numeric(10, 2), ratio numeric, weight real, far float8,
     paid bool, day date, clock time, local timestamp(3), at timestamptz, blob bytea, doc jsonb, ref uuid, tags text[]);
@@ -67,19 +78,14 @@ test("copies are equal to their tables while rows change, and what cannot be com
   expect(await blum("lake", "add", "--database", url, ...options, ...mask)).toMatchObject({ code: 0 });
   await connect.call("PUT", "/connectors/replica/config", {
     "connector.class": "DebeziumJdbcSink",
-    topics: "shop.public.orders",
+    ...ofOrders,
+    ...asRows,
     "connection.url": `jdbc:postgresql://127.0.0.1:${database.port}/postgres`,
     "connection.username": "postgres",
     "connection.password": password,
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the placeholder is part of the setting.
     "collection.name.format": "copies.${source.table}",
-    "insert.mode": "upsert",
-    "primary.key.mode": "record_key",
-    "delete.enabled": "true",
     "truncate.enabled": "true",
-    "schema.evolution": "basic",
-    "key.converter": "JsonConverter",
-    "value.converter": "JsonConverter",
   });
   const count = async () => (await connect.call("GET", "/connectors/lake-shop-tables/copies")) as { copies: [] };
   await expect.poll(async () => (await count()).copies.length, { timeout: 60_000, interval: 300 }).toBe(2);
@@ -110,6 +116,54 @@ test("copies are equal to their tables while rows change, and what cannot be com
   });
 });
 
+test("an index is equal to its table until somebody changes a document", async () => {
+  await using search = await startElasticsearch();
+  const config = {
+    ...ofOrders,
+    "connector.class": "ElasticsearchSink",
+    "connection.url": search.url,
+    "behavior.on.null.values": "delete",
+    "read.timeout.ms": "60000",
+    transforms: "row,id",
+    "transforms.row.type": "io.debezium.transforms.ExtractNewRecordState",
+    "transforms.id.type": "ExtractField$Key",
+    "transforms.id.field": "id",
+  };
+  await connect.call("PUT", "/connectors/search/config", config);
+  expect((await blum("verify", "search")).out).toMatch(/^shop.public.orders is equal to .*: 30\d rows, 15 columns\n$/);
+  // These fill more than one page, and no refresh has made them visible.
+  const extra = Array.from({ length: 1000 }, (_, at) => [{ index: {} }, { id: 5000 + at }]).flat();
+  const lines = [{ update: { _id: "5" } }, { doc: { price: 1.2501 } }, ...extra].map(
+    (line) => `${JSON.stringify(line)}\n`,
+  );
+  const bulk = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: lines.join("") };
+  expect(await (await fetch(`${search.url}/shop.public.orders/_bulk`, bulk)).json()).toMatchObject({ errors: false });
+  const [result] = await verified("search");
+  expect(result.differenceCount).toBe(1001);
+  await connect.call("DELETE", "/connectors/search");
+  const stopped = { name: "history", config: { ...config, "key.ignore": "true" }, initial_state: "STOPPED" };
+  await connect.call("POST", "/connectors", stopped);
+  expect(await verified("history")).toMatchObject([{ error: expect.stringContaining("histories and not copies") }]);
+});
+
+test("a table of SQLite is equal to its source", async () => {
+  const file = join(warehouse, "copies.db");
+  const sqlite = openSqlite(file);
+  // SQLite keeps 15 digits of a number.
+  sqlite.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, ratio TEXT)");
+  sqlite.close();
+  await connect.call("PUT", "/connectors/local/config", {
+    ...ofOrders,
+    ...asRows,
+    "connector.class": "DebeziumJdbcSink",
+    "connection.url": `jdbc:sqlite:${file}`,
+    "collection.name.format": "orders",
+  });
+  await expect
+    .poll(async () => (await blum("verify", "local")).out, { timeout: 60_000 })
+    .toMatch(/^orders is equal to public.orders: 30\d rows, 15 columns\n$/);
+});
+
 test("lost changes are shown, a paused sink gives no verdict, and the printed command repairs the copy", async () => {
   await unseen(`DELETE FROM orders WHERE id = 1; INSERT INTO orders (id) VALUES (0);
     UPDATE orders SET note = NULL WHERE id = 301; UPDATE orders SET at = at + interval '1 microsecond' WHERE id = 2`);
@@ -135,18 +189,44 @@ test("lost changes are shown, a paused sink gives no verdict, and the printed co
   expect(paused.unsettled.reason).toContain("the copy has not caught up in 2 s");
 });
 
-test("the console compares a sink's copy, and lets the source read a table again", async () => {
+test("in a browser, the console dismisses a notice, shows a difference, and repairs it", async () => {
+  await buildPage();
   await using service = await startConsole({ ...common, properties: { "blumfeld.connect.url": worker.url } });
-  const page = new ConsoleClient(service.url);
-  const verify = async (table: string) => (await page.lines("api/verify", { sink: "lake-shop-tables", table })).at(-1);
-  await unseen("DELETE FROM orders WHERE id = 3");
-  expect(await verify("public.orders")).toMatchObject({
-    result: { differences: [{ kind: "extra", key: { id: "3" } }] },
-  });
-  expect(await verify("public.none")).toMatchObject({ kind: "refused" });
-  const { lines } = await page.change({ kind: "connector.resync", name: "lake-shop-source", table: "public.orders" });
-  expect(lines.at(-1)).toMatchObject({ outcome: "done" });
-  expect(await verify("shop.orders")).toMatchObject({ result: { verdict: "equal" } });
+  await using browser = await startBrowser();
+  const { faults, page } = await openPage(browser, service.url, { viewport: { width: 390, height: 844 } });
+  const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+  const confirm = async (name: string) => {
+    await page.locator("dialog").getByRole("button", { name }).click();
+    await page.locator("dialog").waitFor({ state: "detached" });
+  };
+  const verify = async (table: string, outcome: RegExp) => {
+    await page.getByLabel("Table", { exact: true }).fill(table);
+    await press("Verify");
+    await page.getByText(outcome).waitFor();
+  };
+  // This sink has not followed the truncate record of the last test.
+  await page.goto(`${service.url}/#/connector?name=local`);
+  const notice = page.locator(".notice", { hasText: "was read again, but its copy keeps the rows" });
+  await notice.waitFor();
+  expect(await accessibilityFindings(page)).toEqual([]);
+  await press("Dismiss…");
+  await confirm("Dismiss");
+  await notice.waitFor({ state: "detached" });
+
+  await unseen(
+    "DELETE FROM orders WHERE id = 3; UPDATE orders SET note = repeat('long ', 30), paid = NULL WHERE id = 4",
+  );
+  await page.goto(`${service.url}/#/connector?name=lake-shop-tables`);
+  await verify("public.none", /public.none was not compared/);
+  await verify("public.orders", /shop.orders differs from public.orders in 2 rows/);
+  await page.getByRole("row", { name: /id=3 only in the copy/ }).waitFor();
+  await page.getByRole("row", { name: /id=4 changed paid NULL true/ }).waitFor();
+  expect(await accessibilityFindings(page)).toEqual([]);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
+  await press("Read again…");
+  await confirm("Read again");
+  await verify("shop.orders", /shop.orders is equal to public.orders/);
+  expect(faults).toEqual([]);
 });
 
 test("rows are shown only to a user who may change both connectors and read the topic", async () => {

@@ -7,6 +7,7 @@ import { many } from "../../lib/numbers.ts";
 import { Button } from "../../parts/button.tsx";
 import { ChangeSheet } from "../../parts/change-sheet.tsx";
 import { FailureNotice, Notice } from "../../parts/notice.tsx";
+import { Scrolls } from "../../parts/scrolls.tsx";
 
 type Line<Kind> = Extract<VerifyLine, { readonly kind: Kind }>;
 
@@ -22,13 +23,21 @@ const resync = (name: string, table: string): void =>
 
 export function ConnectorTables({ page }: { page: ConnectorPage }) {
   const { class: kind, name, type } = page.row;
-  if (type === "sink") return /Iceberg|Jdbc/.test(kind) ? <Comparing key={name} page={page} /> : null;
+  if (type === "sink")
+    return /Iceberg|Jdbc|Elasticsearch|OpenSearch/i.test(kind) ? <Comparing key={name} page={page} /> : null;
   return /Cdc$|^io\.debezium\./.test(kind) ? <Reading key={name} page={page} /> : null;
 }
 
 function TableInput({ hint, onChange }: { hint: string; onChange: (table: string) => void }) {
   return (
-    <input aria-label="Table" placeholder={hint} onInput={(event) => onChange(event.currentTarget.value.trim())} />
+    <input
+      class="field span data"
+      aria-label="Table"
+      autocomplete="off"
+      spellcheck={false}
+      placeholder={hint}
+      onInput={(event) => onChange(event.currentTarget.value.trim())}
+    />
   );
 }
 
@@ -132,7 +141,12 @@ const kindTexts = {
   duplicate: "key occurs twice",
 };
 const levels = { equal: "ok", different: "bad", incomplete: "warn" } as const;
-const valueText = (value: string | null): string => (value === null ? "NULL" : JSON.stringify(value));
+
+/** Quotes tell NULL from "NULL", and show an empty string and white space. */
+function valueText(value: string | null): string {
+  if (value === null) return "NULL";
+  return value === "NULL" || !/^\S+( \S+)*$/.test(value) ? JSON.stringify(value) : value;
+}
 
 function Result({ line: { facts, result }, page }: { line: Line<"result">; page: ConnectorPage }) {
   const { differenceCount, differences, rangesLeft, skipped, unsettled, verdict } = result;
@@ -148,40 +162,59 @@ function Result({ line: { facts, result }, page }: { line: Line<"result">; page:
     </Button>
   );
   return (
-    <Notice level={levels[verdict]} action={verdict === "different" ? repair : undefined}>
-      <p>{heads[verdict]}</p>
-      {unsettled !== null && (
-        <p>
-          {many(unsettled.count, "row")} may differ or be in flight: {unsettled.reason}.
-        </p>
-      )}
-      {skipped.map(({ column, reason }) => (
-        <p key={column}>
-          The column {column} was not compared: {reason}.
-        </p>
-      ))}
-      {differences.length > 0 && (
-        <table class="plain">
-          <thead>
-            <tr>
-              <th>Key</th>
-              <th>Row</th>
-              <th>In the source, and in the copy</th>
-            </tr>
-          </thead>
-          <tbody>
-            {differences.map(({ columns, key, kind }, at) => (
-              <tr key={at}>
-                <td class="data">{Object.values(key).map(valueText).join(", ")}</td>
-                <td>{kindTexts[kind]}</td>
-                <td class="data">
-                  {columns.map((one) => `${one.name}: ${valueText(one.source)} ≠ ${valueText(one.copy)}`).join("; ")}
-                </td>
-              </tr>
+    <>
+      <Notice level={levels[verdict]} action={verdict === "different" ? repair : undefined}>
+        <p>{heads[verdict]}</p>
+        {unsettled !== null && (
+          <p>
+            {many(unsettled.count, "row")} may differ or be in flight: {unsettled.reason}.
+          </p>
+        )}
+        {skipped.map(({ column, reason }) => (
+          <p key={column}>
+            The column {column} was not compared: {reason}.
+          </p>
+        ))}
+        {differences.length < differenceCount && <p>These are the first {differences.length}.</p>}
+      </Notice>
+      {differences.length > 0 && <Differences copy={copy} differences={differences} />}
+    </>
+  );
+}
+
+/** A long value of the source must not push that of the copy out of sight. */
+const wrapped = { whiteSpace: "pre-wrap", overflowWrap: "anywhere", minWidth: "16ch" };
+
+function Differences({ copy, differences }: Pick<Line<"result">["result"], "differences"> & { copy: string }) {
+  const rows = differences.flatMap(({ columns, key, kind }) => {
+    const pairs = Object.entries(key).map(([name, value]) => `${name}=${valueText(value)}`);
+    const values = columns.map((one) => [one.name, valueText(one.source), valueText(one.copy)]);
+    return (values.length === 0 ? [["", "", ""]] : values).map((cells) => ({ key: pairs.join(" "), kind, cells }));
+  });
+  return (
+    <Scrolls label={`Rows that differ in ${copy}`}>
+      <table class="plain">
+        <thead>
+          <tr>
+            {["Key", "Row", "Column", "Source", "Copy"].map((title) => (
+              <th key={title}>{title}</th>
             ))}
-          </tbody>
-        </table>
-      )}
-    </Notice>
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map(({ cells, key, kind }, at) => (
+            <tr key={at}>
+              <td class="data">{key}</td>
+              <td>{kindTexts[kind]}</td>
+              {cells.map((text, place) => (
+                <td key={place} class="data" style={place > 0 ? wrapped : {}}>
+                  {text}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Scrolls>
   );
 }
