@@ -70,8 +70,6 @@ export interface SourceTable {
   read(request: RowsRequest): Promise<void>;
   /** Resolves with a test of the connector's stored offset: has it passed all changes until a second ago? */
   mark(): Promise<(offset: Position) => boolean>;
-  /** Why that may take long. */
-  readonly markAdvice?: string;
   /** Whether the connector's stored offset says that the table is being read again, or waits for that. */
   isReadAgain(offset: Position): boolean;
 }

@@ -26,16 +26,15 @@ interface Ends {
 export async function markWay(way: Way): Promise<() => Promise<string | null>> {
   const { sink, source, table, topic } = way.facts;
   const hasPassed = await way.table.mark();
-  const advice = way.table.markAdvice === undefined ? "" : `; ${way.table.markAdvice}`;
   let ends: Ends | null = null;
   return async () => {
-    const offsets = (await way.offsetsOf(source)).flatMap(({ offset }) => offset ?? []);
+    const offsets = (await way.offsetsOf(source)).flatMap(({ offset }) => (offset === null ? [] : [offset]));
     if (offsets.some(way.table.isReadAgain)) {
       ends = null;
       return `${source} is reading ${table} again`;
     }
     if (ends === null && !offsets.some(hasPassed))
-      return `${source} has not stored that it has read the database's log this far${advice}`;
+      return `${source} has not stored that it has read the database's log this far`;
     ends ??= await endsOf(way);
     const count = await countBehind(way, ends);
     return count === 0 ? null : `${sink} has not committed ${counted(count, "record")} of ${topic}`;

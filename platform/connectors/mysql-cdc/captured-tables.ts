@@ -88,9 +88,6 @@ async function openTable(server: Server, found: FoundTable): Promise<SourceTable
     skipped,
     key: new KeyChoice(config["message.key.columns"]).of(table),
     rowsEstimate: found.rowCount || null,
-    ...(settings.get("heartbeat.interval.ms") === 0 && {
-      markAdvice: "without heartbeat.interval.ms, that takes up to ten minutes while its tables do not change",
-    }),
     read: (request) => read(connection, definition, exact, skipped, request),
     isReadAgain: (offset) => isReadAgain(idOf(found), offset),
     async mark() {

@@ -1,6 +1,5 @@
 // Reads a table of SQLite for `blum verify`, with one statement for each page. A statement over the whole table would
 // keep the sink from committing until its end, and the driver would block the worker for as long.
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { type NameRules, plainTable, quoteName, type TableName } from "../base/table-name.ts";
@@ -66,7 +65,7 @@ export async function* sqlitePages(session: Session, paged: PagedTable): AsyncGe
   const { list, quoted } = paged;
   const order = await orderOf(session, paged);
   const later = `WHERE (${order}) > (${order.map(() => "?")})`;
-  for (let last: readonly SqlValue[] = []; ; await nextTurn()) {
+  for (let last: readonly SqlValue[] = []; ; await sleep(systemTimers, 0)) {
     const from = last.length === 0 ? quoted : `${quoted} ${later}`;
     const rows = await allRows(
       session,
