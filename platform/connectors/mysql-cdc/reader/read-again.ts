@@ -6,6 +6,7 @@ import type { ChangeRecords, Table, TableId, TableReading, TableRecords } from "
 import { isAtOrBefore, type LogStart } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
+import { withBooleans } from "../tables/definitions.ts";
 import type { LogProgress } from "./log-progress.ts";
 import { explained } from "./problems.ts";
 import type { SchemaStore } from "./schema-store.ts";
@@ -73,7 +74,8 @@ async function read(parts: Rereading, id: TableId, reading: TableReading, connec
     await readDefinitions(connection, [found], { facts, store, wantsDatabases: false });
   }
   await progress.reach(start, reading.signal);
-  const definition = found === undefined ? null : store.catalog.table(found);
+  const described = found === undefined ? null : store.catalog.table(found);
+  const definition = described && withBooleans(described, options.store.catalog.table(described));
   if (definition !== null) await formats.prepare(definition);
   const format = definition === null ? null : formats.of(definition);
   const place = { ...nowhere, file: start.file, position: start.position, timeUs: BigInt(nowMs()) * 1000n };

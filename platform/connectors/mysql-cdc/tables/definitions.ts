@@ -60,3 +60,15 @@ export interface ColumnMoves {
 }
 
 export const sameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase();
+
+/**
+ * The server describes a BOOLEAN as TINYINT(1), and only the statement in the binlog says what it was meant to be.
+ * Returns `described` with the booleans of `logged`, so that a table's rows have the same types as its changes.
+ */
+export function withBooleans(described: TableDefinition, logged: TableDefinition | null): TableDefinition {
+  const booleans = logged?.columns.filter(({ typeName }) => /^BOOL/.test(typeName)) ?? [];
+  const columns = described.columns.map((column) =>
+    column.typeName === "TINYINT" ? (booleans.find(({ name }) => name === column.name) ?? column) : column,
+  );
+  return { ...described, columns };
+}
