@@ -2,13 +2,14 @@
 // stored in the connector's offset, so it always belongs to the records that Kafka has. Does no I/O.
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { Position, ResyncProgress } from "@blumfeld/connect";
-import type { TableId } from "../table.ts";
+import { type TableId, tableText } from "../table.ts";
 
 /** The worker keeps fields with this beginning out of the offset that Debezium and users see. */
 const tablesField = "blumfeld.tables";
 const readingsField = "blumfeld.resyncs";
 const endedMax = 20;
 const goneMax = 1000;
+const emptiedMax = 100;
 
 export interface KnownTable<Shape = unknown> {
   readonly id: TableId;
@@ -42,6 +43,7 @@ export class CaptureState {
   attemptCount = 0;
   #ended: readonly ResyncProgress[] = [];
   #known: KnownTables | null = null;
+  #emptied: readonly TableId[] = [];
   #knownText: string | undefined;
 
   constructor(offset: Position | null) {
@@ -52,10 +54,11 @@ export class CaptureState {
       this.#knownText = tables;
     }
     if (typeof readings === "string")
-      [this.planned, this.#ended, this.attemptCount] = unpacked(readings) as [
+      [this.planned, this.#ended, this.attemptCount, this.#emptied = []] = unpacked(readings) as [
         PlannedReading[],
         ResyncProgress[],
         number,
+        TableId[]?,
       ];
   }
 
@@ -80,6 +83,16 @@ export class CaptureState {
     return true;
   }
 
+  /** The last tables that are gone and whose topics have got a truncate record. A sink may have missed that record. */
+  get emptied(): readonly TableId[] {
+    return this.#emptied;
+  }
+
+  onEmptied(id: TableId): void {
+    const others = this.#emptied.filter((each) => tableText(each) !== tableText(id));
+    this.#emptied = [...others, id].slice(-emptiedMax);
+  }
+
   end(progress: ResyncProgress): void {
     this.planned = this.planned.filter(({ id }) => id !== progress.id);
     this.#ended = [...this.#ended, progress].slice(-endedMax);
@@ -90,7 +103,7 @@ export class CaptureState {
     const hasReadings = this.attemptCount + this.planned.length > 0;
     return {
       ...(this.#knownText !== undefined && { [tablesField]: this.#knownText }),
-      ...(hasReadings && { [readingsField]: packed([this.planned, this.#ended, this.attemptCount]) }),
+      ...(hasReadings && { [readingsField]: packed([this.planned, this.#ended, this.attemptCount, this.#emptied]) }),
     };
   }
 }

@@ -159,6 +159,21 @@ test("a loss is stored before the next offset, outlasts the task, and is withdra
   expect(second.board.list().map(({ table }) => table)).toEqual(["public.others"]);
 });
 
+test("a table that is gone can be emptied once more, also after a restart, for a sink that has missed the first time", async () => {
+  const gone = { id: { namespace: "public", name: "gone" }, shape: null };
+  await using first = await start();
+  await first.run.resyncs.report({
+    known: { ...known, tables: new Map<string, KnownTable>([...known.tables, ["public.gone", gone]]) },
+  });
+  await first.request("public.gone");
+  await first.untilDone();
+  expect(first.run.resyncs.known()!.tables.has("public.gone")).toBe(false);
+  await using second = await start({ from: first.records.at(-1)!.sourceOffset });
+  expect(await second.request("public.gone")).toMatchObject({ table: "public.gone" });
+  await second.untilDone();
+  expect(shown(second.records)).toContain("gone t");
+});
+
 test("a notice that cannot be stored holds back the records behind it", async () => {
   await using shop = await start();
   const raise = shop.board.raise.bind(shop.board);

@@ -213,6 +213,8 @@ export class Resyncs implements TableResyncs {
     const exact = tables.get(name);
     const found = exact === undefined ? [...tables.values()].filter(({ id }) => id.name === name) : [exact];
     if (found.length === 1) return found[0]!.id;
+    const emptied = this.#state.emptied.find((id) => tableText(id) === name);
+    if (emptied !== undefined) return emptied;
     const names = (found.length > 1 ? found : [...tables.values()]).map(({ id }) => tableText(id));
     const some = names.slice(0, 10).join(", ") + (names.length > 10 ? ` and ${names.length - 10} more` : "");
     const problem = found.length > 1 ? `Several tables are called ${name}` : `The connector reads no table ${name}`;
@@ -339,6 +341,7 @@ export class Resyncs implements TableResyncs {
   #forgetIfGone({ isRowsOnly, state, table }: ResyncProgress): void {
     const { known } = this.#state;
     if (state !== "done" || isRowsOnly || known?.tables.get(table)?.shape !== null) return;
+    this.#state.onEmptied(known.tables.get(table)!.id);
     this.#state.remember({ ...known, tables: new Map([...known.tables].filter(([name]) => name !== table)) });
   }
 
