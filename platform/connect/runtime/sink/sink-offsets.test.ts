@@ -41,3 +41,10 @@ test("after a failed flush, reading begins again at the last committed offset, o
   offsets.seeked(a1, 0);
   expect(offsets.current().get(own1!)).toBe(0);
 });
+
+test("nothing is committed for a partition that a recreated topic no longer has", () => {
+  const offsets = new SinkOffsets();
+  for (const { partition, topic } of offsets.open([a0, a1])) offsets.accepted(topic, partition, 5);
+  expect(offsets.toCommit(offsets.current(), () => 1)).toEqual({ offsets: new Map([[a0, 5]]), ignored: [] });
+  expect(offsets.toCommit(offsets.current(), () => undefined).offsets.size).toBe(2);
+});

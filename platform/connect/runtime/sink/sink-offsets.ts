@@ -108,12 +108,17 @@ export class SinkOffsets {
 
   /**
    * Checks the offsets that `preCommit` has returned. Returns those that can be committed, without those that are committed already, and lists the others in
-   * `ignored`.
+   * `ignored`. Also leaves out the partitions that a topic had only before it was created again: the consumer would try to commit them until its timeout,
+   * and the whole task would wait.
    */
-  toCommit(provided: ReadonlyMap<TopicPartition, number>): CommitDecision {
+  toCommit(
+    provided: ReadonlyMap<TopicPartition, number>,
+    partitionCountOf?: (topic: string) => number | undefined,
+  ): CommitDecision {
     const offsets = new Map<TopicPartition, number>();
     const ignored: string[] = [];
     for (const [{ partition, topic }, offset] of provided) {
+      if (partition >= (partitionCountOf?.(topic) ?? Number.POSITIVE_INFINITY)) continue;
       const state = this.#partitions.get(keyOf(topic, partition));
       const isValid = Number.isSafeInteger(offset) && offset >= 0 && state !== undefined;
       if (!isValid || offset > (state.accepted ?? -1)) ignored.push(`${topic}-${partition}: ${offset}`);

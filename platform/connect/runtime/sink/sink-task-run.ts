@@ -255,7 +255,10 @@ export class SinkTaskRun {
     }
     await Promise.all(this.#reports);
     if (this.#lostReport !== null) return;
-    const { ignored, offsets } = this.#offsets.toCommit(provided);
+    const { ignored, offsets } = this.#offsets.toCommit(
+      provided,
+      (topic) => consumer.topicInfo(topic)?.partitions.length,
+    );
     if (ignored.length > 0)
       control.logger.warn(
         { ...control.id, offsets: ignored.slice(0, 10) },
