@@ -4,6 +4,9 @@ import { RetriableError, type SinkRecord, type TopicPartition } from "@blumfeld/
 import type { CopyFault } from "../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../base/copy-watch.ts";
 import { afterTruncate, isNewTruncate, type LastTruncate } from "../base/last-truncate.ts";
+import { memberOf } from "../base/log-position.ts";
+import { fieldNamesOf } from "../base/row-shape.ts";
+import { placeholderTest } from "../cdc/types/placeholder.ts";
 import type { Indices } from "./indices.ts";
 import type { Operation, OperationMaker } from "./operation.ts";
 import type { SearchSinkOptions } from "./options.ts";
@@ -20,6 +23,7 @@ export interface FollowerParts {
 
 /** After this long without records, the task has read everything that its partitions have. */
 const idleMsMin = 3000;
+const isPlaceholder = placeholderTest("__debezium_unavailable_value");
 
 export class SearchFollower {
   readonly watch: CopyWatch;
@@ -55,9 +59,23 @@ export class SearchFollower {
         change,
         "behavior.on.null.values=delete, or ignore if the index is meant to keep them",
       );
+    if (change.op !== "r" && change.position?.database === "postgresql") this.#checkPlaceholders(change);
     // A transform may have joined the fields of a key into one string.
     if (Object.values(Object(change.whole.key)).includes(record.key)) this.watch.checkKey(change, 1);
     return operation && { ...operation, change };
+  }
+
+  /** PostgreSQL's log lacks the large values that an update does not change, and a document is replaced as a whole. */
+  #checkPlaceholders(change: TableChange): void {
+    const row = memberOf(change.record.value, "after") ?? change.record.value;
+    const field = fieldNamesOf(row).find((name) => isPlaceholder(memberOf(row, name)));
+    if (field === undefined) return;
+    this.watch.notices.add(
+      "refused",
+      change,
+      () =>
+        `Documents in the copy of ${change.table} have a placeholder in ${field}, because the database's log lacks the large values that an update does not change. Set REPLICA IDENTITY FULL on the table.`,
+    );
   }
 
   /** Returns null if the operation's index is ready for it. */

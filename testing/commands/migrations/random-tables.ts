@@ -239,7 +239,10 @@ export class RandomTables {
     const ids = [...rows.keys()].filter(() => this.#dice.below(4) === 0);
     if (ids.length === 0 || draw < 3)
       return { kind: "insert", table: name, rows: this.#newRows(table, 1 + this.#dice.below(4)) };
+    const lacksValues = !table.logsOldRows && table.columns.some(({ type }) => type === "large");
     if (draw < 7) {
+      // An index replaces the whole document, so it cannot keep a large value that the log lacks.
+      if (lacksValues && this.#rules.hasIndex) this.harm(name, "damage");
       const column = pick(this.#dice, table.columns);
       return { kind: "update", table: name, ids, values: { [column.name]: this.#valueFor(table, column) } };
     }
@@ -252,7 +255,7 @@ export class RandomTables {
     rows.set(newId, rows.get(id)!);
     this.#forget(table, [id]);
     // The log has no large value for the row with the new key, and a JDBC sink has deleted the former one.
-    if (!table.logsOldRows && table.columns.some(({ type }) => type === "large")) this.harm(name, "damage");
+    if (lacksValues) this.harm(name, "damage");
     return { kind: "move", table: name, id, newId };
   }
 
