@@ -60,6 +60,9 @@ export async function lookUpOffsets(
       for (const { topic } of open) cluster.metadata.touch(topic);
       for (const { topic } of open)
         if (cluster.metadata.topic(topic) === undefined) await cluster.metadata.waitForTopic(topic, deadlineMs, signal);
+      // The partition may have been added since the metadata was fetched.
+      if (open.some(({ partition, topic }) => cluster.metadata.partition(topic, partition) == null))
+        await unlessAborted(cluster.metadata.refresh(), signal);
       let failure: KafkaError | null = null;
       for (const [question, outcome] of await askLeaders(cluster, open, { ...options, signal })) {
         if (!(outcome instanceof KafkaError)) answers.set(question, outcome);

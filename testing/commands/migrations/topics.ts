@@ -86,9 +86,7 @@ export class Topics {
     const places = (await admin.describeTopics(names)).flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partition }) => ({ topic, partition })),
     );
-    // Unlike `listOffsets`, this asks for the cluster's partitions again when it meets a new one.
-    const ends = await admin.findOffsets(places.map((place) => ({ ...place, spec: "latest" })));
-    for (const { error } of ends) if (error !== null) throw error;
+    const ends = await admin.listOffsets(places.map((place) => ({ ...place, spec: "latest" })));
     return places.map((place, at) => ({ ...place, offset: ends[at]!.offset }));
   }
 
