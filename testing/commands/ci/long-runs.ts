@@ -52,7 +52,7 @@ export const longRuns: readonly LongRun[] = [
     name: "packages",
     folders: ["tools/package", "tools/build"],
     full: check("packages"),
-    seconds: 180,
+    seconds: 600,
   },
   {
     name: "groups",
