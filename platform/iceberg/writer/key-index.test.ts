@@ -186,6 +186,21 @@ test("it is rebuilt for other key columns, for another table, and before its fil
   expect([await readsAt(2 ** 22 - 1), await readsAt(2 ** 22)]).toEqual([0, 1]);
 });
 
+test("an index of format 3, with all locations in one entry, is used without reading a file", async () => {
+  const lab = await TableLab.create();
+  const store = new CommittingStore();
+  await lab.foreign({ rows: rowsOf([1, 2]) });
+  await filesRead(lab, new KeyIndex(store, [1]));
+  const indexed = JSON.parse(String(store.get(Buffer.of(0xff))));
+  const paths = (await lab.files(contents.rows)).map((file, number) => [number, file.file_path]);
+  for (const { key } of [...store.range({})]) if (key[0]! >= 0xfe) store.delete(key);
+  store.put(Buffer.of(0), Buffer.from(JSON.stringify([indexed, paths])));
+  expect(await filesRead(lab, new KeyIndex(store, [1]))).toBe(0);
+  const restarted = new KeyIndex(store.committed, [1]);
+  expect(await filesRead(lab, restarted)).toBe(0);
+  expect(await placesOf(lab, restarted, [1, 2])).toEqual(["0:0", "0:1"]);
+});
+
 test.each([true, false])("an interrupted catch-up leaves no half index (restarted: %s)", async (isRestarted) => {
   const lab = await TableLab.create();
   const store = new MemoryStore();

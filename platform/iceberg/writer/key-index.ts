@@ -33,6 +33,8 @@ const aboutKey = Buffer.of(0xff);
 /** With a file's number, the key of its location. Each has an entry of its own, so that a commit writes only new ones. */
 const pathPrefix = Buffer.of(0xfe);
 const pathKeyOf = (number: number): Buffer => Buffer.concat([pathPrefix, Buffer.from(String(number))]);
+/** Format 3 has all locations in this one entry, together with what `aboutKey` has. */
+const formerAboutKey = Buffer.of(0);
 const keyCharactersMax = 256;
 const keysInTurn = 10_000;
 const noId = "undefined";
@@ -59,6 +61,17 @@ export async function forEachKey<Key>(view: TableView, keys: Iterable<Key>, visi
   }
 }
 
+/** Spares an upgraded sink the reading of all its data files. */
+function migrate(store: StateStore): void {
+  const former = store.get(formerAboutKey);
+  if (former == null) return;
+  const [indexed, paths] = JSON.parse(former.toString()) as [Indexed, [number, string][]];
+  for (const [number, path] of paths) store.put(pathKeyOf(number), Buffer.from(path));
+  store.put(aboutKey, Buffer.from(JSON.stringify(indexed)));
+  store.delete(formerAboutKey);
+  store.commit();
+}
+
 export class KeyIndex {
   readonly keyIds: readonly number[];
   readonly #store: StateStore;
@@ -69,6 +82,7 @@ export class KeyIndex {
   constructor(store: StateStore, keyIds: readonly number[]) {
     this.#store = store;
     this.keyIds = keyIds;
+    migrate(store);
     this.#indexed = JSON.parse(store.get(aboutKey)?.toString() ?? "null");
     for (const { key, value } of store.prefix(pathPrefix))
       this.#paths.set(Number(key.subarray(pathPrefix.length).toString()), value.toString());
