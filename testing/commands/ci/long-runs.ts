@@ -52,7 +52,7 @@ export const longRuns: readonly LongRun[] = [
     name: "packages",
     folders: ["tools/package", "tools/build"],
     full: check("packages"),
-    seconds: 600,
+    seconds: 180,
   },
   {
     name: "groups",
