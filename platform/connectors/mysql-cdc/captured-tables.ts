@@ -1,7 +1,6 @@
 // Reads the captured tables for `blum verify`. Values are read exactly, whatever the connector's settings make of them
 // in records, so a setting that rounds shows as a difference.
 import type { CapturedTables, Cell, Config, RowsRequest, SettingsOf, SourceTable } from "@blumfeld/connect";
-import type { BinaryMode, DecimalMode, TimePrecisionMode } from "../cdc/index.ts";
 import { KeyChoice, TableChoice, TopicNames, tableText } from "../cdc/index.ts";
 import { recordCellOf } from "../compare/cells.ts";
 import { comparedColumns, integersOf, isReadAgain } from "../compare/columns.ts";
@@ -19,15 +18,18 @@ import { columnList, quoteName, quoteTable } from "./reader/sql-text.ts";
 import { Catalog } from "./tables/catalog.ts";
 import type { TableDefinition } from "./tables/definitions.ts";
 import { type RowFormat, RowFormats } from "./values/table-format.ts";
+import { valueModes } from "./values/value-modes.ts";
 
 interface Server {
   readonly config: Config;
-  readonly settings: SettingsOf<typeof mysqlSettings>;
   readonly connection: ServerConnection;
   readonly facts: ServerFacts;
 }
 
-export async function capturedTables(config: Config, settings: Server["settings"]): Promise<CapturedTables> {
+export async function capturedTables(
+  config: Config,
+  settings: SettingsOf<typeof mysqlSettings>,
+): Promise<CapturedTables> {
   const sessions = new Sessions(
     loginFrom(config, settings.get("database.ssl.mode")),
     config,
@@ -35,7 +37,7 @@ export async function capturedTables(config: Config, settings: Server["settings"
   );
   try {
     const connection = await sessions.connect();
-    const server = { config, settings, connection, facts: await learnFacts(connection) };
+    const server = { config, connection, facts: await learnFacts(connection) };
     const choice = new TableChoice({ config, namespaceWord: "database", isBuiltIn });
     const names = new TopicNames(config, "mysql");
     const chosen = (await findTables(connection)).filter((table) => choice.has(idOf(table)));
@@ -70,15 +72,9 @@ async function definitionOf({ connection, facts }: Server, table: FoundTable): P
 }
 
 async function openTable(server: Server, found: FoundTable): Promise<SourceTable> {
-  const { config, connection, facts, settings } = server;
+  const { config, connection, facts } = server;
   const definition = await definitionOf(server, found);
-  const modes = {
-    isMariadb: facts.isMariadb,
-    decimals: settings.get("decimal.handling.mode").toLowerCase() as DecimalMode,
-    hasPreciseBigints: settings.get("bigint.unsigned.handling.mode").toLowerCase() === "precise",
-    times: settings.get("time.precision.mode").toLowerCase() as TimePrecisionMode,
-    binary: settings.get("binary.handling.mode").toLowerCase() as BinaryMode,
-  };
+  const modes = valueModes(config, facts.isMariadb);
   const { table } = new RowFormats(modes).of(definition);
   const exactModes = { ...modes, decimals: "precise", hasPreciseBigints: true, times: "microseconds" } as const;
   const exact = new RowFormats(exactModes).of(definition);
