@@ -36,6 +36,12 @@ export interface RetryOptions {
   readonly beforeRetry?: (error: KafkaError) => void;
 }
 
+interface Coordinator {
+  readonly kind: CoordinatorKind;
+  readonly id: string;
+  readonly nodeId: number;
+}
+
 interface Candidate {
   readonly node: string;
   readonly address: BrokerAddress;
@@ -45,7 +51,9 @@ export class ClusterClient {
   readonly context: ClientContext;
   readonly metadata: Metadata;
   readonly pool: ConnectionPool;
-  readonly #coordinators = new Map<string, number>();
+  readonly #watch: SilenceWatch;
+  /** By `kind:id`. */
+  readonly #coordinators = new Map<string, Coordinator>();
   /** The start time of the first request that has failed since a broker last answered. Null if there is none. */
   #unansweredSinceMs: number | null = null;
   #closed = false;
@@ -70,8 +78,8 @@ export class ClusterClient {
       softwareVersion,
       metrics: options.metricsPush === false ? null : metrics,
     };
-    const watch = this.#silenceWatch();
-    this.pool = new ConnectionPool(this.context, () => watch.arm(), {
+    this.#watch = this.#silenceWatch();
+    this.pool = new ConnectionPool(this.context, () => this.#watch.arm(), {
       clusterId: () => (options.clusterCheck === false ? null : this.metadata.clusterId),
       onMisrouted: ({ message }) => {
         this.context.logger.warn({ error: message }, "the client connects to the bootstrap addresses again");
@@ -81,10 +89,12 @@ export class ClusterClient {
     });
     this.metadata = new Metadata(this.context, metadataOptions, (question) => this.#askMetadata(question));
     this.metadata.onUpdate(() => this.pool.retain(this.#addresses()));
+    this.metadata.onLeaderReplaced = (nodeId) => this.#watch.onReplaced(String(nodeId));
   }
 
   #silenceWatch(): SilenceWatch {
     return new SilenceWatch({
+      clock: this.context.clock,
       deadlines: this.context.deadlines,
       overdueMs: () => this.pool.overdueMs(),
       nodes: () => {
@@ -93,19 +103,40 @@ export class ClusterClient {
           this.pool.ready(node, "main") === null ? 1 + this.pool.backoffLeftMs(node, "main") : 0;
         return nodes.sort((one, other) => rank(one) - rank(other));
       },
-      askBrokers: async (node) => {
-        const connection = await this.pool.connect(node, this.#addresses().get(node)!, "main");
-        const { body } = await connection.request(ApiKey.Metadata, { topics: [], allowAutoTopicCreation: false });
-        if (body.brokers.length === 0) throw clientError("BROKER_NOT_AVAILABLE", "the response names no broker");
-        // A bootstrap address has no id. It is given up only while it connects, because another one has answered.
-        const connected = this.#bootstrap().filter((each) => this.pool.ready(each.node, "main") !== null);
-        return new Set([...body.brokers.map(({ nodeId }) => String(nodeId)), ...connected.map((each) => each.node)]);
-      },
+      askBrokers: (witness, silent) => this.#askWitness(witness, silent),
       giveUp: (node) => {
         this.pool.closeNode(node, "the broker does not respond, and the cluster continues without it");
         this.metadata.requestRefresh();
       },
     });
+  }
+
+  /** Returns the nodes that the witness lists. What it says of the silent nodes' work goes to the watch directly. */
+  async #askWitness(witness: string, silent: readonly string[]): Promise<Set<string>> {
+    const connection = await this.pool.connect(witness, this.#addresses().get(witness)!, "main");
+    // A coordinator holds back its answer during a rebalance, which is no reason to ask for partitions.
+    const waitedFor = this.pool.overdueMs("coordinator");
+    const names = this.metadata.topicsLedBy(silent.filter((node) => waitedFor.has(node)).map(Number));
+    const topics = names.map((name) => ({ name }));
+    const { body } = await connection.request(ApiKey.Metadata, { topics, allowAutoTopicCreation: false });
+    if (body.brokers.length === 0) throw clientError("BROKER_NOT_AVAILABLE", "the response names no broker");
+    if (names.length > 0) this.metadata.apply(body, names);
+    const listed = body.brokers.map(({ nodeId }) => String(nodeId));
+    for (const node of silent) if (listed.includes(node)) await this.#askCoordinator(connection, node);
+    // A bootstrap address has no id. It is given up only while it connects, because another one has answered.
+    const connected = this.#bootstrap().filter(({ node }) => this.pool.ready(node, "main") !== null);
+    return new Set([...listed, ...connected.map(({ node }) => node)]);
+  }
+
+  /** Asks about one of the silent node's groups or transactional ids. An admin client may know thousands of them. */
+  async #askCoordinator(witness: BrokerConnection, silent: string): Promise<void> {
+    const known = [...this.#coordinators.values()].findLast(({ nodeId }) => String(nodeId) === silent);
+    if (known === undefined) return;
+    const question = { keyType: coordinatorKeyTypes[known.kind], coordinatorKeys: [known.id] };
+    const [found] = (await witness.request(ApiKey.FindCoordinator, question)).body.coordinators;
+    if (found?.errorCode !== 0 || found.nodeId === known.nodeId) return;
+    this.forgetCoordinator(known.kind, known.id);
+    this.#watch.onReplaced(silent);
   }
 
   get isClosed(): boolean {
@@ -208,7 +239,7 @@ export class ClusterClient {
   }
 
   async coordinator(kind: CoordinatorKind, id: string, signal?: AbortSignal): Promise<number> {
-    const known = this.#coordinators.get(`${kind}:${id}`);
+    const known = this.#coordinators.get(`${kind}:${id}`)?.nodeId;
     if (known !== undefined && this.metadata.brokers.has(known)) return known;
     const body = { keyType: coordinatorKeyTypes[kind], coordinatorKeys: [id] };
     const answer = await this.requestAny(ApiKey.FindCoordinator, body, { signal });
@@ -217,7 +248,7 @@ export class ClusterClient {
       throw clientError("COORDINATOR_NOT_AVAILABLE", `the broker's response contains no coordinator of ${id}`);
     if (found.errorCode !== 0) throw errorFromCode(found.errorCode, `coordinator of ${kind} ${id}`, found.errorMessage);
     if (!this.metadata.brokers.has(found.nodeId)) await unlessAborted(this.metadata.refresh(), signal);
-    this.#coordinators.set(`${kind}:${id}`, found.nodeId);
+    this.#coordinators.set(`${kind}:${id}`, { kind, id, nodeId: found.nodeId });
     return found.nodeId;
   }
 

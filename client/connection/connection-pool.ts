@@ -132,11 +132,11 @@ export class ConnectionPool {
   }
 
   /** For each node that the client waits for: for how long an answer is overdue. Not for nodes that throttle the client. */
-  overdueMs(): Map<string, number> {
+  overdueMs(exceptLane?: Lane): Map<string, number> {
     const nowMs = this.#context.clock.monotonicMs();
     const overdue = new Map<string, number>();
     for (const [{ dueSinceMs }, slot] of this.#connections) {
-      if (dueSinceMs === null) continue;
+      if (dueSinceMs === null || laneOf(slot) === exceptLane) continue;
       const ms = this.throttleLeftMs(slot.address, laneOf(slot)) > 0 ? 0 : nowMs - dueSinceMs;
       overdue.set(nodeOf(slot), Math.max(ms, overdue.get(nodeOf(slot)) ?? 0));
     }

@@ -70,6 +70,8 @@ export class Metadata {
   /** Why the last refresh failed; null if it succeeded. */
   lastFailure: KafkaError | null = null;
   brokers: ReadonlyMap<number, BrokerInfo> = new Map();
+  /** Is called with a broker's id when a refresh shows that it no longer leads a partition. */
+  onLeaderReplaced: (nodeId: number) => void = () => {};
   readonly #context: ClientContext;
   readonly #ask: (question: MetadataQuestion) => Promise<MetadataResponse>;
   readonly #options: MetadataOptions;
@@ -117,6 +119,13 @@ export class Metadata {
 
   topicNames(): string[] {
     return [...this.#topics.keys()];
+  }
+
+  /** The names of the known topics in which one of these brokers leads a partition. */
+  topicsLedBy(nodeIds: readonly number[]): string[] {
+    return [...this.#topics.values()]
+      .filter(({ partitions }) => partitions.some(({ leaderId }) => nodeIds.includes(leaderId)))
+      .map(({ name }) => name);
   }
 
   partition(topic: string, partition: number): PartitionInfo | undefined {
@@ -322,6 +331,8 @@ export class Metadata {
         before !== undefined && from.leaderEpoch >= 0 && from.leaderEpoch < before.leaderEpoch && !isWaitOver;
       const leaderId = isOlder ? before.leaderId : from.leaderId;
       if (leaderId < 0 || from.errorCode === 5) isStale = true;
+      if (before !== undefined && before.leaderId >= 0 && before.leaderId !== leaderId)
+        this.onLeaderReplaced(before.leaderId);
       const info: PartitionInfo = {
         partition: from.partitionIndex,
         leaderId,
