@@ -8,8 +8,6 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
  * included. A new file belongs here if it takes more than half a minute.
  */
 export const longestFiles: Readonly<Record<string, number>> = {
-  "platform/streams/streams.golden.ts": 20,
-  "platform/sql/plan/plan.golden.ts": 20,
   // The first of the system tests packs the tarballs. Those that need them come late enough not to wait for it.
   "tools/package/command.system.test.ts": 40,
   "testing/suites/console/pages.system.test.ts": 230,

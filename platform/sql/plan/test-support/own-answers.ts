@@ -1,5 +1,5 @@
 // Cases in which Blumfeld's answer is not Flink's, besides those that are marked as Flink's faults. Tests of their own compare what must be the same:
-// see plan.golden.ts and session/async-functions.golden.ts.
+// see plan.golden.system.test.ts and session/async-functions.golden.ts.
 
 export const ownAnswers: ReadonlySet<string> = new Set([
   // LISTAGG over HOP: Flink lists the values in the order of a hash table.
