@@ -1,6 +1,6 @@
 // Finds the gaps in the input of a loop that polls a consumer. After each poll, and before it passes the records on,
 // the loop calls `settle` if the watch `isDue`. So a notice is stored before any offset behind its gap.
-import type { Consumer, PartitionOffset, PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import type { Consumer, Message, PartitionOffset, PositionGap, TopicPartitionInput } from "@blumfeld/client";
 import { uuidZero } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { InputLedger, type InputMarks, type InputProgress, type OpenedInput } from "./input-ledger.ts";
@@ -9,6 +9,9 @@ import type { NoticeBoard } from "./notice.ts";
 type Watched = Pick<Consumer, "assignment" | "progress" | "topicInfo">;
 type Offsets = (partitions: readonly TopicPartitionInput[]) => Promise<readonly (number | null)[]>;
 type Progress = Omit<InputProgress, "position">;
+
+/** Our connectors for change data capture and Debezium's give each record this header, which outlasts transforms. */
+const captureHeader = "__debezium.context.connectorName";
 
 const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicPartitionKey(topic, partition);
 
@@ -63,6 +66,20 @@ export class ConsumerWatch {
       this.#gaps = this.#gaps.filter((other) => other !== gap);
     }
     return recreated;
+  }
+
+  /** Whether `onFirstMessages` has anything to decide. */
+  get hasLateStarts(): boolean {
+    return this.#ledger.hasLateStarts;
+  }
+
+  /** Call this after `settle`, with the first message of each partition in a poll. */
+  async onFirstMessages(messages: readonly Message[]): Promise<void> {
+    for (const message of messages)
+      await this.#ledger.onFirstRecord(
+        message,
+        message.headers.some(({ key }) => key === captureHeader),
+      );
   }
 
   /**

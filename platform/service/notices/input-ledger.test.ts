@@ -37,6 +37,17 @@ test("a first start is no gap, even if the sink asks for offset 0 each time", as
   expect(said()).toBe("");
 });
 
+test("the lost beginning of a table's changes is a gap, also after a crash before the first record", async () => {
+  const { board, said, start } = reader();
+  await (await start({ firstOffset: 150 })).onFirstRecord(place, false);
+  expect(said()).toBe("");
+  await (await start({ firstOffset: 150 })).onFirstRecord(place, true);
+  expect(said()).toContain("offsets 0 to 149 of partition 0");
+  await board.withdraw("gap:events-0");
+  await (await start({ firstOffset: 150, offset: 160 })).onFirstRecord(place, true);
+  expect(said()).toBe("");
+});
+
 test("gaps of one partition add up in one notice, whose length is bounded", async () => {
   const { board, said, start } = reader();
   const ledger = await start({ offset: 100 });

@@ -64,6 +64,8 @@ export class InputLedger {
   readonly #marks: InputMarks;
   readonly #nowMs: () => number;
   readonly #followed = new Map<string, Followed>();
+  /** For the partitions that had lost records before the reader's first start, and have given it none yet: that start. */
+  readonly #lateStarts = new Map<string, number>();
 
   constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number) {
     this.#board = board;
@@ -88,6 +90,9 @@ export class InputLedger {
       }
       if (offset === null)
         await this.#raiseDeleted(mark, { topic, partition, offset: mark.offset, nextOffset: firstOffset });
+      if (offset === null && mark.start > 0 && mark.offset === mark.start)
+        this.#lateStarts.set(nameOf(input), mark.start);
+      else this.#lateStarts.delete(nameOf(input));
       opened.set(nameOf(input), { ...mark, topicId, offset: offset ?? Math.max(mark.offset, firstOffset) });
     }
     for (const [name, mark] of opened)
@@ -101,6 +106,22 @@ export class InputLedger {
     const mark = this.#markOf(gap);
     if (gap.reason === "deleted" && mark !== null) return this.#raiseDeleted(mark, gap);
     await raiseGap(this.#board, gap);
+  }
+
+  get hasLateStarts(): boolean {
+    return this.#lateStarts.size > 0;
+  }
+
+  /**
+   * Call this with a partition's first record. Whoever begins to read events expects that old ones have expired. But a
+   * topic of a table's changes has some rows only in its oldest records, so there the lost beginning is a gap.
+   */
+  async onFirstRecord({ partition, topic }: TopicPartitionInput, isChange: boolean): Promise<void> {
+    const name = nameOf({ topic, partition });
+    const nextOffset = this.#lateStarts.get(name);
+    if (nextOffset !== undefined && isChange)
+      await raiseGap(this.#board, { topic, partition, reason: "deleted", offset: 0, nextOffset });
+    this.#lateStarts.delete(name);
   }
 
   /**

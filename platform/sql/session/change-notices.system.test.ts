@@ -107,3 +107,13 @@ test("the notice of a gap outlasts a plain truncate, and ends with a new reading
   await write("gapped", [{ op: "t", lsn: 5, resync: "one" }]);
   await expect.poll(subjects, patiently).toEqual([]);
 });
+
+test("a table whose topic had lost its beginning before the job's first start has a notice", async () => {
+  await write("late", [insert(1), insert(2)]);
+  await using admin = new Admin({ bootstrapServers: topics.bootstrap });
+  await admin.deleteRecords([{ topic: "late", partition: 0, beforeOffset: 1 }]);
+  const { lines, start, subjects } = await session("late", keyed);
+  await start();
+  await expect.poll(() => lines, patiently).toEqual(["+I[2]"]);
+  expect(subjects()).toEqual(["t:gap:late-0"]);
+});

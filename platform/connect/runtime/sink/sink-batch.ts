@@ -87,6 +87,10 @@ export class SinkBatch {
     return runs;
   }
 
+  get firstMessages(): Message[] {
+    return this.#runs().map(({ first }) => first);
+  }
+
   /** The topics of the messages in this batch. */
   get topics(): ReadonlySet<string> {
     const topics = new Set<string>();

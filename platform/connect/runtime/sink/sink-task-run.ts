@@ -178,12 +178,13 @@ export class SinkTaskRun {
 
   /** Hands the current batch to the task's `put`. Returns 0, or how long to wait before the same records are handed over again. */
   async #put(task: SinkTask): Promise<number> {
-    const { control, counts, errors, retrier, pipeline } = this.#parts;
+    const { control, counts, errors, retrier, pipeline, watch } = this.#parts;
     const batch = this.#batch;
     // There is nothing to hand over if the group has taken the partitions away (`batch` is then null), or if the task has been told to end.
     if (batch === null || control.signal.aborted) return 0;
     try {
-      if (this.#parts.watch.isDue && !batch.areGapsNoticed) await this.#noticeGaps(task, batch);
+      if (watch.isDue && !batch.areGapsNoticed) await this.#noticeGaps(task, batch);
+      if (watch.hasLateStarts) await watch.onFirstMessages(batch.firstMessages);
       batch.areGapsNoticed = true;
     } catch (error) {
       return retrier.failed(error);

@@ -281,9 +281,10 @@ export class KafkaSource implements Source {
     const areAdded = this.#hasBegun || fresh.length < partitions.length;
     const start: KafkaTableOptions["start"] = areAdded ? { at: "earliest" } : this.#options.start;
     const offsets = await this.#offsetsAt(start, fresh, consumer, admin);
+    const needsAll = this.#reader.keepsRows === true && start.at === "earliest";
     for (const { partition, topic } of fresh) {
       const [sibling, nextOffset] = [splitName({ topic, partition: 0 }), offsets.get(splitName({ topic, partition }))!];
-      if (nextOffset > 0 && (positionOf(sibling) !== null || this.#knownTopics.has(topic)))
+      if (nextOffset > 0 && (needsAll || positionOf(sibling) !== null || this.#knownTopics.has(topic)))
         await this.#host.onGap?.({ topic, partition, reason: "deleted", offset: 0, nextOffset });
     }
     if (start.at !== "offsets") return offsets;

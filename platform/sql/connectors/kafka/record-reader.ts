@@ -23,6 +23,8 @@ export interface PartitionStop extends TableStop {
 
 /** Decodes the records of a batch, and sends them to the job. */
 export interface BatchReader {
+  /** Set if the records are the changes of a table whose rows the job keeps, so that the oldest ones count too. */
+  readonly keepsRows?: boolean;
   /** Fetches what is needed to decode the records before the offset `until`, such as schemas. Null: nothing is missing. */
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null;
   /** Sends the rows of the records to `input`: those of all records whose offsets are at least `from` and less than `until`. */
@@ -34,6 +36,7 @@ export interface BatchReader {
 }
 
 export class RecordReader implements BatchReader {
+  readonly keepsRows: boolean;
   readonly #isUpsert: boolean;
   readonly #parts: readonly Part[];
   readonly #key: RowReader | null;
@@ -97,6 +100,7 @@ export class RecordReader implements BatchReader {
     this.#path = table.path;
     this.#host = host;
     this.#appliedKey = appliedKey;
+    this.keepsRows = appliedKey !== undefined;
     this.#value = formats.value.reader(
       formatTable(places.valueColumns, options.value.options, {
         ...rest,
