@@ -116,6 +116,23 @@ test("a new empty partition is no loss, unlike one that is attached or detached"
   await equal(shop, copy);
 });
 
+test.each(["DROP TABLE p2", "ALTER TABLE t DETACH PARTITION p2"])(
+  "a partition that comes and goes while the connector is stopped is a notice: %s",
+  async (removal) => {
+    const shop = await open();
+    await shop.sql(`CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id);
+      CREATE TABLE p1 PARTITION OF t FOR VALUES IN (1); INSERT INTO t VALUES (1)`);
+    await using copy = await shop.copy("t", { "publish.via.partition.root": "true" }).start();
+    await equal(shop, copy);
+    await copy.stop();
+    await shop.sql("CREATE TABLE p2 PARTITION OF t FOR VALUES IN (2)", "INSERT INTO t VALUES (2)", removal);
+    await copy.start();
+    await eventually(() => expect(copy.notices("t")).toContain("was detached or dropped"));
+    await copy.resync("t");
+    await equal(shop, copy);
+  },
+);
+
 test("TRUNCATE of one partition is a notice, unlike that of the whole table, which has a record", async () => {
   const shop = await open();
   await shop.sql(`CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF t FOR VALUES IN (1);

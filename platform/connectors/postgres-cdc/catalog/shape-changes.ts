@@ -92,13 +92,15 @@ function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRew
   return (isLonger || hasMoreDigits) && !isConverted ? [] : [columnRetyped(id, name)];
 }
 
+export function partitionGone(id: TableId): Loss {
+  const text = `A partition of ${tableText(id)} was detached or dropped, but the topic still has its rows.`;
+  return staleRows(id, "detached", text);
+}
+
 function partitionLosses(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
   const [old, present] = [new Map(before.parts), new Map(after.parts)];
   const [table, losses] = [tableText(id), [] as Loss[]];
-  if (before.parts.some(([oid]) => !present.has(oid)))
-    losses.push(
-      staleRows(id, "detached", `A partition of ${table} was detached or dropped, but the topic still has its rows.`),
-    );
+  if (before.parts.some(([oid]) => !present.has(oid))) losses.push(partitionGone(id));
   if (after.parts.some(([oid]) => !old.has(oid) && now.wasAttached(oid))) {
     const text = `A partition was attached to ${table}. The topic lacks the rows that it had before.`;
     losses.push({ table, about: "attached", needs: "rows", kind: "doubtful", text });

@@ -62,7 +62,9 @@ export interface ChangeStreamOptions {
   /** Called with the place of each commit, before the changes of its transaction. */
   readonly onReached?: (lsn: bigint) => void;
   /** Called when the log announces a table, unless the snapshot has seen the transaction. The next message waits. */
-  readonly onRelation?: (relation: MessageOf<"relation">, xid: number) => Promise<void>;
+  readonly onRelation?: (relation: MessageOf<"relation">, xid: number, previousOid: number | null) => Promise<void>;
+  /** Called before the first change that the log has of a partition under its table's name. The change waits. */
+  readonly onPartition?: (tableOid: number, partitionOid: number, xid: number) => Promise<void>;
   /** Called before the record of a TRUNCATE is made. If it returns a promise, the record waits for that. */
   readonly onTruncate?: (table: Table["id"], xid: number) => Promise<void> | null;
   /** Called for each new row of the signal table that is no mark of an incremental snapshot. If it returns a promise, the next message waits for that. */
@@ -96,6 +98,8 @@ export class ChangeStream {
   readonly #replaysAll: boolean;
   /** What an earlier run has sent of the transaction in which it stopped. Null once this run has passed that transaction. */
   #sent: StoredPosition | null;
+  /** The table that the log has announced since the last change. A partition comes between its table and its change. */
+  #announcedOid: number | null = null;
   #lastLsn = -1n;
   #eventCount = 0;
   /** When the last transaction was committed, in microseconds since 1970. */
@@ -171,8 +175,11 @@ export class ChangeStream {
         this.onBoundary(message.endLsn);
         return room;
       }
-      case "relation":
-        return this.#onRelation(message);
+      case "relation": {
+        const previousOid = this.#announcedOid;
+        this.#announcedOid = message.oid;
+        return this.#onRelation(message, previousOid);
+      }
       case "origin":
         if (this.#transaction !== null) this.#transaction.origin = message;
         return null;
@@ -182,10 +189,22 @@ export class ChangeStream {
       case "message":
         return this.#onLogicalMessage(message, lsn);
       case "truncate":
+        this.#announcedOid = null;
         return this.#onTruncate(message, lsn);
       default:
-        return this.#isNews(lsn) && this.#isWanted(message.oid, message) ? this.#onChange(message, lsn) : null;
+        return this.#onRowMessage(message, lsn);
     }
+  }
+
+  #onRowMessage(message: RowChange, lsn: bigint): Promise<void> | null {
+    const { onPartition } = this.#options;
+    const announcedOid = this.#announcedOid;
+    this.#announcedOid = null;
+    if (!this.#isNews(lsn) || !this.#isWanted(message.oid, message)) return null;
+    if (announcedOid === null || announcedOid === message.oid || onPartition === undefined)
+      return this.#onChange(message, lsn);
+    const checked = onPartition(message.oid, announcedOid, this.#transaction?.xid ?? 0);
+    return checked.then(() => this.#onChange(message, lsn) ?? undefined);
   }
 
   #onBegin({ finalLsn, timeUs, xid }: MessageOf<"begin">, lsn: bigint): Promise<void> | null {
@@ -221,10 +240,10 @@ export class ChangeStream {
     return queue.add([{ ...ended, sourceOffset: records.place(logOffset(place)) }], recordBytes) ?? seen;
   }
 
-  async #onRelation(message: MessageOf<"relation">): Promise<void> {
+  async #onRelation(message: MessageOf<"relation">, previousOid: number | null = null): Promise<void> {
     const { catalog, choice, snapshot } = this.#options;
     const { isSkipped = false, xid = 0 } = this.#transaction ?? {};
-    if (!isSkipped) await this.#options.onRelation?.(message, xid);
+    if (!isSkipped) await this.#options.onRelation?.(message, xid, previousOid);
     const table = await catalog.ofRelation(message, xid);
     // The log has no ALTER TABLE. It only announces a table's columns before the next change. A chunk with the former columns must not follow that change.
     if (!hasSameColumns(table, this.#relations.get(message.oid)?.table)) snapshot.onAltered(table.id);

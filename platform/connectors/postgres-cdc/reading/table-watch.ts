@@ -25,7 +25,7 @@ import { isFiltered, isOn, publicationOf } from "../base/settings.ts";
 import { quoted, tableSql } from "../base/sql.ts";
 import { ancestry, chooseTables } from "../catalog/partitions.ts";
 import { type Publication, readPublication } from "../catalog/publication.ts";
-import { aboutPartitionFiles, lossesBetween } from "../catalog/shape-changes.ts";
+import { aboutPartitionFiles, lossesBetween, partitionGone } from "../catalog/shape-changes.ts";
 import { type CatalogState, type CatalogTable, readCatalog, type TableShape } from "../catalog/shapes.ts";
 import { namesOf } from "../catalog/tables.ts";
 import type { RelationMessage } from "../replication/pgoutput.ts";
@@ -78,14 +78,30 @@ export class TableWatch {
     return resyncs.report({ losses: capturedIn(resyncs.known()).map((id) => logLost(id, reason)) });
   }
 
-  /** Call this when the log announces a table in the transaction `xid`, and wait for it before the next change. */
-  onRelation(relation: RelationMessage, xid: number): Promise<void> {
+  /**
+   * Call this when the log announces a table in the transaction `xid`, and wait for it before the next change.
+   * `previousOid`: the table that the log has announced directly before it.
+   */
+  onRelation(relation: RelationMessage, xid: number, previousOid: number | null): Promise<void> {
     return this.#inTurn(async () => {
       const now = await this.#readAfter(xid, relation.oid);
       const seen = this.#look?.byOid.get(relation.oid);
       const isAsSeen = seen !== undefined && JSON.stringify(now.tables[0]) === JSON.stringify(seen);
       if (!isAsSeen) await this.#check(false);
-      if (now.visible.sees(xid)) await this.#checkLogged(relation);
+      // A partition whose changes come under its table's name has no topic of its own.
+      const isDroppedPartition = now.tables.length === 0 && this.#look!.byOid.get(previousOid ?? 0)?.kind === "p";
+      if (now.visible.sees(xid) && !isDroppedPartition) await this.#checkLogged(relation);
+    });
+  }
+
+  /** Call this when the log has a change of a partition. Finds one that came and went between two looks. */
+  onPartition(tableOid: number, partitionOid: number, xid: number): Promise<void> {
+    const { resyncs } = this.#running;
+    return this.#inTurn(async () => {
+      const known = [...resyncs.known<TableShape>()!.tables.values()].find(({ shape }) => shape?.oid === tableOid);
+      if (known === undefined || known.shape!.parts.some(([oid]) => oid === partitionOid)) return;
+      if (this.#look!.visible.sees(xid) && !resyncs.isPlanned(known.id))
+        await resyncs.report({ losses: [partitionGone(known.id)] });
     });
   }
 
