@@ -32,16 +32,21 @@ test.each<[Config, Config, string]>([
   [{ "binary.handling.mode": "base64" }, { "binary.handling.mode": "hex" }, "rows: column photo"],
   [{}, { "field.name.adjustment.mode": "avro" }, "rows: column full name"],
   [{}, { "topic.delimiter": "-" }, "rows: topic"],
+  [{}, { transforms: "mask", "transforms.mask.fields": "photo" }, "rows: transforms"],
+  [{ "value.converter": "JsonConverter" }, { "value.converter": "AvroConverter" }, "rows: transforms"],
+  [{ "skipped.operations": "d,t" }, { "skipped.operations": "none" }, "truncate: skipped operations"],
+  [{ "skipped.operations": "t" }, { "skipped.operations": "u" }, ""],
 ])("from %j to %j", async (former, present, expected) => {
   const losses = await settingLosses(changeOf(former, present)!, "mysql", tablesWith);
   expect(losses.map(({ about, needs }) => `${needs}: ${about}`).join()).toBe(expected);
 });
 
 test("other settings are no change, and neither is an offset that remembers none", () => {
-  expect(changeOf(hashed("a"), { "max.batch.size": "5", ...hashed("a") })).toBeNull();
+  expect(changeOf(hashed("a"), { "value.converter.schema.registry.url": "x", ...hashed("a") })).toBeNull();
   expect(settingChangeOf({ tables: new Map(), facts: {} }, hashed("a"))).toBeNull();
 });
 
 test("neither a salt nor a password is remembered", () => {
-  expect(rowSettingsText({ ...hashed("tulip"), "database.password": "tulip" })).not.toContain("tulip");
+  const secrets = { "database.password": "tulip", "transforms.encrypt.key": "tulip" };
+  expect(rowSettingsText({ ...hashed("tulip"), ...secrets })).not.toContain("tulip");
 });

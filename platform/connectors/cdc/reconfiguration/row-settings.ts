@@ -6,7 +6,7 @@ import { ColumnRules } from "../choice/column-rules.ts";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { adjustedName, fieldNameAdjustment, TopicNames } from "../records/names.ts";
 import type { KnownTables } from "../resync/capture-state.ts";
-import { columnIncluded, columnLoss, keyChanged, type Loss, withKey } from "../resync/losses.ts";
+import { columnIncluded, columnLoss, keyChanged, type Loss, staleRows, withKey } from "../resync/losses.ts";
 import { type Table, type TableId, tableText } from "../table.ts";
 
 const binaryMode = "binary.handling.mode";
@@ -16,7 +16,12 @@ const rowSettingNames = new Set([
   ...["time.precision.mode", "money.fraction.digits", "include.unknown.datatypes"],
   ...["field.name.adjustment.mode", "sanitize.field.names"],
   ...["topic.prefix", "topic.delimiter", "topic.naming.strategy"],
+  "skipped.operations",
 ]);
+/** The worker applies these to the records. A converter's other settings say where its registry is, and how to log in. */
+const pipelineSettingNames = /^(transforms|predicates)(\.|$)|^(key|value)\.converter(\.schemas\.enable)?$/;
+/** The name under which they are remembered, as one hash, because a transform may have a secret. */
+const pipelineHash = "pipeline";
 
 export interface SettingChange {
   readonly former: Config;
@@ -28,12 +33,16 @@ export function rowSettingsText(config: Config): string {
   const names = Object.keys(config).filter(
     (name) => rowSettingNames.has(name) || /^column\.(mask|truncate)\./.test(name),
   );
-  return JSON.stringify(Object.fromEntries(names.sort().map((name) => [withoutSalt(name), config[name]])));
+  const settings = Object.fromEntries(names.sort().map((name) => [withoutSalt(name), config[name]]));
+  const pipeline = Object.entries(config).filter(([name, value]) => pipelineSettingNames.test(name) && value !== "");
+  if (pipeline.length > 0) settings[pipelineHash] = hashOf(JSON.stringify(pipeline.sort()));
+  return JSON.stringify(settings);
 }
 
+const hashOf = (text: string): string => createHash("sha256").update(text).digest("base64url");
+
 /** A mask's salt is a secret, and those who read the offsets may not know it. */
-const withoutSalt = (setting: string): string =>
-  setting.replace(/(?<=\.with\.salt\.).+$/, (salt) => createHash("sha256").update(salt).digest("base64url"));
+const withoutSalt = (setting: string): string => setting.replace(/(?<=\.with\.salt\.).+$/, hashOf);
 
 /** Null if the settings are as the connector remembers them, or if it remembers none. */
 export function settingChangeOf(known: KnownTables | null, config: Config): SettingChange | null {
@@ -42,13 +51,27 @@ export function settingChangeOf(known: KnownTables | null, config: Config): Sett
   return { former: JSON.parse(former) as Config, present: JSON.parse(present) as Config };
 }
 
-/** `connector`: as in the field `source.connector`. */
+/** What a change does to all records of a table, whatever its columns are. `connector`: as in `source.connector`. */
 export function topicLosses({ former, present }: SettingChange, connector: string, id: TableId): Loss[] {
+  const [table, losses] = [tableText(id), [] as Loss[]];
   const [old, topic] = [former, present].map((config) => new TopicNames(config, connector).ofTable(id));
-  if (old === topic) return [];
-  const text = `The settings have moved ${tableText(id)} from the topic ${old}, which gets no further changes, to ${topic}, which lacks its existing rows.`;
-  return [{ table: tableText(id), about: "topic", needs: "rows", kind: "missing", text }];
+  if (old !== topic) {
+    const text = `The settings have moved ${table} from the topic ${old}, which gets no further changes, to ${topic}, which lacks its existing rows.`;
+    losses.push({ table, about: "topic", needs: "rows", kind: "missing", text });
+  }
+  if (former[pipelineHash] !== present[pipelineHash]) {
+    const text = `The connector has other transforms or converters now, but the records of existing rows of ${table} have the former form. If its copies are not concerned, dismiss this notice.`;
+    losses.push({ table, about: "transforms", needs: "rows", kind: "doubtful", text });
+  }
+  const resumed = skippedChanges(former).filter((operation) => !skippedChanges(present).includes(operation));
+  if (resumed.length > 0) {
+    const text = `skipped.operations no longer names ${resumed.join(", ")}, but the topic of ${table} lacks the changes that were skipped.`;
+    losses.push(staleRows(id, "skipped operations", text, "doubtful"));
+  }
+  return losses;
 }
+
+const skippedChanges = (config: Config): string[] => config["skipped.operations"]?.match(/\b[cud]\b/g) ?? [];
 
 /** `tablesWith` describes the same tables in the same order each time, with the types that these settings give. */
 export async function settingLosses(

@@ -58,6 +58,9 @@ export const isRowsEvent = (type: number): boolean => forms.has(type);
 /** Whether the bit with the number `index` is set. */
 const hasBit = (bits: Buffer, index: number): boolean => ((bits[index >> 3]! >> (index & 7)) & 1) === 1;
 
+/** What a row has in place of a zero date or an impossible one, which the readers of values give as null. */
+export const invalidDate = "invalid date";
+
 export function readRowsEvent(type: number, reader: LittleEndianReader): RowsEvent {
   const form = forms.get(type)!;
   const tableId = reader.uint(6);
@@ -108,7 +111,7 @@ function readRow(
     if (!hasBit(present, index)) row[index] = old?.[index];
     else if (hasBit(nulls, bit++)) row[index] = null;
     else if (partial?.has(index)) row[index] = changedJson(old?.[index], reader.view(reader.uint32()));
-    else row[index] = readers[index]!(reader);
+    else row[index] = readers[index]!(reader) ?? invalidDate;
   }
   return row;
 }

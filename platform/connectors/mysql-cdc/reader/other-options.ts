@@ -87,6 +87,7 @@ export function otherMysqlOptions(tlsDefault: string): Record<never, never> {
     },
     readElsewhere: {
       ...both("allowPublicKeyRetrieval", "reader/login-settings.ts"),
+      "database.zeroDateTimeBehavior": "reader/run-parts.ts",
       "schema.history.internal.consumer.*": "history/history-topic.ts",
       "schema.history.internal.producer.*": "history/history-topic.ts",
     },

@@ -5,6 +5,7 @@ import type { Logger } from "@blumfeld/core/base";
 import {
   ChangeRecords,
   ColumnRules,
+  type Loss,
   type ReaderRun,
   SchemaChangeRecords,
   splitPatterns,
@@ -126,9 +127,17 @@ export class RunParts {
     const { config } = this.#options;
     const characterSets = new ServerCharacterSets((sql) => this.#sessions.query(sql));
     const modes = { ...valueModes(config, facts.isMariadb), characterSets };
-    // A user who has written the mode `long` has asked for negative numbers.
-    const isChosen = Boolean(config["bigint.unsigned.handling.mode"]?.trim());
-    return new RowFormats(modes, isChosen ? null : (loss) => this.#run.notices.lose(loss));
+    const lose = (loss: Loss): void => this.#run.notices.lose(loss);
+    const rules = new ColumnRules(config);
+    // A user who has written these settings has asked for negative numbers, or for nulls.
+    const acceptsNegative = Boolean(config["bigint.unsigned.handling.mode"]?.trim());
+    const acceptsNull = /^\s*convert_?to_?null\s*$/i.test(config["database.zeroDateTimeBehavior"] ?? "");
+    return new RowFormats(modes, {
+      onNegative: acceptsNegative ? undefined : lose,
+      onInvalidDate(loss, id, column) {
+        if (!acceptsNull && rules.includes(id, column)) lose(loss);
+      },
+    });
   }
 
   /** The options that the snapshot and the reader of the binlog have in common. */

@@ -12,7 +12,7 @@ import {
   type ValueType,
 } from "../../cdc/index.ts";
 import type { BinlogValue } from "../binlog/column-values.ts";
-import type { Row as LogRow } from "../binlog/rows.ts";
+import { invalidDate, type Row as LogRow } from "../binlog/rows.ts";
 import type { TextRow } from "../protocol/connection.ts";
 import type { ColumnDefinition, TableDefinition } from "../tables/definitions.ts";
 import { type ColumnFormat, columnFormat, type ValueModes } from "./column-format.ts";
@@ -26,16 +26,23 @@ export interface RowFormat {
 
 type Lose = (loss: Loss) => void;
 
+/** Who is told each time that a record cannot have a value as it is. */
+export interface ValueWatch {
+  /** For a BIGINT UNSIGNED that becomes negative. */
+  readonly onNegative?: Lose | undefined;
+  /** For a zero date or an impossible one. It is also called for columns that the records leave out. */
+  readonly onInvalidDate?: ((loss: Loss, id: TableId, column: string) => void) | undefined;
+}
+
 export class RowFormats {
   readonly #modes: ValueModes;
-  readonly #lose: Lose | null;
+  readonly #watch: ValueWatch;
   /** What was prepared for each table. After a change of a table its definition is a new object, so nothing outdated is found here. */
   readonly #known = new WeakMap<TableDefinition, RowFormat>();
 
-  /** `lose` is called each time that a record gets a negative number for a BIGINT UNSIGNED. */
-  constructor(modes: ValueModes, lose: Lose | null = null) {
+  constructor(modes: ValueModes, watch: ValueWatch = {}) {
     this.#modes = modes;
-    this.#lose = lose;
+    this.#watch = watch;
   }
 
   /** Returns a promise if something has to be learned from the server before this table's rows in the binlog can be read. */
@@ -46,14 +53,18 @@ export class RowFormats {
   of(definition: TableDefinition): RowFormat {
     let format = this.#known.get(definition);
     if (format === undefined) {
-      format = makeFormat(definition, this.#modes, this.#lose);
+      format = makeFormat(definition, this.#modes, this.#watch);
       this.#known.set(definition, format);
     }
     return format;
   }
 }
 
-function makeFormat(definition: TableDefinition, modes: ValueModes, lose: Lose | null): RowFormat {
+function makeFormat(
+  definition: TableDefinition,
+  modes: ValueModes,
+  { onInvalidDate, onNegative }: ValueWatch,
+): RowFormat {
   const columns = definition.columns.map((column) => columnFormat(column, modes));
   const count = columns.length;
   const id = { namespace: definition.database, name: definition.name };
@@ -62,9 +73,14 @@ function makeFormat(definition: TableDefinition, modes: ValueModes, lose: Lose |
     keyColumns: definition.keyColumns,
     columns: definition.columns.map((own, index) => {
       const column = columnOf(own, columns[index]!);
-      return columns[index]!.wraps && lose !== null ? { ...column, type: watchedType(id, column, lose) } : column;
+      return columns[index]!.wraps && onNegative ? { ...column, type: watchedType(id, column, onNegative) } : column;
     }),
   };
+  const readers = columns.map((format, index) => {
+    const { name } = definition.columns[index]!;
+    const loss = invalidDateLoss(id, name);
+    return format.zero === undefined ? format : watchedDates(format, () => onInvalidDate?.(loss, id, name));
+  });
   return {
     table,
     columns,
@@ -73,7 +89,7 @@ function makeFormat(definition: TableDefinition, modes: ValueModes, lose: Lose |
       for (let index = 0; index < count; index++) {
         const value = row[index];
         if (value === undefined) values[index] = unavailable;
-        else values[index] = value === null ? null : columns[index]!.fromLog(value as NonNullable<BinlogValue>);
+        else values[index] = value === null ? null : readers[index]!.fromLog(value as NonNullable<BinlogValue>);
       }
       return values;
     },
@@ -81,11 +97,28 @@ function makeFormat(definition: TableDefinition, modes: ValueModes, lose: Lose |
       const values: unknown[] = new Array(count);
       for (let index = 0; index < count; index++) {
         const value = row[index]!;
-        values[index] = value === null ? null : columns[index]!.fromText(value);
+        values[index] = value === null ? null : readers[index]!.fromText(value);
       }
       return values;
     },
   };
+}
+
+function watchedDates(format: ColumnFormat, onInvalid: () => void): ColumnFormat {
+  const checked = (value: unknown): unknown => {
+    if (value === null) onInvalid();
+    return value;
+  };
+  return {
+    ...format,
+    fromLog: (value) => checked(value === invalidDate ? null : format.fromLog(value)),
+    fromText: (text) => checked(format.fromText(text)),
+  };
+}
+
+function invalidDateLoss(id: TableId, column: string): Loss {
+  const text = `The column ${column} of ${tableText(id)} has zero dates or impossible ones, for which its records have null, or 1970-01-01 if it is NOT NULL. Correct them in the database, or set database.zeroDateTimeBehavior=CONVERT_TO_NULL to accept that.`;
+  return { ...columnLoss(id, column, text, "doubtful"), about: `dates of ${column}` };
 }
 
 function watchedType(id: TableId, { name, type }: Column, lose: Lose): ValueType {
