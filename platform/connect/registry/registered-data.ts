@@ -8,6 +8,7 @@ import { avroReading } from "./avro-read.ts";
 import { jsonSchemaFormatMapping } from "./json-schema-format.ts";
 import { connectSchemaOf } from "./json-schema-mapping.ts";
 import { protobufMapping } from "./protobuf-format.ts";
+import type { ProtobufMappingOptions } from "./protobuf-names.ts";
 import { protobufReading } from "./protobuf-read.ts";
 
 const avroOptions = { hasMetaData: true, isEnhanced: false };
@@ -21,7 +22,6 @@ const protobufOptions = {
 };
 const mappings = {
   AVRO: avroMapping(avroOptions),
-  PROTOBUF: protobufMapping(protobufOptions),
   JSON: jsonSchemaFormatMapping({ decimalFormat: "BASE64", isNullReplaced: false }),
 };
 
@@ -32,13 +32,18 @@ export interface RegisteredData {
   read(payload: Buffer): SchemaAndValue;
 }
 
-/** Prepares reading the records of a registered schema. Throws a DataError if Connect has no type for a part of it. */
+/**
+ * Prepares reading the records of a registered schema. Throws a DataError if Connect has no type for a part of it.
+ * With `unsignedMode: "precise"`, Protobuf's `uint64` and `fixed64` are decimals and not int64s that may be negative.
+ */
 export function registeredData(
   type: SchemaFormat["type"],
   text: string,
   references: Parameters<SchemaFormat["parse"]>[1],
+  { unsignedMode }: Pick<ProtobufMappingOptions, "unsignedMode"> = {},
 ): RegisteredData {
-  const { format, reader } = mappings[type];
+  const ownOptions = unsignedMode === undefined ? protobufOptions : { ...protobufOptions, unsignedMode };
+  const { format, reader } = type === "PROTOBUF" ? protobufMapping(ownOptions) : mappings[type];
   const parsed = format.parse(text, references, { isNew: false });
   return {
     read: reader(parsed),
@@ -47,7 +52,7 @@ export function registeredData(
       if (type === "JSON") return connectSchemaOf(JSON.parse(text));
       const file = parsed as ProtobufSchema;
       const name = file.messageName(payload === null ? [0] : readIndexes(payload).indexes);
-      return protobufReading(file, file.messageType(name), protobufOptions).schema;
+      return protobufReading(file, file.messageType(name), ownOptions).schema;
     },
   };
 }

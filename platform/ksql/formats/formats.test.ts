@@ -401,3 +401,13 @@ test("PRINT guesses the formats", async () => {
   ]);
   expect(await lines(windowed, Buffer.from('{"a":1}'))).toEqual([line("[k@1700000000000/-]", '{"a":1}')]);
 });
+
+test("PRINT shows a large uint64 as it is", async () => {
+  const print = formats.recordPrinter(
+    "t",
+    await registryWith("PROTOBUF", 'syntax = "proto3"; message M { uint64 n = 1; }'),
+  );
+  const value = framed(7, Buffer.from("0008ffffffffffffffffff01", "hex"));
+  const lines = await print({ key: null, value, timestamp: 0, partition: 0 });
+  expect(lines.at(-1)).toContain('value: {"n":18446744073709551615}');
+});

@@ -139,7 +139,9 @@ function registryGuesses(subject: string, registry: RegistryClient): Guess[] {
       if (stored.type !== type) throw new Error(`the schema has the type ${stored.type}`);
       const payload = bytes.subarray(prefixBytes);
       if (type === "JSON") return jsonText(payload);
-      const data = readers.get(key) ?? registeredData(type, stored.text, await registry.resolve(stored.references));
+      const data =
+        readers.get(key) ??
+        registeredData(type, stored.text, await registry.resolve(stored.references), { unsignedMode: "precise" });
       readers.set(key, data);
       const { schema, value } = data.read(payload);
       return writerOf(schema!)(value);
