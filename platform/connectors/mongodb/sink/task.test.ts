@@ -89,11 +89,22 @@ test("writes and deletes keep their order, and each topic has its collection", a
   expect([server.documents("shop.orders"), ids("refunds")]).toEqual([[{ _id: 1, n: 2 }], [3]]);
 });
 
+const inserting = {
+  "writemodel.strategy": "com.mongodb.kafka.connect.sink.writemodel.strategy.InsertOneDefaultStrategy",
+};
+
+test("inserts whose response was lost are not refused as duplicates, unlike another document with the id", async () => {
+  const { ids, recordsOf, reportedOffsets, server, sink } = await setUp(inserting, { hasDeadLetters: true });
+  server.write("shop.orders", "c", { by: "another" });
+  server.failOnce(isWrite, "response lost");
+  const records = recordsOf([..."abcd"].map((_id) => ({ by: "the sink", _id })));
+  await expect(sink.task.put(records)).rejects.toThrow(RetriableError);
+  await sink.put(records);
+  expect([ids(), reportedOffsets()]).toEqual([[..."cabd"], [2]]);
+});
+
 test("an insert of an id that exists is refused, and the next one is written", async () => {
-  const model = {
-    "writemodel.strategy": "com.mongodb.kafka.connect.sink.writemodel.strategy.InsertOneDefaultStrategy",
-  };
-  const { ids, recordsOf, reportedOffsets, sink } = await setUp(model, { hasDeadLetters: true });
+  const { ids, recordsOf, reportedOffsets, sink } = await setUp(inserting, { hasDeadLetters: true });
   await sink.put(recordsOf(valid(1, 1, 2)));
   expect([ids(), reportedOffsets()]).toEqual([[1, 2], [1]]);
 });

@@ -4,6 +4,7 @@ import { RetriableError, type SinkRecord, type SinkTask, type SinkTaskContext } 
 import { RecentMap } from "@blumfeld/core/base";
 import { BSON, MongoClient, MongoServerError } from "mongodb";
 import { refuse } from "../../base/records.ts";
+import type { Doc } from "../base/documents.ts";
 import { defaultUri } from "../base/settings.ts";
 import { isTransient } from "../base/transient.ts";
 import { settingsOfTopic, type sinkSettings } from "./settings.ts";
@@ -11,6 +12,7 @@ import { type Write, writePlanner } from "./writes.ts";
 
 const commandBytesMax = 16 * 1024 * 1024;
 const statementsMax = 1000;
+const duplicateKeyCode = 11_000;
 const listNames = { insert: "documents", update: "updates", delete: "deletes" };
 
 interface Plan {
@@ -24,6 +26,8 @@ interface Batch {
   readonly command: Write["command"];
   readonly items: { record: SinkRecord; statement: Write["statement"] }[];
   bytes: number;
+  /** Whether MongoDB may have carried out a command of this batch whose response was lost. */
+  isInDoubt?: boolean;
 }
 
 export class MongoSinkTask implements SinkTask {
@@ -95,11 +99,14 @@ export class MongoSinkTask implements SinkTask {
     return batches;
   }
 
-  async #write({ command, items, settings, topic }: Batch): Promise<void> {
+  async #write(batch: Batch): Promise<void> {
+    const { command, items, settings, topic } = batch;
+    const isRepeated = batch.isInDoubt === true && command === "insert";
     const { journal: j, w = "majority", wtimeoutMS: wtimeout } = this.#client.writeConcern ?? {};
     // The driver connects by itself only once. If MongoDB was unavailable then, all later commands would fail.
     // `connect` also opens a closed client, and a task that the worker has given up must write no more.
     if (!this.#isStopped) await this.#client.connect();
+    batch.isInDoubt = true;
     while (items.length > 0) {
       const request = {
         [command]: settings.get("collection") || topic,
@@ -114,9 +121,23 @@ export class MongoSinkTask implements SinkTask {
       if (failure !== undefined) {
         const error = new MongoServerError(failure);
         if (isTransient(error)) throw error;
-        await refuse(this.#context, items[failure.index]!.record, failure.errmsg);
+        const { record, statement } = items[failure.index]!;
+        const isOwn =
+          isRepeated && failure.code === duplicateKeyCode && (await this.#isStored(batch, statement as Doc));
+        if (!isOwn) await refuse(this.#context, record, failure.errmsg);
       }
       items.splice(0, failure === undefined ? items.length : failure.index + 1);
     }
+  }
+
+  /** Whether the collection has exactly this document. MongoDB stores `_id` as the first field. */
+  async #isStored({ settings, topic }: Batch, document: Doc): Promise<boolean> {
+    const id = document.get("_id");
+    const stored = await this.#client
+      .db(settings.get("database"))
+      .collection(settings.get("collection") || topic)
+      .findOne({ _id: { $eq: id as never } }, { raw: true, readPreference: "primary" });
+    const wanted = BSON.serialize(new Map([["_id", id], ...document]), { ignoreUndefined: true });
+    return stored instanceof Uint8Array && Buffer.compare(stored, wanted) === 0;
   }
 }

@@ -135,6 +135,11 @@ export class MongodbDouble implements AsyncDisposable {
       const firstBatch = namespaces.filter(([db]) => db === command.$db).map(([, name]) => ({ name }));
       return { cursor: { id: Long.ZERO, ns: `${command.$db}.$cmd.listCollections`, firstBatch } };
     }
+    if (command.find) {
+      const ns = `${command.$db}.${command.find}`;
+      const firstBatch = this.documents(ns).filter(({ _id }) => _id === command.filter._id.$eq);
+      return { cursor: { id: Long.ZERO, ns, firstBatch } };
+    }
     if (command.aggregate) return { cursor: this.#openCursor(command) };
     if (command.getMore) return { cursor: await this.#nextBatch(command) };
     return command.killCursors ? {} : this.#writeInOrder(command);
