@@ -23,6 +23,24 @@ export function findingsOf(output: string, wholeCommand: string): Finding[] {
   return findings.length > 0 ? findings : [{ command: wholeCommand, output: output.trim() }];
 }
 
+/** A turn that takes this long has hung, or has got no CPU time. The other checks must not wait for it. */
+export const turnMsMax = 20 * 60_000;
+
+export interface TurnEnd {
+  readonly code: number | null;
+  readonly output: string;
+  readonly timedOut: boolean;
+}
+
+/** The findings of a turn. `isHuntOver`: the hunt's time is up, so that a turn that was cut off has not hung. */
+export function findingsOfTurn({ code, output, timedOut }: TurnEnd, command: string, isHuntOver: boolean): Finding[] {
+  if (code === 0 || (timedOut && isHuntOver && !/^REPEAT {2}/m.test(output))) return [];
+  const findings = findingsOf(output, command);
+  if (!timedOut || isHuntOver) return findings;
+  const ending = `The turn was ended after ${turnMsMax / 60_000} minutes: it has hung, or has got no CPU time.`;
+  return findings.map((finding) => ({ ...finding, output: `${finding.output}\n\n${ending}` }));
+}
+
 /** Returns the file's path. */
 export function writeFinding(folder: string, name: string, finding: Finding, facts: readonly string[]): string {
   mkdirSync(folder, { recursive: true });

@@ -8,7 +8,7 @@ import { type CommandResult, run } from "../compat/runner/process.ts";
 import { seededChecks } from "../seeded/checks.ts";
 import { killTests } from "../seeded/kill-tests.ts";
 import { freshSeed } from "../seeded/seeds.ts";
-import { findingsOf, writeFinding } from "./findings.ts";
+import { findingsOfTurn, turnMsMax, writeFinding } from "./findings.ts";
 import { takeIdlePriority } from "./idle-priority.ts";
 import { folderForCopy, makePrivateCopy } from "./private-copy.ts";
 
@@ -24,8 +24,6 @@ command that repeats it. The exit code is 1 if there was a failure.
 
 /** A check that has failed so often gets no further turn, because more failures would most likely be the same. */
 const findingsPerCheckMax = 5;
-/** A turn that takes this long has hung, or has got no CPU time. The other checks must not wait for it. */
-const turnMsMax = 20 * 60_000;
 
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, {
@@ -75,13 +73,10 @@ async function takeTurn(check: HuntedCheck): Promise<void> {
   check.seedCount += seedCount;
   check.seconds += result.seconds;
   console.log(`${check.name}: ${seedCount} seed${seedCount === 1 ? "" : "s"} from ${seed}`);
-  if (result.code === 0 || (isCutOff && !/^REPEAT {2}/m.test(result.output))) return;
-  for (const [index, finding] of findingsOf(result.output, command).entries()) {
+  for (const [index, finding] of findingsOfTurn(result, command, isCutOff).entries()) {
     check.findingCount++;
     const name = `${check.name}-${seed}-${index + 1}`;
     const facts = [`Found at ${new Date().toISOString()} in ${code}, with Node ${process.version}.`];
-    if (result.timedOut)
-      facts.push(`The turn was ended after ${turnMsMax / 60_000} minutes: it has hung, or has got no CPU time.`);
     console.log(`FAIL  ${writeFinding(values.output, name, finding, facts)}: ${finding.command}`);
     // At idle priority a busy machine can cause timeouts, so it helps to know whether the failure repeats.
     const again = await runInCopy(finding.command);
