@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Cell, CellWriter } from "../api/comparison.ts";
-import { RowChecksum } from "./checksums.ts";
+import { RowChecksum, RangeSums } from "./checksums.ts";
 
 const checksum = new RowChecksum();
 
@@ -82,4 +82,14 @@ test("strings that look like the same number have different checksums", () => {
     texts = ["", ...texts.flatMap((text) => [..."01.-"].map((one) => text + one))];
   const long = ["9007199254740991", "9007199254740992", "9007199254740993", "900719925474099.3", "900719925474099.2"];
   expect(new Set([...texts, ...long].map((text) => ofCells([text]).value)).size).toBe(texts.length + long.length);
+});
+
+test("the sums of a comparison begin empty, also in the memory of the one before", () => {
+  const first = new RangeSums();
+  first.add(7, { high: 1, low: 2 } as RowChecksum, 1);
+  expect(first.differing(1)).toEqual([Int32Array.of(7)]);
+  first.release();
+  const [second, third] = [new RangeSums(), new RangeSums()];
+  third.add(8, { high: 1, low: 2 } as RowChecksum, 1);
+  expect([third.differing(1), second.differing(1)]).toEqual([[Int32Array.of(8)], []]);
 });

@@ -140,9 +140,18 @@ export class RowChecksum implements CellWriter {
 
 const viewOf = ({ buffer, byteLength, byteOffset }: Buffer): DataView => new DataView(buffer, byteOffset, byteLength);
 
+/** The sums of the last comparison, until V8 collects them. Otherwise each table of a database would add its 12 MB. */
+let spareSums: WeakRef<Int32Array> | null = null;
+
+function emptySums(): Int32Array {
+  const spare = spareSums?.deref();
+  spareSums = null;
+  return spare?.fill(0) ?? new Int32Array(3 * rangeCount);
+}
+
 /** For each range, the checksums of the source's rows minus those of the copy's. It takes 12 MB for any table. */
 export class RangeSums {
-  readonly #sums = new Int32Array(3 * rangeCount);
+  readonly #sums = emptySums();
   /** The range and both halves of each row that is not in the sums yet. */
   readonly #waiting = new Int32Array(3 * waitingRowsMax);
   #waitingEnd = 0;
@@ -165,6 +174,11 @@ export class RangeSums {
       sums[at + 2]!++;
     }
     this.#waitingEnd = 0;
+  }
+
+  /** Lets the next comparison have the memory. This object must not be used afterwards. */
+  release(): void {
+    spareSums = new WeakRef(this.#sums);
   }
 
   /** The ranges that differ, in batches that have about `rowsMax` rows on both sides together. */

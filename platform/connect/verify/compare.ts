@@ -93,6 +93,7 @@ export class Comparison {
     const { copy: copyRows, source: sourceRows } = this.#rows;
     this.#rowsEstimate = sourceRows + copyRows;
     const batches = sums.differing(this.#parts.batchRowsMax ?? batchRowsMaxDefault);
+    sums.release();
     let unsettled: ComparedRows["unsettled"] = null;
     while (batches.length > 0 && this.#differenceCount === 0 && unsettled === null)
       unsettled = await this.#settle(await this.#locate(batches.shift()!));

@@ -1,7 +1,7 @@
 // Reads the sink's tables for `blum verify`, as any reader of the lake finds them: the newest snapshot without the rows
 // that its delete files name.
 import type { ComparedColumn, CopiesContext, RowsRequest, SinkCopies, TableCopy } from "@blumfeld/connect";
-import { recordNameOf, Table } from "@blumfeld/iceberg";
+import { recordNameOf, Table, type FileColumn } from "@blumfeld/iceberg";
 import { kindOf as kindOfType } from "@blumfeld/iceberg/format";
 import { storedCellOf } from "./copy-cells.ts";
 import { type Match, readFile } from "./copy-file.ts";
@@ -83,11 +83,12 @@ class LakeCopy implements TableCopy {
       throw new Error(`${this.#name} has changed in the column ${column.name}: ${match}. Compare it again.`);
     });
     const files = await view.files();
+    let columns: readonly FileColumn[] = [];
     for (const file of files.data.values()) {
       if (files.mayHaveEqualityDeletes(file))
         throw new Error(`${this.#name} has equality deletes of another writer. Rewrite its data files first.`);
       const deleted = await view.deletedRows(file, files.deletes(file));
-      await readFile({ store: view.store, file, deleted, matches }, request);
+      columns = await readFile({ store: view.store, file, deleted, matches }, request, columns);
     }
   }
 

@@ -1,6 +1,6 @@
 // Hands the rows of one data file to `blum verify`.
 import type { Cell, RowsRequest, WriteCell } from "@blumfeld/connect";
-import { type Field, openColumns, type Store } from "@blumfeld/iceberg";
+import { type Field, openColumns, type Store, type FileColumn } from "@blumfeld/iceberg";
 import type { CellOf } from "../compare/cells.ts";
 import { shortcutOf } from "./copy-cells.ts";
 
@@ -19,10 +19,15 @@ export interface DataFile {
   readonly matches: readonly Match[];
 }
 
-export async function readFile({ deleted, file, matches, store }: DataFile, request: RowsRequest): Promise<void> {
+/** Resolves with the file's columns. Pass them as `former` with the next file, which then reuses their memory. */
+export async function readFile(
+  { deleted, file, matches, store }: DataFile,
+  request: RowsRequest,
+  former: readonly FileColumn[] = [],
+): Promise<readonly FileColumn[]> {
   const { onRow, signal } = request;
   const fields = matches.map(({ field }) => field);
-  const { columns, parts } = await openColumns(store, file, { type: "struct", fields });
+  const { columns, parts } = await openColumns(store, file, { type: "struct", fields }, former);
   const shortcuts = columns.map(
     ({ stored }, at) => stored && shortcutOf(fields[at]!.type, request.columns[at]!.exactSchema, stored),
   );
@@ -43,4 +48,5 @@ export async function readFile({ deleted, file, matches, store }: DataFile, requ
     signal.throwIfAborted();
     handOver(start, count);
   }
+  return columns;
 }

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Row, StructType } from "../format/index.ts";
 import { memoryStore } from "../test-support/memory-lake.ts";
-import { openColumns } from "./column-reader.ts";
+import { openColumns, type FileColumns } from "./column-reader.ts";
 import { readRows } from "./file-reader.ts";
 import type { ContentFile } from "./manifest.ts";
 
@@ -34,4 +34,19 @@ test.for([5, 7])("the first %i columns have the values of the rows", async (fiel
   expect(columns.filter(({ stored }) => stored !== null)).toHaveLength(5);
   expect(read[299]!.slice(0, 5)).toEqual([299n, "ä 299", false, 149n, null]);
   expect(read).toEqual(plain);
+});
+
+test("a file's columns may reuse the memory of an earlier file, whose values do not show through", async () => {
+  const valuesOf = async ({ columns, parts }: FileColumns): Promise<Row[]> => {
+    const read: Row[] = [];
+    for await (const { count } of parts)
+      for (let row = 0; row < count; row++) read.push(columns.map(({ value }) => value(row)));
+    return read;
+  };
+  const flat = fields.slice(0, 5);
+  const first = await openColumns(store, file, { type: "struct", fields: flat });
+  const expected = (await valuesOf(first)).map((row) => row.toReversed());
+  const second = await openColumns(store, file, { type: "struct", fields: flat.toReversed() }, first.columns);
+  expect(second.columns[0]!.stored!.view).toBe(first.columns[0]!.stored!.view);
+  expect(await valuesOf(second)).toEqual(expected);
 });

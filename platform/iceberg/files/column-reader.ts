@@ -32,18 +32,25 @@ function flatElementOf({ metadata, root }: OpenedFile, { id, type }: Field): Sch
   return metadata.row_groups.every(fits) ? element : null;
 }
 
-export async function openColumns(store: Store, file: ContentFile, schema: StructType): Promise<FileColumns> {
+/** `former`: the columns of a file that is read to its end. They become invalid, because these reuse their memory. */
+export async function openColumns(
+  store: Store,
+  file: ContentFile,
+  schema: StructType,
+  former: readonly FileColumn[] = [],
+): Promise<FileColumns> {
   const opened = await openFile(store, file);
   const flat: { readonly element: SchemaElement; readonly stored: StoredColumn }[] = [];
   const others: Field[] = [];
   let rows: readonly Row[] = [];
-  const columns = schema.fields.map((field): FileColumn => {
+  const columns = schema.fields.map((field, at): FileColumn => {
     const element = flatElementOf(opened, field);
     if (element === null) {
       const place = others.push(field) - 1;
       return { stored: null, value: (row) => rows[row]![place] };
     }
     const [stored, read] = [new StoredColumn(element, file.file_path), storedValueReader(field.type as string)];
+    if (former[at]?.stored) stored.inherit(former[at].stored);
     flat.push({ element, stored });
     return { stored, value: (row) => (stored.starts[row]! < 0 ? null : read(stored.value(row))) };
   });

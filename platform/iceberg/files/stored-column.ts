@@ -44,6 +44,11 @@ export class StoredColumn {
     this.#path = path;
   }
 
+  /** Takes over the memory of a column that is no longer read. V8 would free it only after many more files. */
+  inherit(former: StoredColumn): void {
+    [this.starts, this.#bytes, this.view] = [former.starts, former.#bytes, former.view];
+  }
+
   endOf(start: number): number {
     return start + (this.width || this.view.getInt32(start - lengthBytes, true));
   }
