@@ -209,3 +209,16 @@ test("a deleted transaction marker is no gap, and a recreated topic is one, whet
   await reached(name, 7);
   expect(await worker.notices(name)).toMatchObject(noticed(5));
 });
+
+test("a new sink has a notice before its first record if a topic of changes has lost its beginning", async () => {
+  const name = "late";
+  await using worker = await startWorker(name);
+  await admin.createTopic({ name, partitions: 1 });
+  const headers = { "__debezium.context.connectorName": "postgresql" };
+  await producer.send([1, 2, 3].map(() => ({ topic: name, value: "x", headers })));
+  await deleteBefore(name, 2);
+  await worker.save(name, { "connector.class": "Counting", topics: name });
+  await reached(name, 3);
+  expect(sinks.get(name)!.noticeCounts).toEqual([1]);
+  expect(await worker.notices(name)).toMatchObject([{ text: expect.stringContaining("offsets 0 to 1 of") }]);
+});

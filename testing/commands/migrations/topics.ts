@@ -17,7 +17,7 @@ export class Topics {
   readonly #servers: Servers;
   readonly #prefix: string;
   readonly #trace: Trace;
-  /** The topics that all sinks have met. The manual says that a deletion before a reader's first start is no gap. */
+  /** The topics that all sinks have met. A sink notices a deletion before its first start only with the next record. */
   readonly #met = new Set<string>();
   /** The answers of `#has`, by its questions. A consumer costs more than all else that a look does. */
   readonly #answers = new Map<string, boolean>();
