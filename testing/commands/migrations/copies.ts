@@ -14,7 +14,7 @@ export interface Copy {
   readonly sink: PlannedConnector;
   rowsOf(table: string): Promise<readonly Row[]>;
   /** What the manual asks for before `blum resync`, if this is a notice of the sink. */
-  prepareRepair?(table: string, noticeText: string): Promise<void>;
+  prepareRepair?(table: string, noticeText: string): Promise<boolean>;
 }
 
 export interface Parts {
@@ -161,7 +161,9 @@ export async function searchCopy(parts: Parts): Promise<Copy> {
       return status === 404 ? [] : hits.hits.map(({ _id, _source }) => (hasDocuments ? { _id, ..._source } : _source));
     },
     async prepareRepair(table, noticeText) {
-      if (noticeText.includes("delete the index")) await server.ask("DELETE", `/${name}_${table}`);
+      if (!noticeText.includes("delete the index")) return false;
+      await server.ask("DELETE", `/${name}_${table}`);
+      return true;
     },
   };
 }

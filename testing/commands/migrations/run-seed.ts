@@ -109,14 +109,28 @@ async function runRound(run: Run, { harms, steps }: Round): Promise<void> {
   const noticed = tables.filter((table) => copies.some((copy) => noticesFor(run, notices, copy, table).length > 0));
   if (noticed.length === 0) return;
   for (const table of noticed) {
-    for (const copy of copies)
-      for (const notice of notices.get(copy.sink.name)!)
-        if (namesTable(notice, table)) await copy.prepareRepair?.(table, notice.text);
+    await followAdvice(run, notices, table);
     await pipeline.mustResync(table);
     harmed.delete(table);
   }
+  if (copies.some(({ prepareRepair }) => prepareRepair !== undefined)) {
+    // An index may meet a field's new type only in the rows of the reading, and then says what it needs.
+    await pipeline.untilSourceHasRead();
+    await pipeline.untilAtRest();
+    const later = await pipeline.notices();
+    for (const table of noticed) if (await followAdvice(run, later, table)) await pipeline.mustResync(table);
+  }
   trace("judging, after the repair");
   await judge(run, tables);
+}
+
+/** Does what the sinks' notices ask for before a resync. Resolves with whether there was anything to do. */
+async function followAdvice({ copies }: Run, notices: Notices, table: string): Promise<boolean> {
+  let hasActed = false;
+  for (const copy of copies)
+    for (const notice of notices.get(copy.sink.name)!)
+      if (namesTable(notice, table) && (await copy.prepareRepair?.(table, notice.text))) hasActed = true;
+  return hasActed;
 }
 
 async function takeSteps(run: Run, steps: readonly Step[]): Promise<void> {
