@@ -5,6 +5,7 @@ import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
 import { isConfirmed } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
+import { CheckPace } from "./check-pace.ts";
 import { Outbox } from "./outbox.ts";
 import type { Running } from "./running.ts";
 import { noticeSetup } from "./setup-notices.ts";
@@ -14,8 +15,6 @@ import type { TableWatch } from "./table-watch.ts";
 const slotCheckMs = 30_000;
 const tablesCheckMs = 3000;
 const setupCheckMs = 10_000;
-/** With very many tables, the checks of the tables and of the setup each take at most this share of the time. */
-const setupCheckShare = 0.02;
 const outboxCheckMs = 5000;
 const gibibyte = 1024 ** 3;
 /** If the server keeps more log than this for the replication slot, the task's status says so. */
@@ -35,6 +34,7 @@ export class Upkeep {
   readonly #outbox: Outbox | null;
   readonly #isConfirmed: boolean;
   readonly #dueMs = new Map<string, number>();
+  readonly #paces = { tables: new CheckPace(tablesCheckMs), setup: new CheckPace(setupCheckMs) };
   /** For how long the server may be silent. It is asked for an answer every `status.update.interval.ms`. */
   readonly #silenceMsMax: number;
   #heard = { bytes: 0, atMs: performance.now() };
@@ -74,8 +74,9 @@ export class Upkeep {
       if (this.#changes.isBetweenTransactions && this.#stream.isIdle && queue.recordCount < waitingMax)
         await this.#place();
       if (this.#isDue("slot", slotCheckMs)) this.#slotFacts = await slotFacts(session, this.#slot);
-      await this.#checkIfDue("tables", tablesCheckMs, () => this.#watch.check().then(() => this.#watch.publishNew()));
-      await this.#checkIfDue("setup", setupCheckMs, () => noticeSetup(this.#running));
+      await this.#checkIfDue("tables", () => this.#checkTables());
+      // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
+      await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
       if (this.#outbox !== null && this.#isDue("outbox", outboxCheckMs)) await this.#outbox.clean(this.#storedLsn);
     } finally {
       this.#isWorking = false;
@@ -97,11 +98,16 @@ export class Upkeep {
       );
   }
 
-  async #checkIfDue(name: string, everyMs: number, check: () => Promise<void>): Promise<void> {
-    if (!this.#isDue(name, everyMs)) return;
+  async #checkTables(): Promise<void> {
+    await this.#watch.check();
+    await this.#watch.publishNew();
+  }
+
+  async #checkIfDue(name: "tables" | "setup", check: () => Promise<void>): Promise<void> {
     const beganMs = performance.now();
+    if (beganMs < (this.#dueMs.get(name) ?? 0)) return;
     await check();
-    this.#dueMs.set(name, beganMs + Math.max(everyMs, (performance.now() - beganMs) / setupCheckShare));
+    this.#dueMs.set(name, beganMs + this.#paces[name].intervalAfter(performance.now() - beganMs));
   }
 
   #isDue(name: string, everyMs: number): boolean {
