@@ -134,14 +134,29 @@ test("a table's later changes follow its rows, those that the rows contain are d
   expect(shop.board.list()).toEqual([]);
 });
 
-test("without a truncate record, changes pass at once and the rows of changed keys are left out", async () => {
-  const meanwhile = async ({ queue }: ReaderRun) =>
-    queue.add([record("orders", "u", 2, 6, { text: "__debezium_unavailable_value" })], 1);
-  await using shop = await start({ meanwhile });
+const partial = (id: number, at: number) => record("orders", "u", id, at, { text: "__debezium_unavailable_value" });
+
+test.each([
+  ["a whole change passes at once, and its row is left out", [record("orders", "u", 2, 6)], "u 2,r 1"],
+  ["an update that lacks values follows its row", [partial(2, 6)], "r 1,r 2,u 2"],
+  ["it is dropped if the row contains it", [partial(2, 5)], "r 1,r 2"],
+  ["it does not follow a later delete", [partial(2, 6), record("orders", "d", 2, 7)], "d 2,r 1"],
+  ["it passes behind a whole change", [record("orders", "c", 2, 6), partial(2, 7)], "c 2,u 2,r 1"],
+])("without a truncate record: %s", async (_, log, expected) => {
+  await using shop = await start({ meanwhile: async ({ queue }) => log.map((change) => queue.add([change], 1)) });
   await shop.request("orders", true);
   await shop.untilDone();
-  expect(shown(shop.records)).toEqual(["orders u 2", "orders r 1"]);
-  expect(shop.board.list()).toMatchObject([{ text: expect.stringContaining("does not have all their values") }]);
+  expect(shown(shop.records).join().replaceAll("orders ", "")).toBe(expected);
+  expect(shop.board.list()).toEqual([]);
+});
+
+test("an update that lacks values does not come before the rows of a table that has joined", async () => {
+  await using shop = await start();
+  shop.run.resyncs.detach();
+  await shop.run.resyncs.report({ joined: [orders] });
+  shop.run.queue.add([partial(1, 1), record("orders", "d", 2, 2)], 1);
+  await shop.until(() => shown(shop.records).length > 0);
+  expect(shown(shop.records)).toEqual(["orders d 2"]);
 });
 
 test("a loss is stored before the next offset, outlasts the task, and is withdrawn by a resync that a crash has interrupted", async () => {

@@ -25,7 +25,7 @@ import { keptByTruncate, type Loss, staleRows } from "./losses.ts";
 import { type Naming, nameClashes } from "./name-clashes.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { StateMarks } from "./state-marks.ts";
-import { TableReading } from "./table-reading.ts";
+import { lacksValues, TableReading } from "./table-reading.ts";
 
 export { capturedIn, type KnownTable, type KnownTables } from "./capture-state.ts";
 
@@ -74,6 +74,7 @@ export class Resyncs implements TableResyncs {
   readonly #options: ResyncsOptions;
   readonly #state: CaptureState;
   readonly #marks: StateMarks;
+  readonly #placeholder: string;
   #records: TableRecords | null = null;
   #attached: { readonly source: TableSource; readonly stop: AbortController } | null = null;
   #active: Active | null = null;
@@ -85,6 +86,7 @@ export class Resyncs implements TableResyncs {
   constructor(options: ResyncsOptions) {
     this.#options = options;
     this.isAutomatic = options.destinations !== undefined && isResyncAutomatic(options.config);
+    this.#placeholder = options.config["unavailable.value.placeholder"] ?? "__debezium_unavailable_value";
     this.#state = new CaptureState(options.from);
     this.#marks = new StateMarks(options.queue, this.#state.fields());
   }
@@ -269,7 +271,7 @@ export class Resyncs implements TableResyncs {
   #continue(): void {
     const [attached, planned] = [this.#attached, this.#state.planned[0]];
     if (attached === null || planned === undefined || this.#active !== null) return;
-    const { config, notices, queue } = this.#options;
+    const { notices, queue } = this.#options;
     const table = tableText(planned.table);
     const { isRowsOnly } = planned;
     const reading = new TableReading({
@@ -279,7 +281,7 @@ export class Resyncs implements TableResyncs {
       attempt: ++this.#state.attemptCount,
       isRowsOnly,
       isFirst: planned.cause === "joined",
-      placeholder: config["unavailable.value.placeholder"] ?? "__debezium_unavailable_value",
+      placeholder: this.#placeholder,
       signal: attached.stop.signal,
       onHold: () => {
         notices.repair(table, "rows");
@@ -316,7 +318,6 @@ export class Resyncs implements TableResyncs {
     if (reading.signal.aborted) return;
     const ended = { ...this.#progressOf(planned), state: error === null ? "done" : "failed", error } as const;
     if (error !== null) notices.lose(readingLoss(planned, error));
-    if (reading.incompleteCount > 0) notices.lose(incompleteLoss(table, reading.incompleteCount));
     this.#state.end(ended);
     this.#forgetIfGone(ended);
     this.#active = null;
@@ -362,7 +363,10 @@ export class Resyncs implements TableResyncs {
       const isActive = record.topic === active?.topic;
       const covering = this.#covering.get(record.topic);
       // A change in a new shape must not reach the sinks before the truncate record, and a row without a key only once.
-      const isCovered = covering !== undefined && (!covering.isRowsOnly || record.key === null);
+      // An update that lacks values would reach copies that do not have its row yet.
+      const isCovered =
+        covering !== undefined &&
+        (!covering.isRowsOnly || record.key === null || lacksValues(record, this.#placeholder));
       if (!isActive || !active.reading.isHolding) return !isCovered;
       if (isCovered && covering.id !== active.planned.id) return false;
       return active.reading.offer(record, records, bytes / records.length);
@@ -388,9 +392,4 @@ function joinedLoss(id: TableId): Loss {
 function returnedLoss(id: TableId): Loss {
   const text = `${tableText(id)} was not captured for a while, so its copies may have rows that were deleted then.`;
   return staleRows(id, "returned", text, "doubtful");
-}
-
-function incompleteLoss(table: string, count: number): Loss {
-  const text = `${count} rows of ${table} were updated while the table was read, and the log does not have all their values.`;
-  return { table, about: "incomplete", needs: "rows", kind: "missing", text };
 }

@@ -3,6 +3,7 @@
 // - After a truncate record, changes wait until all rows are sent. Those that the rows contain already are dropped. A
 //   crash loses the waiting changes, which does no harm: the next attempt begins with a truncate record again.
 // - Without one, no delete may be lost. So changes pass at once, and the row of a key that has changed is left out.
+//   Only an update that lacks values waits, because a copy may need the row for them.
 import { type Header, type SourceRecord, schemaOf } from "@blumfeld/connect";
 import { resyncHeader } from "../../base/log-position.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
@@ -41,6 +42,12 @@ const changedKeysMax = 1_000_000;
 const textOf = (value: unknown): string =>
   JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? String(each) : each));
 
+/** Whether this is an update without all values of its row. `placeholder`: `unavailable.value.placeholder`. */
+export function lacksValues({ value }: SourceRecord, placeholder: string): boolean {
+  const { after, op } = (value ?? {}) as { readonly after?: unknown; readonly op?: string };
+  return op === "u" && (after === null || textOf(after).includes(placeholder));
+}
+
 export class TableReading {
   readonly signal: AbortSignal;
   readonly attempt: number;
@@ -48,8 +55,6 @@ export class TableReading {
   hasHeld = false;
   rows = 0;
   rowsEstimate: number | null = null;
-  /** How many rows were left out in favour of a change that does not have all their values. */
-  incompleteCount = 0;
   readonly #options: TableReadingOptions;
   readonly #header: Header;
   #isHolding = false;
@@ -58,8 +63,9 @@ export class TableReading {
   #held: Held[] = [];
   #heldBytes = 0;
   #room: { readonly promise: Promise<void>; readonly give: () => void } | null = null;
-  /** For each key that has changed, whether one of its changes has the whole row. */
-  readonly #changed = new Map<string, boolean>();
+  /** Without a truncate record: the keys whose whole row or deletion a change has sent, and those whose updates wait. */
+  readonly #changed = new Set<string>();
+  readonly #heldKeys = new Set<string>();
   #headers: { readonly given: readonly Header[]; readonly sent: readonly Header[] } | null = null;
 
   constructor(options: TableReadingOptions) {
@@ -107,17 +113,12 @@ export class TableReading {
       throw new Error(`${table} has no key, so without a truncate record its copies would get each row twice`);
     if (this.#changed.size > changedKeysMax)
       throw new Error(`more than ${changedKeysMax} rows of ${table} have changed meanwhile; try it at a quieter time`);
-    const isWhole = this.#changed.size === 0 ? undefined : this.#changed.get(textOf(row.key));
-    if (isWhole === false) this.incompleteCount++;
-    return isWhole === undefined ? this.#send(row, row.headers, bytes) : null;
+    return this.#changed.size > 0 && this.#changed.has(textOf(row.key)) ? null : this.#send(row, row.headers, bytes);
   }
 
   /** Takes a change of the table from the log. Returns true if it is to be sent now. */
   offer(record: SourceRecord, group: readonly SourceRecord[], bytes: number): boolean {
-    if (this.#options.isRowsOnly && record.key !== null) {
-      if (this.#changed.size <= changedKeysMax) this.#noteChange(record);
-      return true;
-    }
+    if (this.#options.isRowsOnly && record.key !== null && this.#passes(record)) return true;
     if (this.#isSeen?.(record, group) === true) return false;
     this.#held.push({ record, group, bytes });
     this.#heldBytes += bytes;
@@ -142,18 +143,28 @@ export class TableReading {
   async release(): Promise<void> {
     while (this.#held.length > 0 && !this.signal.aborted)
       for (const { bytes, record } of this.#held.splice(0)) {
-        const room = this.signal.aborted ? null : this.#send(record, record.headers, bytes);
+        const room =
+          this.signal.aborted || this.#isOvertaken(record) ? null : this.#send(record, record.headers, bytes);
         if (room !== null) await room;
       }
     this.#isHolding = false;
     this.#giveRoom();
   }
 
-  #noteChange({ key, value }: SourceRecord): void {
-    const { after, op } = (value ?? {}) as { readonly after?: unknown; readonly op?: string };
-    const text = textOf(key);
-    const isWhole = op !== "u" || (after !== null && !textOf(after).includes(this.#options.placeholder));
-    this.#changed.set(text, isWhole || this.#changed.get(text) === true);
+  #passes(change: SourceRecord): boolean {
+    const key = textOf(change.key);
+    if (!this.#changed.has(key) && lacksValues(change, this.#options.placeholder)) {
+      this.#heldKeys.add(key);
+      return false;
+    }
+    this.#heldKeys.delete(key);
+    if (this.#changed.size <= changedKeysMax) this.#changed.add(key);
+    return true;
+  }
+
+  /** Whether a later change of the key has passed while this one waited. */
+  #isOvertaken({ key }: SourceRecord): boolean {
+    return this.#options.isRowsOnly && key !== null && !this.#heldKeys.has(textOf(key));
   }
 
   #giveRoom(): void {
