@@ -9,14 +9,17 @@ import type { Row } from "./row.ts";
 import { settingNames } from "./settings.ts";
 import { KnownTables } from "./tables.ts";
 
-test("a task adds the columns that are left when another has just added one of them", async () => {
-  const names = ["id"];
+test.each([
+  ["has just added one of them", ["id"], ["id", "a"]],
+  ["has just created the table anew", ["id", "a"], ["id", "b"]],
+])("a task adds the columns that are left when another %s", async (_, before, overtaken) => {
+  let names = before;
   const session = {
     columns: async () => names.map((name) => ({ name }) as Column),
     async run(sql: string) {
-      const isOvertaken = !names.includes("a");
-      names.push(...(isOvertaken ? ["a"] : [...sql.matchAll(/COLUMN `(\w+)`/g)].map(([, name]) => name!)));
-      if (isOvertaken) throw new DatabaseError("statement", "Duplicate column name 'a'", null);
+      const isOvertaken = names === before;
+      names = isOvertaken ? overtaken : [...names, ...[...sql.matchAll(/COLUMN `(\w+)`/g)].map(([, name]) => name!)];
+      if (isOvertaken) throw new DatabaseError("statement", "Duplicate column name", null);
       return 0;
     },
   } as unknown as Session;
@@ -34,5 +37,5 @@ test("a task adds the columns that are left when another has just added one of t
   const table = { catalog: null, schema: null, name: "orders" };
   const row = { table, keys: [], others: cells, isDelete: false } as unknown as Row;
   const known = await tables.find(session, table, [row]);
-  expect(known!.columns.map(({ name }) => name)).toEqual(["id", "a", "b"]);
+  expect(known!.columns.map(({ name }) => name).sort()).toEqual(["a", "b", "id"]);
 });

@@ -157,8 +157,10 @@ export class KnownTables {
     for (const sql of dialect.addColumns(known.quoted, definitions)) await this.#change(session, sql);
     const evolved = await this.#load(session, table, rows);
     // If another task has just added one of the columns, the database refuses the statement with all the others.
+    // If it has created the table anew, others are missing now.
     const left = this.#missingCells(evolved, rows);
-    return left.length < missing.length ? this.#evolve(session, table, evolved, rows, left) : evolved;
+    const isSame = left.length === missing.length && left.every(({ name }, at) => name === missing[at]!.name);
+    return isSame ? evolved : this.#evolve(session, table, evolved, rows, left);
   }
 
   /**
