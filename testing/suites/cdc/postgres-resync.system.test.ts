@@ -133,6 +133,40 @@ test.each(["DROP TABLE p2", "ALTER TABLE t DETACH PARTITION p2"])(
   },
 );
 
+const partitioned = `CREATE TABLE t (id int PRIMARY KEY, v text) PARTITION BY LIST (id);
+  CREATE TABLE p PARTITION OF t DEFAULT; INSERT INTO t VALUES (1, 'a'), (2, 'b')`;
+const withEnum = `CREATE TYPE e AS ENUM ('a', 'b'); CREATE TABLE t (id int PRIMARY KEY, v e, note text);
+  INSERT INTO t VALUES (1, 'a'), (2, 'b')`;
+const renameLabel = (from: string, to: string): string => `ALTER TYPE e RENAME VALUE '${from}' TO '${to}'`;
+
+test.each([
+  [
+    partitioned,
+    "ALTER TABLE t DETACH PARTITION p; DELETE FROM p; ALTER TABLE t ATTACH PARTITION p DEFAULT",
+    "attached again",
+  ],
+  [withEnum, "ALTER TABLE t SET UNLOGGED; DELETE FROM t WHERE id = 1; ALTER TABLE t SET LOGGED", "If it was UNLOGGED"],
+  [withEnum, [renameLabel("a", "x"), renameLabel("b", "a"), renameLabel("x", "b")].join(";"), "was renamed"],
+  [
+    withEnum,
+    "ALTER PUBLICATION own SET (publish = 'insert'); DELETE FROM t; ALTER PUBLICATION own SET (publish = 'insert, update, delete, truncate')",
+    "was altered or created again",
+  ],
+])("what is done and undone between two looks is a notice: %#", async (creation, migration, text) => {
+  const shop = await open();
+  await shop.sql(creation, `CREATE PUBLICATION ${shop.name} FOR ALL TABLES WITH (publish_via_partition_root = true)`);
+  const settings = { "publication.autocreate.mode": "disabled", "publish.via.partition.root": "true" };
+  await using copy = await shop.copy("t", settings).start();
+  await equal(shop, copy);
+  await shop.sql(migration.replaceAll("PUBLICATION own", `PUBLICATION ${shop.name}`));
+  await eventually(() => expect(copy.notices("t")).toContain(text));
+  await copy.resync("t");
+  await equal(shop, copy);
+  // A publication for all tables would make PostgreSQL refuse the updates of other tests' tables without a key.
+  await copy.stop();
+  await shop.sql(`DROP PUBLICATION ${shop.name}`);
+});
+
 test("TRUNCATE of one partition is a notice, unlike that of the whole table, which has a record", async () => {
   const shop = await open();
   await shop.sql(`CREATE TABLE t (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE p1 PARTITION OF t FOR VALUES IN (1);

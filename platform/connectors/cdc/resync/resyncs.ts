@@ -151,7 +151,8 @@ export class Resyncs implements TableResyncs {
 
   async request({ isRowsOnly, table }: ResyncRequest): Promise<ResyncProgress | ResyncRefusal> {
     if (this.#attached === null || this.#options.queue.lastOffset === null) {
-      const message = "The connector does not follow the database's log yet. Try again when its snapshot has ended.";
+      const message =
+        "The connector does not follow the database's log yet. Try again when its snapshot has ended, or see the status of its task.";
       return { reason: "not now", message };
     }
     const id = this.#tableNamed(table);

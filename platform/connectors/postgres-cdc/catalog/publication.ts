@@ -11,6 +11,8 @@ export interface PublishedTable {
 
 export interface Publication {
   readonly name: string;
+  /** The transaction that has created it or last set its options. Adding a table does not count. */
+  readonly xid?: number;
   readonly isForAllTables: boolean;
   /** `publish_via_partition_root`. */
   readonly isViaRoot: boolean;
@@ -25,8 +27,8 @@ export interface Publication {
 
 /** Null if there is no such publication. The rows are read as JSON, because older servers lack some columns. */
 export async function readPublication(session: Session, name: string): Promise<Publication | null> {
-  const [found] = await session.query<{ facts: string }>(
-    "SELECT to_jsonb(p) AS facts FROM pg_catalog.pg_publication p WHERE pubname = $1",
+  const [found] = await session.query<{ facts: string; xid: string }>(
+    "SELECT to_jsonb(p) AS facts, p.xmin::text AS xid FROM pg_catalog.pg_publication p WHERE pubname = $1",
     [name],
   );
   if (found === undefined) return null;
@@ -43,6 +45,7 @@ export async function readPublication(session: Session, name: string): Promise<P
   const isOn = (column: string): boolean => facts[`pub${column}`] === true;
   return {
     name,
+    xid: Number(found.xid),
     isForAllTables: isOn("alltables"),
     isViaRoot: isOn("viaroot"),
     hasGenerated: facts.pubgencols === "s",

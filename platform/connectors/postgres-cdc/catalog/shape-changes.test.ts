@@ -25,6 +25,7 @@ test.each<[string, Partial<ColumnShape>, Partial<ColumnShape>, boolean, string]>
   ["the same type with USING", {}, { xid: 2 }, true, "doubtful"],
   ["a new value of an enumeration", { labels: ["a"] }, { labels: ["a", "b"] }, false, ""],
   ["a renamed value of an enumeration", { labels: ["a"] }, { labels: ["b"] }, false, "doubtful"],
+  ["swapped values of an enumeration", { labels: ["a", "b"] }, { labels: ["b", "a"] }, false, "doubtful"],
 ])("%s", (_, before, after, isRewritten, kinds) => {
   const columns = [{ ...column, ...after }];
   expect(kindsOf({ columns: [{ ...column, ...before }] }, { columns, file: isRewritten ? 2 : 1 })).toBe(kinds);
@@ -75,4 +76,14 @@ test("new values in the key's column need a truncate record", () => {
   const retyped = { ...keyed, file: 2, columns: [{ ...column, type: text, xid: 2 }] };
   const now = { hasColumn: () => true, wasAttached: () => false, ignoresTruncates: false };
   expect(lossesBetween({ namespace: "s", name: "t" }, keyed, retyped, now)).toMatchObject([{ needs: "truncate" }]);
+});
+
+test.each<[string, Partial<TableShape>, Partial<TableShape>, string]>([
+  ["a partition that was attached again", { parts: [[5, 5, "7"]] }, { parts: [[5, 5, "8"]] }, "doubtful"],
+  ["a publication whose options were set", { entry: ["p", 1, 7] }, { entry: ["p", 1, 8] }, "doubtful"],
+  ["UNLOGGED and back", { toast: 3, entry: ["p", null] }, { toast: 4, file: 2, entry: ["p", null] }, "doubtful"],
+  ["VACUUM FULL", { toast: 3, entry: ["p", null] }, { toast: 3, file: 2, entry: ["p", null] }, ""],
+  ["a table's first large values", { toast: 0, entry: ["p", null] }, { toast: 4, entry: ["p", null] }, ""],
+])("%s", (_, before, after, kinds) => {
+  expect(kindsOf(before, after)).toBe(kinds);
 });

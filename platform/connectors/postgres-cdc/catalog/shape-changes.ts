@@ -35,7 +35,7 @@ export const aboutPartitionFiles = "partitions";
 
 export function lossesBetween(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
   if (before.oid !== after.oid) return [tableReplaced(id)];
-  const files = new Map(before.parts);
+  const files = new Map(before.parts.map(([oid, file]) => [oid, file]));
   const isPartRewritten = after.parts.some(([oid, file]) => (files.get(oid) ?? file) !== file);
   const isRewritten = before.file !== after.file || isPartRewritten;
   const losses = partitionLosses(id, before, after, now);
@@ -47,10 +47,7 @@ export function lossesBetween(id: TableId, before: TableShape, after: TableShape
     const text = `A partition of ${tableText(id)} was truncated or rewritten. The log has no TRUNCATE of a partition, so the topic may still have its rows. If it was VACUUM FULL or CLUSTER, dismiss this notice.`;
     losses.push(staleRows(id, aboutPartitionFiles, text, "doubtful"));
   }
-  if (before.entry[0] === after.entry[0] && before.entry[1] !== after.entry[1]) {
-    const text = `The entry of ${tableText(id)} in the publication ${after.entry[0]} was replaced, so the connector may have missed changes, or gets other rows now.`;
-    losses.push(staleRows(id, "publication", text, "doubtful"));
-  }
+  losses.push(...publicationLosses(id, before, after));
   if (before.key.join("\0") !== after.key.join("\0")) losses.push(keyChanged(id, before.key, after.key));
   const known = new Map(before.columns.map((column) => [column.number, column]));
   for (const { name, number } of before.columns) if (!now.hasColumn(number)) losses.push(columnDropped(id, name));
@@ -63,7 +60,23 @@ export function lossesBetween(id: TableId, before: TableShape, after: TableShape
     else if (isRewritten) losses.push(columnFilled(id, column.name, column.isFilled ? "missing" : "doubtful"));
     else if (column.isFilled && after.parts.length > 0) losses.push(columnFilled(id, column.name, "doubtful"));
   }
+  const hasNewToast = Boolean(before.toast) && before.toast !== after.toast;
+  // PostgreSQL lets only a table that its publication does not name become unlogged.
+  if (hasNewToast && after.entry[1] === null && losses.length === 0) {
+    const text = `${tableText(id)} was rewritten although its columns are the same. If it was UNLOGGED for a while, the log lacks the changes of that time; if not, dismiss this notice.`;
+    losses.push(staleRows(id, "unlogged", text, "doubtful"));
+  }
   return withKey(losses, after.key);
+}
+
+function publicationLosses(id: TableId, before: TableShape, after: TableShape): Loss[] {
+  const [[formerName, formerEntry, formerXid], [name, entry, xid]] = [before.entry, after.entry];
+  const hasNewOptions = formerXid !== undefined && formerXid !== xid;
+  if (formerName !== name || (formerEntry === entry && !hasNewOptions)) return [];
+  const text = hasNewOptions
+    ? `The publication ${name} was altered or created again. If it did not send all changes for a while, the topic of ${tableText(id)} lacks them; if it did, dismiss this notice.`
+    : `The entry of ${tableText(id)} in the publication ${name} was replaced, so the connector may have missed changes, or gets other rows now.`;
+  return [staleRows(id, "publication", text, "doubtful")];
 }
 
 function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRewritten: boolean): Loss[] {
@@ -73,7 +86,7 @@ function alteredLosses(id: TableId, old: ColumnShape, column: ColumnShape, isRew
   // Any rewrite stores the default in the rows that are older than the column, and notes that in the column's entry.
   const isConverted = isRewritten && old.xid !== column.xid && !(isSameType && old.hasMissing);
   const doubtful = (text: string): Loss[] => [columnLoss(id, name, text, "doubtful")];
-  const label = isSameType ? old.labels?.find((each) => column.labels?.includes(each) === false) : undefined;
+  const label = isSameType ? old.labels?.find((each, at) => column.labels?.[at] !== each) : undefined;
   if (label !== undefined)
     return doubtful(
       `The value ${label} of ${name} in ${tableText(id)} was renamed, but existing records still have it.`,
@@ -98,9 +111,14 @@ export function partitionGone(id: TableId): Loss {
 }
 
 function partitionLosses(id: TableId, before: TableShape, after: TableShape, now: Surroundings): Loss[] {
-  const [old, present] = [new Map(before.parts), new Map(after.parts)];
+  const attachmentsOf = ({ parts }: TableShape) => new Map(parts.map(([oid, , attached]) => [oid, attached]));
+  const [old, present] = [attachmentsOf(before), attachmentsOf(after)];
   const [table, losses] = [tableText(id), [] as Loss[]];
   if (before.parts.some(([oid]) => !present.has(oid))) losses.push(partitionGone(id));
+  else if (after.parts.some(([oid, , attached]) => (old.get(oid) ?? attached) !== attached)) {
+    const text = `A partition of ${table} was detached and attached again. The log lacks what was done to its rows meanwhile.`;
+    losses.push(staleRows(id, "detached", text, "doubtful"));
+  }
   if (after.parts.some(([oid]) => !old.has(oid) && now.wasAttached(oid))) {
     const text = `A partition was attached to ${table}. The topic lacks the rows that it had before.`;
     losses.push({ table, about: "attached", needs: "rows", kind: "doubtful", text });

@@ -17,13 +17,17 @@ export interface ColumnShape {
   readonly hasMissing?: true;
   /** Set if the column has a default or is NOT NULL. */
   readonly isFilled?: true;
-  /** The values of an enumeration. */
+  /** The values of an enumeration, also in an array or a domain, in the order of their creation. */
   readonly labels?: readonly string[];
 }
 
 export interface CatalogTable extends TableOutline {
   /** The number of the table's file. It changes when the rows are rewritten or truncated. */
   readonly file: number;
+  /** The OID of the table for its large values, or 0. ALTER TABLE makes a new one, unlike VACUUM FULL and TRUNCATE. */
+  readonly toast: number;
+  /** The transaction that has made it a partition. Null if it is none. */
+  readonly attachedXid: number | null;
   /** The transaction that has last altered the table or given it a new file. */
   readonly xid: number;
   /** The highest number that a column has ever had. */
@@ -42,10 +46,11 @@ export interface CatalogTable extends TableOutline {
 }
 
 export interface TableShape extends Pick<CatalogTable, "oid" | "file" | "columnCount" | "columns" | "key"> {
-  /** The publication's name, and its entry for the table. */
-  readonly entry: readonly [string, number | null];
-  /** The OID and the file of each partition with rows, if the table is read as one. */
-  readonly parts: readonly (readonly [number, number])[];
+  readonly toast?: number;
+  /** The publication's name, its entry for the table, and the transaction that has last set its options. */
+  readonly entry: readonly [name: string, entry: number | null, xid?: number];
+  /** Each partition with rows, if the table is read as one. `attached`: the transactions that have linked the two. */
+  readonly parts: readonly (readonly [oid: number, file: number, attached?: string])[];
 }
 
 export interface CatalogState {
@@ -54,12 +59,16 @@ export interface CatalogState {
   readonly visible: VisibleTransactions;
 }
 
+const firstUserOid = 16_384;
+
 /** Reads all tables, or only the one with this OID. The query waits for no lock on a table. */
 export async function readCatalog(session: Session, publication: string, oid?: number): Promise<CatalogState> {
   const hasMissing = session.version >= 110_000 ? "a.atthasmissing" : "false";
   const [row] = await session.query<{ seen: string; tables: string }>(
     `SELECT txid_current_snapshot()::text AS seen, coalesce(json_agg(json_build_object(${outlineSql},
-       'file', c.relfilenode::int8, 'xid', c.xmin::text::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
+       'file', c.relfilenode::int8, 'toast', c.reltoastrelid::int8,
+       'attachedXid', (SELECT min(h.xmin::text::int8) FROM pg_catalog.pg_inherits h WHERE h.inhrelid = c.oid),
+       'xid', c.xmin::text::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
        'hasIdentity', ${hasIdentitySql},
        'wasAttached', EXISTS (SELECT FROM pg_catalog.pg_inherits h, pg_catalog.pg_type t
          WHERE h.inhrelid = c.oid AND t.oid = c.reltype AND h.xmin::text <> t.xmin::text),
@@ -68,7 +77,8 @@ export async function readCatalog(session: Session, publication: string, oid?: n
        'columns', coalesce((SELECT json_agg(json_strip_nulls(json_build_object('number', a.attnum, 'name', a.attname,
            'type', a.atttypid::int8, 'modifier', a.atttypmod, 'xid', a.xmin::text::int8, 'hasMissing', nullif(${hasMissing}, false),
            'isFilled', nullif(a.atthasdef OR a.attnotnull OR t.typdefault IS NOT NULL, false),
-           'labels', CASE WHEN t.typtype = 'e' THEN (SELECT json_agg(e.enumlabel ORDER BY e.oid) FROM pg_catalog.pg_enum e WHERE e.enumtypid = t.oid) END
+           'labels', CASE WHEN t.oid >= ${firstUserOid} THEN (SELECT json_agg(e.enumlabel ORDER BY e.oid)
+             FROM pg_catalog.pg_enum e WHERE e.enumtypid IN (t.oid, t.typelem, t.typbasetype)) END
          )) ORDER BY a.attnum)
          FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid
          WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped), '[]')

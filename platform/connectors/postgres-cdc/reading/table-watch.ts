@@ -241,24 +241,29 @@ export class TableWatch {
     const ancestorsOf = ancestry(tables);
     const leaves = tables.filter(({ kind }) => kind !== "p");
     const parts = groupBy(
-      leaves.flatMap((leaf) => ancestorsOf(leaf).map(({ oid }) => ({ root: oid, leaf }))),
+      leaves.flatMap((leaf) => {
+        const line = [leaf, ...ancestorsOf(leaf)];
+        const attachedBelow = (at: number) => line.slice(0, at + 1).map(({ attachedXid }) => attachedXid);
+        return line.slice(1).map(({ oid }, at) => ({ root: oid, leaf, attached: attachedBelow(at).join() }));
+      }),
       ({ root }) => root,
     );
     const shapes = chosen.flatMap((table) => {
       const published = publication?.tables.get(table.oid);
       if (published === undefined) return [];
-      const { columnCount, file, oid } = table;
+      const { columnCount, file, oid, toast } = table;
       const key = this.#keys.chosenFor(table) ?? table.key;
       const isSent = (name: string): boolean =>
         (published.columns?.includes(name) ?? true) && (key.includes(name) || this.#rules.includes(table, name));
       const shape: TableShape = {
         oid,
         file,
+        toast,
         columnCount,
         columns: table.columns.filter(({ name }) => isSent(name)),
         key,
-        entry: [publication!.name, table.entry],
-        parts: parts.get(oid)?.map(({ leaf }) => [leaf.oid, leaf.file] as const) ?? [],
+        entry: [publication!.name, table.entry, publication!.xid],
+        parts: parts.get(oid)?.map(({ attached, leaf }) => [leaf.oid, leaf.file, attached] as const) ?? [],
       };
       return [[tableText(table), { id: idOf(table), shape }] as const];
     });
