@@ -1,4 +1,5 @@
 // `blum lake add --database`: checks a database, and creates the connectors that keep all its tables in the lake.
+
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import type { DatabaseCheck, DatabaseFinding } from "@blumfeld/connectors/cdc";
 import { sleep } from "@blumfeld/core/base";
@@ -24,6 +25,7 @@ import {
   withoutSecrets,
 } from "./database-connectors.ts";
 import { refuseClashes, refuseCompacted, refuseTaken } from "./database-obstacles.ts";
+import { withFormerOfDatabase } from "./former-options.ts";
 import { catalogOf, catalogUrl } from "./lake-flags.ts";
 
 export interface AddDatabaseFlags extends AddFlags {
@@ -168,7 +170,11 @@ async function create(
     .flatMap((sink) => (Object.hasOwn(existing, sink.name) ? [] : [`connect-${sink.name}`]));
   const deleted = groups.length === 0 ? [] : await withAdmin(io, flags, (admin) => admin.deleteGroups(groups));
   for (const { error } of deleted) if (error && !/NOT_FOUND|AUTHORIZATION/.test(error.code)) throw error;
-  for (const { config, name: connector } of connectors) await worker.call("PUT", `${pathOf(connector)}/config`, config);
+  for (const { config, name: connector } of connectors) {
+    const given = parsePairs("--set", (connector === source.name ? flags.setSource : flags.set) ?? []);
+    const former = existing[connector]?.info.config ?? {};
+    await worker.call("PUT", `${pathOf(connector)}/config`, withFormerOfDatabase(config, former, given));
+  }
   // All its tables have got keys since an earlier run of this command.
   if (connectors.length === 2 && existing[changes]?.info.config["topics.regex"]?.startsWith(`${name}\\.`))
     await worker.call("DELETE", pathOf(changes));

@@ -9,6 +9,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { clientOf } from "../connect/worker-flags.ts";
 import { registryOf } from "../schema/registry-connection.ts";
+import { withFormerOfTopic } from "./former-options.ts";
 import { catalogOf, catalogUrl, type LakeFlags } from "./lake-flags.ts";
 import { converterOptions, type Format, sampleTopic } from "./record-format.ts";
 import { sourceOf, truncateAdvice } from "./source-of.ts";
@@ -139,7 +140,7 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     const [deleted] = await withAdmin(io, flags, (admin) => admin.deleteGroups([`connect-${name}`]));
     if (deleted?.error && !/NOT_FOUND|AUTHORIZATION/.test(deleted.error.code)) throw deleted.error;
   }
-  await worker.call("PUT", `${pathOf(name)}/config`, config);
+  await worker.call("PUT", `${pathOf(name)}/config`, withFormerOfTopic(config, former ?? {}, own));
   const isUpsert = config["iceberg.tables.upsert-mode-enabled"] === "true";
   report(
     io,

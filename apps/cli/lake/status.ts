@@ -12,6 +12,7 @@ import { textTable } from "@blumfeld/terminal/text-table";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { sourceNoticesOf } from "./source-of.ts";
+import { refusedCell, statusNotes } from "./status-notes.ts";
 
 type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
 
@@ -83,16 +84,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   await withAdmin(io, flags, async (admin) => {
     for (const table of tables) rows.push(await describe(admin, table));
   });
-  const notes = rows.flatMap(({ deadLetters, notices, problem, refused, table }) => [
-    ...notices.flatMap(({ kind, repair, text }) => [
-      `${table}: ${kind}: ${text}`,
-      ...(repair ? [`  repair: ${repair}`] : []),
-    ]),
-    ...(problem ? [`${table}: ${problem}`] : []),
-    ...(refused
-      ? [`${table}: the topic ${deadLetters} has the refused records, with the reasons in their headers`]
-      : []),
-  ]);
+  const notes = statusNotes(rows);
   report(io, flags, rows, () =>
     rows.length === 0
       ? "no tables yet; blum lake add TOPIC makes one\n"
@@ -108,7 +100,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
             { title: "ROWS", align: "right", cell: (row) => row.rows },
             { title: "FILES", align: "right", cell: (row) => row.files },
             { title: "SIZE", align: "right", cell: (row) => bytesText(row.bytes) },
-            { title: "REFUSED", align: "right", cell: (row) => row.refused ?? "-" },
+            { title: "REFUSED", align: "right", cell: (row) => refusedCell(row, rows) },
             { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
             { title: "STATE", cell: (row) => `${row.state ?? "-"}${row.notices.length > 0 ? ", with notices" : ""}` },
           ],

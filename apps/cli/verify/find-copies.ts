@@ -50,7 +50,13 @@ function chosen(lists: readonly CopyList[], name: string, problem: string): Copy
   const all = lists.flatMap(({ copies }) => copies);
   const copies = all.filter(({ copy, table }) => copy === name || table === name);
   if (copies.length > 0) return { copies, refused: [] };
-  const reasons = lists.flatMap(({ refused }) => refused.map(({ reason, topic }) => `${topic}: ${reason}`));
+  // A sink of many tables has reasons for topics that have nothing to do with this name.
+  const lastPart = (text: string): string => text.toLowerCase().split(".").at(-1)!;
+  const isOfOtherTable = (topic: string): boolean => topic.includes(".") && !lastPart(name).startsWith(lastPart(topic));
+  const concerned = lists
+    .flatMap(({ refused }) => refused)
+    .filter(({ topic }) => all.length === 0 || !isOfOtherTable(topic));
+  const reasons = concerned.map(({ reason, topic }) => `${topic}: ${reason}`);
   const known = all.slice(0, namesShownMax).map(({ copy, table }) => `${table} as ${copy}`);
   throw failure(
     [problem, ...reasons.slice(0, namesShownMax)].join("; "),

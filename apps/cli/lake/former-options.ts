@@ -1,0 +1,26 @@
+// Decides what stays of a connector's configuration when `blum lake add` is run again. An option that somebody has set
+// must not vanish because the next person does not repeat it: it may be what keeps a column out of the lake.
+
+type Config = Readonly<Record<string, string>>;
+
+/** With `--database`, these follow from the URL, from the database's tables, and from flags that a run always has. */
+const ofDatabaseRun =
+  /^(topics\.regex|(table|collection)\.include\.list)$|^(database|mongodb)\.|interval-ms$|catalog\.uri$|bootstrap\.servers$/;
+/** For a topic, these follow from its records and from the flags, also by being absent. */
+const ofTopicRun =
+  /^(key|value)\.converter|^transforms\.column\.|catalog\.uri$|\.auto-create-props\.(history|blumfeld)\.|\.(upsert-mode|follow-source|json-types)-enabled$|\.default-(id-columns|partition-by)$/;
+
+const without = (config: Config, isLeftOut: (name: string) => boolean): Config =>
+  Object.fromEntries(Object.entries(config).filter(([name]) => name !== "name" && !isLeftOut(name)));
+
+/** `given`: the options of `--set` or `--set-source`. An empty one removes the option. */
+export function withFormerOfDatabase(planned: Config, former: Config, given: Config): Config {
+  const kept = without(former, (name) => name in given || (ofDatabaseRun.test(name) && name in planned));
+  return without({ ...planned, ...kept }, (name) => given[name] === "");
+}
+
+export function withFormerOfTopic(planned: Config, former: Config, given: Config): Config {
+  const isOwnChain = (name: string): boolean => name === "transforms" && former.transforms === "column";
+  const kept = without(former, (name) => ofTopicRun.test(name) || isOwnChain(name));
+  return without({ ...kept, ...planned }, (name) => given[name] === "" && name in former);
+}

@@ -1,0 +1,37 @@
+// The lines below the table of `blum lake status`.
+
+interface Noted {
+  readonly table: string;
+  readonly connector: string | null;
+  readonly problem: string | null;
+  readonly refused: number | null;
+  readonly deadLetters: string | null;
+  readonly notices: readonly { readonly kind: string; readonly text: string; readonly repair?: string }[];
+}
+
+function notesOf({ deadLetters, notices, problem, refused }: Noted): string[] {
+  const isNoticed = notices.some(({ text }) => text === problem);
+  return [
+    ...notices.map(({ kind, repair, text }) => `${kind}: ${text}${repair ? `\n  repair: ${repair}` : ""}`),
+    ...(problem && !isNoticed ? [problem] : []),
+    ...(refused ? [`the topic ${deadLetters} has the refused records, with the reasons in their headers`] : []),
+  ];
+}
+
+/** What several tables of a sink share stands once, under the sink's name. */
+export function statusNotes(rows: readonly Noted[]): string[] {
+  const noted = rows.map((row) => ({ ...row, notes: notesOf(row) }));
+  const lines = noted.flatMap(({ connector, notes, table }) =>
+    notes.map((note) => {
+      const sharing = noted.filter((other) => other.connector === connector && other.notes.includes(note));
+      return `${sharing.length > 1 ? connector : table}: ${note}`;
+    }),
+  );
+  return [...new Set(lines)].flatMap((line) => line.split("\n"));
+}
+
+/** A sink has one topic for the refused records of all its tables, so for each of several that is only a bound. */
+export function refusedCell({ connector, refused }: Noted, rows: readonly Noted[]): string | number {
+  const isShared = rows.filter((other) => other.connector === connector).length > 1;
+  return refused && isShared ? `≤ ${refused}` : (refused ?? "-");
+}
