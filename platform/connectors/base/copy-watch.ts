@@ -74,6 +74,12 @@ export class CopyWatch {
     return this.#topics.get(topic)?.partitionCount ?? 1;
   }
 
+  /** Like `partitionCountOf`, but asks the cluster first. */
+  async askPartitionCount(place: TopicPartition): Promise<number> {
+    await this.#look(place, true);
+    return this.partitionCountOf(place.topic);
+  }
+
   /**
    * Whether a change of a row is to be applied to `copy`, whose last truncate is `last`. `replacesRows` is false if each
    * change adds a row, so that the order of a key's changes does not matter.
@@ -146,8 +152,7 @@ export class CopyWatch {
     const lane = this.#laneOf(truncate);
     lane.passed = { position: truncate.position, resyncId: truncate.resyncId };
     lane.shapes.delete(truncate.table);
-    await this.#look(truncate, true);
-    const partitionCount = this.partitionCountOf(truncate.topic);
+    const partitionCount = await this.askPartitionCount(truncate);
     await this.notices.withdraw(repaired, truncate, partitionCount);
     if (truncate.resyncId !== null) await this.notices.withdrawGaps(truncate, partitionCount);
   }

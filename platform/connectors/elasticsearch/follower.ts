@@ -104,7 +104,7 @@ export class SearchFollower {
       : "set truncate.enabled=true on the sink";
     if (obstacle !== null) return this.watch.notFollowed(truncate, obstacle);
     await flush();
-    await deleteTruncated(client, index, truncate);
+    await deleteTruncated(client, index, truncate, await this.watch.askPartitionCount(truncate));
     // The user may have replaced the index before a new reading, to change the types of its fields.
     this.#declared.delete(index);
     const last = this.#truncates.get(`${topic} ${table}`) ?? null;

@@ -36,9 +36,10 @@ export class Origins {
 
 /**
  * Matches what came through the truncate's own partition before it, and documents from before the field was written.
- * A real truncate may be in only one partition, so it also matches all documents with an earlier position.
+ * A real truncate may be in only one partition, so it also matches all documents with an earlier position. That of
+ * a reading does so only for the partitions that the topic had before it was created again, which no truncate reaches.
  */
-function truncatedBy(truncate: TableChange): object {
+function truncatedBy(truncate: TableChange, partitionCount: number): object {
   const { position, resyncId } = truncate;
   const is = (name: string, value: number | bigint): object => ({
     term: { [`${originField}.${name}`]: String(value) },
@@ -47,8 +48,12 @@ function truncatedBy(truncate: TableChange): object {
     is("partition", partitionOf(truncate)),
     { bool: { must_not: { exists: { field: `${originField}.partition` } } } },
   ];
-  if (position !== null && resyncId === null) {
+  if (position !== null) {
     const same = [is("log", logOf(truncate, position))];
+    if (resyncId !== null) {
+      const present = Array.from({ length: partitionCount }, (_, partition) => partitionOf({ ...truncate, partition }));
+      same.push({ bool: { must_not: { terms: { [`${originField}.partition`]: present } } } });
+    }
     for (const [at, number] of position.place.entries()) {
       should.push({
         bool: { filter: [...same, { range: { [`${originField}.${placeNames[at]}`]: { lt: String(number) } } }] },
@@ -67,8 +72,13 @@ export async function declareOrigin(client: SearchClient, index: string): Promis
     throw new RetriableError(`the index ${index} has not taken the field ${originField} yet`);
 }
 
-export async function deleteTruncated(client: SearchClient, index: string, truncate: TableChange): Promise<void> {
-  const body = { query: truncatedBy(truncate), max_docs: deletedDocumentsMax };
+export async function deleteTruncated(
+  client: SearchClient,
+  index: string,
+  truncate: TableChange,
+  partitionCount: number,
+): Promise<void> {
+  const body = { query: truncatedBy(truncate, partitionCount), max_docs: deletedDocumentsMax };
   for (;;) {
     // A search finds only what a refresh has made visible.
     const refreshed = await call(client, "POST", index, "_refresh");

@@ -70,6 +70,19 @@ const common: Scenarios = {
     ]);
   },
 
+  async "a reading repairs the copy after its topic was created again with fewer partitions"(run) {
+    await run.createTopic(3);
+    await run.send(run.rows("c", range(0, 12), "old"));
+    await run.start(following);
+    await run.expectRows(range(0, 12), "old");
+    await run.cluster.stop(run.name);
+    await run.recreateTopic(1);
+    await run.send([...run.rows("c", [12], "new"), ...run.reading("a", range(10, 13))]);
+    await run.cluster.resume(run.name);
+    await run.expectRows(range(10, 13), "a");
+    expect(await run.notices()).toEqual([]);
+  },
+
   async "after partitions were added, the later change wins, and a truncate spares later rows"(run) {
     await run.createTopic(1);
     await run.send([...run.rows("c", range(20, 30), "gone"), ...run.truncate(), ...run.rows("c", range(0, 12), "old")]);
@@ -118,6 +131,12 @@ class CopyRun implements AsyncDisposable {
   async createTopic(partitions: number): Promise<void> {
     await this.cluster.admin.createTopic({ name: this.name, partitions });
     this.#partitionCount = partitions;
+  }
+
+  async recreateTopic(partitions: number): Promise<void> {
+    await this.cluster.admin.deleteTopic(this.name);
+    await this.createTopic(partitions);
+    this.#sentCount = 0;
   }
 
   async addPartitions(count: number): Promise<void> {
