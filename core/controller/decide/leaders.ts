@@ -288,7 +288,14 @@ function reassign(
     const message = `The replication factor would change from ${own.length} to ${target.length}, which the request does not allow.`;
     return refusal(ErrorCode.INVALID_REPLICATION_FACTOR, message);
   }
-  const removing = own.filter((replica) => !target.includes(replica));
+  // A replica that the running reassignment has added may lead already, or be the only one with all records. So it
+  // leaves as the others do, when the new replicas are in sync.
+  const mayHaveRecords = (replica: number): boolean =>
+    own.includes(replica) ||
+    partition.isr.includes(replica) ||
+    partition.elr.includes(replica) ||
+    partition.leader === leaderNone;
+  const removing = partition.replicas.filter((replica) => !target.includes(replica) && mayHaveRecords(replica));
   const adding = target.filter((replica) => !own.includes(replica));
   return rules.change(topic, index, {
     targetReplicas: [...target, ...removing],
