@@ -116,6 +116,21 @@ test("a new empty partition is no loss, unlike one that is attached or detached"
   await equal(shop, copy);
 });
 
+test("a partition that is created, filled and attached in one transaction is a notice", async () => {
+  const shop = await open();
+  await shop.sql(`CREATE TABLE t (id serial PRIMARY KEY, n int DEFAULT 1) PARTITION BY LIST (id);
+    CREATE TABLE p1 PARTITION OF t FOR VALUES IN (1); INSERT INTO t VALUES (1)`);
+  await using copy = await shop.copy("t", { "publish.via.partition.root": "true" }).start();
+  await shop.sql(`CREATE TABLE p2 PARTITION OF t FOR VALUES IN (2);
+    CREATE TABLE p3 PARTITION OF t (n DEFAULT 3) FOR VALUES IN (3); INSERT INTO t VALUES (2), (3)`);
+  await equal(shop, copy);
+  expect(copy.board.list()).toEqual([]);
+  await shop.sql("CREATE TABLE p4 (LIKE t); INSERT INTO p4 VALUES (4); ALTER TABLE t ATTACH PARTITION p4 DEFAULT");
+  await eventually(() => expect(copy.notices("t")).toContain("A partition was attached"));
+  await copy.resync("t");
+  await equal(shop, copy);
+});
+
 test.each(["DROP TABLE p2", "ALTER TABLE t DETACH PARTITION p2"])(
   "a partition that comes and goes while the connector is stopped is a notice: %s",
   async (removal) => {

@@ -60,6 +60,14 @@ export interface CatalogState {
 }
 
 const firstUserOid = 16_384;
+/**
+ * A table that is attached in a later transaction has an older row type. Within one transaction, the command that
+ * attaches it also marks its columns as inherited, whereas PARTITION OF has written them in an earlier command.
+ */
+const wasAttachedSql = `EXISTS (SELECT FROM pg_catalog.pg_inherits h, pg_catalog.pg_type t
+  WHERE h.inhrelid = c.oid AND t.oid = c.reltype AND (h.xmin::text <> t.xmin::text OR EXISTS (
+    SELECT FROM pg_catalog.pg_attribute a
+    WHERE a.attrelid = c.oid AND a.attnum > 0 AND a.xmin::text = h.xmin::text AND a.cmin::text = h.cmin::text)))`;
 
 /** Reads all tables, or only the one with this OID. The query waits for no lock on a table. */
 export async function readCatalog(session: Session, publication: string, oid?: number): Promise<CatalogState> {
@@ -70,8 +78,7 @@ export async function readCatalog(session: Session, publication: string, oid?: n
        'attachedXid', (SELECT min(h.xmin::text::int8) FROM pg_catalog.pg_inherits h WHERE h.inhrelid = c.oid),
        'xid', c.xmin::text::int8, 'columnCount', c.relnatts, 'isLogged', c.relpersistence = 'p', 'key', ${keyNamesSql},
        'hasIdentity', ${hasIdentitySql},
-       'wasAttached', EXISTS (SELECT FROM pg_catalog.pg_inherits h, pg_catalog.pg_type t
-         WHERE h.inhrelid = c.oid AND t.oid = c.reltype AND h.xmin::text <> t.xmin::text),
+       'wasAttached', ${wasAttachedSql},
        'entry', (SELECT r.oid::int8 FROM pg_catalog.pg_publication_rel r JOIN pg_catalog.pg_publication p ON p.oid = r.prpubid
          WHERE r.prrelid = c.oid AND p.pubname = $1),
        'columns', coalesce((SELECT json_agg(json_strip_nulls(json_build_object('number', a.attnum, 'name', a.attname,
