@@ -1,5 +1,4 @@
 // `blum lake add --database`: checks a database, and creates the connectors that keep all its tables in the lake.
-
 import { type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import type { DatabaseCheck, DatabaseFinding } from "@blumfeld/connectors/cdc";
 import { sleep } from "@blumfeld/core/base";

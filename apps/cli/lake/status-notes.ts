@@ -1,4 +1,5 @@
 // The lines below the table of `blum lake status`.
+import { groupBy } from "@blumfeld/core/base";
 
 interface Noted {
   readonly table: string;
@@ -20,14 +21,12 @@ function notesOf({ deadLetters, notices, problem, refused }: Noted): string[] {
 
 /** What several tables of a sink share stands once, under the sink's name. */
 export function statusNotes(rows: readonly Noted[]): string[] {
-  const noted = rows.map((row) => ({ ...row, notes: notesOf(row) }));
-  const lines = noted.flatMap(({ connector, notes, table }) =>
-    notes.map((note) => {
-      const sharing = noted.filter((other) => other.connector === connector && other.notes.includes(note));
-      return `${sharing.length > 1 ? connector : table}: ${note}`;
-    }),
-  );
-  return [...new Set(lines)].flatMap((line) => line.split("\n"));
+  const noted = rows.flatMap((row) => notesOf(row).map((note) => ({ ...row, note })));
+  const groups = groupBy(noted, ({ connector, note }) => `${connector}\n${note}`);
+  return [...groups.values()].flatMap((sharing) => {
+    const { connector, note, table } = sharing[0]!;
+    return `${sharing.length > 1 ? connector : table}: ${note}`.split("\n");
+  });
 }
 
 /** A sink has one topic for the refused records of all its tables, so for each of several that is only a bound. */

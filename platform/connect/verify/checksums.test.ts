@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Cell, CellWriter } from "../api/comparison.ts";
-import { RowChecksum, RangeSums } from "./checksums.ts";
+import { RangeSums, RowChecksum } from "./checksums.ts";
 
 const checksum = new RowChecksum();
 

@@ -1,7 +1,7 @@
 // Reads the sink's tables for `blum verify`, as any reader of the lake finds them: the newest snapshot without the rows
 // that its delete files name.
 import type { ComparedColumn, CopiesContext, RowsRequest, SinkCopies, TableCopy } from "@blumfeld/connect";
-import { recordNameOf, Table, type FileColumn } from "@blumfeld/iceberg";
+import { type FileColumn, recordNameOf, Table } from "@blumfeld/iceberg";
 import { kindOf as kindOfType } from "@blumfeld/iceberg/format";
 import { storedCellOf } from "./copy-cells.ts";
 import { type Match, readFile } from "./copy-file.ts";

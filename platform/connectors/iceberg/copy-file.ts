@@ -1,6 +1,6 @@
 // Hands the rows of one data file to `blum verify`.
 import type { Cell, RowsRequest, WriteCell } from "@blumfeld/connect";
-import { type Field, openColumns, type Store, type FileColumn } from "@blumfeld/iceberg";
+import { type Field, type FileColumn, openColumns, type Store } from "@blumfeld/iceberg";
 import type { CellOf } from "../compare/cells.ts";
 import { shortcutOf } from "./copy-cells.ts";
 

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import type { Row, StructType } from "../format/index.ts";
 import { memoryStore } from "../test-support/memory-lake.ts";
-import { openColumns, type FileColumns } from "./column-reader.ts";
+import { type FileColumns, openColumns } from "./column-reader.ts";
 import { readRows } from "./file-reader.ts";
 import type { ContentFile } from "./manifest.ts";
 
