@@ -12,6 +12,8 @@ interface KnownTest extends TestCoverage {
 const baselineMsMax = 15 * 60_000;
 /** A request gets this much more than ten times its tests' usual time, because modules may have to be loaded. */
 const graceMs = 45_000;
+/** Each evaluation of a test file leaves memory behind. Near its heap's limit a process would seem to hang on any mutant. */
+const mutantsPerProcessMax = 150;
 
 export class Trials {
   readonly #processes: TestProcesses;
@@ -22,6 +24,7 @@ export class Trials {
   #lastNoticing: KnownTest | null = null;
   /** Whether the process of the last request still runs. */
   #isAlive = true;
+  #triedCount = 0;
 
   constructor(processes: TestProcesses) {
     this.#processes = processes;
@@ -46,6 +49,7 @@ export class Trials {
   }
 
   async verdictOn({ id }: Mutant): Promise<Verdict> {
+    if (++this.#triedCount % mutantsPerProcessMax === 0) await this.#replaceProcess();
     const reaching = this.#testsByMutant.get(id) ?? [];
     for (const tests of this.#rounds(reaching)) if (await this.#notices(id, tests)) return "noticed";
     if (!this.#reachedByLoading.has(id)) return reaching.length === 0 ? "not reached" : "survived";
