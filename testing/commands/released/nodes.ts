@@ -89,6 +89,7 @@ export class ReleasedNodes {
       );
     }
     for (const { logFile, ports, service } of this.nodes) {
+      if (this.#coreCount > 1) await untilReadyLine(logFile, service!);
       await waitForBroker(ports.plain, readyMsMax, () => service!.exitCode()).catch((error: Error) => {
         throw new Error(`${error.message}\n${readFileSync(logFile, "utf8").slice(-2000)}`);
       });
@@ -145,6 +146,16 @@ async function freePorts(count: number): Promise<number> {
     last = port;
   }
   return first;
+}
+
+/** The brokers of a killed `blum start --cores` respond on its ports for a moment longer, so a response proves nothing. */
+async function untilReadyLine(logFile: string, service: Service): Promise<void> {
+  const untilMs = performance.now() + readyMsMax;
+  while (!readFileSync(logFile, "utf8").includes(" ready on ")) {
+    if (service.exitCode() !== undefined || performance.now() > untilMs)
+      throw new Error(`the node has not become ready:\n${readFileSync(logFile, "utf8").slice(-2000)}`);
+    await new Promise((wake) => setTimeout(wake, 50));
+  }
 }
 
 /**
