@@ -46,10 +46,10 @@ async function blum(...args: string[]) {
   return { ...run, code };
 }
 const verified = async (...args: string[]) => JSON.parse((await blum("verify", "--json", ...args)).out);
-/** The log of such a change is not sent to the connector. */
-const unseen = (sql: string) =>
-  client.query(`ALTER PUBLICATION blum_lake_shop SET (publish = ''); ${sql};
-    ALTER PUBLICATION blum_lake_shop SET (publish = 'insert, update, delete, truncate')`);
+const persistence = (kind: "u" | "p"): string =>
+  `UPDATE pg_class SET relpersistence = '${kind}' WHERE oid = 'orders'::regclass`;
+/** Such a change is not in the log. The connector would notice any documented way to lose one, and repair the copy. */
+const unseen = (sql: string) => client.query(`${persistence("u")}; ${sql}; ${persistence("p")}`);
 
 const ofOrders = { topics: "shop.public.orders", "key.converter": "JsonConverter", "value.converter": "JsonConverter" };
 const asRows = {
