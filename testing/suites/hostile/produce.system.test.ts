@@ -278,12 +278,12 @@ function packed(codecId: number, records: Buffer, recordCount: number): Buffer {
 describe("bombs: 10 or 2; memory and time within bounds", () => {
   const bombCodes = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.CORRUPT_MESSAGE, ErrorCode.INVALID_RECORD];
   const zeros = Buffer.alloc(512 * 1024 * 1024);
+  // The bombs are made before the broker starts. On a busy machine that takes longer than the control connection waits.
   test.each([
-    ["gzip 1000:1", "gzip", 1],
-    ["zstd 10000:1", "zstd", 4],
-  ])("%s", async (_name, name, id) => {
+    ["gzip 1000:1", packed(1, codecByName("gzip")!.compress(zeros), 1)],
+    ["zstd 10000:1", packed(4, codecByName("zstd")!.compress(zeros), 1)],
+  ])("%s", async (_name, bomb) => {
     watch.stop();
-    const bomb = packed(id, codecByName(name)!.compress(zeros), 1);
     expect(bomb.length).toBeLessThan(1024 * 1024);
     const before = process.memoryUsage.rss();
     watch = new StallWatch();
