@@ -136,8 +136,17 @@ export class ReleasedNodes {
   }
 }
 
+/** The search that runs now. Two searches at once would take every other port, and neither would find a row. */
+let lastSearch: Promise<unknown> = Promise.resolve();
+
 /** The first of `count` free ports in a row, because each core listens one port above the core before it. */
-async function freePorts(count: number): Promise<number> {
+function freePorts(count: number): Promise<number> {
+  const search = lastSearch.then(() => searchPorts(count));
+  lastSearch = Promise.allSettled([search]);
+  return search;
+}
+
+async function searchPorts(count: number): Promise<number> {
   let first = await freePort();
   let last = first;
   while (last - first + 1 < count) {
