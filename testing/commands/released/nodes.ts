@@ -136,7 +136,7 @@ export class ReleasedNodes {
   }
 }
 
-/** The search that runs now. Two searches at once would take every other port, and neither would find a row. */
+/** Searches run one at a time. Two at once would take turns, and neither would get consecutive ports. */
 let lastSearch: Promise<unknown> = Promise.resolve();
 
 /** The first of `count` free ports in a row, because each core listens one port above the core before it. */
