@@ -56,6 +56,20 @@ test("a truncate stops a table whose partitions several tasks write", async () =
   expect([await lab.shown(), lab.said]).toEqual(["0,a 1,a", [expect.stringMatching(/has stopped.*several tasks/)]]);
 });
 
+test("a resync of which a stopped table has dropped a part does not repair it, but the next one does", async () => {
+  const lab = new ChangeLab(2);
+  for (const partition of [0, 1]) lab.change("c", { id: partition, note: "a" }, { partition });
+  await lab.table();
+  const rows = [0, 1].map((id) => ({ id, note: "a" }));
+  lab.resync("first", rows);
+  lab.change("c", { id: 2, note: "b" });
+  await (await lab.start(following, [0])).catchUp();
+  expect([await lab.table(), lab.said]).toEqual(["0,a 1,a", [expect.stringContaining("has stopped")]]);
+
+  lab.resync("second", [...rows, { id: 2, note: "b" }]);
+  expect([await lab.table(), lab.said]).toEqual(["0,a 1,a 2,b", []]);
+});
+
 test("a truncate without a position stops a table with several partitions", async () => {
   const lab = new ChangeLab(2);
   lab.change("c", { id: 1, note: "a" });

@@ -154,6 +154,7 @@ export class ChangeOrder {
     // A reading brings all rows again, unless some of them have come already. But it lacks the changes after it, and a
     // partition that was added since then has no copy of the truncate. A restored database has old ones at high positions.
     const isLater = (other: LogPosition): boolean => precedes(position, other) && other.timeUs >= position.timeUs;
+    if (reading !== null && this.#hasForgottenPartOf(position)) return null;
     if (reading !== null && !versions.some(([, version]) => version.reading === reading))
       return versions.flatMap(([identity, version]) =>
         version.partition !== record.original.partition && version.reading === null && isLater(version.position)
@@ -166,6 +167,17 @@ export class ChangeOrder {
         ? identity
         : [],
     );
+  }
+
+  /**
+   * Whether the table has passed rows of the reading that begins at this position, or changes after it, without
+   * knowing their keys. That happens if it was stopped meanwhile. They do not come again, so the reading is no repair.
+   */
+  #hasForgottenPartOf(reading: LogPosition): boolean {
+    const forgotten = this.#forgotten;
+    if (forgotten === null || forgotten.timeUs < reading.timeUs) return false;
+    const order = orderOf(forgotten, reading) ?? -1;
+    return order > 0 || (order === 0 && forgotten.isSnapshot);
   }
 
   onTruncated(record: SinkRecord, position: LogPosition | null, hasKeptRows: boolean): void {
