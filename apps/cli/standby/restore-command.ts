@@ -119,7 +119,7 @@ async function run(io: CliIo, store: BackupStore, target: Cluster, flags: Restor
   exitIfProblems(acceptsLoss ? [] : problems);
 }
 
-/** The restore of these topics that was interrupted, unless another moment is asked for now. */
+/** The interrupted restore of these topics. A command whose --at names another moment does not continue it. */
 async function begunRestore(
   target: Cluster,
   { excluded, topics }: Selection,

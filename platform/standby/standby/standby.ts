@@ -79,6 +79,8 @@ export class Standby {
     this.#follower = follower;
     this.#options = options;
     this.#groupsMs = state.tables.standby.get(source.id)?.groupsMs ?? null;
+    // The first report is written before the loop of the topics has had a turn, and must not look healthy by mistake.
+    this.#problems.set("topics", [...follower.comparison.problems, ...follower.topicProblems]);
     const loops = [
       this.#repeat("records", recordsPauseMs, () => this.#copyRecords()),
       this.#repeat("topics", topicsPauseMs, () => this.#copyTopics()),

@@ -28,6 +28,8 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
                     one of them: cdc-postgresql, cdc-mariadb, cdc-mysql, cdc-mongodb; cdc-avro: PostgreSQL's changes as Avro,
                     lake: the Iceberg sink; one by name too: lake-appends, lake-upserts, lake-age, lake-scan,
                     lake-verify, lake-commits,
+                    standby: following a cluster, a switch, a restore, a backup's memory; one by name too: standby-follow,
+                    standby-switch, standby-restore, standby-memory,
                     console: the web console in a browser (Chromium has to be on the PATH), beside 10,000 topics,
                     sql: the queries of the nexmark benchmark on a topic, and the wait for a first row; one by name too: sql-q4, sql-first-row,
                     sql-state: a job with more state than memory; sql-checkpoint: the memory and the pauses of a large checkpoint,
@@ -42,6 +44,7 @@ export const usage = `npm run check -- bench [MEASURE…] [options]
   --against java    only with connect, lake, streams or ksql: run the same connectors on Apache Kafka's Connect worker too, or the same applications with Java's
                     Kafka Streams
   --against debezium  only with cdc: run Debezium on Apache Kafka's Connect worker too
+  --against mirrormaker  only with standby: let MirrorMaker 2 follow the same load too
   --node MAJOR      run Blumfeld and the load on this version of Node, such as 24 (fetched with micromamba)
   --rounds N        rounds of each measure, in turn on each side; the median counts, and the range follows it (default 3)
   --gigabytes N     size of one produce round (default 1; against tansu 0.25)

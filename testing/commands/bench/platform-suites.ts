@@ -17,6 +17,7 @@ import { ownRows } from "./rounds.ts";
 import { measureSqlCheckpoint, sqlCheckpointFigures } from "./sql/checkpoint-measure.ts";
 import { sqlNames, sqlRows } from "./sql/sql-measures.ts";
 import { measureSqlState, sqlStateFigures } from "./sql/state-measure.ts";
+import { standbySuite } from "./standby/standby-suite.ts";
 import { measureState, stateFigures } from "./state-measures.ts";
 import { streamsNames, streamsRows } from "./streams/streams-measures.ts";
 import { ownSuite, type Suite } from "./suite.ts";
@@ -59,6 +60,7 @@ export function platformSuites(options: Options): Suite[] {
     registrySuite(options),
     lakeSuite(options),
     bucketSuite(options),
+    standbySuite(options),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("rights", rightsFigures, rounds, () => measureRights(isQuick ? 2 : 10)),

@@ -158,6 +158,13 @@ export const longRuns: readonly LongRun[] = [
     slice: check("types --seed $BLUMFELD_SEED --share 0.02"),
     seconds: 180,
   },
+  {
+    name: "standby",
+    folders: ["platform/standby", "apps/cli/standby"],
+    full: compat("standby"),
+    slice: compat("standby-switch"),
+    seconds: 120,
+  },
   { name: "connect-mongodb", folders: connectors("mongodb"), full: compat("connect-mongodb"), seconds: 120 },
   { name: "connect-search", folders: connectors("elasticsearch"), full: compat("connect-search"), seconds: 120 },
   { name: "connect-mirror", folders: connectors("mirror"), full: compat("connect-mirror"), seconds: 120 },

@@ -33,6 +33,7 @@ import { Session, type SessionOptions } from "./runner/session.ts";
 import { runSecurity, securityRuns } from "./security/runs.ts";
 import { queriesRun, runQueries } from "./sql/differential.ts";
 import { runSql, sqlRun } from "./sql/run.ts";
+import { standbyRuns } from "./standby/runs.ts";
 import { runTopologies, topologiesRun } from "./streams/differential.ts";
 import { runStreams, streamsRun } from "./streams/run.ts";
 import { runTier, tierRun } from "./tier/run.ts";
@@ -120,7 +121,7 @@ const runs: readonly Run[] = [
   ...connectRuns.map(
     (name): Run => ({ names: [name], isOnlyByName: true, run: (options, names) => runConnect(names, options) }),
   ),
-  ...[...lakeRuns, ...bucketRuns].map(
+  ...[...lakeRuns, ...bucketRuns, ...standbyRuns].map(
     ({ name }, _, runs): Run => ({
       names: [name],
       isOnlyByName: true,
@@ -166,6 +167,7 @@ export const sets: Readonly<Record<string, readonly string[]>> = {
   connect: connectRuns,
   lake: lakeRuns.map(({ name }) => name),
   bucket: bucketRuns.map(({ name }) => name),
+  standby: standbyRuns.map(({ name }) => name),
   cdc: cdcRuns,
   ksql: ksqlRuns,
   deploy: deployRuns,

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
-import { startMirrorMaker } from "../../compat/connect/mirror-makers.ts";
+import { mirrorProperties, startMirrorMaker } from "../../compat/connect/mirror-makers.ts";
 import { propertiesText, type WorkerKind } from "../../compat/connect/workers.ts";
 import type { Figure } from "../measure.ts";
 import { startSubject } from "../subject.ts";
@@ -34,7 +34,7 @@ export class MirrorMeasure implements ConnectMeasure {
     const target = await startSubject("blumfeld", { command });
     try {
       const file = join(folder, `mirror-${kind}.properties`);
-      writeFileSync(file, propertiesText(this.#properties(target.broker.bootstrap)));
+      writeFileSync(file, propertiesText(mirrorProperties(bootstrap, target.broker.bootstrap, topic)));
       const mirror = await startMirrorMaker(kind, file, join(folder, `mirror-${kind}.log`), heap);
       try {
         await using admin = new Admin({ bootstrapServers: target.broker.bootstrap });
@@ -46,21 +46,6 @@ export class MirrorMeasure implements ConnectMeasure {
     } finally {
       await target.stop();
     }
-  }
-
-  #properties(to: string): Readonly<Record<string, string | number>> {
-    const ofTopics = ["", "offset-syncs.topic.", "checkpoints.topic.", "heartbeats.topic."];
-    const ofStorage = ["config.storage.", "offset.storage.", "status.storage."];
-    return {
-      clusters: "from, to",
-      "from.bootstrap.servers": this.#options.bootstrap,
-      "to.bootstrap.servers": to,
-      "from->to.enabled": "true",
-      "from->to.topics": topic,
-      // Without this setting, MirrorMaker 2 searches every jar for plug-ins, which takes far longer.
-      "plugin.discovery": "service_load",
-      ...Object.fromEntries([...ofTopics, ...ofStorage].map((prefix) => [`${prefix}replication.factor`, 1])),
-    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {}

@@ -15,6 +15,22 @@ export function fetchMirrorMaker(): Promise<string> {
   ]);
 }
 
+/** The mm2.properties that copy one topic between two single brokers. Its copy is called `from.TOPIC`. */
+export function mirrorProperties(from: string, to: string, topic: string): Readonly<Record<string, string | number>> {
+  const ofTopics = ["", "offset-syncs.topic.", "checkpoints.topic.", "heartbeats.topic."];
+  const ofStorage = ["config.storage.", "offset.storage.", "status.storage."];
+  return {
+    clusters: "from, to",
+    "from.bootstrap.servers": from,
+    "to.bootstrap.servers": to,
+    "from->to.enabled": "true",
+    "from->to.topics": topic,
+    // Without this setting, MirrorMaker 2 searches every jar for plug-ins, which takes far longer.
+    "plugin.discovery": "service_load",
+    ...Object.fromEntries([...ofTopics, ...ofStorage].map((prefix) => [`${prefix}replication.factor`, 1])),
+  };
+}
+
 /** Starts MirrorMaker 2 or this project's `connect-mirror-maker`. Its log goes to `logFile`. `jvmOptions` are for MirrorMaker 2. */
 export async function startMirrorMaker(
   kind: WorkerKind,

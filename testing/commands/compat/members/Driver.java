@@ -79,7 +79,7 @@ final class Driver {
                 return partitions;
             }
             case "write" -> {
-                Writer writer = new Writer(topic, command.get("partitions").asInt(), command.get("rate").asInt(), command.path("words").asBoolean());
+                Writer writer = new Writer(topic, command.get("partitions").asInt(), command.get("rate").asInt(), command.path("words").asBoolean(), command.path("first").asInt());
                 writers.put(topic, writer);
                 writer.start();
                 return true;
@@ -178,14 +178,16 @@ final class Driver {
         private final int partitionCount;
         private final int ratePerSecond;
         private final boolean words;
+        private final int first;
         volatile boolean over;
         volatile Exception failure;
 
-        Writer(String topic, int partitionCount, int ratePerSecond, boolean words) {
+        Writer(String topic, int partitionCount, int ratePerSecond, boolean words, int first) {
             this.topic = topic;
             this.partitionCount = partitionCount;
             this.ratePerSecond = ratePerSecond;
             this.words = words;
+            this.first = first;
         }
 
         @Override
@@ -194,8 +196,8 @@ final class Driver {
             p.put("linger.ms", "5");
             try (KafkaProducer<String, String> producer = new KafkaProducer<>(p, new StringSerializer(), new StringSerializer())) {
                 long started = System.nanoTime();
-                for (int i = 0; !over; ) {
-                    long due = (System.nanoTime() - started) * ratePerSecond / 1_000_000_000L;
+                for (int i = first; !over; ) {
+                    long due = first + (System.nanoTime() - started) * ratePerSecond / 1_000_000_000L;
                     for (; i < due; i++) {
                         int partition = i % partitionCount;
                         String value = words ? WORDS[i % WORDS.length] + " " + WORDS[i * 7 / 3 % WORDS.length] : "" + i / partitionCount;

@@ -57,10 +57,10 @@ export class Driver {
   }
   /**
    * Writes `rate` records per second, to one partition after the other, until `stopWriting`. Their values are numbers that begin at 0 in each partition; with
-   * `words`, they are words.
+   * `words`, they are words. `first`: how many records an earlier call has written, whose numbers are continued.
    */
-  write(topic: string, partitions: number, rate: number, words = false): Promise<void> {
-    return this.#ask({ do: "write", topic, partitions, rate, words });
+  write(topic: string, partitions: number, rate: number, words = false, first = 0): Promise<void> {
+    return this.#ask({ do: "write", topic, partitions, rate, words, first });
   }
   stopWriting(topic: string): Promise<Ends> {
     return this.#ask({ do: "stopWriting", topic });

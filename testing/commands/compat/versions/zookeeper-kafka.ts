@@ -13,15 +13,19 @@ export const zooKeeperReleases: Readonly<Record<string, readonly string[]>> = {
   "2.8.2": ["org.apache.kafka:kafka_2.13:2.8.2"],
 };
 
-export async function startZooKeeperKafka(version: string): Promise<RunningBroker> {
-  const libs = await fetchArtifacts(`kafka-zookeeper-${version}`, zooKeeperReleases[version]!);
+export async function startZooKeeperKafka(
+  version: string,
+  properties: Readonly<Record<string, string | number>> = {},
+): Promise<RunningBroker> {
+  const artifacts = zooKeeperReleases[version] ?? [`org.apache.kafka:kafka_2.13:${version}`];
+  const libs = await fetchArtifacts(`kafka-zookeeper-${version}`, artifacts);
   const workDir = mkdtempSync(join(tmpdir(), "blumfeld-zookeeper-kafka-"));
   const dataDir = join(workDir, "data");
   mkdirSync(dataDir);
   const [port, zooKeeperPort] = [await freePort(), await freePort()];
-  const start = (mainClass: string, heap: string, properties: Readonly<Record<string, string | number>>): Service => {
+  const start = (mainClass: string, heap: string, settings: Readonly<Record<string, string | number>>): Service => {
     const file = join(workDir, `${mainClass}.properties`);
-    const lines = Object.entries(properties).map(([key, value]) => `${key}=${value}\n`);
+    const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}\n`);
     writeFileSync(file, lines.join(""));
     const jvm = [`-Xmx${heap}`, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.jmx.log4j.disable=true"];
     const command = [...jvm, "-cp", join(libs, "*"), mainClass, file];
@@ -46,6 +50,7 @@ export async function startZooKeeperKafka(version: string): Promise<RunningBroke
     "transaction.state.log.min.isr": 1,
     "transaction.state.log.num.partitions": 4,
     "group.initial.rebalance.delay.ms": 0,
+    ...properties,
   });
   const both: Service = {
     pid: service.pid,
