@@ -32,3 +32,9 @@ export function compareStrings(one: string, other: string): number {
 export function counted(count: number, one: string, more = `${one}s`): string {
   return `${count} ${count === 1 ? one : more}`;
 }
+
+/** Formats a list such as `a, b, c and 12 more`. */
+export function someOf(names: readonly string[], shownMax = 3): string {
+  const shown = names.slice(0, shownMax).join(", ");
+  return names.length <= shownMax ? shown : `${shown} and ${names.length - shownMax} more`;
+}

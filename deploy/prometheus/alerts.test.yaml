@@ -147,3 +147,21 @@ tests:
           - { labels: '{job="a", alertname="BlumfeldUncleanElection"}', value: 1 }
           - { labels: '{job="new", alertname="BlumfeldCommittedRecordsTruncated"}', value: 1 }
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 70m, exp_samples: [] }
+
+  - name: a copy is behind only by more than its interval, and only if that lasts
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_copy_lag_seconds{job="brief"}', values: 0 70 130 0x7 }
+      - { series: 'blumfeld_copy_interval_seconds{job="brief"}', values: 1x10 }
+      - { series: 'blumfeld_copy_lag_seconds{job="hourly"}', values: 3000+60x10 }
+      - { series: 'blumfeld_copy_interval_seconds{job="hourly"}', values: 3600x10 }
+      - { series: 'blumfeld_copy_lag_seconds{job="stuck"}', values: 0+60x10 }
+      - { series: 'blumfeld_copy_interval_seconds{job="stuck"}', values: 5x10 }
+      - { series: 'blumfeld_copy_notices{job="gap", kind="missing"}', values: 0 1x9 }
+      - { series: 'blumfeld_copy_notices{job="gap", kind="doubtful"}', values: 0 1 0x8 }
+    promql_expr_test:
+      - expr: count by (job, alertname, severity) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{job="stuck", alertname="BlumfeldCopyBehind", severity="critical"}', value: 1 }
+          - { labels: '{job="gap", alertname="BlumfeldCopyNotice", severity="critical"}', value: 1 }

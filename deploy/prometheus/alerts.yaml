@@ -246,3 +246,19 @@ groups:
         annotations:
           summary: "The balancer of the cluster {{ $labels.job }} keeps giving up moves"
           description: "`blum cluster moves` and the balancer's log have the reason for each."
+  - name: blumfeld-copies
+    rules:
+      - alert: BlumfeldCopyBehind
+        expr: blumfeld_copy_lag_seconds > 60 + blumfeld_copy_interval_seconds
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The {{ $labels.copy }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} behind its source"
+          description: "`blum {{ $labels.copy }} status` shows what it lacks, and its log says why."
+      - alert: BlumfeldCopyNotice
+        expr: blumfeld_copy_notices > 0
+        for: 2m
+        labels: { severity: '{{ if eq $labels.kind "missing" }}critical{{ else }}warning{{ end }}' }
+        annotations:
+          summary: "Data of the {{ $labels.copy }} on {{ $labels.instance }} is {{ $labels.kind }}"
+          description: "`blum {{ $labels.copy }} status` shows the notice, and how to repair or dismiss it."

@@ -1,6 +1,6 @@
 // `blum team`: gives a team a prefix with everything that its work needs, and shares topics and tables between teams.
 import { type Admin, KafkaError } from "@blumfeld/client";
-import { shellWord } from "@blumfeld/core/base";
+import { shellWord, someOf } from "@blumfeld/core/base";
 import { coversName } from "@blumfeld/core/security";
 import {
   type AccessChange,
@@ -12,7 +12,6 @@ import {
   settingTeam,
 } from "@blumfeld/operations/access/access-change";
 import { belongsTo, emptyTeam, memberPrincipal, type Team } from "@blumfeld/operations/access/team";
-import { someOf } from "@blumfeld/operations/base/finding";
 import { differences } from "@blumfeld/operations/desired/team-changes";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";

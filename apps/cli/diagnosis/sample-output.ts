@@ -1,6 +1,6 @@
 // What `blum doctor`, `blum topic hot` and `blum group why` share: --sample, its progress, and findings as lines.
 
-import type { Finding } from "@blumfeld/operations/base/finding";
+import type { Finding } from "@blumfeld/core/base/findings";
 import type { SampleOptions } from "@blumfeld/operations/diagnosis/sampling";
 import { colors } from "@blumfeld/terminal/colors";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";

@@ -1,9 +1,10 @@
 // What the doctor asks the cluster's Connect workers: the names of their own topics, and whether they can decrypt the secrets.
 import type { Admin } from "@blumfeld/client";
 import { ConnectCallError, ConnectClient } from "@blumfeld/connect/client";
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, problem } from "@blumfeld/core/base/findings";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
 import type { HttpFetch } from "@blumfeld/host/http";
-import { type Finding, problem, someOf } from "@blumfeld/operations/base/finding";
 import type { SecretFacts } from "@blumfeld/service";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";

@@ -1,8 +1,9 @@
 // The doctor's check of notices and of failed work. It finds the cluster's Connect workers and ksqlDB servers by their groups.
 import type { Admin } from "@blumfeld/client";
 import { decodeWorkerState } from "@blumfeld/connect/client";
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { type Finding, ok, problem, someOf, warning } from "@blumfeld/operations/base/finding";
 import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { dismissCommand, headOf, named } from "../base/notice-text.ts";

@@ -1,35 +1,17 @@
 // The commands as a user types them, against two clusters and a folder.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Admin, Producer } from "@blumfeld/client";
-import { silentLogger } from "@blumfeld/host/logging";
-import { Standby } from "@blumfeld/standby/standby";
-import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
-import { startBroker } from "blumfeld";
+import {
+  blum,
+  newCluster,
+  newFolder,
+  patient,
+  run,
+  slow,
+  startStandby,
+} from "@blumfeld/testing/support/standby-lab.ts";
 import { expect, onTestFinished, test } from "vitest";
-
-const slow = { timeout: 120_000 };
-const patient = { timeout: 60_000, interval: 500 };
-
-/** A command leaves its exit code in the process, where the next one would find it. */
-function run(...words: readonly string[]): Promise<BlumRun> {
-  return runBlumWith({}, ...words).finally(() => {
-    process.exitCode = 0;
-  });
-}
-
-async function blum(...words: readonly string[]): Promise<string> {
-  const { code, error, out } = await run(...words);
-  expect(code, out + error).toBe(0);
-  return out;
-}
-
-async function newCluster(): Promise<string> {
-  const cluster = await startBroker({ storage: "memory", port: 0 });
-  onTestFinished(() => cluster.close());
-  return cluster.bootstrap;
-}
 
 /** Has the orders 2 to 4 at their offsets, and a group at offset 3. */
 async function shop(): Promise<string> {
@@ -61,12 +43,7 @@ async function expectShop(bootstrapServers: string): Promise<void> {
 
 test("a standby is read-only until it is promoted, and its source is afterwards", slow, async () => {
   const [east, west] = await Promise.all([shop(), newCluster()]);
-  const standby = await Standby.start({
-    source: { bootstrapServers: east },
-    target: { bootstrapServers: west },
-    logger: silentLogger,
-  });
-  onTestFinished(() => standby.close());
+  await startStandby(east, west);
   await expect
     .poll(async () => (await run("standby", "drill", "-b", west)).out, patient)
     .toContain("A switch would work");
@@ -82,8 +59,7 @@ test("a standby is read-only until it is promoted, and its source is afterwards"
 });
 
 test("a deleted topic comes back from its backup, overwrites nothing, and damage is refused", slow, async () => {
-  const folder = mkdtempSync(join(tmpdir(), "backup-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = newFolder();
   const east = await shop();
   await blum("backup", "start", folder, "--once", "-b", east);
   expect((await run("restore", folder, "--yes", "-b", east)).error).toContain("never overwrites");

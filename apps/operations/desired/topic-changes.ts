@@ -1,9 +1,14 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
 import type { Admin, TopicDescription } from "@blumfeld/client";
+import { followsSetting } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
 import type { PlannedChange } from "./planned-change.ts";
 import { alter, differences, differenceText } from "./setting-changes.ts";
+
+/** A standby would undo the change, or have partitions that its source lacks. */
+const followedPattern = /^(cluster|promoting):/;
+const followingObstacle = "the topic follows another cluster; change it there, or promote it first";
 
 export async function topicChanges(
   admin: Admin,
@@ -30,7 +35,8 @@ export async function topicChanges(
       if (change.partitions !== null) throwRefused(await to.createPartitions([{ name, count: change.partitions }]));
       if (changed.length > 0) await alter(to, "topic", name, changed);
     };
-    const { obstacle } = change;
+    const follows = entries.find((entry) => entry.name === followsSetting)?.value;
+    const obstacle = followedPattern.test(follows ?? "") ? followingObstacle : change.obstacle;
     return [{ action: "change", kind: "topic", name, details, ...(obstacle === null ? {} : { obstacle }), make }];
   });
 }

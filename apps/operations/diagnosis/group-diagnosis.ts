@@ -1,9 +1,9 @@
 // Watches groups for a while and gathers the facts for `causeOf`, for `blum group why`, the doctor and the console.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { shellWord } from "@blumfeld/core/base";
+import { shellWord, someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { durationText } from "../base/duration-text.ts";
 import { OperationFailure } from "../base/failure.ts";
-import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
 import { partitionsOf } from "../groups/offsets.ts";
 import { type Cause, causeOf } from "./cause.ts";
 import { adviceOf, levelOf, reasonOf } from "./cause-words.ts";

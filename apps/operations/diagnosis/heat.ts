@@ -1,5 +1,5 @@
 // Decides which partitions of a topic are hot and why, from counts alone, and says it in words.
-import { type Finding, warning } from "../base/finding.ts";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
 import type { KeyCounts } from "./key-counts.ts";
 
 export type Heat = { readonly partition: number; readonly topicShare: number } & (

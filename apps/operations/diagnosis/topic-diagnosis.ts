@@ -1,8 +1,8 @@
 // Samples a topic's partitions and their keys, for `blum topic hot`, the doctor and the console.
 import type { Admin } from "@blumfeld/client";
 import { mebibyte } from "@blumfeld/core/base";
+import { type Finding, ok } from "@blumfeld/core/base/findings";
 import { OperationFailure } from "../base/failure.ts";
-import { type Finding, ok } from "../base/finding.ts";
 import { type Place, partitionsOf } from "../groups/offsets.ts";
 import {
   busiestFirst,

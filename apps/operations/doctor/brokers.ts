@@ -2,8 +2,8 @@
 
 import type { Admin, ClusterDescription } from "@blumfeld/client";
 import { version } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { type Finding, ok, problem, warning } from "../base/finding.ts";
 
 const answerMsMax = 5000;
 /** The minimum share of free disk space. Less than `warning` is reported as a warning, less than `problem` as a problem. */

@@ -1,8 +1,9 @@
 // Checks replication through a bucket. A cluster without such trouble gets no finding.
 import type { Admin, ClusterDescription } from "@blumfeld/client";
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { durationText } from "../base/duration-text.ts";
-import { type Finding, problem, someOf, warning } from "../base/finding.ts";
 import { briefly, type SampleOptions, waitForSample } from "../diagnosis/sampling.ts";
 
 const check = "bucket";

@@ -1,7 +1,7 @@
 // Runs all checks of `blum doctor` that need nothing but the cluster itself. The web console shows them too.
 
 import type { Admin } from "@blumfeld/client";
-import { type Finding, problem } from "../base/finding.ts";
+import { type Finding, problem } from "@blumfeld/core/base/findings";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";

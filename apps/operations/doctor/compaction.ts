@@ -1,6 +1,6 @@
 // Checks whether compaction keeps tombstones and transaction markers for a replica. If it does not, there is no finding.
-import { groupBy } from "@blumfeld/core/base";
-import { type Finding, someOf, warning } from "../base/finding.ts";
+import { groupBy, someOf } from "@blumfeld/core/base";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
 import type { LogDirState } from "./log-dir-states.ts";
 
 const check = "compaction";

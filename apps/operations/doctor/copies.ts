@@ -1,8 +1,8 @@
 // Checks the standbys and backups that report to this cluster.
 import type { Admin } from "@blumfeld/client";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { type CopySummary, dismissCommand, lagSecondsMax, readState, summariesOf } from "@blumfeld/standby/state";
 import { durationText } from "../base/duration-text.ts";
-import { type Finding, ok, problem, warning } from "../base/finding.ts";
 
 const shownMax = 5;
 

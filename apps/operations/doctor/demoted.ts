@@ -1,7 +1,7 @@
 // Finds demoted brokers, since a demotion lasts until somebody cancels it.
 import type { Admin } from "@blumfeld/client";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
 import { demotionSetting, isDemoting } from "@blumfeld/core/model/settings";
-import { type Finding, warning } from "../base/finding.ts";
 import { briefly } from "../diagnosis/sampling.ts";
 
 /** The running brokers that are demoted. It omits those whose settings this user may not read, or that do not respond. */

@@ -1,7 +1,8 @@
 // Says which log directories refuse producers, and when the others will. Each broker watches how fast its disks fill, so
 // this needs no second sample. A disk that is not filling gets no finding.
+
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { durationText } from "../base/duration-text.ts";
-import { type Finding, ok, problem, warning } from "../base/finding.ts";
 import type { LogDirState } from "./log-dir-states.ts";
 
 const check = "disk space";

@@ -1,12 +1,12 @@
 // Finds who can read or change the services' own topics and the audit log, and teams whose prefixes overlap.
 import { type AclOperationName, type Admin, aclOperations, aclResourceTypes, KafkaError } from "@blumfeld/client";
-import { shellWord } from "@blumfeld/core/base";
+import { shellWord, someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem } from "@blumfeld/core/base/findings";
 import { coversName, type ServiceResource } from "@blumfeld/core/security";
 import { accessAfter, type ClusterAccess, protecting, readAccess } from "../access/access-change.ts";
 import { authorizerOf } from "../access/authorizer-of.ts";
 import { brokerSetting, isTrusted, patternText, reaches, serviceResourceIn } from "../access/protection.ts";
 import { overlaps, type Team } from "../access/team.ts";
-import { type Finding, ok, problem, someOf } from "../base/finding.ts";
 
 const check = "protection";
 const changes: readonly AclOperationName[] = ["write", "delete", "alter", "alter-configs"];

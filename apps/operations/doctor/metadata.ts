@@ -1,7 +1,7 @@
 // Checks the controllers' quorum, the clocks, and whether the cluster could use newer features.
 import type { Admin, QuorumDescription } from "@blumfeld/client";
-import { groupBy } from "@blumfeld/core/base";
-import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
+import { groupBy, someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 
 /** Allowed difference between the controller's clock and the local one. The time that the request took is not counted. */
 const clockMsMax = { warning: 2000, problem: 60_000 } as const;

@@ -1,6 +1,6 @@
 // Finds partitions without a leader, partitions with missing replicas, and transactions that have stayed open for so long that they block consumers.
 import type { Admin, PartitionDescription } from "@blumfeld/client";
-import { type Finding, ok, problem, warning } from "../base/finding.ts";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { type BrokerPlace, Spread } from "../cluster/spread.ts";
 
 /** At most this many partitions are checked for open transactions. */

@@ -1,6 +1,8 @@
 // Checks open files and event loops on the brokers' metrics pages, because Kafka's protocol does not report them.
+
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { callHttp } from "@blumfeld/host/http";
-import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
 
 const responseMsMax = 10_000;
 const shareMax = 0.8;

@@ -1,7 +1,8 @@
 // Checks who owns the bucket, whether tiering works, and whether objects are missing. A cluster without a bucket gets no
 // finding.
 import type { Admin } from "@blumfeld/client";
-import { type Finding, ok, problem, someOf, warning } from "../base/finding.ts";
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { describeTiering, type TieringState } from "../tiering/tiering-state.ts";
 import { fillingDisks } from "./bucket.ts";

@@ -1,6 +1,7 @@
 // Picks the topics and groups of a cluster that are worth a diagnosis, within bounds, and returns their findings.
 import type { Admin, ListedGroup } from "@blumfeld/client";
-import { type Finding, ok, someOf, warning } from "../base/finding.ts";
+import { someOf } from "@blumfeld/core/base";
+import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import { diagnoseGroups, isShareGroup } from "../diagnosis/group-diagnosis.ts";
 import {
   type GroupSample,

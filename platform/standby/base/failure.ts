@@ -1,5 +1,6 @@
 // The errors that people are told, with what to do next.
 import { KafkaError } from "@blumfeld/client";
+import { someOf } from "@blumfeld/core/base";
 
 export class CopyFailure extends Error {
   override readonly name: string = "CopyFailure";
@@ -37,7 +38,4 @@ export function throwFirst(results: readonly { readonly error: KafkaError | null
 
 export const timeText = (ms: number): string => new Date(ms).toISOString();
 
-/** A list such as `a, b, c and 12 more`. */
-export function someNames(names: readonly string[]): string {
-  return names.length <= 5 ? names.join(", ") : `${names.slice(0, 5).join(", ")} and ${names.length - 5} more`;
-}
+export const someNames = (names: readonly string[]): string => someOf(names, 5);

@@ -7,35 +7,20 @@ import {
   Contents,
   contentsAt,
   DamagedFile,
-  type FileHeader,
   type Generation,
-  headersOf,
-  newestHeader,
   type OnDamage,
   orDamage,
   partitionKey,
   readAhead,
   readFile,
-  requireGenerations,
 } from "../backup/index.ts";
 import { CopyFailure, type Group, matchesAny, type Problem, someNames, timeText, unmatched } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
 import type { BackupStore } from "../stores/store.ts";
+import { type History, type PlannedFile, readHistory } from "./history.ts";
+import { chooseMoment, damageFailure, type RestoreRequest } from "./moment.ts";
 import { MomentScan } from "./moment-scan.ts";
 import { cutTransactions, type TransactionPart } from "./transaction-cut.ts";
-
-export interface RestoreRequest {
-  /** Names, in which `*` stands for any text. Empty: the whole cluster, with its ACLs. */
-  readonly topics: readonly string[];
-  readonly excluded?: readonly string[];
-  /** Null: the latest state. For a named topic that was deleted, the last one in which it existed. */
-  readonly atMs: number | null;
-  /** Whether to restore what is left of a damaged or unfinished backup. */
-  readonly acceptsLoss: boolean;
-  /** To continue a restore: the files that its plan has seen. Later ones could change which transactions it takes. */
-  readonly within?: Generation | undefined;
-  readonly onProgress?: (doneCount: number, fileCount: number) => void;
-}
 
 export interface PlannedPartition {
   readonly startOffset: number;
@@ -62,28 +47,6 @@ export interface RestorePlan extends Generation {
   readonly problems: readonly Problem[];
   /** What else the user should know. */
   readonly remarks: readonly string[];
-}
-
-interface PlannedFile {
-  readonly sequence: number;
-  /** The number of the checkpoint that this file is or leads to. */
-  readonly point: number;
-  readonly bytes: number;
-  readonly hasTransactions: boolean;
-}
-
-interface Checkpoint {
-  readonly sequence: number;
-  readonly atMs: number;
-  readonly steadyProducers: readonly number[];
-}
-
-interface History {
-  readonly checkpoints: readonly Checkpoint[];
-  /** The last checkpoint up to the moment; -1 if there is none. */
-  readonly point: number;
-  readonly files: readonly PlannedFile[];
-  readonly last: FileHeader | null;
 }
 
 const filesAhead = 2;
@@ -170,112 +133,6 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     problems: [...lossProblems([...damages], checkpoints.length === 0, cut.unproven), ...noticesAbout(before, topics)],
     remarks,
   };
-}
-
-export const damageFailure = (text: string): CopyFailure =>
-  new CopyFailure(
-    text,
-    "`blum backup verify` shows up to when the backup is intact; restore that with --at, or what is left with --accept-loss",
-  );
-
-async function chooseMoment(
-  store: BackupStore,
-  request: RestoreRequest,
-  remarks: string[],
-): Promise<{ atMs: number; generation: Generation; newest: FileHeader }> {
-  const all: { generation: Generation; newest: FileHeader }[] = [];
-  for (const generation of request.within ? [request.within] : await requireGenerations(store)) {
-    const newest = await newestHeader(store, generation);
-    if (newest !== null) all.push({ generation, newest });
-  }
-  const complete = all.filter(({ newest }) => newest.firstCheckpointMs !== null);
-  const usable = complete.length > 0 ? complete : all;
-  const [oldest] = usable;
-  const latest = usable.at(-1);
-  if (oldest === undefined || latest === undefined)
-    throw damageFailure(`no file of the backup in ${store.place} is intact`);
-  const atMs =
-    request.atMs ??
-    (await lastTimeOf(
-      store,
-      usable.map(({ generation }) => generation),
-      request.topics,
-      remarks,
-    ));
-  if (atMs === null) return { ...latest, atMs: latest.newest.atMs };
-  return { ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest), atMs };
-}
-
-/** The last time at which all named topics existed; null if they still do. */
-async function lastTimeOf(
-  store: BackupStore,
-  generations: readonly Generation[],
-  patterns: readonly string[],
-  remarks: string[],
-): Promise<number | null> {
-  const goneTimes: number[] = [];
-  let left = patterns;
-  for (const { generation, lastSequence } of generations.toReversed()) {
-    if (left.length === 0) break;
-    const contents = await contentsAt(store, generation, lastSequence, () => {});
-    const isLatest = generation === generations.at(-1)?.generation;
-    const topics = [...contents.topics.values()];
-    for (const pattern of left) {
-      const named = topics.filter(({ name }) => matchesAny([pattern], name));
-      const gone = named.findLast(({ goneMs }) => goneMs !== null);
-      const isLive = named.some(({ goneMs }) => goneMs === null);
-      if (named.length > 0 && !(isLive && isLatest))
-        goneTimes.push(isLive ? (contents.header?.atMs ?? 0) : (gone?.goneMs ?? 0) - 1);
-      else if (gone?.goneMs)
-        remarks.push(
-          `An earlier topic ${gone.name} was deleted or truncated. To restore that one, add --at ${timeText(gone.goneMs - 1)}.`,
-        );
-    }
-    left = unmatched(
-      left,
-      topics.map(({ name }) => name),
-    );
-  }
-  return goneTimes.length === 0 ? null : Math.min(...goneTimes);
-}
-
-/** Reads the headers up to the second checkpoint after the moment. `isChosen`: whether the user has named the moment. */
-async function readHistory(
-  store: BackupStore,
-  { generation, lastSequence }: Generation,
-  { atMs, isChosen }: { readonly atMs: number; readonly isChosen: boolean },
-  isWanted: (name: string) => boolean,
-  onDamage: OnDamage,
-): Promise<History> {
-  const checkpoints: Checkpoint[] = [];
-  const files: PlannedFile[] = [];
-  const numbers = new Set<number>();
-  let point = -1;
-  let last: FileHeader | null = null;
-  for await (const header of headersOf(store, generation, 0, lastSequence)) {
-    if (header instanceof DamagedFile) {
-      // A checkpoint at or after the moment has all of its records. Later files only let more transactions be restored.
-      if (isChosen && (checkpoints.at(-1)?.atMs ?? -1) >= atMs) break;
-      onDamage(header);
-      continue;
-    }
-    last = header;
-    for (const { name, number } of header.topics) if (isWanted(name)) numbers.add(number);
-    const chunks = header.chunks.filter(([topic]) => numbers.has(topic));
-    const bytes = chunks.reduce((sum, chunk) => sum + chunk[3], 0);
-    if (bytes > 0)
-      files.push({
-        sequence: header.sequence,
-        point: checkpoints.length,
-        bytes,
-        hasTransactions: chunks.some((chunk) => chunk[5]),
-      });
-    if (!header.isCheckpoint) continue;
-    if (header.atMs <= atMs) point = checkpoints.length;
-    checkpoints.push({ sequence: header.sequence, atMs: header.atMs, steadyProducers: header.steadyProducers });
-    if (checkpoints.length > point + 2) break;
-  }
-  return { checkpoints, point, files, last };
 }
 
 /** The topics of the last checkpoint, and those that the next one has under other names. */

@@ -44,7 +44,8 @@ import {
 } from "../copy/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
 import type { BackupStore } from "../stores/store.ts";
-import { damageFailure, damageProblem, type PlannedPartition, type PlannedTopic, type RestorePlan } from "./plan.ts";
+import { damageFailure } from "./moment.ts";
+import { damageProblem, type PlannedPartition, type PlannedTopic, type RestorePlan } from "./plan.ts";
 
 export interface RestoreTarget extends FollowingTopic {
   readonly topic: PlannedTopic;

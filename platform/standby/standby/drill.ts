@@ -1,5 +1,7 @@
 // Checks everything that a switch needs, and changes nothing. Requests that would change something are only validated.
+
 import { counted } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { asKafkaError, isRefusal, type Problem, readGroups, settingChanges, someNames } from "../base/index.ts";
 import { behindCountOf, promote } from "../copy/index.ts";
 import { summariesOf } from "../state/index.ts";
@@ -8,32 +10,10 @@ import { activeGroupsText, type Inspection, inspect } from "./inspection.ts";
 import { canFreeze } from "./promote.ts";
 import { settingsOf } from "./topic-pairs.ts";
 
-export interface DrillResult {
-  /** A warning needs a step at the switch. A problem would make it fail or lose data. */
-  readonly level: "ok" | "warning" | "problem";
-  readonly check: string;
-  readonly text: string;
-  readonly nextStep: string | null;
-}
-
-const ok = (check: string, text: string): DrillResult => ({ level: "ok", check, text, nextStep: null });
-const problem = (check: string, text: string, nextStep: string | null): DrillResult => ({
-  level: "problem",
-  check,
-  text,
-  nextStep,
-});
-const warning = (check: string, text: string, nextStep: string | null): DrillResult => ({
-  level: "warning",
-  check,
-  text,
-  nextStep,
-});
-
-const failed = (check: string, problems: readonly Problem[]): DrillResult[] =>
+const failed = (check: string, problems: readonly Problem[]): Finding[] =>
   problems.map(({ repair, text }) => problem(check, text, repair ?? null));
 
-export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<DrillResult[]> {
+export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<Finding[]> {
   const inspection = await inspect(parts);
   const { follower } = inspection;
   const results = [
@@ -49,7 +29,7 @@ export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<
   return [...new Map(results.map((result) => [result.text, result])).values()];
 }
 
-function checkProcess({ source, state, target }: FollowerParts): DrillResult[] {
+function checkProcess({ source, state, target }: FollowerParts): Finding[] {
   const summary = summariesOf(state, target.clock.wallMs()).find(({ owner }) => owner === source.id);
   if (summary === undefined)
     return [problem("process", "No standby has ever run for this source.", "blum standby start")];
@@ -63,7 +43,7 @@ function checkProcess({ source, state, target }: FollowerParts): DrillResult[] {
     : results;
 }
 
-function checkTopics({ follower: { comparison } }: Inspection): DrillResult {
+function checkTopics({ follower: { comparison } }: Inspection): Finding {
   const { pairs } = comparison;
   if (pairs.length === 0) return problem("topics", "No topic follows this source.", "blum standby start");
   const unequal = pairs.filter(
@@ -83,7 +63,7 @@ function checkTopics({ follower: { comparison } }: Inspection): DrillResult {
   );
 }
 
-function checkRecords({ cursors, obstacles }: Inspection): DrillResult[] {
+function checkRecords({ cursors, obstacles }: Inspection): Finding[] {
   if (obstacles.length > 0) return failed("records", obstacles);
   const behind = counted(behindCountOf(cursors), "offset is", "offsets are");
   return [
@@ -94,7 +74,7 @@ function checkRecords({ cursors, obstacles }: Inspection): DrillResult[] {
   ];
 }
 
-async function checkGroups({ target }: FollowerParts, { groups: { groups } }: Inspection): Promise<DrillResult> {
+async function checkGroups({ target }: FollowerParts, { groups: { groups } }: Inspection): Promise<Finding> {
   const copied = new Map(
     (await readGroups(target, () => true)).groups.map(({ id, positions }) => [id, positions.length]),
   );
@@ -107,7 +87,7 @@ async function checkGroups({ target }: FollowerParts, { groups: { groups } }: In
   );
 }
 
-async function checkAcls({ follower }: Inspection): Promise<DrillResult> {
+async function checkAcls({ follower }: Inspection): Promise<Finding> {
   const difference = await follower.compareAcls();
   if ("subject" in difference) return warning("ACLs", difference.text, difference.repair ?? null);
   const count = difference.missing.length + difference.outdated.length;
@@ -120,7 +100,7 @@ async function checkAcls({ follower }: Inspection): Promise<DrillResult> {
 }
 
 /** No cluster gives out its passwords, so people have to set them in both. */
-async function checkUsers({ source, target }: FollowerParts): Promise<DrillResult> {
+async function checkUsers({ source, target }: FollowerParts): Promise<Finding> {
   try {
     const [ofSource, ofTarget] = await Promise.all([source.admin.describeUsers(), target.admin.describeUsers()]);
     const lacking = ofSource.map(({ name }) => name).filter((name) => !ofTarget.some((user) => user.name === name));
@@ -145,7 +125,7 @@ async function checkPromotion(
   { target }: FollowerParts,
   names: readonly string[],
   sourceEpochMax: number,
-): Promise<DrillResult[]> {
+): Promise<Finding[]> {
   const results = [...(await promote(target, names, sourceEpochMax, true))].map(([name, error]) =>
     problem("promotion", `The standby would refuse to promote ${name}: ${error.message}`, error.nextStep ?? null),
   );
@@ -169,7 +149,7 @@ async function checkPromotion(
 async function checkSource(
   { source, target }: FollowerParts,
   { activeGroups, follower }: Inspection,
-): Promise<DrillResult[]> {
+): Promise<Finding[]> {
   const freezes = await canFreeze(source, [...follower.topics.keys()], target.id);
   return [
     freezes

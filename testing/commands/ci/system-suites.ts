@@ -12,7 +12,7 @@ export const foldersBySuite: Readonly<Record<string, readonly string[]>> = {
   ci: [".ci", ".github", "testing/commands"],
   client: ["client", "platform/kafkajs", "apps/operations", "apps/testkit", "core/delivery", "broker/delivery"],
   connect: ["platform/connect", "platform/connectors/jdbc", "platform/connectors/s3", "platform/file-formats"],
-  console: ["apps/console"],
+  console: ["apps/console", "platform/standby/state"],
   coordinators: ["core/coordinator", "broker/coordinators"],
   crash: ["core/log", "host/disk"],
   "data-dirs": ["core/log", "core/controller", "core/coordinator"],

@@ -4,6 +4,7 @@ import {
   followAllInARow,
   followDatabaseToSearch,
   followMovingFromKafka,
+  followMovingFromManagedKafka,
   kafkaScripts,
 } from "../../suites/tutorials/other-servers.ts";
 import { startOpenSearch } from "../compat/connect/search.ts";
@@ -24,6 +25,10 @@ async function kafkaCommands() {
 
 test("moving-from-kafka, with Apache Kafka", slow, async () => {
   await followMovingFromKafka(await kafkaCommands());
+});
+
+test("moving-from-a-managed-kafka, with Apache Kafka", slow, async () => {
+  await followMovingFromManagedKafka(await kafkaCommands());
 });
 
 test("all tutorials in a row, on one database", slow, async () => {

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import pg from "pg";
 import { databasePassword, startPostgresql } from "../../commands/compat/connect/databases.ts";
 import { fetchTableReaders } from "../../commands/compat/lake/readers.ts";
+import { freePort } from "../../commands/compat/runner/process.ts";
 import { Reader, tutorialText } from "./reader.ts";
 
 export async function startDatabase() {
@@ -64,6 +65,12 @@ export async function followMovingFromKafka(commandOf: CommandOf): Promise<void>
   await using reader = await Reader.begin();
   installKafkaScripts(reader, commandOf);
   await reader.follow("moving-from-kafka");
+}
+
+export async function followMovingFromManagedKafka(commandOf: CommandOf): Promise<void> {
+  await using reader = await Reader.begin({ 19092: await freePort(), 19093: await freePort() });
+  installKafkaScripts(reader, commandOf);
+  await reader.follow("moving-from-a-managed-kafka");
 }
 
 /** In one project and on one database, without the steps that clean up, so that all pipelines exist together. */

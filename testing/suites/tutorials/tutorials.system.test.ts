@@ -4,7 +4,12 @@ import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import { SearchDouble } from "../../support/connect/search-double.ts";
 import { installMsMax } from "../../support/installed-packages.ts";
-import { followDatabaseToDuckDb, followDatabaseToSearch, followMovingFromKafka } from "./other-servers.ts";
+import {
+  followDatabaseToDuckDb,
+  followDatabaseToSearch,
+  followMovingFromKafka,
+  followMovingFromManagedKafka,
+} from "./other-servers.ts";
 import { Reader } from "./reader.ts";
 
 const slow = { timeout: installMsMax + 600_000 };
@@ -15,6 +20,7 @@ test("every tutorial has a test here", () => {
     "database-to-duckdb.md",
     "database-to-search.md",
     "first-application.md",
+    "moving-from-a-managed-kafka.md",
     "moving-from-kafka.md",
     "topic-to-sql.md",
   ]);
@@ -30,6 +36,10 @@ test("database-to-search", slow, async () => {
   await followDatabaseToSearch(search.url);
 });
 
-test("moving-from-kafka", slow, () => followMovingFromKafka((script) => ["node_modules/.bin/blum", script]));
+const blumAs = (script: string): string[] => ["node_modules/.bin/blum", script];
+
+test("moving-from-kafka", slow, () => followMovingFromKafka(blumAs));
+
+test("moving-from-a-managed-kafka", slow, () => followMovingFromManagedKafka(blumAs));
 
 test("database-to-duckdb", slow, followDatabaseToDuckDb);

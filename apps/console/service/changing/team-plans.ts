@@ -1,4 +1,6 @@
 // Plans that create, change and delete teams, as `blum team` does.
+
+import { someOf } from "@blumfeld/core/base";
 import {
   applyAccessChange,
   deletingTeam,
@@ -7,7 +9,6 @@ import {
   settingTeam,
 } from "@blumfeld/operations/access/access-change";
 import { belongsTo, emptyTeam, memberPrincipal, type Team } from "@blumfeld/operations/access/team";
-import { someOf } from "@blumfeld/operations/base/finding";
 import { differences } from "@blumfeld/operations/desired/team-changes";
 import type { TeamRow } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";

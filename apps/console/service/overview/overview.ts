@@ -1,7 +1,7 @@
 // `api/overview` and `api/checks`: problems that need attention, from the checks of `blum doctor`, the groups, the
 // connectors, the SQL jobs and ksqlDB's queries.
 
-import type { Finding as Checked } from "@blumfeld/operations/base/finding";
+import type { Finding as Checked } from "@blumfeld/core/base/findings";
 import { adviceOf } from "@blumfeld/operations/diagnosis/cause-words";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import type { Checks, Finding, Overview, Part, Thing } from "../../contract/index.ts";

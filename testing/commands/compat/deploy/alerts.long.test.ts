@@ -154,6 +154,30 @@ test("a sink whose records were deleted before it read them", async () => {
   await fires("DataNotice", 'connector="gaps", severity="critical"');
 });
 
+test("a backup that cannot write, and whose source deletes records meanwhile", async () => {
+  await shell("blum topic create saved --partitions 1; seq 3 | blum produce saved");
+  const place = volumeWith();
+  const flags = ["--topics=saved", "--interval=1s", "--metrics=backup:9400", "--bootstrap=kafka-1:19092"];
+  const backup = new Container({
+    name: "backup",
+    command: ["backup", "start", "/mnt/shop", ...flags],
+    volumes: { "/mnt": place },
+  });
+  await backup.healthy(["blum", "backup", "verify", "/mnt/shop"]);
+  const target = { targets: ["backup:9400"], labels: { blumfeld_service: "backup" } };
+  writeFileSync(join(targets, "machine.json"), JSON.stringify([target]));
+  await until(async () => expect(await query("blumfeld_copy_lag_seconds < 10")).toHaveLength(1));
+  expect(await query('ALERTS{alertname=~"BlumfeldCopy.*"}')).toEqual([]);
+  await mustRun("chmod", ["-R", "a-w", place]);
+  await fires("CopyBehind", 'copy="backup"', () => produce("saved", 1));
+  await shell("blum topic truncate saved --yes");
+  await mustRun("chmod", ["-R", "u+w", place]);
+  await until(async () => expect(await query("blumfeld_copy_lag_seconds < 10")).toHaveLength(1));
+  await fires("CopyNotice", 'copy="backup", severity="critical"');
+  writeFileSync(join(targets, "machine.json"), "[]");
+  expect(await backup.stop(), backup.log()).toBe(0);
+});
+
 test("a group that is an hour behind", async () => {
   await shell("blum topic create old");
   const record = { value: { type: "JSON", data: 1 }, timestamp: new Date(Date.now() - 3_600_000).toISOString() };

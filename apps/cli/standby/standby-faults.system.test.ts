@@ -1,0 +1,116 @@
+// A standby one step off the path: what it shows, what it refuses, and what a forced switch leaves behind.
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Admin, Producer } from "@blumfeld/client";
+import { MetricRegistry } from "@blumfeld/host/metrics";
+import {
+  blum,
+  newCluster,
+  newFolder,
+  patient,
+  run,
+  slow,
+  startStandby,
+} from "@blumfeld/testing/support/standby-lab.ts";
+import { expect, test } from "vitest";
+import { measure } from "./running.ts";
+
+const valuesAt = (bootstrap: string, topic = "orders"): Promise<string> =>
+  blum("consume", topic, "--exit", "-b", bootstrap);
+
+/** Returns the source and the standby. The source has the topic orders. */
+async function twoClusters(configs: Record<string, string> = {}): Promise<[string, string]> {
+  const clusters = await Promise.all([newCluster(), newCluster()]);
+  await using admin = new Admin({ bootstrapServers: clusters[0] });
+  await admin.createTopic({ name: "orders", partitions: 1, configs });
+  return clusters;
+}
+
+test("a gap reaches the status, the doctor and the metrics, until it is dismissed", slow, async () => {
+  const [east, west] = await twoClusters();
+  await using producer = new Producer({ bootstrapServers: east });
+  await using admin = new Admin({ bootstrapServers: east });
+  await producer.send({ topic: "orders", value: "copied" });
+  const first = await startStandby(east, west);
+  await expect.poll(() => valuesAt(west), patient).toBe("copied\n");
+  await first.close();
+  for (const value of ["deleted", "kept"]) await producer.send({ topic: "orders", value });
+  await admin.deleteRecords([{ topic: "orders", partition: 0, beforeOffset: 2 }]);
+
+  const registry = new MetricRegistry();
+  measure(registry, "standby", await startStandby(east, west));
+  const metrics = async (): Promise<string> => (await registry.parts()).join("");
+  await expect.poll(() => valuesAt(west), patient).toBe("kept\n");
+  const gap = "deleted the offsets 1 to 1 of orders-0";
+  expect(await run("standby", "status", "-b", west)).toMatchObject({ code: 1, out: expect.stringContaining(gap) });
+  expect((await run("doctor", "-b", west)).out).toContain(gap);
+  await expect.poll(metrics, patient).toContain('blumfeld_copy_notices{copy="standby",kind="missing"} 1');
+  await blum("standby", "dismiss", "gap:orders-0", "-b", west);
+  await expect.poll(metrics, patient).toContain('blumfeld_copy_notices{copy="standby",kind="missing"} 0');
+  await blum("standby", "status", "-b", west);
+});
+
+test("the first report of a standby names a topic that was created again", slow, async () => {
+  const [east, west] = await twoClusters();
+  await (await startStandby(east, west)).close();
+  await using admin = new Admin({ bootstrapServers: east });
+  await admin.deleteTopic("orders");
+  await admin.createTopic({ name: "orders", partitions: 1 });
+  expect((await startStandby(east, west)).status.problems).toMatchObject([{ subject: "recreated:orders" }]);
+});
+
+test("a forced switch aborts open transactions, and a reversal keeps what only the old cluster has", slow, async () => {
+  const [east, west] = await twoClusters();
+  const standby = await startStandby(east, west);
+  await using inEast = new Producer({ bootstrapServers: east, transactionalId: "shop" });
+  await inEast.initTransactions();
+  const transaction = inEast.beginTransaction();
+  await transaction.send({ topic: "orders", value: "in flight" });
+  const preview = () => blum("standby", "promote", "--force", "-b", west);
+  await expect.poll(preview, patient).toContain("abort the transactions that are open in orders-0");
+  await standby.close();
+  await transaction.send({ topic: "orders", value: "not copied" });
+  await transaction.commit();
+
+  expect(await blum("standby", "promote", "--force", "--yes", "-b", west)).toContain("were aborted");
+  await using inWest = new Producer({ bootstrapServers: west });
+  await inWest.send({ topic: "orders", value: "after the switch" });
+  const committed = (bootstrap: string) =>
+    blum("consume", "orders", "--exit", "--isolation", "read_committed", "-b", bootstrap);
+  expect(await committed(west)).toBe("after the switch\n");
+  expect((await run("standby", "status", "-b", west)).out).toContain("of orders that this cluster lacks");
+
+  const keep = newFolder();
+  await blum("standby", "reverse", "--from", west, "-b", east, "--keep", keep, "--yes");
+  const files = readdirSync(keep, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  expect(files.map(({ name, parentPath }) => readFileSync(join(parentPath, name), "utf8")).join("")).toMatch(
+    /in flight.*not copied/s,
+  );
+  await startStandby(west, east);
+  await expect.poll(() => committed(east), patient).toBe("after the switch\n");
+});
+
+test("a delayed record that waits at the switch is delivered by the promoted cluster, once", slow, async () => {
+  const [east, west] = await twoClusters({ "blumfeld.delivery.delay.enable": "true" });
+  await startStandby(east, west);
+  await using producer = new Producer({ bootstrapServers: east });
+  const send = (value: string, inMs: number) =>
+    producer.send({ topic: "orders", value, headers: { "deliver-at": String(Date.now() + inMs) } });
+  await send("early", 200);
+  await expect.poll(() => valuesAt(west), patient).toBe("early\n");
+  await send("late", 4_000);
+  await blum("standby", "promote", "--yes", "-b", west);
+  await expect.poll(() => valuesAt(west), patient).toBe("early\nlate\n");
+  await blum("standby", "status", "-b", west);
+});
+
+test("only a promotion makes a following topic writable, and `blum apply` leaves it alone", slow, async () => {
+  const [east, west] = await twoClusters();
+  await startStandby(east, west);
+  const unset = await run("config", "alter", "topic", "orders", "--unset", "blumfeld.follows", "-b", west);
+  expect(unset.error).toContain("cannot be removed on its own");
+  const file = join(newFolder(), "cluster.yaml");
+  writeFileSync(file, "topics:\n  orders:\n    partitions: 3\n");
+  const { code, error, out } = await run("apply", file, "--yes", "-b", west);
+  expect([code, out + error]).toEqual([1, expect.stringContaining("follows another cluster")]);
+});

@@ -1,0 +1,64 @@
+// The checkpoints and files of a generation up to the moment of a restore, as their headers describe them.
+import { DamagedFile, type FileHeader, type Generation, headersOf, type OnDamage } from "../backup/index.ts";
+import type { BackupStore } from "../stores/store.ts";
+
+export interface PlannedFile {
+  readonly sequence: number;
+  /** The number of the checkpoint that this file is or leads to. */
+  readonly point: number;
+  readonly bytes: number;
+  readonly hasTransactions: boolean;
+}
+
+interface Checkpoint {
+  readonly sequence: number;
+  readonly atMs: number;
+  readonly steadyProducers: readonly number[];
+}
+
+export interface History {
+  readonly checkpoints: readonly Checkpoint[];
+  /** The last checkpoint up to the moment; -1 if there is none. */
+  readonly point: number;
+  readonly files: readonly PlannedFile[];
+  readonly last: FileHeader | null;
+}
+
+/** Reads the headers up to the second checkpoint after the moment. `isChosen`: whether the user has named the moment. */
+export async function readHistory(
+  store: BackupStore,
+  { generation, lastSequence }: Generation,
+  { atMs, isChosen }: { readonly atMs: number; readonly isChosen: boolean },
+  isWanted: (name: string) => boolean,
+  onDamage: OnDamage,
+): Promise<History> {
+  const checkpoints: Checkpoint[] = [];
+  const files: PlannedFile[] = [];
+  const numbers = new Set<number>();
+  let point = -1;
+  let last: FileHeader | null = null;
+  for await (const header of headersOf(store, generation, 0, lastSequence)) {
+    if (header instanceof DamagedFile) {
+      // A checkpoint at or after the moment has all of its records. Later files only let more transactions be restored.
+      if (isChosen && (checkpoints.at(-1)?.atMs ?? -1) >= atMs) break;
+      onDamage(header);
+      continue;
+    }
+    last = header;
+    for (const { name, number } of header.topics) if (isWanted(name)) numbers.add(number);
+    const chunks = header.chunks.filter(([topic]) => numbers.has(topic));
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk[3], 0);
+    if (bytes > 0)
+      files.push({
+        sequence: header.sequence,
+        point: checkpoints.length,
+        bytes,
+        hasTransactions: chunks.some((chunk) => chunk[5]),
+      });
+    if (!header.isCheckpoint) continue;
+    if (header.atMs <= atMs) point = checkpoints.length;
+    checkpoints.push({ sequence: header.sequence, atMs: header.atMs, steadyProducers: header.steadyProducers });
+    if (checkpoints.length > point + 2) break;
+  }
+  return { checkpoints, point, files, last };
+}

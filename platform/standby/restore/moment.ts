@@ -1,0 +1,84 @@
+// Chooses the generation and the moment of a restore.
+import { contentsAt, type FileHeader, type Generation, newestHeader, requireGenerations } from "../backup/index.ts";
+import { CopyFailure, matchesAny, timeText, unmatched } from "../base/index.ts";
+import type { BackupStore } from "../stores/store.ts";
+
+export interface RestoreRequest {
+  /** Names, in which `*` stands for any text. Empty: the whole cluster, with its ACLs. */
+  readonly topics: readonly string[];
+  readonly excluded?: readonly string[];
+  /** Null: the latest state. For a named topic that was deleted, the last one in which it existed. */
+  readonly atMs: number | null;
+  /** Whether to restore what is left of a damaged or unfinished backup. */
+  readonly acceptsLoss: boolean;
+  /** To continue a restore: the files that its plan has seen. Later ones could change which transactions it takes. */
+  readonly within?: Generation | undefined;
+  readonly onProgress?: (doneCount: number, fileCount: number) => void;
+}
+
+export const damageFailure = (text: string): CopyFailure =>
+  new CopyFailure(
+    text,
+    "`blum backup verify` shows up to when the backup is intact; restore that with --at, or what is left with --accept-loss",
+  );
+
+export async function chooseMoment(
+  store: BackupStore,
+  request: RestoreRequest,
+  remarks: string[],
+): Promise<{ atMs: number; generation: Generation; newest: FileHeader }> {
+  const all: { generation: Generation; newest: FileHeader }[] = [];
+  for (const generation of request.within ? [request.within] : await requireGenerations(store)) {
+    const newest = await newestHeader(store, generation);
+    if (newest !== null) all.push({ generation, newest });
+  }
+  const complete = all.filter(({ newest }) => newest.firstCheckpointMs !== null);
+  const usable = complete.length > 0 ? complete : all;
+  const [oldest] = usable;
+  const latest = usable.at(-1);
+  if (oldest === undefined || latest === undefined)
+    throw damageFailure(`no file of the backup in ${store.place} is intact`);
+  const atMs =
+    request.atMs ??
+    (await lastTimeOf(
+      store,
+      usable.map(({ generation }) => generation),
+      request.topics,
+      remarks,
+    ));
+  if (atMs === null) return { ...latest, atMs: latest.newest.atMs };
+  return { ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest), atMs };
+}
+
+/** The last time at which all named topics existed; null if they still do. */
+async function lastTimeOf(
+  store: BackupStore,
+  generations: readonly Generation[],
+  patterns: readonly string[],
+  remarks: string[],
+): Promise<number | null> {
+  const goneTimes: number[] = [];
+  let left = patterns;
+  for (const { generation, lastSequence } of generations.toReversed()) {
+    if (left.length === 0) break;
+    const contents = await contentsAt(store, generation, lastSequence, () => {});
+    const isLatest = generation === generations.at(-1)?.generation;
+    const topics = [...contents.topics.values()];
+    for (const pattern of left) {
+      const named = topics.filter(({ name }) => matchesAny([pattern], name));
+      const gone = named.findLast(({ goneMs }) => goneMs !== null);
+      const isLive = named.some(({ goneMs }) => goneMs === null);
+      if (named.length > 0 && !(isLive && isLatest))
+        goneTimes.push(isLive ? (contents.header?.atMs ?? 0) : (gone?.goneMs ?? 0) - 1);
+      else if (gone?.goneMs)
+        remarks.push(
+          `An earlier topic ${gone.name} was deleted or truncated. To restore that one, add --at ${timeText(gone.goneMs - 1)}.`,
+        );
+    }
+    left = unmatched(
+      left,
+      topics.map(({ name }) => name),
+    );
+  }
+  return goneTimes.length === 0 ? null : Math.min(...goneTimes);
+}
