@@ -1,5 +1,6 @@
 // `blum backup`: copies a cluster into a folder or a bucket, and shows and checks what is there.
 import { counted, version } from "@blumfeld/core/base";
+import { limitHeapGrowth } from "@blumfeld/host/process";
 import {
   Backup,
   type BackupOptions,
@@ -63,6 +64,8 @@ interface ReadFlags extends StoreFlags {
 }
 
 const closeMsMax = 60_000;
+/** Each round leaves garbage for every partition. */
+const heapGrowthPercent = 40;
 
 export function createBackupCommand(io: CliIo): Command {
   const backup = new Command("backup")
@@ -104,6 +107,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     logger: loggerOf(io, flags),
     store: storeAt(io, place, flags),
   };
+  limitHeapGrowth(heapGrowthPercent);
   if (flags.once === true) return await once(io, options, flags);
   const page = await serveMetrics(flags);
   try {

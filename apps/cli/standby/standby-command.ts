@@ -1,6 +1,7 @@
 // `blum standby`: follows another cluster at the same offsets, and switches to this one. In every subcommand, --bootstrap
 // names the cluster that is or becomes the standby, and --from the other one.
 import { counted, version } from "@blumfeld/core/base";
+import { limitHeapGrowth } from "@blumfeld/host/process";
 import { Standby } from "@blumfeld/standby/standby";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { withYes } from "@blumfeld/terminal/connection/flags";
@@ -35,6 +36,8 @@ Examples:
 interface StartFlags extends ConnectionFlags, SourceFlags, SelectionFlags, RunningFlags {}
 
 const closeMsMax = 10_000;
+/** V8 counts the copied batches as growth of the small heap, and by default collects all garbage three times a second. */
+const heapGrowthPercent = 400;
 
 export function createStandbyCommand(io: CliIo): Command {
   const standby = new Command("standby")
@@ -75,6 +78,7 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
     copiesAcls: flags.acls,
     logger: loggerOf(io, flags),
   };
+  limitHeapGrowth(heapGrowthPercent);
   const page = await serveMetrics(flags);
   try {
     await runUntilStopped(io, {

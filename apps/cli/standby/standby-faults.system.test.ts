@@ -111,6 +111,6 @@ test("only a promotion makes a following topic writable, and `blum apply` leaves
   expect(unset.error).toContain("cannot be removed on its own");
   const file = join(newFolder(), "cluster.yaml");
   writeFileSync(file, "topics:\n  orders:\n    partitions: 3\n");
-  const { code, error, out } = await run("apply", file, "--yes", "-b", west);
+  const { code, error, out } = await run("apply", file, "-b", west);
   expect([code, out + error]).toEqual([1, expect.stringContaining("follows another cluster")]);
 });

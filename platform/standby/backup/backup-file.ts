@@ -148,13 +148,14 @@ export interface ReadChunk {
   readonly batches: Buffer | null;
 }
 
-/** Reads a whole file, and checks the chunks of the wanted topics. */
+/** Reads a whole file, and checks the chunks of the wanted topics. They may be views of `memory`. */
 export async function readFile(
   store: BackupStore,
   at: FilePlace,
   isWanted: (topic: number) => boolean,
+  memory?: Buffer,
 ): Promise<{ header: FileHeader; chunks: ReadChunk[] }> {
-  const bytes = await store.read(fileName(at));
+  const bytes = await store.read(fileName(at), undefined, memory);
   const header = decodeHeader(store, at, bytes);
   const chunks: ReadChunk[] = [];
   let position = headerEnd(store, at, bytes);

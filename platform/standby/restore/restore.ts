@@ -67,6 +67,10 @@ interface RestoredLog extends Pick<Append, "topic" | "partition" | "follows">, P
 
 /** Up to this age a restore loses only records that the source would have deleted within the hour. */
 const ageMsMax = 3_600_000;
+/** A broker reuses its buffers for requests up to a mebibyte, and allocates one for each larger request. */
+const requestBytesMax = 960 * 1024;
+/** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
+const reusedBytes = 16 * 1024 * 1024;
 const filesAhead = 2;
 const pauseMs = 50;
 
@@ -229,26 +233,33 @@ async function copyRecords(
     if (!acceptsLoss) throw damageFailure(message);
     damages.push(message);
   };
-  const read = async ({ bytes, sequence }: RestorePlan["files"][number]) => ({
-    bytes,
-    file: await orDamage(readFile(store, { generation, sequence }, (topic) => numbers.has(topic))),
-  });
+  const spare: Buffer[] = [];
+  const read = async ({ bytes, sequence }: RestorePlan["files"][number]) => {
+    const memory = spare.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
+    const file = await orDamage(readFile(store, { generation, sequence }, (topic) => numbers.has(topic), memory));
+    return { bytes, file, memory };
+  };
   let doneBytes = 0;
   // While the brokers write one file's batches, the next file's are already on their way.
   let sending: Promise<void> = Promise.resolve();
+  let earlierMemory: Buffer | undefined;
   try {
-    for await (const { bytes, file } of readAhead(files, filesAhead, read)) {
+    for await (const { bytes, file, memory } of readAhead(files, filesAhead, read)) {
       const earlier = sending;
       if (file instanceof DamagedFile) onDamage(file);
       else {
         const wanted = file.chunks.filter((chunk) => isNeeded(chunk, logs));
         if (wanted.some(({ batches }) => batches === null))
           onDamage(new DamagedFile(store, file.header, "has damaged records"));
-        sending = send(target, piecesOf(wanted, logs), earlier);
-        // Its failure is thrown when the next file waits for it.
-        sending.catch(() => {});
+        for (const pieces of requestsOf(piecesOf(wanted, logs))) {
+          sending = send(target, pieces, sending);
+          // Its failure is thrown when the next request waits for it.
+          sending.catch(() => {});
+        }
       }
       await earlier;
+      if (earlierMemory !== undefined) spare.push(earlierMemory);
+      earlierMemory = memory;
       doneBytes += bytes;
       onProgress?.(doneBytes, totalBytes);
     }
@@ -280,17 +291,37 @@ function piecesOf(chunks: readonly ReadChunk[], logs: ReadonlyMap<string, Restor
         ({ baseOffset, nextOffset }) =>
           baseOffset >= log.sentOffset && nextOffset > log.startOffset && baseOffset < log.endOffset,
       );
-    const nextOffset = views.at(-1)?.nextOffset;
-    if (nextOffset === undefined) continue;
     for (const marker of views.filter(({ baseOffset }) => log.abortedOffsets.has(baseOffset))) {
       rareBranch("sim-standby", "a restore aborts a committed transaction");
       turnIntoAbort(marker);
     }
-    const { follows, partition, sentOffset, topic } = log;
-    pieces.push({ topic, partition, follows, endOffset: sentOffset, batches: joined(views), views, nextOffset });
-    log.sentOffset = nextOffset;
+    for (const run of runsOf(views, ({ sizeBytes }) => sizeBytes)) {
+      const { follows, partition, sentOffset, topic } = log;
+      const nextOffset = run.at(-1)?.nextOffset ?? sentOffset;
+      pieces.push({ topic, partition, follows, endOffset: sentOffset, batches: joined(run), views: run, nextOffset });
+      log.sentOffset = nextOffset;
+    }
   }
   return pieces;
+}
+
+/** Two pieces of one partition are together too large for a request, so none has a partition twice. */
+const requestsOf = (pieces: readonly Piece[]): Piece[][] =>
+  runsOf(pieces, ({ views }) => views.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0));
+
+/** Divides the items into runs that fit into one request. An item that is larger has a run of its own. */
+function runsOf<Item>(items: readonly Item[], bytesOf: (item: Item) => number): Item[][] {
+  const runs: Item[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    bytes += bytesOf(item);
+    if (bytes <= requestBytesMax) runs.at(-1)?.push(item);
+    else {
+      runs.push([item]);
+      bytes = bytesOf(item);
+    }
+  }
+  return runs;
 }
 
 /** The chunk's checksum has shown that these are the batches that were checked when they were copied. */

@@ -35,7 +35,7 @@ export interface StandbyOptions {
 }
 
 /** The pause between two looks at the source's ends, which is most of the lag. */
-const recordsPauseMs = 50;
+const recordsPauseMs = 100;
 const roundMsMax = 1_000;
 const topicsPauseMs = 2_000;
 const groupsPauseMs = 500;

@@ -55,13 +55,15 @@ export class FolderStore implements BackupStore {
     });
   }
 
-  read(name: string, bytesMax = fileBytesMax): Promise<Buffer | null> {
+  read(name: string, bytesMax = fileBytesMax, memory?: Buffer): Promise<Buffer | null> {
     return this.#run(async (disk) => {
       const path = `${this.place}/${name}`;
       if (disk.status(path) === null) return null;
       const file = disk.open(path, "read");
       try {
-        const bytes = Buffer.allocUnsafe(Math.min(bytesMax, file.sizeBytes()));
+        const size = Math.min(bytesMax, file.sizeBytes());
+        const bytes =
+          memory !== undefined && size <= memory.length ? memory.subarray(0, size) : Buffer.allocUnsafe(size);
         return bytes.subarray(0, await file.readLater(bytes, 0));
       } finally {
         file.close();

@@ -6,8 +6,8 @@ export interface BackupStore {
   readonly place: string;
   /** Stores a file whole and durably. Resolves with false if the name is taken. After a rejection the file may exist. */
   create(name: string, pieces: readonly Buffer[]): Promise<boolean>;
-  /** The file's first `bytesMax` bytes, or all. Null if it does not exist. */
-  read(name: string, bytesMax?: number): Promise<Buffer | null>;
+  /** The file's first `bytesMax` bytes, or all. Null if it does not exist. The result may be a view of `memory`. */
+  read(name: string, bytesMax?: number, memory?: Buffer): Promise<Buffer | null>;
   /** The names of the folders, sorted. */
   folders(): Promise<string[]>;
   /** The names in a folder, without the folder's own, sorted. */
