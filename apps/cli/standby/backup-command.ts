@@ -1,6 +1,6 @@
 // `blum backup`: copies a cluster into a folder or a bucket, and shows and checks what is there.
 import { counted, version } from "@blumfeld/core/base";
-import { limitHeapGrowth } from "@blumfeld/host/process";
+import { holdYoungGeneration } from "@blumfeld/host/process";
 import {
   Backup,
   type BackupOptions,
@@ -64,8 +64,6 @@ interface ReadFlags extends StoreFlags {
 }
 
 const closeMsMax = 60_000;
-/** Each round leaves garbage for every partition. */
-const heapGrowthPercent = 40;
 
 export function createBackupCommand(io: CliIo): Command {
   const backup = new Command("backup")
@@ -107,7 +105,8 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     logger: loggerOf(io, flags),
     store: storeAt(io, place, flags),
   };
-  limitHeapGrowth(heapGrowthPercent);
+  // Each round leaves garbage for every partition, but the records themselves lie outside the heap.
+  holdYoungGeneration();
   if (flags.once === true) return await once(io, options, flags);
   const page = await serveMetrics(flags);
   try {

@@ -282,7 +282,9 @@ export class RandomTables {
   #noteAlteration(table: Table, what: string): void {
     table.alterations.push(what);
     const isAmbiguous = table.alterations.includes("bigint") || table.parts.length > 0;
-    if (this.#rules.engine === "postgresql" && isAmbiguous && table.alterations.length > 1) this.#migrated(table);
+    // The catalog does not show either whether the statement that widens an integer has USING.
+    const isDoubtful = what === "bigint" || (isAmbiguous && table.alterations.length > 1);
+    if (this.#rules.engine === "postgresql" && isDoubtful) this.#migrated(table);
   }
 
   #replaceColumn(table: Table, name: string, column: DrawnColumn): void {

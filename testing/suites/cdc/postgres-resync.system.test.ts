@@ -170,6 +170,12 @@ test.each([
     "ALTER PUBLICATION own SET (publish = 'insert'); DELETE FROM t; ALTER PUBLICATION own SET (publish = 'insert, update, delete, truncate')",
     "was altered or created again",
   ],
+  [
+    withoutToast,
+    `ALTER TABLE t DROP CONSTRAINT t_pkey, ADD CONSTRAINT t_pkey PRIMARY KEY (v); UPDATE t SET id = id + 10;
+     ALTER TABLE t DROP CONSTRAINT t_pkey, ADD CONSTRAINT t_pkey PRIMARY KEY (id)`,
+    "was changed from (v) to (id)",
+  ],
 ])("what is done and undone between two looks is a notice: %#", async (creation, migration, text) => {
   const shop = await open();
   await shop.sql(creation, `CREATE PUBLICATION ${shop.name} FOR ALL TABLES WITH (publish_via_partition_root = true)`);

@@ -12,6 +12,7 @@ import {
   KeyChoice,
   type KnownTable,
   type KnownTables,
+  keyChanged,
   type Loss,
   logLost,
   staleRows,
@@ -311,7 +312,11 @@ export class TableWatch {
     const gone = relation.columns.filter(
       ({ name }) => this.#rules.includes(id, name) && !now.columns.some((column) => column.name === name),
     );
-    const losses = gone.map(({ name }) => columnDropped(id, name)).filter((loss) => !notices.has(loss));
+    const formerKey = isSameKey(shape.key, now.key) ? formerKeyIn(relation, now.key) : null;
+    const losses = [
+      ...gone.map(({ name }) => columnDropped(id, name)),
+      ...(formerKey === null ? [] : [keyChanged(id, formerKey, now.key)]),
+    ].filter((loss) => !notices.has(loss));
     if (losses.length > 0) await resyncs.report({ losses });
   }
 
@@ -324,6 +329,18 @@ export class TableWatch {
     const text = `${tableText(id)} was changed while its name was ${tableText(former)}, so its topic lacks these changes.`;
     await resyncs.report({ losses: [staleRows(id, "other name", text)] });
   }
+}
+
+const isSameKey = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === other.length && one.every((name) => other.includes(name));
+
+/** The primary key under which the log has changes of a table, if it is not today's `key`. Null otherwise. */
+function formerKeyIn({ columns, identity }: RelationMessage, key: readonly string[]): string[] | null {
+  const logged = columns.filter(({ isIdentity }) => isIdentity).map(({ name }) => name);
+  // A publication's column list may omit a part of the key, and a renamed column has a loss of its own.
+  const published = key.filter((name) => columns.some((column) => column.name === name));
+  const isComparable = identity === "d" && logged.length > 0 && published.length === key.length;
+  return isComparable && !isSameKey(logged, key) ? logged : null;
 }
 
 function keylessNotice(tables: readonly CatalogTable[]): string {
