@@ -7,7 +7,7 @@ export interface ForegroundOptions {
   readonly command: string;
   readonly args: readonly string[];
   /** Variables added to this process's environment. */
-  readonly environment: Readonly<Record<string, string>>;
+  readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
 const passedOn = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2"] as const;

@@ -59,3 +59,18 @@ export function removeZooKeeper(pairs: Pairs): string | null {
     exitCode.usage,
   );
 }
+
+/** The node's own listeners and those of its controllers whose protocol matches, in lower case. */
+export function listenersWith(pairs: ReadonlyMap<string, string>, protocol: RegExp): string[] {
+  const protocols = new Map(
+    entriesOf(pairs.get("listener.security.protocol.map")).map((entry) => {
+      const [name = "", mapped = ""] = entry.toUpperCase().split(":");
+      return [name, mapped];
+    }),
+  );
+  const own = entriesOf(pairs.get("listeners")).flatMap((entry) => parseListener(entry)?.listenerName ?? []);
+  const names = new Set(
+    [...own, ...entriesOf(pairs.get("controller.listener.names"))].map((name) => name.toUpperCase()),
+  );
+  return [...names].filter((name) => protocol.test(protocols.get(name) ?? name)).map((name) => name.toLowerCase());
+}

@@ -1,8 +1,10 @@
 // What a container of the image runs, as its variables say: a node or one of the services.
 import { existsSync, statSync } from "node:fs";
 import { devNull } from "node:os";
+import { posix } from "node:path";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { withDebeziumVariables } from "./image-debezium.ts";
 
 type Environment = CliIo["environment"];
 
@@ -27,20 +29,31 @@ export const imageServices: Readonly<Record<string, { readonly prefix: string; r
 
 const home = "/var/lib/blumfeld";
 const kafkaData = "/var/lib/kafka/data";
-/** Where the image apache/kafka looks for a mounted properties file. */
-const mountedSettings = "/mnt/shared/config/server.properties";
+const bitnamiData = "/bitnami/kafka/data";
+/** Where the images apache/kafka and bitnami/kafka look for a mounted properties file. */
+const mountedSettings = ["/mnt/shared/config/server.properties", "/bitnami/kafka/config/server.properties"];
 const metricsPort = 9400;
-const ofNode = ["KAFKA_PROCESS_ROLES", "KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS"];
+const ofNode = ["PROCESS_ROLES", "LISTENERS", "ADVERTISED_LISTENERS"];
+
+const describesNode = (environment: Environment): boolean =>
+  ofNode.some((name) => environment[`KAFKA_${name}`] || environment[`KAFKA_CFG_${name}`]);
+
+/** Whether the path, or the nearest folder above it that exists, is on another file system than the image. */
+function isOnVolume(path: string): boolean {
+  if (!existsSync(path)) return path !== "/" && isOnVolume(posix.dirname(path));
+  return !["/", "/var", "/var/lib"].includes(path) && statSync(path).dev !== statSync("/var/lib").dev;
+}
 
 /** Returns "broker" or a service's name. A service is recognized by the variable that names its cluster. */
-export function roleNameIn(environment: Environment): string {
+export function roleNameIn(given: Environment): string {
+  const environment = withDebeziumVariables(given);
   const known = ["broker", ...Object.keys(imageServices)];
   const nextStep = `set BLUM_SERVICE to one of ${known.join(", ")}`;
   const named = environment.BLUM_SERVICE;
   if (named && !known.includes(named))
     throw new CliFailure(`BLUM_SERVICE=${named}: this service does not exist`, nextStep, exitCode.usage);
   if (named) return named;
-  if (ofNode.some((name) => environment[name])) return "broker";
+  if (describesNode(environment)) return "broker";
   const clusters = Object.keys(environment).filter((name) =>
     /_(BOOTSTRAP_SERVERS|KAFKASTORE_CONNECTION_URL)$|^KAFKA_REST_ZOOKEEPER_CONNECT$/.test(name),
   );
@@ -50,19 +63,20 @@ export function roleNameIn(environment: Environment): string {
   return found[0] ?? "broker";
 }
 
-export function imageRoleIn(environment: Environment): ImageRole {
+export function imageRoleIn(given: Environment): ImageRole {
+  const environment = withDebeziumVariables(given);
   const name = roleNameIn(environment);
   return name === "broker" ? nodeRole(environment) : serviceRole(name, environment);
 }
 
 function nodeRole(environment: Environment): ImageRole {
-  const hasFile = existsSync(mountedSettings);
-  const isVolume = existsSync(kafkaData) && statSync(kafkaData).dev !== statSync("/var/lib").dev;
-  const data = isVolume ? kafkaData : `${home}/data`;
+  const file = mountedSettings.find((path) => existsSync(path));
+  const hasFile = file !== undefined;
+  const data = isOnVolume(kafkaData) ? kafkaData : isOnVolume(bitnamiData) ? bitnamiData : `${home}/data`;
   const args = ["start", "--env", "--no-console", "--metrics", `0.0.0.0:${metricsPort}`];
-  if (hasFile) args.push("--config", mountedSettings);
-  if (!hasFile && !environment.KAFKA_LOG_DIR) args.push("--data", data);
-  if (!hasFile && !ofNode.some((name) => environment[name])) args.push("--listen", "0.0.0.0:9092");
+  if (hasFile) args.push("--config", file);
+  if (!hasFile && !environment.KAFKA_LOG_DIR && !environment.KAFKA_CFG_LOG_DIR) args.push("--data", data);
+  if (!hasFile && !describesNode(environment)) args.push("--listen", "0.0.0.0:9092");
   return { args, healthUrl: `http://127.0.0.1:${metricsPort}/health` };
 }
 

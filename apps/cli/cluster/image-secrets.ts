@@ -10,7 +10,7 @@ type Pairs = Map<string, string>;
 
 const secretsFolder = "/etc/kafka/secrets";
 
-function read(variable: string, path: string): string {
+export function readSecret(variable: string, path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
@@ -31,7 +31,7 @@ export function readKeyStores(pairs: Pairs): void {
     const path = resolve(secretsFolder, file);
     const variable = `KAFKA_${name.toUpperCase().replaceAll(".", "_")}`;
     if (kind === "filename") pairs.set(`ssl.${store}.location`, path);
-    else pairs.set(`ssl.${store}.password`, read(variable, path).replace(/[\r\n]+$/, ""));
+    else pairs.set(`ssl.${store}.password`, readSecret(variable, path).replace(/[\r\n]+$/, ""));
   }
 }
 
@@ -73,7 +73,7 @@ function sectionsOf(text: string): Map<string, string[]> {
 export function readJaasFile(pairs: Pairs, javaOptions: string): void {
   const path = jaasOption.exec(javaOptions)?.[1];
   if (path === undefined) return;
-  const sections = sectionsOf(read("KAFKA_OPTS", path));
+  const sections = sectionsOf(readSecret("KAFKA_OPTS", path));
   const listeners = (pairs.get("listeners") ?? "").split(",").map((text) => parseListener(text.trim())?.listenerName);
   const names = [...listeners, ...(pairs.get("controller.listener.names") ?? "").split(",")];
   for (const listener of names.flatMap((name) => name?.trim().toLowerCase() || []))

@@ -3,11 +3,14 @@
 import { accessSync, constants, existsSync, statSync } from "node:fs";
 import { devNull } from "node:os";
 import { parseUuid } from "@blumfeld/core/base";
+import { typeOfBrokerSetting } from "@blumfeld/core/model/settings";
+import { systemRandom } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
-import { configureNode, formatStorage, type StartOptions } from "blumfeld";
+import { configureNode, firstAccessRecords, formatStorage, type StartOptions } from "blumfeld";
+import { bitnamiNodeIn, type Login } from "./image-bitnami.ts";
 import { formatPlanIn } from "./image-format.ts";
-import { addOwnController, deriveListeners, removeZooKeeper } from "./image-listeners.ts";
+import { addOwnController, deriveListeners, listenersWith, removeZooKeeper } from "./image-listeners.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
 import { imageVariablesIn, topicsIn } from "./image-variables.ts";
 
@@ -17,9 +20,17 @@ const imageClusterId = "5L6g3nShT-eMCtK--X86sw";
 /** Of Confluent's own settings, a node follows only those that lead it to a Schema Registry. */
 const ofConfluentServer = /^(CONFLUENT_|KAFKA_CONFLUENT_(?!SCHEMA_REGISTRY_|BASIC_AUTH_))/;
 
+/** The authorizers of the ZooKeeper era judge ACLs as today's does. */
+const formerAuthorizer = /^kafka\.security\.(authorizer\.AclAuthorizer|auth\.SimpleAclAuthorizer)$/;
+const aboutSecurity = /(^|\.)(sasl|ssl|tls|jaas|acls?|auth\w*|users?|passwords?|security)(\.|$)/;
+
 /** Returns the options with the variables' settings. Formats new data directories if the cluster's id is given. */
-export function withImageVariables(io: CliIo, options: StartOptions): StartOptions {
+export function withImageVariables(original: CliIo, options: StartOptions): StartOptions {
+  const bitnami = bitnamiNodeIn(original.environment);
+  const io = { ...original, environment: bitnami?.environment ?? original.environment };
   const settings = settingsOf(io, options);
+  const logins = bitnami?.secure(settings) ?? [];
+  if (options.propertiesFile === undefined) refuseUnknownSecurity(settings);
   // Variables that name the node's roles replace a properties file. An empty file turns the defaults of a single node
   // off.
   const isWhole = settings.has("process.roles") && options.propertiesFile === undefined;
@@ -34,18 +45,22 @@ export function withImageVariables(io: CliIo, options: StartOptions): StartOptio
   const { settings: ofNode } = configureNode({ ...given, host: undefined, port: undefined });
   checkOwners(ofNode.shape.logDirectories);
   // Nodes that name their voters must agree on the id, also if their roles are in a file.
-  const id = io.environment.CLUSTER_ID || (isWhole || settings.has("controller.quorum.voters") ? imageClusterId : null);
+  const id =
+    io.environment.CLUSTER_ID ||
+    (isWhole || settings.has("controller.quorum.voters") || logins.length > 0 ? imageClusterId : null);
   if (id === null) return given;
-  const clusterId = parseUuid(id);
-  if (clusterId === null)
+  // Kafka takes any text as an id.
+  const clusterId = parseUuid(id) ?? id;
+  if (!/^[!-~]+$/.test(id) || id.includes("\\"))
     throw new CliFailure(
-      `CLUSTER_ID=${id} is not a Kafka uuid`,
+      `CLUSTER_ID=${id} has a space, a backslash or a character outside ASCII`,
       "generate one with `blum storage random-uuid`",
       exitCode.usage,
     );
   const found = formatStorage(ofNode, {
     ...formatPlanIn(io.environment, ofNode),
     clusterId,
+    records: firstAccessRecords({ users: logins.flatMap(scramUsersOf) }, systemRandom),
     ignoreFormatted: true,
   }).clusterId;
   if (io.environment.CLUSTER_ID && found !== clusterId)
@@ -56,7 +71,7 @@ export function withImageVariables(io: CliIo, options: StartOptions): StartOptio
   return given;
 }
 
-function settingsOf({ environment, error }: CliIo, options: StartOptions): ReadonlyMap<string, string> {
+function settingsOf({ environment, error }: CliIo, options: StartOptions): Map<string, string> {
   const { forJava, settings: named } = imageVariablesIn(environment);
   if (forJava.length > 0) error(`blum: there is no JVM, so these variables have no effect: ${forJava.join(", ")}\n`);
   const ofConfluent = Object.keys(environment).filter((name) => ofConfluentServer.test(name));
@@ -68,9 +83,27 @@ function settingsOf({ environment, error }: CliIo, options: StartOptions): Reado
   const hasFile = options.propertiesFile !== undefined;
   if (!hasFile && options.port === undefined && options.properties?.listeners === undefined) deriveListeners(settings);
   if (!hasFile && !settings.has("process.roles")) addOwnController(settings);
+  if (formerAuthorizer.test(settings.get("authorizer.class.name") ?? ""))
+    settings.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
   readKeyStores(settings);
   readJaasFile(settings, environment.KAFKA_OPTS ?? "");
   return settings;
+}
+
+const scramUsersOf = ({ name, password }: Login) =>
+  (["SCRAM-SHA-256", "SCRAM-SHA-512"] as const).map((mechanism) => ({ name, mechanism, secret: { password } }));
+
+/** Any other unknown variable is only a warning. But a node must not be open because it has not understood one. */
+function refuseUnknownSecurity(settings: ReadonlyMap<string, string>): void {
+  const unknown = [...settings.keys()].filter(
+    (name) => aboutSecurity.test(name) && !name.startsWith("confluent.") && typeOfBrokerSetting(name) === null,
+  );
+  if (unknown.length === 0 || listenersWith(settings, /SASL|SSL/).length > 0) return;
+  throw new CliFailure(
+    `the variables for ${unknown.join(", ")} are unknown, and without them this node would have neither logins nor TLS`,
+    "write them as docs/deployment/docker.md shows, or remove them if the node is meant to be open",
+    exitCode.usage,
+  );
 }
 
 /** A volume that another image has filled belongs to that image's user. */

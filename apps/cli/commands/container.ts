@@ -4,6 +4,7 @@ import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
+import { withDebeziumVariables } from "../cluster/image-debezium.ts";
 import { imageRoleIn } from "../cluster/image-roles.ts";
 import { kafkaToolTable } from "../kafka-scripts/tool-table.ts";
 
@@ -39,7 +40,10 @@ export function createContainerCommand(io: CliIo, commandTable: readonly Command
     .allowUnknownOption()
     .action(async (options: string[]) => {
       const [name, ...args] = imageRoleIn(io.environment).args;
-      const command = await commandTable.find((row) => row.name === name)!.load(withoutMonitoring(io));
+      const environment = withDebeziumVariables(io.environment);
+      const command = await commandTable
+        .find((row) => row.name === name)!
+        .load(withoutMonitoring({ ...io, environment }));
       for (const each of [command, ...command.commands]) each.copyInheritedSettings(container);
       await command.parseAsync([...args, ...options], { from: "user" });
     });

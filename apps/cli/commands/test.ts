@@ -12,7 +12,8 @@ interface TestFlags {
 }
 
 const examples = `
-The command finds the cluster in BOOTSTRAP_SERVERS and KAFKA_BOOTSTRAP_SERVERS. Nothing is kept after it.
+The command finds the cluster in BOOTSTRAP_SERVERS and KAFKA_BOOTSTRAP_SERVERS, and every \`blum\` command in it
+uses that cluster, whatever profile is chosen outside. Nothing is kept after it.
 
 Examples:
   blum test -- npm test
@@ -53,7 +54,14 @@ async function test([command, ...args]: string[], flags: TestFlags): Promise<voi
       const failed = (await admin.createTopics(topics)).find(({ error }) => error !== null);
       if (failed) throw failed.error;
     }
-    const environment = { BOOTSTRAP_SERVERS: cluster.bootstrap, KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrap };
+    const environment = {
+      BOOTSTRAP_SERVERS: cluster.bootstrap,
+      KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrap,
+      BLUM_BOOTSTRAP: cluster.bootstrap,
+      // A profile or a login from outside would lead `blum` to a real cluster.
+      BLUM_PROFILE: undefined,
+      BLUM_COMMAND_CONFIG: undefined,
+    };
     process.exitCode = await runInForeground({ command: command!, args, environment });
   } catch (error) {
     const { code, syscall } = error as { code?: string; syscall?: string };
