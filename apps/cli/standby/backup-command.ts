@@ -1,6 +1,6 @@
 // `blum backup`: copies a cluster into a folder or a bucket, and shows and checks what is there.
 import { counted, version } from "@blumfeld/core/base";
-import { holdYoungGeneration } from "@blumfeld/host/process";
+import { holdYoungGeneration, limitHeapGrowth } from "@blumfeld/host/process";
 import {
   Backup,
   type BackupOptions,
@@ -64,6 +64,7 @@ interface ReadFlags extends StoreFlags {
 }
 
 const closeMsMax = 60_000;
+const heapGrowthPercent = 40;
 
 export function createBackupCommand(io: CliIo): Command {
   const backup = new Command("backup")
@@ -106,6 +107,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     store: storeAt(io, place, flags),
   };
   // Each round leaves garbage for every partition, but the records themselves lie outside the heap.
+  limitHeapGrowth(heapGrowthPercent);
   holdYoungGeneration();
   if (flags.once === true) return await once(io, options, flags);
   const page = await serveMetrics(flags);

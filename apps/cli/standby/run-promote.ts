@@ -60,7 +60,7 @@ async function chosenTopics(target: Cluster, flags: PromoteFlags, sourceId?: str
   if (topics.length === 0 || lacking.length > 0)
     throw new CliFailure(
       `no topic ${lacking.length > 0 ? `${someNames(lacking)} ` : ""}follows ${sourceId ?? "another cluster"} at ${target.address}`,
-      "name the standby with --bootstrap; `blum standby status` shows its topics",
+      "a topic that is promoted already needs nothing more; otherwise name the standby with --bootstrap, and see its topics with `blum standby status`",
     );
   const sourceIds = [...new Set(topics.map(({ followed }) => followed.clusterId))];
   if (sourceIds.length > 1)
@@ -201,7 +201,7 @@ async function forced(io: CliIo, flags: PromoteFlags, target: Cluster, state: St
   const open = await withOpenTransactions(target, appendsOf(topics));
   const lines = [
     `A forced switch would make ${counted(names.length, "topic")} (${someNames(names)}) writable at ${target.address}, without asking the source.`,
-    summary && status ? lossText(summary, status, false) : "The standby has not reported how far it has got.",
+    status ? lossText(status, false) : "The standby has not reported how far it has got.",
     ...(open.length > 0 ? [`It would abort the transactions that are open in ${someNames(open)}.`] : []),
   ];
   const preview = {

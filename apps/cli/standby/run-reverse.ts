@@ -3,7 +3,7 @@ import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
 import { syncDirectoryLater } from "@blumfeld/host/disk";
-import { Cluster, someNames } from "@blumfeld/standby/base";
+import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
 import {
   type FollowerParts,
   type OldRange,
@@ -47,12 +47,16 @@ export function runReverse(io: CliIo, flags: ReverseFlags): Promise<void> {
         if (topic.ranges.length > 0) kept.push(await keepRecords(parts, topic, resolve(flags.keep)));
       };
       const topics = executed ? await reverse(parts, planned, keep) : planned;
+      const onlyOld = [...target.topics.keys()].filter(
+        (name) => isSelected(parts.selection, name) && !source.topics.has(name),
+      );
       report(
         io,
         flags,
-        { executed, topics, kept },
+        { executed, topics, kept, onlyOld },
         () =>
-          rangesText(topics) + (executed ? doneText(topics, kept, source, target) : previewText(topics, flags, target)),
+          rangesText(topics, onlyOld) +
+          (executed ? doneText(topics, kept, source, target) : previewText(topics, flags, target)),
       );
     } finally {
       await source.close();
@@ -80,9 +84,13 @@ async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic
   return { topic: name, path, recordCount };
 }
 
-function rangesText(topics: readonly ReversedTopic[]): string {
+function rangesText(topics: readonly ReversedTopic[], onlyOld: readonly string[]): string {
   const ranges = topics.flatMap((topic) => topic.ranges);
-  if (ranges.length === 0) return "The old cluster has no record that the promoted one lacks.\n";
+  const ofTopics =
+    onlyOld.length === 0
+      ? ""
+      : `Only the old cluster has the topics ${someNames(onlyOld)}. They stay there as they are.\n`;
+  if (ranges.length === 0) return ofTopics || "The old cluster has no record that the promoted one lacks.\n";
   const table = textTable<OldRange>(
     [
       { title: "TOPIC", cell: ({ topic }) => topic },
@@ -92,7 +100,7 @@ function rangesText(topics: readonly ReversedTopic[]): string {
     ],
     ranges,
   );
-  return `The old cluster has records in these offsets that the promoted one lacks:\n${table}`;
+  return `The old cluster has records in these offsets that the promoted one lacks:\n${table}${ofTopics}`;
 }
 
 const recopiedNames = (topics: readonly ReversedTopic[]): string[] =>

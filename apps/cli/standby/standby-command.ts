@@ -91,6 +91,10 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
       closeMsMax: () => closeMsMax,
       ready({ status: { sourceAddress, topicCount } }, readyMs) {
         const metrics = page?.url ?? null;
+        if (topicCount === 0)
+          io.error(
+            "blum: no topic follows yet. If the source has topics, check that --from names it, and --bootstrap the standby\n",
+          );
         if (flags.json === true)
           return io.out(`${JSON.stringify({ ready: true, topicCount, metrics, readyMs, version })}\n`);
         if (metrics !== null) io.out(`Metrics: ${metrics}\n`);

@@ -1,8 +1,12 @@
 // A standby one step off the path: what it shows, what it refuses, and what a forced switch leaves behind.
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Admin, Producer } from "@blumfeld/client";
+import { FileDisk } from "@blumfeld/host/disk";
+import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry } from "@blumfeld/host/metrics";
+import { Backup } from "@blumfeld/standby/backup";
+import { FolderStore } from "@blumfeld/standby/stores";
 import {
   blum,
   newCluster,
@@ -12,7 +16,8 @@ import {
   slow,
   startStandby,
 } from "@blumfeld/testing/support/standby-lab.ts";
-import { expect, test } from "vitest";
+import { startBroker } from "blumfeld";
+import { expect, onTestFinished, test } from "vitest";
 import { measure } from "./running.ts";
 
 const valuesAt = (bootstrap: string, topic = "orders"): Promise<string> =>
@@ -113,4 +118,65 @@ test("only a promotion makes a following topic writable, and `blum apply` leaves
   writeFileSync(file, "topics:\n  orders:\n    partitions: 3\n");
   const { code, error, out } = await run("apply", file, "-b", west);
   expect([code, out + error]).toEqual([1, expect.stringContaining("follows another cluster")]);
+});
+
+test("a copy that may have missed a tombstone says so, also after a short pause", slow, async () => {
+  const cleaning = await startBroker({ storage: "memory", port: 0, properties: { "log.cleaner.backoff.ms": 100 } });
+  onTestFinished(() => cleaning.close());
+  const [east, west] = [cleaning.bootstrap, await newCluster()];
+  await using admin = new Admin({ bootstrapServers: east });
+  await using producer = new Producer({ bootstrapServers: east });
+  const configs = {
+    "cleanup.policy": "compact",
+    "segment.ms": "1",
+    "delete.retention.ms": "200",
+    "min.cleanable.dirty.ratio": "0",
+  };
+  await admin.createTopic({ name: "orders", partitions: 1, configs });
+  await producer.send({ topic: "orders", key: "ann", value: "tulips" });
+  const place = newFolder();
+  await blum("backup", "start", place, "--once", "-b", east);
+  const first = await startStandby(east, west);
+  await expect.poll(() => valuesAt(west), patient).toBe("tulips\n");
+  await first.close();
+  await producer.send({ topic: "orders", key: "ann", value: null });
+  const keys = async (): Promise<string> => {
+    await producer.send({ topic: "orders", key: "bob", value: "roses" });
+    return blum("consume", "orders", "--exit", "--json", "-b", east);
+  };
+  await expect.poll(keys, patient).not.toContain("ann");
+
+  const missed = expect.stringContaining("may have missed tombstones");
+  expect(await run("backup", "start", place, "--once", "-b", east)).toMatchObject({ code: 1, out: missed });
+  await startStandby(east, west);
+  await expect.poll(() => run("standby", "status", "-b", west), patient).toMatchObject({ code: 1, out: missed });
+});
+
+test("a running backup whose files are removed says so, and copies the cluster again", slow, async () => {
+  const [east] = await twoClusters();
+  const place = newFolder();
+  const store = new FolderStore(new FileDisk(), place);
+  const options = { source: { bootstrapServers: east }, store, intervalMs: 100, retentionMs: 3_600_000 };
+  const backup = await Backup.open({ ...options, logger: silentLogger });
+  const running = backup.run();
+  await expect.poll(() => backup.status.completeMs, patient).not.toBeNull();
+  rmSync(join(place, "000001"), { recursive: true });
+  await expect.poll(async () => (await run("backup", "status", "-b", east)).out, patient).toContain("were removed");
+  backup.stop();
+  await running;
+  expect(await blum("restore", place, "--topics", "orders", "--as", "copy", "--yes", "-b", east)).toContain("Restored");
+});
+
+test("a restore names the deleted topics that it omits, and the moment that several share", slow, async () => {
+  const [east, west] = await twoClusters();
+  await using admin = new Admin({ bootstrapServers: east });
+  await admin.createTopic({ name: "returns", partitions: 1 });
+  const place = newFolder();
+  await blum("backup", "start", place, "--once", "-b", east);
+  await admin.deleteTopic("returns");
+  await blum("backup", "start", place, "--once", "-b", east);
+  expect(await blum("restore", place, "-b", west)).toContain("only if --topics names each: returns");
+  expect(await blum("restore", place, "--topics", "orders,returns", "-b", west)).toContain(
+    "when the first of them was deleted",
+  );
 });

@@ -26,7 +26,8 @@ export function showStatus(io: CliIo, flags: SourceFlags): Promise<void> {
     for (const summary of summariesOfKind(state, "standby")) {
       const status = state.tables.standby.get(summary.owner);
       if (status === undefined) continue;
-      const isFresh = summary.isRunning && (summary.lagSeconds ?? 0) < 10;
+      const isFresh =
+        summary.isRunning && (summary.lagSeconds ?? 0) < 10 && Date.now() - status.updatedMs < 2 * status.intervalMs;
       const reported = { summary, status, isCurrent: isFresh };
       shown.push(isFresh ? reported : await withSourceAsked(io, flags, target, state, reported));
     }
@@ -154,10 +155,12 @@ function textOf({ isCurrent, status, summary }: ShownStandby): string {
     status.groupsMs === null
       ? "No offsets of groups are copied yet."
       : `The groups' offsets are ${secondsText((asOfMs - status.groupsMs) / 1000)} old.`;
-  return `${headText(summary)}\n${table}${more}\n${lossText(summary, status, isCurrent)} ${groups}\n${problemsText(summary)}`;
+  return `${headText(summary)}\n${table}${more}\n${lossText(status, isCurrent)} ${groups}\n${problemsText(summary)}`;
 }
 
-export function lossText({ lagSeconds }: CopySummary, { behindCount }: StandbyStatus, isCurrent: boolean): string {
+export function lossText({ behindCount, completeMs }: StandbyStatus, isCurrent: boolean): string {
+  // The standby may have died since its last report, so the report's age counts too.
+  const lagSeconds = completeMs === null ? null : Math.max(0, Date.now() - completeMs) / 1000;
   const records = `${isCurrent ? "" : "at least "}${counted(behindCount, "record")}`;
   if (lagSeconds === null) return `The first copy is not complete. A forced switch would lose ${records}.`;
   return `A forced switch would lose ${records}, and at most what was written in the last ${secondsText(lagSeconds)}.`;

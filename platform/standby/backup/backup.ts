@@ -45,6 +45,7 @@ export interface BackupOptions {
 }
 
 const retryMs = 500;
+const filesCheckMs = 5_000;
 
 export class Backup {
   readonly #options: BackupOptions;
@@ -64,6 +65,7 @@ export class Backup {
   #inherited = new Set<string>();
   #isOnce = false;
   #retiredBytes = 0;
+  #filesCheckedMs = Number.NEGATIVE_INFINITY;
 
   private constructor(options: BackupOptions) {
     this.#options = options;
@@ -249,10 +251,34 @@ export class Backup {
       this.#noteFailure(failure);
       return false;
     }
-    await this.#expire().catch((error: unknown) =>
-      error instanceof StoreFailure ? this.#noteFailure(error) : Promise.reject(error),
-    );
+    try {
+      if (await this.#replaceLost()) return false;
+      await this.#expire();
+    } catch (error) {
+      if (!(error instanceof StoreFailure)) throw error;
+      this.#noteFailure(error);
+    }
     return isComplete;
+  }
+
+  /** Begins a full copy if files of the current generation were removed. Returns whether it has. */
+  async #replaceLost(): Promise<boolean> {
+    const nowMs = this.#source.clock.monotonicMs();
+    const [current] = this.#writers;
+    if (current === undefined || nowMs - this.#filesCheckedMs < filesCheckMs) return false;
+    this.#filesCheckedMs = nowMs;
+    if (!(await current.hasLostFiles())) return false;
+    this.#retiredBytes += current.copier.copiedBytes;
+    this.#firstCheckpoints.set(current.generation, null);
+    this.#writers.shift();
+    if (this.#writers.length === 0) this.#beginGeneration();
+    this.#writers[0]?.note({
+      subject: `files:${current.generation}`,
+      kind: "missing",
+      text: `Files of generation ${current.generation} were removed from ${this.#options.store.place}, so its moments cannot be restored. The backup copies the cluster again.`,
+      repair: "find out what removes them, such as a rule of the bucket",
+    });
+    return true;
   }
 
   async #expire(): Promise<void> {

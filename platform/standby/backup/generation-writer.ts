@@ -110,8 +110,9 @@ export class GenerationWriter implements CopySink {
       reached = await this.copier.readEnds(cursors, true);
     });
     this.#endsReadMs = clock.wallMs();
-    for (const topic of this.#topics.values()) this.#note(tombstoneProblem(topic.cursors, topic.row.settings, beganMs));
+    this.#noteTombstones();
     await this.copier.copy(reached, clock.monotonicMs() + budgetMs);
+    this.#noteTombstones();
     const isComplete =
       survey.topics.size === this.#topics.size &&
       cursors.every(
@@ -139,10 +140,25 @@ export class GenerationWriter implements CopySink {
   }
 
   async onGap(cursor: Cursor): Promise<void> {
-    this.#note(gapProblem(cursor));
+    this.note(gapProblem(cursor));
   }
 
-  #note(problem: Problem | null): void {
+  /** Whether the generation's first or last file is gone, as after somebody has emptied the place. */
+  async hasLostFiles(): Promise<boolean> {
+    const { contents, generation } = this;
+    if (contents.header === null) return false;
+    for (const sequence of new Set([0, contents.header.sequence]))
+      if ((await this.#parts.store.read(fileName({ generation, sequence }), 1)) === null) return true;
+    return false;
+  }
+
+  #noteTombstones(): void {
+    const nowMs = this.#parts.source.clock.wallMs();
+    for (const { cursors, row } of this.#topics.values()) this.note(tombstoneProblem(cursors, row.settings, nowMs));
+  }
+
+  /** The next file will have the notice. */
+  note(problem: Problem | null): void {
     if (problem === null || this.contents.notices.size + this.#notices.length >= noticesMax) return;
     if (!isSame(this.contents.notices.get(problem.subject), problem)) this.#notices.push(problem);
   }
@@ -155,7 +171,7 @@ export class GenerationWriter implements CopySink {
       const diverged = cursors.find(({ hasDiverged }) => hasDiverged);
       if (diverged === undefined && surveyed.has(name) && source.topics.get(name)?.id === row.topicId) continue;
       if (diverged !== undefined)
-        this.#note({
+        this.note({
           subject: `truncated:${name}`,
           kind: "doubtful",
           text: `The source has lost records of ${keyOf(diverged)} that the backup has, as after an unclean election. The backup has copied the topic again.`,

@@ -23,6 +23,8 @@ export class Cursor implements TopicPartition {
   sourceEndMs = 0;
   /** The copy has all that the source had at this time. Null if it has never been complete. */
   completeMs: number | null = null;
+  /** The value of `completeMs` when batches came from which compaction had removed records. Null once it is judged. */
+  compactedSinceMs: number | null = null;
   /** Since when the source has had fewer records than the copy, on the monotonic clock. */
   shorterSinceMs: number | null = null;
   /** Why the last attempt has failed, and since when attempts have failed, on the monotonic clock. */

@@ -192,6 +192,7 @@ export class LogCopier {
       // Compaction has removed all that lay between the copy's end and the source's.
       const isGap =
         cursor.endOffset < cursor.sourceEnd && batches.some(({ baseOffset }) => baseOffset >= cursor.sourceEnd);
+      if (isGap) noteCompaction(cursor);
       return isGap ? gapSlice(cursor) : null;
     }
     for (const { buffer, position, sizeBytes } of fresh) {
@@ -199,6 +200,8 @@ export class LogCopier {
       if (producerId < countedProducerIdMax) this.producerIdMax = Math.max(this.producerIdMax, producerId);
       this.copiedBytes += sizeBytes;
     }
+    const recordCount = fresh.reduce((sum, batch) => sum + batch.recordCount, 0);
+    if (recordCount < last.nextOffset - cursor.endOffset) noteCompaction(cursor);
     const hasTransactions = fresh.some(({ isTransactional }) => isTransactional);
     return {
       cursor,
@@ -208,6 +211,11 @@ export class LogCopier {
       hasTransactions,
     };
   }
+}
+
+/** An empty copy has no keys whose tombstones it could miss. */
+function noteCompaction(cursor: Cursor): void {
+  if (cursor.endOffset > 0) cursor.compactedSinceMs ??= cursor.completeMs;
 }
 
 const gapSlice = (cursor: Cursor): Slice => ({

@@ -30,19 +30,27 @@ export const gapProblem = (cursor: Cursor): Problem => ({
   text: `The source has deleted the offsets ${cursor.endOffset} to ${cursor.sourceStart - 1} of ${keyOf(cursor)} before they were copied.`,
 });
 
-/** Null unless the topic is compacted, and one of its partitions has been behind for longer than tombstones are kept. */
+/**
+ * Null unless the topic is compacted, and one of its partitions has been behind for longer than tombstones are kept. Call
+ * it before and after copying. A short delay counts only if compaction is seen to have removed records meanwhile.
+ */
 export function tombstoneProblem(cursors: readonly Cursor[], settings: CopiedSettings, nowMs: number): Problem | null {
   if (!settingOf(settings, "cleanup.policy")?.includes("compact")) return null;
-  const keptMs = Math.max(passingMsMax, Number(settingOf(settings, "delete.retention.ms")));
-  const late = cursors.find(
-    ({ behindCount, completeMs, endOffset }) =>
-      endOffset > 0 && behindCount > 0 && nowMs - (completeMs ?? nowMs) > keptMs,
-  );
-  if (late === undefined) return null;
+  const keptMs = Number(settingOf(settings, "delete.retention.ms"));
+  let lateMs: number | null = null;
+  for (const cursor of cursors) {
+    const { behindCount, compactedSinceMs, completeMs, endOffset } = cursor;
+    const isBehind = endOffset > 0 && behindCount > 0;
+    if (isBehind && nowMs - (completeMs ?? nowMs) > Math.max(passingMsMax, keptMs)) lateMs ??= completeMs;
+    if (nowMs - (compactedSinceMs ?? nowMs) > keptMs) lateMs ??= compactedSinceMs;
+    cursor.compactedSinceMs = null;
+  }
+  const [first] = cursors;
+  if (lateMs === null || first === undefined) return null;
   return {
-    subject: `tombstones:${late.topic}`,
+    subject: `tombstones:${first.topic}`,
     kind: "doubtful",
-    text: `The copy of the compacted topic ${late.topic} was behind since ${timeText(late.completeMs ?? nowMs)}, which is longer than its delete.retention.ms. It may have missed tombstones, and so keep deleted keys.`,
+    text: `The copy of the compacted topic ${first.topic} was behind since ${timeText(lateMs)}, which is longer than its delete.retention.ms. It may have missed tombstones, and so keep deleted keys.`,
   };
 }
 

@@ -80,5 +80,10 @@ async function lastTimeOf(
       topics.map(({ name }) => name),
     );
   }
-  return goneTimes.length === 0 ? null : Math.min(...goneTimes);
+  if (goneTimes.length === 0) return null;
+  if (patterns.length > 1)
+    remarks.push(
+      "All of these topics are restored as they were when the first of them was deleted. To get the later records of the others, restore each topic with a command of its own.",
+    );
+  return Math.min(...goneTimes);
 }

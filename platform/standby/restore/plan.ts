@@ -94,7 +94,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   if (lacking.length > 0 || topics.length === 0)
     throw new CopyFailure(
       `the backup has no topic ${someNames(lacking)} as of ${timeText(atMs)}`.replace("  ", " "),
-      "`blum backup list` shows its topics and times",
+      "`blum backup list` shows its topics and times; name a deleted topic with --topics",
     );
   const groupsPoint = cut.leftOut.reduce(
     (lowest, part) => Math.min(lowest, lastPointBefore(part, checkpoints.length)),
@@ -116,6 +116,14 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   if (movedMs < atMs)
     remarks.push(
       `So that no transaction is torn, some that were committed since ${timeText(movedMs)} are restored as aborted.`,
+    );
+  const restored = new Set(topics.map(({ name }) => name));
+  const deleted = new Set(
+    [...before.topics.values()].map(({ name }) => name).filter((name) => isWanted(name) && !restored.has(name)),
+  );
+  if (deleted.size > 0)
+    remarks.push(
+      `These topics had been deleted by then, and come back only if --topics names each: ${someNames([...deleted])}.`,
     );
   if (atMs > newest.atMs)
     remarks.push(

@@ -1,7 +1,6 @@
 // Carries out a restore. The topics follow the backup until they are complete, so no producer writes into a half-restored
 // topic, and the same command continues an interrupted restore where its logs end.
-import type { KafkaError } from "@blumfeld/client";
-import { groupBy, rareBranch, sleep } from "@blumfeld/core/base";
+import { groupBy, rareBranch, sleep, someOf } from "@blumfeld/core/base";
 import { batchSizeAt, followsSetting, RecordBatchView, topicPartitionKey } from "@blumfeld/core/model";
 import {
   DamagedFile,
@@ -20,6 +19,7 @@ import {
   describeAcls,
   describeSettings,
   fillerBatch,
+  keyOf,
   type Problem,
   settingChanges,
   settingOf,
@@ -73,6 +73,7 @@ const requestBytesMax = 960 * 1024;
 const reusedBytes = 16 * 1024 * 1024;
 const filesAhead = 2;
 const pauseMs = 50;
+const shownPositionsMax = 100;
 
 const followsOf = ({ atMs, generation, lastSequence }: RestorePlan, { topicId }: PlannedTopic): string =>
   `backup:${topicId}:${generation}:${lastSequence}:${atMs}`;
@@ -144,6 +145,40 @@ export async function restore(
   targets: readonly RestoreTarget[],
   options: RestoreOptions,
 ): Promise<Problem[]> {
+  const state = new StateWriter(target);
+  const names = targets.map(({ name }) => name);
+  const subject = `unfinished:${names[0]}:${plan.atMs}`;
+  try {
+    await state.read();
+    await state.raise(restoreOwner, {
+      subject,
+      kind: "missing",
+      text: `The restore of ${someNames(names)} has not finished, so consumers see only a part of the records.`,
+      repair: "if that command has ended, run it again",
+    });
+    const problems = await restoreData(store, target, plan, targets, options);
+    for (const problem of problems)
+      await state.raise(restoreOwner, {
+        ...problem,
+        subject: `${problem.subject}:${names[0]}`,
+        text: `${someNames(names)} was restored as of ${timeText(plan.atMs)}. ${problem.text}`,
+      });
+    // The topics have all records now. A command that ended after the last step could not be run again to withdraw it.
+    await state.withdraw(restoreOwner, (one) => one === subject);
+    await makeWritable(target, targets, plan.leaderEpochMax);
+    return problems;
+  } finally {
+    await state.close();
+  }
+}
+
+async function restoreData(
+  store: BackupStore,
+  target: Cluster,
+  plan: RestorePlan,
+  targets: readonly RestoreTarget[],
+  options: RestoreOptions,
+): Promise<Problem[]> {
   // Records must not be readable before the ACLs that protect them are there.
   const problems = [...plan.problems, ...(await restoreAcls(target, plan))];
   await createTopics(target, targets);
@@ -159,10 +194,7 @@ export async function restore(
   if (damages.length > 0) problems.push(damageProblem(damages));
   await finishLogs(target, [...logs.values()]);
   await raiseProducerIds(target, 0, plan.producerIdMax);
-  problems.push(...groupProblems(await restoreGroups(target, plan, targets)));
-  await storeNotices(target, plan, targets, problems);
-  await makeWritable(target, targets, plan.leaderEpochMax);
-  return problems;
+  return [...problems, ...(await restoreGroups(target, plan, targets))];
 }
 
 async function restoreAcls(target: Cluster, { acls }: RestorePlan): Promise<Problem[]> {
@@ -369,11 +401,11 @@ async function finishLogs(target: Cluster, logs: readonly RestoredLog[]): Promis
   await appendAll(target, appends);
 }
 
-function restoreGroups(
+async function restoreGroups(
   target: Cluster,
   { groups }: RestorePlan,
   targets: readonly RestoreTarget[],
-): Promise<Map<string, KafkaError>> {
+): Promise<Problem[]> {
   const byFormerName = new Map(targets.map((one) => [one.topic.name, one]));
   const follows = new Map(targets.map((one) => [one.name, one.follows]));
   const renamed = groups.map((group) => ({
@@ -383,27 +415,12 @@ function restoreGroups(
       topic: byFormerName.get(position.topic)?.name ?? position.topic,
     })),
   }));
-  return commitGroups(target, renamed, (topic) => follows.get(topic) ?? "", target.timeoutMs);
-}
-
-async function storeNotices(
-  target: Cluster,
-  { atMs }: RestorePlan,
-  targets: readonly RestoreTarget[],
-  problems: readonly Problem[],
-): Promise<void> {
-  if (problems.length === 0) return;
-  const names = targets.map(({ name }) => name);
-  const state = new StateWriter(target);
-  try {
-    await state.read();
-    for (const { subject, text, ...problem } of problems)
-      await state.raise(restoreOwner, {
-        ...problem,
-        subject: `${subject}:${names[0]}`,
-        text: `${someNames(names)} was restored as of ${timeText(atMs)}. ${text}`,
-      });
-  } finally {
-    await state.close();
-  }
+  const failures = await commitGroups(target, renamed, (topic) => follows.get(topic) ?? "", target.timeoutMs);
+  const lacking = renamed
+    .filter(({ id }) => failures.has(id))
+    .flatMap(({ id, positions }) =>
+      positions.map((position) => `${id} at offset ${position.offset} of ${keyOf(position)}`),
+    );
+  const repair = `stop their members, and set the offsets with \`blum group reset\`: ${someOf(lacking, shownPositionsMax)}`;
+  return groupProblems(failures).map((problem) => ({ ...problem, repair }));
 }

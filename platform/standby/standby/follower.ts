@@ -166,11 +166,9 @@ export class Follower {
     const { cursors } = this;
     await this.#sink.locate(cursors);
     const reached = await this.copier.readEnds(cursors, withStarts);
-    for (const { cursors: ofTopic, pair } of this.topics.values()) {
-      const problem = tombstoneProblem(ofTopic, settingsOf(pair), source.clock.wallMs());
-      if (problem !== null) await state.raise(source.id, problem);
-    }
+    await this.#noticeTombstones();
     await this.copier.copy(reached, source.clock.monotonicMs() + budgetMs);
+    await this.#noticeTombstones();
     await this.#sink.followStarts(reached);
     for (const cursor of cursors.filter(({ hasDiverged }) => hasDiverged))
       if (this.topics.get(cursor.topic)?.cursors.includes(cursor))
@@ -256,6 +254,14 @@ export class Follower {
     return null;
   }
 
+  async #noticeTombstones(): Promise<void> {
+    const { source, state } = this.#parts;
+    for (const { cursors, pair } of this.topics.values()) {
+      const problem = tombstoneProblem(cursors, settingsOf(pair), source.clock.wallMs());
+      if (problem !== null) await state.raise(source.id, problem);
+    }
+  }
+
   async #create(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
     if (pairs.length === 0) return [];
     const { source, state, target } = this.#parts;
@@ -300,5 +306,5 @@ export const divergedProblem = (cursor: Cursor): Problem => ({
   subject: `diverged:${keyOf(cursor)}`,
   kind: "missing",
   text: `The source has lost records of ${keyOf(cursor)} that the standby has, as after an unclean election. The standby keeps them, and has stopped copying this partition.`,
-  repair: `save what you need from it, and run \`blum topic delete ${cursor.topic}\` in the standby, which then copies the topic again`,
+  repair: `save what you need from it, and run \`blum topic delete ${cursor.topic} -b STANDBY\` in the standby, which then copies the topic again`,
 });

@@ -92,13 +92,13 @@ export async function compareTopics(
       promoted.set(name, promotion);
     else if (copy === null || (await isUnused(target, copy, topic)))
       pairs.push({ source: topic, settings, copy, phase: null });
-    else problems.push(conflictProblem(copy));
+    else problems.push(conflictProblem(copy, target));
   }
   const orphans = [...copies.values()].filter(({ follows, name }) => {
     const followed = followedIn(follows);
     return followed?.clusterId === source.id && source.topics.get(name)?.id !== followed.topicId;
   });
-  problems.push(...orphans.map(({ name }) => orphanProblem(name, source.topics.has(name))));
+  problems.push(...orphans.map(({ name }) => orphanProblem(name, source.topics.has(name), target)));
   const unreadable = pairs.filter(({ settings }) => settings === null).map((pair) => pair.source.name);
   const hidden = [...ofTarget].filter(([, described]) => described === null).map(([{ name }]) => name);
   if (hidden.length > 0)
@@ -120,7 +120,7 @@ async function isUnused(target: Cluster, copy: ClusterTopic & DescribedTopic, so
   return [...(await target.offsets(partitionsOf(copy), "end")).values()].every((end) => end === 0);
 }
 
-function conflictProblem({ follows, name }: ClusterTopic & DescribedTopic): Problem {
+function conflictProblem({ follows, name }: ClusterTopic & DescribedTopic, { address }: Cluster): Problem {
   const subject = `exists:${name}`;
   if (follows.startsWith(replacedPrefix))
     return {
@@ -133,18 +133,18 @@ function conflictProblem({ follows, name }: ClusterTopic & DescribedTopic): Prob
     subject,
     kind: "missing",
     text: `The topic ${name} is not followed, because this cluster has another topic of that name.`,
-    repair: `delete that one with \`blum topic delete ${name}\`, or leave it out with --exclude ${name}`,
+    repair: `delete that one with \`blum topic delete ${name} -b ${address}\`, or leave it out with --exclude ${name}`,
   };
 }
 
-function orphanProblem(name: string, isRecreated: boolean): Problem {
+function orphanProblem(name: string, isRecreated: boolean, { address }: Cluster): Problem {
   return {
     subject: `${isRecreated ? "recreated" : "deleted"}:${name}`,
     kind: isRecreated ? "missing" : "doubtful",
     text: isRecreated
       ? `The source has deleted the topic ${name} and created it again. The standby keeps the old records, and does not follow the new topic.`
       : `The source has deleted the topic ${name}, or no longer shows it to this user. The standby keeps it.`,
-    repair: `save what you need from it, and then run \`blum topic delete ${name}\` in the standby`,
+    repair: `save what you need from it, and then run \`blum topic delete ${name} -b ${address}\` in the standby`,
   };
 }
 
