@@ -40,8 +40,8 @@ const describesNode = (environment: Environment): boolean =>
 
 /** Whether the path, or the nearest folder above it that exists, is on another file system than the image. */
 function isOnVolume(path: string): boolean {
-  if (!existsSync(path)) return path !== "/" && isOnVolume(posix.dirname(path));
-  return !["/", "/var", "/var/lib"].includes(path) && statSync(path).dev !== statSync("/var/lib").dev;
+  if (!existsSync(path)) return isOnVolume(posix.dirname(path));
+  return path !== "/" && statSync(path).dev !== statSync("/var/lib").dev;
 }
 
 /** Returns "broker" or a service's name. A service is recognized by the variable that names its cluster. */
@@ -69,13 +69,19 @@ export function imageRoleIn(given: Environment): ImageRole {
   return name === "broker" ? nodeRole(environment) : serviceRole(name, environment);
 }
 
+function dataFolder(): string {
+  const own = `${home}/data`;
+  if (existsSync(kafkaData) && isOnVolume(kafkaData)) return kafkaData;
+  // A node that has its data in the image's own volume keeps it there.
+  return isOnVolume(bitnamiData) && !existsSync(`${own}/meta.properties`) ? bitnamiData : own;
+}
+
 function nodeRole(environment: Environment): ImageRole {
   const file = mountedSettings.find((path) => existsSync(path));
   const hasFile = file !== undefined;
-  const data = isOnVolume(kafkaData) ? kafkaData : isOnVolume(bitnamiData) ? bitnamiData : `${home}/data`;
   const args = ["start", "--env", "--no-console", "--metrics", `0.0.0.0:${metricsPort}`];
   if (hasFile) args.push("--config", file);
-  if (!hasFile && !environment.KAFKA_LOG_DIR && !environment.KAFKA_CFG_LOG_DIR) args.push("--data", data);
+  if (!hasFile && !environment.KAFKA_LOG_DIR && !environment.KAFKA_CFG_LOG_DIR) args.push("--data", dataFolder());
   if (!hasFile && !describesNode(environment)) args.push("--listen", "0.0.0.0:9092");
   return { args, healthUrl: `http://127.0.0.1:${metricsPort}/health` };
 }

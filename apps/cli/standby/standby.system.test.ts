@@ -1,7 +1,8 @@
 // The commands as a user types them, against two clusters and a folder.
+import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Admin, Producer } from "@blumfeld/client";
+import { Admin, Consumer, Producer } from "@blumfeld/client";
 import {
   blum,
   newCluster,
@@ -79,4 +80,31 @@ test("a deleted topic comes back from its backup, overwrites nothing, and damage
   });
   const refused = await run("restore", folder, "--topics", "orders", "--as", "copy", "--yes", "-b", east);
   expect(refused).toMatchObject({ code: 1, error: expect.stringContaining("has damaged records") });
+});
+
+test("a restore of many files has every byte of every record at its offset", slow, async () => {
+  const [east, west] = await Promise.all([newCluster(), newCluster()]);
+  await using admin = new Admin({ bootstrapServers: east });
+  await using producer = new Producer({ bootstrapServers: east });
+  await admin.createTopic({ name: "scans", partitions: 3 });
+  const digestOf = (value: Buffer | null): string =>
+    createHash("sha1")
+      .update(value ?? "")
+      .digest("hex");
+  const sent: string[] = [];
+  for (let number = 0; number < 400; number++) {
+    const value = Buffer.alloc(number % 10 === 0 ? 990_000 : 100_000 + number, `scan ${number};`);
+    const { offset, partition } = await producer.send({ topic: "scans", partition: number % 3, value });
+    sent.push(`${partition} ${offset} ${digestOf(value)}`);
+  }
+  const folder = newFolder();
+  await blum("backup", "start", folder, "--once", "-b", east);
+  expect(readdirSync(join(folder, "000001")).length).toBeGreaterThan(6);
+  await blum("restore", folder, "--yes", "-b", west);
+  await using consumer = new Consumer({ bootstrapServers: west });
+  consumer.assign([0, 1, 2].map((partition) => ({ topic: "scans", partition, startAt: "beginning" })));
+  const restored: string[] = [];
+  for await (const batch of consumer.batches({ until: "end" }))
+    for (const { offset, partition, value } of batch) restored.push(`${partition} ${offset} ${digestOf(value)}`);
+  expect(restored.sort()).toEqual(sent.sort());
 });
