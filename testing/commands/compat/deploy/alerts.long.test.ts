@@ -170,7 +170,7 @@ test("a backup that cannot write, and whose source deletes records meanwhile", a
   expect(await query('ALERTS{alertname=~"BlumfeldCopy.*"}')).toEqual([]);
   await mustRun("chmod", ["-R", "a-w", place]);
   await fires("CopyBehind", 'copy="backup"', () => produce("saved", 1));
-  await shell("blum topic truncate saved --yes");
+  await shell("blum topic truncate saved --before end --yes");
   await mustRun("chmod", ["-R", "u+w", place]);
   await until(async () => expect(await query("blumfeld_copy_lag_seconds < 10")).toHaveLength(1));
   await fires("CopyNotice", 'copy="backup", severity="critical"');
