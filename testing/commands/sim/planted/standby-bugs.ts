@@ -71,7 +71,6 @@ export const standbyBugs: readonly PlantedBug[] = [
   },
   {
     name: "transactions-cut-by-partition",
-    isNotFoundYet: true,
     what: "a restore decides about each partition's part of a transaction by itself",
     plant: () =>
       replaceGetter(
