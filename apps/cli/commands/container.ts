@@ -5,8 +5,8 @@ import type { CommandRow } from "@blumfeld/terminal/command-row";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { containerEnvironment, variablesOfFile } from "../cluster/image-environment.ts";
-import { dataFolder, imageRoleIn, mountedSettingsFile, roleNameIn } from "../cluster/image-roles.ts";
+import { containerEnvironment, variablesOfFile } from "../image/image-environment.ts";
+import { dataFolder, imageRoleIn, mountedSettingsFile, roleNameIn } from "../image/image-roles.ts";
 import { kafkaToolTable } from "../kafka-scripts/tool-table.ts";
 
 const examples = `
@@ -69,7 +69,7 @@ export function createContainerCommand(io: CliIo, commandTable: readonly Command
     .argument("[arguments...]", "such as -b kafka:9092 1 60 for one broker within 60 s, or HOST PORT SECONDS")
     .allowUnknownOption()
     .action(async (check: string, words: string[]) => {
-      const { awaitReadiness } = await import("../cluster/image-readiness.ts");
+      const { awaitReadiness } = await import("../image/image-readiness.ts");
       await awaitReadiness(io, check, words);
     });
   container
@@ -83,7 +83,7 @@ async function printSettings(io: CliIo): Promise<void> {
   const environment = containerEnvironment(io.environment);
   if (roleNameIn(environment) !== "broker") return;
   const [{ imageNodeIn }, { formatProperties }] = await Promise.all([
-    import("../cluster/image-start.ts"),
+    import("../image/image-start.ts"),
     import("@blumfeld/core/model/settings"),
   ]);
   const propertiesFile = mountedSettingsFile();

@@ -109,7 +109,7 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       if (flags.balancer === false && flags.brokers === undefined)
         throw new CliFailure("--no-balancer has no effect without --brokers", "omit it", exitCode.usage);
       if (flags.env !== true && Object.keys(io.environment).some((name) => name.startsWith("KAFKA_")))
-        (await import("../cluster/image-variables.ts")).warnOfVariables(io);
+        (await import("../image/image-variables.ts")).warnOfVariables(io);
       const forConsole = isConsoleWanted(flags) ? flags.set.filter((text) => text.startsWith(consolePrefix)) : [];
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
@@ -278,7 +278,7 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
 }
 
 async function withVariables(io: CliIo, flags: StartFlags, options: StartOptions): Promise<StartOptions> {
-  if (flags.env === true) return (await import("../cluster/image-start.ts")).withImageVariables(io, options);
+  if (flags.env === true) return (await import("../image/image-start.ts")).withImageVariables(io, options);
   const ofSupervisor = io.environment[supervisedVariable] === "1" ? io.environment[nodeOptionsVariable] : undefined;
   return ofSupervisor === undefined ? options : { ...options, ...(JSON.parse(ofSupervisor) as StartOptions) };
 }

@@ -25,6 +25,14 @@ test("names are read as the image apache/kafka reads them", () => {
   expect(forJava).toEqual(["KAFKA_HEAP_OPTS"]);
 });
 
+// The expected values are those of java.util.Properties, which reads the file that the other images write.
+test.each([
+  ["Module required \\\n    username=a \\\n\tpassword=b;", "Module required username=a password=b;"],
+  ["A://:1,\\\r\n  B://:2", "A://:1,B://:2"],
+])("a backslash at the end of a line continues the value %j", (value, joined) => {
+  expect([...imageVariablesIn({ KAFKA_A: value }).settings]).toEqual([["a", joined]]);
+});
+
 /** Starts a node, and returns its cluster's id, the partitions of a new topic, and its warnings. */
 async function startedWith(environment: CliIo["environment"], ...flags: readonly string[]) {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-env-"));

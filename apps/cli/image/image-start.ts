@@ -7,7 +7,7 @@ import { systemRandom } from "@blumfeld/host/process";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { configureNode, firstAccessRecords, formatStorage, type StartOptions } from "blumfeld";
-import { clusterIdOf } from "./cluster-id.ts";
+import { clusterIdOf } from "../cluster/cluster-id.ts";
 import { bitnamiNodeIn, defaultPassword, type Login } from "./image-bitnami.ts";
 import { formatPlanIn } from "./image-format.ts";
 import { addOwnController, deriveListeners, removeZooKeeper } from "./image-listeners.ts";
