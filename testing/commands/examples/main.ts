@@ -3,13 +3,17 @@
 // PostgreSQL. If these are not installed, the example is left out. But if the command names the example, the servers
 // are downloaded.
 import { startBroker } from "blumfeld";
+import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
 import { removeExamplesProject } from "./examples-project.ts";
 import { exampleNames, exampleProperties, runExample } from "./run-example.ts";
 import { exampleServers } from "./servers.ts";
 
-const wanted = process.argv.slice(2);
+const usage = `npm run check -- examples [NAME…]
+Runs the named examples, or else all whose servers are on this machine. The names are:
+${exampleNames.map((name) => `  ${name}\n`).join("")}`;
+const wanted = readCommandLine(usage, { allowPositionals: true }).positionals;
 const unknown = wanted.find((name) => !exampleNames.includes(name));
-if (unknown !== undefined) throw new Error(`no example is called ${unknown}; there are ${exampleNames.join(", ")}`);
+if (unknown !== undefined) refuseCommandLine(usage, `There is no example named ${unknown}.`);
 const broker = await startBroker({ storage: "memory", port: 0, properties: exampleProperties });
 for (const name of wanted.length === 0 ? exampleNames : wanted) {
   const plan = exampleServers[name];

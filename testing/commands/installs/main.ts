@@ -1,26 +1,32 @@
-// npm run check -- installs [--node MAJOR]… [--from tarballs|git]… [--packages DIRECTORY]: installs Blumfeld as a user who
-// is not root, from the tarballs and from a git URL, on Node 20, 22 and 24. Each installation must embed a broker, run
-// all services, serve the console's page and return a record. Root runs this as the user `nobody`.
-// Other versions of Node come from conda-forge. The git URL has the last commit, not the working tree.
-// --packages names the output of `npm run package`, which is otherwise made again.
+// npm run check -- installs: installs Blumfeld as a user who is not root, from the tarballs and from a git URL, on Node
+// 20, 22 and 24. Each installation must embed a broker, run all services, serve the console's page and return a record.
+// Root runs this as the user `nobody`.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { parseArgs } from "node:util";
 import { buildSync } from "esbuild";
+import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { fetchFromConda } from "../compat/runner/conda.ts";
 import { mustRun } from "../compat/runner/process.ts";
 
-const { values } = parseArgs({
+const usage = `npm run check -- installs [options]
+  --node MAJOR          a version of Node, which conda-forge supplies; may be repeated (default 20, 22 and 24)
+  --from SOURCE         tarballs, or git for the last commit; may be repeated (default both)
+  --packages DIRECTORY  the output of \`npm run package\`, which is otherwise made again
+`;
+const { values } = readCommandLine(usage, {
   options: {
     node: { type: "string", multiple: true, default: ["20", "22", "24"] },
     from: { type: "string", multiple: true, default: ["tarballs", "git"] },
     packages: { type: "string" },
   },
 });
+for (const major of values.node) wholeNumberOption(usage, "node", major, 20);
+for (const source of values.from)
+  if (source !== "tarballs" && source !== "git") refuseCommandLine(usage, `--from ${source}: give tarballs or git.`);
 const stepMsMax = 20 * 60_000;
 const nobody = 65_534;
 const isRoot = process.getuid?.() === 0;
@@ -33,7 +39,6 @@ async function prepare(source: string): Promise<string[]> {
     await mustRun("git", ["clone", "--quiet", "--bare", "--depth=1", pathToFileURL(projectDir).href, folder]);
     return [`git+${pathToFileURL(folder).href}`];
   }
-  if (source !== "tarballs") throw new Error(`--from ${source} is not a source: write tarballs or git`);
   const packed = values.packages ?? join(home, "packed");
   if (values.packages === undefined)
     await mustRun("npm", ["run", "package", "--", packed], { cwd: projectDir, deadlineMs: stepMsMax });

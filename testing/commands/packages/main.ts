@@ -5,12 +5,17 @@
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { consolePageFiles } from "../../../tools/package/console-page.ts";
 import { publishedPackages } from "../../../tools/package/packages.ts";
+import { readCommandLine } from "../../support/command-line.ts";
 import { startCommand } from "../../support/service/started-command.ts";
 
+const usage = `npm run check -- packages [options]
+  --packages DIRECTORY  the output of \`npm run package\`, which is otherwise made again
+`;
+const { values } = readCommandLine(usage, { options: { packages: { type: "string" } } });
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-package-check-"));
 const tools = [
@@ -74,9 +79,11 @@ async function openConsole(name: string, project: string): Promise<void> {
 }
 
 try {
-  run("packages", process.execPath, ["--import", "tsx", "tools/package/main.ts", join(folder, "packages")], "", root);
-  const tarballs = readdirSync(join(folder, "packages")).filter((name) => name.endsWith(".tgz"));
-  const paths = tarballs.map((name) => join(folder, "packages", name));
+  const packed = resolve(values.packages ?? join(folder, "packages"));
+  if (values.packages === undefined)
+    run("packages", process.execPath, ["--import", "tsx", "tools/package/main.ts", packed], "", root);
+  const tarballs = readdirSync(packed).filter((name) => name.endsWith(".tgz"));
+  const paths = tarballs.map((name) => join(packed, name));
   writeFileSync(join(folder, "package.json"), '{ "name": "user", "private": true }\n');
   run("npm install", "npm", ["install", "--no-audit", "--no-fund", ...paths, ...tools]);
   await openConsole("blum start and its console", folder);
@@ -98,16 +105,10 @@ try {
   const internal = publishedPackages.flatMap(({ internalEntries = {} }) => Object.keys(internalEntries));
   const untyped = ["--exclude-entrypoints", ...internal.map((as) => `./internal/${as.slice(2)}`)];
   for (const path of paths) {
-    run(`publint ${path.slice(folder.length)}`, "npx", ["publint", path, "--strict"]);
+    run(`publint ${basename(path)}`, "npx", ["publint", path, "--strict"]);
     // The ignored rule refuses entry points that exist only as ES modules. Those that extend Vitest have to be like that, because Vitest itself can only be
     // loaded as an ES module.
-    run(`attw ${path.slice(folder.length)}`, "npx", [
-      "attw",
-      path,
-      "--ignore-rules",
-      "cjs-resolves-to-esm",
-      ...untyped,
-    ]);
+    run(`attw ${basename(path)}`, "npx", ["attw", path, "--ignore-rules", "cjs-resolves-to-esm", ...untyped]);
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -2,10 +2,10 @@
 // time, with a broker in another process. The client's heap after garbage collection must stay flat, because a leak
 // would end a service that runs for months.
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { readCommandLine, refuseCommandLine } from "../../support/command-line.ts";
 import { median } from "../bench/measure.ts";
 import { startSubject } from "../bench/subject.ts";
 
@@ -71,17 +71,15 @@ async function consume(bootstrapServers: string, stop: AbortSignal): Promise<num
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({
+  const { values } = readCommandLine(usage, {
     options: {
-      help: { type: "boolean", default: false },
       minutes: { type: "string", default: "1" },
       rate: { type: "string", default: "1000" },
     },
   });
-  if (values.help) return void process.stdout.write(usage);
   const runMs = Number(values.minutes) * 60_000;
   const perSecond = Number(values.rate);
-  if (!(runMs > 0 && perSecond > 0)) throw new Error("--minutes and --rate are numbers above 0");
+  if (!(runMs > 0 && perSecond > 0)) refuseCommandLine(usage, "--minutes and --rate take numbers above 0.");
   const subject = await startSubject("blumfeld", {
     properties: { "log.retention.bytes": 16 << 20, "log.segment.bytes": 4 << 20 },
   });
