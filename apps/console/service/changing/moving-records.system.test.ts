@@ -104,6 +104,39 @@ describe("moving records", { timeout: 120_000 }, () => {
     }
   });
 
+  test.each([
+    ["all", undefined],
+    ["chosen", [0, 1].flatMap((partition) => [0, 1, 2, 3, 4].map((offset) => ({ partition, offset })))],
+  ])("after refusals, a retry of %s dead letters sends only those that are missing", async (name, records) => {
+    const [topic, open, late] = [`${name}-dlq`, `${name}-open`, `${name}-small`];
+    await create(2, topic);
+    await create(1, open, late);
+    const targets = [open, late, open, late, open];
+    const letters = [0, 1].flatMap((partition) =>
+      targets.map((to, at) => ({ topic, partition, value: `${partition}${at}`.padEnd(200), headers: origin(to) })),
+    );
+    await producer.send(letters);
+    const limit = (value: string) =>
+      admin.alterConfigs([
+        { type: "topic", name: late, changes: [{ name: "max.message.bytes", operation: "set", value }] },
+      ]);
+    const arrived = async (to: string) => (await texts(to)).map((text) => text.trim()).sort();
+    const change = { kind: "deadLetters.send", topic, records } as const;
+    await limit("100");
+    const refused = await page.change(change);
+    expect(refused.lines.at(-1)).toMatchObject({ outcome: "partly", text: expect.stringContaining("are missing") });
+    await page.change(change);
+    const sent = await arrived(open);
+    expect(sent).toEqual([...new Set(sent)]);
+    await limit("100000");
+    const { lines, plan } = await page.change(change);
+    const shown = plan.preview!.map(({ from }) => from.replace(" @ ", ""));
+    expect(shown.filter((place) => sent.includes(place))).toEqual([]);
+    expect(lines.at(-1)).toMatchObject({ outcome: "done", text: `Sent ${10 - sent.length} records.` });
+    expect(await arrived(open)).toEqual(["00", "02", "04", "10", "12", "14"]);
+    expect(await arrived(late)).toEqual(["01", "03", "11", "13"]);
+  });
+
   test("a preview says what the target will do with keys and timestamps", async () => {
     await admin.createTopics([
       { name: "short", partitions: 6, configs: { "retention.ms": "3600000" } },
