@@ -6,5 +6,5 @@ import { declarationsOf, emitDeclarations, writeFiles } from "../package/declara
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const entries = ["apps/server/index.ts"];
-const { files } = declarationsOf(root, emitDeclarations(root, entries), { entries, uses: [] });
+const { files } = declarationsOf(await emitDeclarations(root, entries), { entries, uses: [] });
 writeFiles(join(root, "dist"), files);

@@ -8,11 +8,11 @@ import { bundle, entryName, installedDependencies, internalName } from "./bundle
 import { declarationsOf, type Emission, packageOf, readProjectFile, workspacesOf, writeFiles } from "./declarations.ts";
 import { type PublishedPackage, version } from "./packages.ts";
 
-/** Empties `directory` and writes the package there. `emission`: the type declarations of all packages. */
+/** Empties `directory` and writes the package there. `emission`: the type declarations of all packages, which are awaited after the bundles. */
 export async function assemble(
   root: string,
   wanted: PublishedPackage,
-  emission: Emission,
+  emission: Promise<Emission>,
   directory: string,
 ): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
@@ -21,7 +21,7 @@ export async function assemble(
   const peers = peersOf(wanted);
   const ownPeers = Object.keys(peers).filter((name) => name.startsWith("@blumfeld/"));
   const metafiles = await bundle(root, wanted, directory);
-  const { files, dependencies: typed } = declarationsOf(root, emission, {
+  const { files, dependencies: typed } = declarationsOf(await emission, {
     entries: Object.values(wanted.entries),
     uses: [...uses, ...ownPeers],
   });

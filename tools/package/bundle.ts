@@ -1,6 +1,6 @@
 // Bundles the code of one npm package: as ES modules and as CommonJS, with its threads and the console's page.
-import { mkdirSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, mkdirSync } from "node:fs";
+import { basename, join } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 import { bundleOptions, threadEntries, threadOptions } from "../build/bundle-options.mjs";
 import { buildConsole } from "../build/console.mjs";
@@ -28,13 +28,25 @@ export async function bundle(root: string, wanted: PublishedPackage, directory: 
   const builds = [made({ ...common, ...asModules(wanted) }), bundleCommonJs(root, wanted, common, outdir)].map(
     async (metafile) => refuseUnlisted(wanted, root, await metafile),
   );
-  if (wanted.threads !== undefined) {
-    const entryPoints = Object.fromEntries(wanted.threads.map((name) => [name, threadEntries[name]]));
-    builds.push(made({ ...threadOptions, entryPoints }));
+  for (const name of wanted.threads ?? []) {
+    const entryPoints = { [name]: threadEntries[name] };
+    builds.push(madeOnce(join(outdir, `${name}.cjs`), () => made({ ...threadOptions, entryPoints })));
   }
+  const page = join(outdir, "console");
   if (wanted.hasConsolePage === true)
-    builds.push(buildConsole(root, join(outdir, "console")).then(({ metafile }) => metafile));
+    builds.push(madeOnce(page, async () => (await buildConsole(root, page)).metafile));
   return Promise.all(builds);
+}
+
+const firstBuilds = new Map<string, { readonly path: string; readonly metafile: Promise<Metafile> }>();
+
+/** A thread's program and the console's page are the same in each package, so later packages copy the first one's. */
+async function madeOnce(path: string, make: () => Promise<Metafile>): Promise<Metafile> {
+  const first = firstBuilds.get(basename(path)) ?? { path, metafile: make() };
+  firstBuilds.set(basename(path), first);
+  const metafile = await first.metafile;
+  if (first.path !== path) cpSync(first.path, path, { recursive: true });
+  return metafile;
 }
 
 function commonOptions(root: string, wanted: PublishedPackage): BuildOptions {
@@ -48,6 +60,7 @@ function commonOptions(root: string, wanted: PublishedPackage): BuildOptions {
     logLevel: "warning",
     // Names stay, and lines stay short, for stack traces.
     minifyWhitespace: true,
+    minifySyntax: true,
     lineLimit: bundleOptions.lineLimit,
     // CommonJS has no import.meta. core/base/installed.ts reads it only in ES modules, so esbuild's warning is turned off.
     logOverride: { "empty-import-meta": "silent" },

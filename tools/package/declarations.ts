@@ -1,10 +1,14 @@
-// Collects the type declarations of a package: those of its entry files and of all files that these import. Names of workspaces become relative paths, so that
-// the package is complete in itself.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+// Collects the type declarations of a package: those that its entry files reach. Names of workspaces become relative
+// paths, so that the package is complete in itself.
+import { execFile } from "node:child_process";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { builtinModules } from "node:module";
-import { dirname, join, relative, resolve } from "node:path";
-import ts from "typescript";
-import { neededDeclarations, specifierPattern } from "./needed-declarations.ts";
+import { tmpdir } from "node:os";
+import { dirname, join, posix, sep } from "node:path";
+import { promisify } from "node:util";
+import { outlineOf, type Statement } from "./declaration-outline.ts";
+import { mergedDeclarations } from "./merged-declarations.ts";
+import { memoized } from "./needed-declarations.ts";
 
 export interface Declarations {
   /** File contents by path in the package, such as "types/client/index.d.ts". */
@@ -21,26 +25,48 @@ export function workspacesOf(root: string): string[] {
   return workspaces.filter((folder) => folder !== "testing");
 }
 
-/** The compiler for all published packages. It is created once, because reading the sources takes long. */
+/** The declarations of all published packages. Source files are named by their paths from the project's root. */
 export interface Emission {
-  /** Returns the declarations of a source file. Throws an error with the compiler's messages if it has none. */
-  readonly emit: (source: string) => string;
-  /** Returns the names that a source file exports. */
-  readonly exportsOf: (source: string) => ReadonlySet<string>;
+  readonly outlineOf: (source: string) => readonly Statement[];
   /** Returns the source file that an import names; null if it is not one of this project. */
   readonly resolve: (specifier: string, source: string) => string | null;
 }
 
-/**
- * Prepares the type declarations of all entries. Only the files that the public types reach are compiled, and function
- * bodies are not checked: `npm run typecheck` does that, and takes several times as long.
- */
-export function emitDeclarations(root: string, entries: readonly string[]): Emission {
-  const { config } = ts.readConfigFile(join(root, "tsconfig.json"), ts.sys.readFile);
-  const { options: own } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
-  const outDir = join(root, "types");
-  const options: ts.CompilerOptions = {
-    ...own,
+/** Compiles the declarations of the entries and of all that they import. */
+export async function emitDeclarations(root: string, entries: readonly string[]): Promise<Emission> {
+  const paths = workspacePaths(root);
+  const { messages, texts } = await compiled(root, entries, paths);
+  const patterns = Object.keys(paths).filter((name) => name.includes("*"));
+  const ofWorkspace = (specifier: string): string | undefined => {
+    if (Object.hasOwn(paths, specifier)) return paths[specifier];
+    const matching = patterns.flatMap((pattern) => {
+      const [before = "", after = ""] = pattern.split("*");
+      if (!specifier.startsWith(before) || !specifier.endsWith(after)) return [];
+      return paths[pattern]!.replace("*", specifier.slice(before.length, specifier.length - after.length));
+    });
+    return matching.find((source) => texts.has(source)) ?? matching[0];
+  };
+  return {
+    outlineOf: memoized((source) => {
+      const text = texts.get(source);
+      // A message about a file that no public type reaches does no harm.
+      if (text === undefined || messages.includes(`${source}(`))
+        throw new Error(`the declarations of ${source} do not compile:\n${messages}`);
+      return outlineOf(text);
+    }),
+    resolve: (specifier, source) =>
+      specifier.startsWith(".") ? posix.join(posix.dirname(source), specifier) : (ofWorkspace(specifier) ?? null),
+  };
+}
+
+/** Runs TypeScript 7, and returns the declarations of each source. It checks no types: `npm run typecheck` does that. */
+async function compiled(
+  root: string,
+  entries: readonly string[],
+  paths: Readonly<Record<string, string>>,
+): Promise<{ readonly texts: ReadonlyMap<string, string>; readonly messages: string }> {
+  const folder = mkdtempSync(join(tmpdir(), "blumfeld-declarations-"));
+  const compilerOptions = {
     noEmit: false,
     noCheck: true,
     allowJs: false,
@@ -48,58 +74,35 @@ export function emitDeclarations(root: string, entries: readonly string[]): Emis
     declaration: true,
     emitDeclarationOnly: true,
     incremental: false,
-    outDir,
+    tsBuildInfoFile: null,
+    outDir: folder,
     rootDir: root,
-    tsBuildInfoFile: undefined,
     stripInternal: true,
+    typeRoots: [join(root, "node_modules", "@types")],
     // Without these paths the compiler would find the workspaces in node_modules and take them for external packages, for which it writes no declarations.
-    paths: workspacePaths(root),
+    paths: Object.fromEntries(Object.entries(paths).map(([name, file]) => [name, [join(root, file)]])),
   };
-  const program = ts.createProgram(
-    entries.map((entry) => join(root, entry)),
-    options,
-  );
-  const emitted = new Map<string, string>();
-  const emit = (source: string): string => {
-    if (!emitted.has(source)) {
-      const file = program.getSourceFile(source);
-      const { diagnostics = [] } = file === undefined ? {} : program.emit(file, (_, text) => emitted.set(source, text));
-      if (diagnostics.length > 0) throw new Error(messagesOf(diagnostics));
-    }
-    const text = emitted.get(source);
-    if (text === undefined) throw new Error(`no declarations were made for ${source}`);
-    return text;
-  };
-  const exported = new Map<string, ReadonlySet<string>>();
-  const exportsOf = (source: string): ReadonlySet<string> => {
-    if (!exported.has(source)) {
-      const checker = program.getTypeChecker();
-      const symbols = checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(source)!)!);
-      exported.set(source, new Set(symbols.map(({ name }) => name)));
-    }
-    return exported.get(source)!;
-  };
-  return { emit, exportsOf, resolve: resolverOf(root, options) };
+  const files = entries.map((entry) => join(root, entry));
+  try {
+    const config = { extends: join(root, "tsconfig.json"), include: [], files, compilerOptions };
+    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
+    // Each further thread would have a checker of its own, which infers the same types again.
+    const command = [join(root, "node_modules", "typescript-native", "bin", "tsc"), "-p", folder, "--singleThreaded"];
+    const messages = await promisify(execFile)(process.execPath, command, { cwd: root }).then(
+      () => "",
+      ({ message, stdout }) => `${stdout}${message}`,
+    );
+    const written = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".d.ts"));
+    const sourceOf = (path: string): string => path.replaceAll(sep, "/").replace(/\.d\.ts$/, ".ts");
+    return { messages, texts: new Map(written.map((path) => [sourceOf(path), readProjectFile(folder, path)])) };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }
 
-function resolverOf(root: string, options: ts.CompilerOptions): Emission["resolve"] {
-  const sourceOf = (specifier: string, source: string): string | null => {
-    const found = ts.resolveModuleName(specifier, source, options, ts.sys).resolvedModule?.resolvedFileName;
-    if (found === undefined) return null;
-    const inside = relative(root, resolve(ts.sys.realpath?.(found) ?? found));
-    const isForeign = inside.startsWith("..") || inside.includes("node_modules") || inside.endsWith(".d.ts");
-    return isForeign ? null : join(root, inside);
-  };
-  const resolved = new Map<string, string | null>();
-  return (specifier, source) => {
-    const key = `${dirname(source)}\0${specifier}`;
-    if (!resolved.has(key)) resolved.set(key, sourceOf(specifier, source));
-    return resolved.get(key) ?? null;
-  };
-}
-
-function workspacePaths(root: string): Record<string, string[]> {
-  const paths: Record<string, string[]> = {};
+/** The source file for each name that a workspace exports. Both may have a `*`. */
+function workspacePaths(root: string): Record<string, string> {
+  const paths: Record<string, string> = {};
   for (const workspace of workspacesOf(root)) {
     const { exports, name } = JSON.parse(readProjectFile(root, `${workspace}/package.json`)) as {
       readonly name: string;
@@ -107,57 +110,27 @@ function workspacePaths(root: string): Record<string, string[]> {
     };
     for (const [as, to] of Object.entries(exports)) {
       const file = typeof to === "string" ? to : to.default;
-      paths[as.replace(/^\./, name)] = [join(root, workspace, file)];
+      paths[as.replace(/^\./, name)] = posix.join(workspace, file);
     }
   }
   return paths;
 }
 
-function messagesOf(errors: readonly ts.Diagnostic[]): string {
-  return errors
-    .slice(0, 20)
-    .map(({ file, messageText }) => `${file?.fileName ?? ""}: ${ts.flattenDiagnosticMessageText(messageText, "\n")}`)
-    .join("\n");
-}
-
 /**
- * Returns the type declarations that the package's entry files import, directly or through other files. `uses`: published packages whose types are imported and
- * not copied into this package.
+ * Returns the type declarations that the package's entry files reach. `uses`: published packages whose types are imported
+ * and not copied into this package.
  */
 export function declarationsOf(
-  root: string,
   emission: Emission,
   { entries, uses }: { readonly entries: readonly string[]; readonly uses: readonly string[] },
 ): Declarations {
-  const files = new Map<string, string>();
-  const dependencies = new Set<string>();
-  const ownFile = (specifier: string, source: string): string | null =>
+  const resolve = (specifier: string, source: string): string | null =>
     uses.includes(specifier) ? null : emission.resolve(specifier, source);
-  const needed = neededDeclarations(
-    { textOf: emission.emit, exportsOf: emission.exportsOf, resolve: ownFile },
-    entries.map((entry) => join(root, entry)),
-  );
-  for (const [source, text] of needed) {
-    const rewritten = text.replace(specifierPattern, (whole, before: string, specifier: string) => {
-      const other = ownFile(specifier, source);
-      if (other === null) {
-        if (!isBuiltin(specifier)) dependencies.add(packageOf(specifier));
-        return whole;
-      }
-      const path = relative(dirname(source), other).replace(/\.ts$/, ".js");
-      return `${before}"${path.startsWith(".") ? path : `./${path}`}"`;
-    });
-    files.set(target(declarationOf(relative(root, source))), rewritten);
-  }
-  return { files, dependencies };
-}
-
-function declarationOf(source: string): string {
-  return source.replace(/\.ts$/, ".d.ts");
-}
-
-function target(path: string): string {
-  return join("types", path);
+  const { foreign, texts } = mergedDeclarations({ outlineOf: emission.outlineOf, resolve }, entries);
+  return {
+    files: new Map(Array.from(texts, ([path, text]) => [join("types", path.replace(/\.ts$/, ".d.ts")), text])),
+    dependencies: new Set([...foreign].filter((specifier) => !isBuiltin(specifier)).map(packageOf)),
+  };
 }
 
 function isBuiltin(specifier: string): boolean {

@@ -1,59 +1,78 @@
-// Finds the declaration files that a package's entries need. An index re-exports its whole folder, so following every
-// import would copy most of the project into each package. Only the `export *` lines that supply a used name are followed.
+// Finds the declarations that a package's entries reach. Following every import would copy most of the project into each
+// package, so only the names that a kept declaration mentions are followed, straight to the files that declare them.
+import { everything, type Imported, type Part, type Statement } from "./declaration-outline.ts";
 
 /** A project's declarations. Files are named by any strings that these functions agree on. */
 export interface DeclarationFiles {
-  textOf(file: string): string;
-  exportsOf(file: string): ReadonlySet<string>;
+  outlineOf(file: string): readonly Statement[];
   /** The file that an import names; null if that belongs to another package. */
   resolve(specifier: string, from: string): string | null;
 }
 
-export const specifierPattern = /(\bfrom\s*|\bimport\s*\(\s*|\bimport\s+)"([^"]+)"/g;
-const starExport = /^export (?:type )?\* from "([^"]+)";\r?$/;
-const everything = "*";
-
-/** Returns the text of each needed file, without the `export *` lines that nothing needs. Entries keep all exports. */
-export function neededDeclarations(files: DeclarationFiles, entries: readonly string[]): Map<string, string> {
-  const namesByFile = new Map<string, Set<string>>();
-  const linesOf = (file: string): string[] => files.textOf(file).split("\n");
-  const suppliedBy = (file: string, names: Iterable<string>): string[] =>
-    Array.from(names).filter((name) => name === everything || files.exportsOf(file).has(name));
-  const need = (file: string, names: readonly string[]): void => {
-    const isFirst = !namesByFile.has(file);
-    const known = namesByFile.get(file) ?? new Set();
-    const added = names.filter((name) => !known.has(name));
-    if (!isFirst && added.length === 0) return;
-    namesByFile.set(file, known);
-    for (const name of added) known.add(name);
-    for (const line of linesOf(file)) {
-      const isStar = starExport.test(line);
-      if (!isStar && !isFirst) continue;
-      for (const found of line.matchAll(specifierPattern)) {
-        const other = files.resolve(found[2]!, file);
-        if (other === null) continue;
-        const wanted = isStar ? suppliedBy(other, added) : importedNames(line, found);
-        if (!isStar || wanted.length > 0) need(other, wanted);
-      }
-    }
-  };
-  for (const entry of entries) need(entry, [everything]);
-  const withoutUnused = (file: string, names: ReadonlySet<string>): string => {
-    const kept = linesOf(file).filter((line) => {
-      const [, specifier] = starExport.exec(line) ?? [];
-      const other = specifier === undefined ? null : files.resolve(specifier, file);
-      return other === null || suppliedBy(other, names).length > 0;
-    });
-    // A file without any export would not be a module.
-    return kept.some((line) => line.startsWith("export ")) ? kept.join("\n") : `${kept.join("\n")}\nexport {};\n`;
-  };
-  return new Map(Array.from(namesByFile, ([file, names]) => [file, withoutUnused(file, names)]));
+export interface NeededFile {
+  readonly file: string;
+  readonly parts: ReadonlySet<Part>;
+  /** Whether it is used as a module, with all its exports, and not only for single names. */
+  readonly isWhole: boolean;
 }
 
-/** The names that a line takes from the import that was `found` in it. The compiler writes each import on one line. */
-function importedNames(line: string, found: RegExpExecArray): string[] {
-  const [, list] = /^(?:import|export) (?:type )?\{([^}]*)\} from /.exec(line) ?? [];
-  if (list !== undefined) return Array.from(list.matchAll(/(?:^|,)\s*(?:type )?([\w$]+)/g), ([, name]) => name!);
-  const [, member] = /^\)\.([\w$]+)/.exec(line.slice(found.index + found[0].length)) ?? [];
-  return [member ?? everything];
+export interface NeededDeclarations {
+  readonly needed: readonly NeededFile[];
+  /** The file that supplies an imported name, past any index; null if the import names another package. */
+  originOf(imported: Imported, from: string): string | null;
+}
+
+export function neededDeclarations(files: DeclarationFiles, entries: readonly string[]): NeededDeclarations {
+  const partsOf = memoized((file) => files.outlineOf(file).flatMap(({ parts }) => parts));
+  const supplierOf = (file: string, name: string): string | null => {
+    const part = partsOf(file).find(({ exported }) => exported === name);
+    if (part !== undefined) {
+      const [taken] = part.imports;
+      const isPassedOn = part.local === undefined && taken?.name === name;
+      return (isPassedOn ? originOf(taken, file) : null) ?? file;
+    }
+    for (const { imports, isStar } of partsOf(file)) {
+      const other = isStar === true ? files.resolve(imports[0]!.specifier, file) : null;
+      const supplier = other === null ? null : supplierOf(other, name);
+      if (supplier !== null) return supplier;
+    }
+    return null;
+  };
+  const suppliersIn = memoized((file) => memoized((name) => supplierOf(file, name) ?? file));
+  const originOf: NeededDeclarations["originOf"] = ({ name, specifier }, from) => {
+    const file = files.resolve(specifier, from);
+    return file === null || name === everything ? file : suppliersIn(file)(name);
+  };
+  const needed = new Map<string, { readonly file: string; readonly parts: Set<Part>; isWhole: boolean }>();
+  const keep = (file: string, part: Part): void => {
+    const { parts } = needed.get(file)!;
+    if (parts.has(part)) return;
+    parts.add(part);
+    for (const one of partsOf(file)) if (one.local !== undefined && part.uses.includes(one.local)) keep(file, one);
+    for (const imported of part.imports) {
+      const origin = originOf(imported, file);
+      if (origin !== null) need(origin, imported.name);
+    }
+  };
+  const need = (file: string, name: string): void => {
+    if (!needed.has(file)) needed.set(file, { file, parts: new Set(), isWhole: false });
+    // A name that no part exports comes from another package, through an `export *`.
+    const isWhole = !partsOf(file).some(({ exported }) => exported === name);
+    if (isWhole) needed.get(file)!.isWhole = true;
+    for (const part of partsOf(file)) {
+      const isExported = part.exported !== undefined || part.isStar === true;
+      // What has no name at all acts by itself, as `declare global` does.
+      if (isExported ? isWhole || part.exported === name : part.local === undefined) keep(file, part);
+    }
+  };
+  for (const entry of entries) need(entry, everything);
+  return { needed: [...needed.values()], originOf };
+}
+
+export function memoized<Value>(compute: (key: string) => Value): (key: string) => Value {
+  const values = new Map<string, Value>();
+  return (key) => {
+    if (!values.has(key)) values.set(key, compute(key));
+    return values.get(key)!;
+  };
 }

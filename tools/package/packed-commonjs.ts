@@ -35,7 +35,9 @@ module.exports = entries === null ? require("./${name}.mjs") : entries["${name}"
 export async function writePackedCommonJs(folder: string, names: readonly string[], code: Uint8Array): Promise<void> {
   // Higher qualities save another tenth, and take many times as long.
   const params = { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_SIZE_HINT]: code.length };
-  await writeFile(join(folder, packedFile), await promisify(brotliCompress)(code, { params }));
+  // With room for the whole result, zlib's thread does not wait for this one after each piece.
+  const options = { params, chunkSize: code.length };
+  await writeFile(join(folder, packedFile), await promisify(brotliCompress)(code, options));
   await writeFile(join(folder, "entries.cjs"), unpacker);
   for (const name of names) await writeFile(join(folder, `${name}.cjs`), entryFile(name));
 }

@@ -17,23 +17,25 @@ beforeAll(async () => {
 }, installMsMax);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-/** The sum of the files' lengths, which unlike the figure of `du` does not depend on the file system. */
+const blockBytes = 4096;
+
+/** What `du` shows on ext4, computed so that it does not depend on the file system: whole blocks, and one for a folder. */
 function bytesOf(path: string): number {
   const stats = lstatSync(path);
-  if (!stats.isDirectory()) return stats.size;
-  return readdirSync(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0);
+  if (!stats.isDirectory()) return Math.ceil(stats.size / blockBytes) * blockBytes;
+  return readdirSync(path).reduce((sum, name) => sum + bytesOf(join(path, name)), blockBytes);
 }
 
 const megabytesIn = (folder: string): number => bytesOf(join(folder, "node_modules")) / 1e6;
 
-test("all packages together take at most 100 MB", () => {
+test("all packages together take at most 100 MB on disk", () => {
   expect(megabytesIn(project)).toBeLessThanOrEqual(100);
 });
 
 test.each([
   ["blumfeld", 45],
   ["blumfeld-client", 8],
-])("%s alone takes at most %i MB", { timeout: installMsMax }, async (name, megabytesMax) => {
+])("%s alone takes at most %i MB on disk", { timeout: installMsMax }, async (name, megabytesMax) => {
   const alone = mkdtempSync(join(tmpdir(), "blumfeld-size-"));
   onTestFinished(() => rmSync(alone, { recursive: true, force: true }));
   writeFileSync(join(alone, "package.json"), '{ "name": "user", "private": true }\n');
