@@ -30,7 +30,8 @@ export async function writeTarball(directory: string, tarball: string): Promise<
 /** The header of a file in POSIX's format ustar. */
 function headerOf(path: string, mode: number, bytes: number): Buffer {
   const slash = path.lastIndexOf("/");
-  const [folder, name] = [path.slice(0, slash), path.slice(slash + 1)];
+  const folder = path.slice(0, slash);
+  const name = path.slice(slash + 1);
   if (Buffer.byteLength(name) > nameBytesMax || Buffer.byteLength(folder) > folderBytesMax)
     throw new Error(
       `${path}: tar allows ${nameBytesMax} bytes for a name and ${folderBytesMax} for its folder; shorten it`,

@@ -108,7 +108,9 @@ describe("moving records", { timeout: 120_000 }, () => {
     ["all", undefined],
     ["chosen", [0, 1].flatMap((partition) => [0, 1, 2, 3, 4].map((offset) => ({ partition, offset })))],
   ])("after refusals, a retry of %s dead letters sends only those that are missing", async (name, records) => {
-    const [topic, open, late] = [`${name}-dlq`, `${name}-open`, `${name}-small`];
+    const topic = `${name}-dlq`;
+    const open = `${name}-open`;
+    const late = `${name}-small`;
     await create(2, topic);
     await create(1, open, late);
     const targets = [open, late, open, late, open];

@@ -1,9 +1,9 @@
 // Tests `kafka-broker-api-versions` as containers use it: to check their own broker while others are not up.
 import { isDeepStrictEqual } from "node:util";
 import { Admin } from "@blumfeld/client";
-import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startCluster } from "@blumfeld/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { runBlumWith } from "../../support/run-blum.ts";
 
 test("a broker that cannot be reached is a line with an error, and the tool succeeds, as Kafka's does", async () => {
   await using cluster = await startCluster({ brokers: 2 });
