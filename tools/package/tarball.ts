@@ -29,8 +29,9 @@ export async function writeTarball(directory: string, tarball: string): Promise<
 
 /** The header of a file in POSIX's format ustar. */
 function headerOf(path: string, mode: number, bytes: number): Buffer {
-  const slash = path.lastIndexOf("/");
-  const folder = path.slice(0, slash);
+  // Only a path that is too long is split, because some readers, such as publint, ignore the field for the folder.
+  const slash = Buffer.byteLength(path) > nameBytesMax ? path.lastIndexOf("/") : -1;
+  const folder = path.slice(0, Math.max(slash, 0));
   const name = path.slice(slash + 1);
   if (Buffer.byteLength(name) > nameBytesMax || Buffer.byteLength(folder) > folderBytesMax)
     throw new Error(
