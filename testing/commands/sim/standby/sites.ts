@@ -153,6 +153,26 @@ export class Sites {
       close() {},
     };
   }
+
+  /** Runs a command, perhaps kills it on its way, and then runs it to its end. */
+  async runCommand(name: string, work: (process: ClusterProcess) => Promise<void>): Promise<void> {
+    const world = this.world;
+    world.trace.add(name);
+    if (world.chance(0.5)) {
+      const doomed = new ClusterProcess(name);
+      const hasEnded = await Promise.race([
+        work(doomed).then(() => true),
+        this.sleep(world.between(5, 400)).then(() => false),
+      ]);
+      this.kill(doomed);
+      if (hasEnded) return;
+      world.trace.add(`${name} is killed`);
+      await this.sleep(1_000);
+    }
+    const process = new ClusterProcess(name);
+    await work(process);
+    this.kill(process);
+  }
 }
 
 /** A program that is started again when it has been killed or has failed. */

@@ -1,0 +1,68 @@
+// The restores with which each run of the standby's simulation ends, and their comparison with the source.
+import { verifyBackup } from "@blumfeld/standby/backup";
+import { interruptedRestores, planRestore, restore, restoreTargets } from "@blumfeld/standby/restore";
+import type { Copiers } from "./copiers.ts";
+import { orders, payments, type Shop } from "./shop.ts";
+import type { Daemon, LoggedRecord, Sites } from "./sites.ts";
+import { groupOffsets, judgeRestore, must } from "./verdicts.ts";
+
+/** Ends the backup once it has caught up, and restores it to three random moments and to its end. */
+export async function judgeBackup(
+  sites: Sites,
+  copiers: Copiers,
+  shop: Shop,
+  backup: Daemon,
+  source: ReadonlyMap<string, LoggedRecord[]>,
+): Promise<void> {
+  const quietMs = sites.wallMs;
+  await sites.until(60_000, () =>
+    (copiers.backupCompleteMs ?? 0) > quietMs + 4_000 ? null : "the backup has not caught up",
+  );
+  backup.end();
+  const verified = await verifyBackup(sites.storeOf(sites.judge));
+  must(
+    verified.every(({ damageCount }) => damageCount === 0),
+    `the backup is damaged: ${verified.flatMap(({ damages }) => damages)}`,
+  );
+  const oldestMs = verified[0]?.firstCheckpointMs ?? 0;
+  const claims = copiers.claims.filter(({ atMs }) => atMs >= oldestMs);
+  for (const suffix of ["-a", "-b", "-c"]) {
+    const claim = sites.world.pick(claims);
+    if (claim === undefined) break;
+    const atMs = claim.atMs + sites.world.between(0, 500);
+    await restoreAs(sites, suffix, atMs);
+    await judgeRestore(sites, shop, source, { atMs, completeMs: claim.completeMs, isFinal: false, suffix });
+  }
+  await restoreAs(sites, "-last", null);
+  await judgeRestore(sites, shop, source, {
+    atMs: sites.wallMs,
+    completeMs: sites.wallMs,
+    isFinal: true,
+    suffix: "-last",
+  });
+  const restored = await groupOffsets(sites, sites.west, `${orders}-last`);
+  const original = await groupOffsets(sites, sites.east);
+  must(
+    String([...restored]) === String([...original]),
+    `the group's offsets are ${[...restored]} after the restore, not ${[...original]}`,
+  );
+}
+
+/** Restores the shop's topics into the west, with a suffix on their names. A null time means the backup's end. */
+export function restoreAs(sites: Sites, suffix: string, atMs: number | null): Promise<void> {
+  return sites.runCommand(`restore as ${suffix} at ${atMs}`, async (process) => {
+    const target = await sites.connect(sites.west, process);
+    const begun = (await interruptedRestores(target)).get(orders + suffix);
+    if (begun === undefined && target.topics.has(orders + suffix)) return;
+    const store = sites.storeOf(process);
+    const plan = await planRestore(store, {
+      topics: [orders, payments],
+      atMs: begun?.atMs ?? atMs,
+      within: begun?.within,
+      acceptsLoss: false,
+    });
+    await restore(store, target, plan, await restoreTargets(target, plan, (name) => name + suffix), {
+      acceptsLoss: false,
+    });
+  });
+}
