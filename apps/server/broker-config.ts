@@ -2,7 +2,7 @@
 
 import { hostname } from "node:os";
 import type { BrokerConfig, ListenerConfig } from "@blumfeld/broker";
-import type { Uuid } from "@blumfeld/core/base";
+import { commaList, type Uuid } from "@blumfeld/core/base";
 import { supportedFeatures } from "@blumfeld/core/controller";
 import type { BrokerSettings, Endpoint } from "@blumfeld/core/model/settings";
 
@@ -106,7 +106,7 @@ class AddressCounts {
     const text = this.#textNow();
     if (text === this.#text) return this.#counts;
     const counts = new Map<string, number>();
-    for (const entry of text.split(",").map((part) => part.trim())) {
+    for (const entry of commaList(text)) {
       const colon = entry.lastIndexOf(":");
       if (colon > 0) counts.set(entry.slice(0, colon).trim(), Number(entry.slice(colon + 1)));
     }

@@ -1,5 +1,6 @@
 // Checks changes of broker settings against the whole configuration of the node that gets the request (KIP-226), because the controller knows only its own
 // configuration.
+import { commaList } from "@blumfeld/core/base";
 import { type ConfigResource, configResourceType, type Refusal, refusal } from "@blumfeld/core/controller";
 import { checkBrokerChange } from "@blumfeld/core/model/settings";
 import { type ApiKey, ErrorCode, type RequestOf, type ResponseInitOf } from "@blumfeld/core/protocol";
@@ -79,11 +80,6 @@ function changeRefusal(
 
 /** Whether a change of cordoned.log.dirs (KIP-1066) adds no directory to the list. It may remove some. */
 function isCordonLifted(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): boolean {
-  const namedIn = (settings: ReadonlyMap<string, string>): string[] =>
-    (settings.get("cordoned.log.dirs") ?? "")
-      .split(",")
-      .map((directory) => directory.trim())
-      .filter((directory) => directory !== "");
-  const known = namedIn(before);
-  return namedIn(after).every((directory) => known.includes(directory));
+  const known = commaList(before.get("cordoned.log.dirs"));
+  return commaList(after.get("cordoned.log.dirs")).every((directory) => known.includes(directory));
 }

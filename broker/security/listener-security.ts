@@ -1,6 +1,6 @@
 // The security of each listener, from the node's settings: encryption, certificates, and the enabled SASL mechanisms with their users. Wrong settings are
 // refused when the node starts, not only at the first login.
-import type { Clock, Logger, Random, TlsMaterial, TlsPeer } from "@blumfeld/core/base";
+import { type Clock, commaList, type Logger, type Random, type TlsMaterial, type TlsPeer } from "@blumfeld/core/base";
 import { type MetadataImage, scramMechanismCode } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import {
@@ -111,8 +111,7 @@ export class ListenerSecurity {
     const { clock, onLogin, settings } = this.parts;
     const byName = new Map<string, () => SaslServer>();
     const enabled = settings.textForListener(listenerName, "sasl.enabled.mechanisms") ?? "";
-    for (const mechanism of enabled.split(",").map((name) => name.trim())) {
-      if (mechanism === "") continue;
+    for (const mechanism of commaList(enabled)) {
       const made = this.serverOf(listenerName, mechanism);
       if ("problem" in made) return made;
       byName.set(mechanism, made.create);

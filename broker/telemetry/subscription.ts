@@ -1,5 +1,5 @@
 // One client metrics subscription, from the settings `metrics`, `interval.ms` and `match` of a CLIENT_METRICS resource.
-import type { Uuid } from "@blumfeld/core/base";
+import { commaList, type Uuid } from "@blumfeld/core/base";
 import { javaPattern, orPatternError, PatternError } from "@blumfeld/core/java";
 
 /** The client attributes that `match` can use. */
@@ -19,17 +19,9 @@ export interface Subscription {
   readonly match: readonly { readonly attribute: string; readonly pattern: RegExp | null }[];
 }
 
-function listOf(text: string | undefined): string[] {
-  if (text === undefined) return [];
-  return text
-    .split(",")
-    .map((one) => one.trim())
-    .filter((one) => one !== "");
-}
-
 /** Converts the settings of a subscription. The metadata has only validated settings; a `match` entry that still cannot be parsed matches no client. */
 export function parseSubscription(settings: ReadonlyMap<string, string>, intervalMsDefault: number): Subscription {
-  const match = listOf(settings.get("match")).map((entry) => {
+  const match = commaList(settings.get("match")).map((entry) => {
     const equals = entry.indexOf("=");
     return {
       attribute: entry.slice(0, Math.max(equals, 0)).trim(),
@@ -38,7 +30,7 @@ export function parseSubscription(settings: ReadonlyMap<string, string>, interva
   });
   const interval = Number(settings.get("interval.ms"));
   return {
-    metrics: listOf(settings.get("metrics")),
+    metrics: commaList(settings.get("metrics")),
     intervalMs: Number.isSafeInteger(interval) && interval > 0 ? interval : intervalMsDefault,
     match,
   };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { decodeText } from "./text.ts";
+import { commaList, decodeText } from "./text.ts";
 
 const text = "größe=1\r\nname=値\n";
 const utf16 = Buffer.from(`\ufeff${text}`, "utf16le");
@@ -18,4 +18,12 @@ test.each([
 test("what is no UTF-8 is ISO 8859-1", () => {
   expect(decodeText(Buffer.from("größe \x80", "latin1"))).toBe("größe \x80");
   expect(decodeText(new Uint8Array())).toBe("");
+});
+
+test.each([
+  [undefined, []],
+  [" ", []],
+  [",a ,\n b c,, a,", ["a", "b c", "a"]],
+])("the list %j has the entries %j", (list, entries) => {
+  expect(commaList(list)).toEqual(entries);
 });

@@ -18,6 +18,11 @@ export function decodeText(source: Uint8Array | string): string {
   }
 }
 
+/** The entries of a comma-separated list, without the whitespace around them. Empty entries are left out. */
+export function commaList(text: string | undefined): string[] {
+  return (text ?? "").split(",").flatMap((entry) => entry.trim() || []);
+}
+
 /** Writes a word for a shell: in quotes, unless the shell understands it without them. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;

@@ -1,4 +1,5 @@
 // Parses listeners as in server.properties: `NAME://host:port`, and the security protocol of each name.
+import { commaList } from "../base/index.ts";
 
 export type SecurityProtocol = "PLAINTEXT" | "SSL" | "SASL_PLAINTEXT" | "SASL_SSL";
 export const securityProtocols: readonly SecurityProtocol[] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
@@ -31,8 +32,7 @@ export function parseListener(text: string): ListenerText | null {
 /** Parses `NAME:PROTOCOL,…`; returns a string if the text is invalid, with the reason. */
 export function parseProtocolMap(text: string): ReadonlyMap<string, SecurityProtocol> | string {
   const map = new Map<string, SecurityProtocol>();
-  for (const entry of text.split(",").map((part) => part.trim())) {
-    if (entry === "") continue;
+  for (const entry of commaList(text)) {
     const colon = entry.lastIndexOf(":");
     const name = entry.slice(0, colon).trim().toUpperCase();
     const protocol = entry

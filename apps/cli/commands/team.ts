@@ -1,6 +1,6 @@
 // `blum team`: gives a team a prefix with everything that its work needs, and shares topics and tables between teams.
 import { type Admin, KafkaError } from "@blumfeld/client";
-import { shellWord, someOf } from "@blumfeld/core/base";
+import { commaList, shellWord, someOf } from "@blumfeld/core/base";
 import { coversName } from "@blumfeld/core/security";
 import {
   type AccessChange,
@@ -43,23 +43,20 @@ interface TeamFlags extends ConnectionFlags {
 
 type ShareFlags = ConnectionFlags & { readonly with: string };
 
-const commaList = (text: string, earlier: readonly string[] = []): string[] => [
-  ...earlier,
-  ...text.split(",").flatMap((item) => item.trim() || []),
-];
+const appendEntries = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...commaList(text)];
 
 function withTeamOptions(command: Command): Command {
   return withConnection(command)
-    .option("--members <users>", "the users, separated by commas", commaList)
+    .option("--members <users>", "the users, separated by commas", appendEntries)
     .option("--prefix <prefix>", "the beginning of the team's names; default: the team's name")
-    .option("--hosts <host:port,…>", "the servers to which its connectors and jobs may connect", commaList)
+    .option("--hosts <host:port,…>", "the servers to which its connectors and jobs may connect", appendEntries)
     .option(
       "--folders <paths>",
       "the folders on the services' machines that its connectors and jobs may use",
-      commaList,
+      appendEntries,
     )
-    .option("--reads <resources>", "topics and tables of others that it may read, such as topic:orders", commaList)
-    .option("--quotas <quota=value,…>", "quotas for each member, as in `blum quota set`", commaList)
+    .option("--reads <resources>", "topics and tables of others that it may read, such as topic:orders", appendEntries)
+    .option("--quotas <quota=value,…>", "quotas for each member, as in `blum quota set`", appendEntries)
     .option("--ksql-service-id <id>", "the ksql.service.id of the ksqlDB servers; default: default_");
 }
 

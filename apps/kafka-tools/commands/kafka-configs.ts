@@ -1,6 +1,8 @@
 // `kafka-configs`: manages settings of topics, brokers, groups and client metrics, quotas of users, clients and IP addresses, and SCRAM passwords.
+
 import { readFileSync } from "node:fs";
 import type { Admin, ConfigEntry, ConfigResourceType, ConfigSource, ScramPassword } from "@blumfeld/client";
+import { commaList } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -140,7 +142,7 @@ function changesOf(flags: ConfigsFlags): Changes {
   if (flags.addConfigFile !== undefined)
     for (const { name, value } of parseProperties(readFileSync(flags.addConfigFile))) set.set(name, value);
   for (const [name, value] of configPairs(flags.addConfig ?? "")) set.set(name, value);
-  const deleted = (flags.deleteConfig ?? "").split(",").flatMap((name) => (name.trim() === "" ? [] : [name.trim()]));
+  const deleted = commaList(flags.deleteConfig);
   if (set.size === 0 && deleted.length === 0)
     throw usageFailure(
       "At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter",

@@ -1,6 +1,6 @@
 // Rules between the limits of a node, such as a minimum below its maximum, or a wait below its timeout.
 
-import { mebibyte } from "../../base/index.ts";
+import { commaList, mebibyte } from "../../base/index.ts";
 import type { Settings } from "../../settings/index.ts";
 import type { BrokerDefinitions } from "./definitions.ts";
 import type { Wrong } from "./node-rules.ts";
@@ -74,11 +74,8 @@ export function limitRules(settings: Settings<BrokerDefinitions>, wrong: Wrong):
     );
   for (const name of ["offsets.topic.compression.codec", "share.coordinator.state.topic.compression.codec"] as const)
     if (settings.get(name) < 0 || settings.get(name) > 4) wrong(name, "is not one of Kafka's codecs", "use 0 to 4");
-  for (const entry of settings
-    .get("max.connections.per.ip.overrides")
-    .split(",")
-    .map((part) => part.trim()))
-    if (entry !== "" && !/^.+:\s*\d+$/.test(entry))
+  for (const entry of commaList(settings.get("max.connections.per.ip.overrides")))
+    if (!/^.+:\s*\d+$/.test(entry))
       wrong("max.connections.per.ip.overrides", `contains ${JSON.stringify(entry)}`, "write entries as address:count");
   if (!settings.get("group.coordinator.rebalance.protocols").includes("classic"))
     wrong("group.coordinator.rebalance.protocols", "does not contain classic", "add classic");

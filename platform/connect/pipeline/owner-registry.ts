@@ -1,4 +1,5 @@
 // Lets the converters of a connector that has an owner reach the worker's Schema Registry as that owner.
+import { commaList } from "@blumfeld/core/base";
 import { basicAuthorization, callHttp } from "@blumfeld/host/http";
 import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
 import type { Config } from "../api/connector.ts";
@@ -6,7 +7,6 @@ import type { ConverterUse } from "../api/conversion.ts";
 import { percentDecoded } from "../data/percent-decoded.ts";
 import { withoutPrefix } from "../plugins/plugin-settings.ts";
 import { loginSettings, urlSetting } from "../registry/worker-registry.ts";
-import { listIn } from "../settings/connector-parts.ts";
 
 /** A connector's owner at the Schema Registry. */
 export interface RegistryUser {
@@ -79,7 +79,7 @@ async function isBlumfeld(urls: string, settings: Config): Promise<boolean> {
     if (response.status >= 500) throw new Error(`HTTP status ${response.status}`);
     return response.text() === "ok\n";
   };
-  return Promise.any(listIn(urls).map(ask)).catch(({ errors }: AggregateError) => {
+  return Promise.any(commaList(urls).map(ask)).catch(({ errors }: AggregateError) => {
     throw new RegistryCallError(`no response from the Schema Registry at ${urls}: ${errors[0].message}`);
   });
 }

@@ -1,9 +1,9 @@
 // The routes that describe the worker itself, its plug-ins and its loggers, and those that workers use among themselves.
 
+import { commaList } from "@blumfeld/core/base";
 import { answer, HttpError, type User } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import { whyLeftOut } from "../plugins/left-out.ts";
-import { listIn } from "../settings/connector-parts.ts";
 import { configIn } from "./bodies.ts";
 import { configOffsetParameter } from "./forwarding.ts";
 import { type Declare, done, isVisible, jsonBody, onLeader, type RestParts, type RestRequest } from "./route.ts";
@@ -70,7 +70,7 @@ export function declareAbout(declare: Declare, parts: RestParts): void {
     const { plugin } = request.params;
     if (plugins.connector(plugin!)?.class !== connector.class)
       throw new HttpError(400, `Included connector type ${kind} does not match request type ${plugin}`);
-    parts.budgets.transforms.check(await parts.rights.of(request.user), listIn(config.transforms).length, 0);
+    parts.budgets.transforms.check(await parts.rights.of(request.user), commaList(config.transforms).length, 0);
     const refusals = await parts.connectorRights.refusals(request.user, config);
     // A form begins with an empty configuration. What only the defaults would need is therefore an error of the setting.
     if (refusals.some(({ setting }) => config[setting])) parts.connectorRights.refuse(request.user, refusals);

@@ -1,11 +1,11 @@
 // Routes that change connectors. The leader writes the changes; other workers send it the requests that they get.
 
+import { commaList } from "@blumfeld/core/base";
 import { answer, HttpError } from "@blumfeld/service";
 import * as changes from "../herder/changes.ts";
 import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, taskItem } from "../herder/work.ts";
 import { OffsetsRefused } from "../runtime/runtime.ts";
-import { listIn } from "../settings/connector-parts.ts";
 import { isUsedInDryRun } from "../validation/places-of.ts";
 import { checkName, configIn, named, newConnectorIn, offsetsIn, settingsIn } from "./bodies.ts";
 import { checkConfig, configure } from "./configuring.ts";
@@ -83,7 +83,7 @@ export function declareChanging(declare: Declare, parts: RestParts): void {
     const { user } = request;
     if (user.name !== null) refuseHidden(plugins, config);
     const rights = await parts.rights.of(user);
-    parts.budgets.transforms.check(rights, listIn(config.transforms).length, 0);
+    parts.budgets.transforms.check(rights, commaList(config.transforms).length, 0);
     return parts.budgets.dryRuns.during(rights, async () => {
       connectorRights.refuse(user, await connectorRights.refusals(user, config, isUsedInDryRun));
       const owner = await owners.of(user);

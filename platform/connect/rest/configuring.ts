@@ -1,6 +1,6 @@
 // Creates a connector or changes its configuration: decides who owns it then, and checks the configuration for that owner.
 
-import { sum } from "@blumfeld/core/base";
+import { commaList, sum } from "@blumfeld/core/base";
 import { HttpError, type Owner, type User } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
@@ -9,7 +9,6 @@ import { whyLeftOut } from "../plugins/left-out.ts";
 import { tasksMaxOf } from "../rights/budgets.ts";
 import { secretsOf } from "../runtime/config/secrets.ts";
 import type { TargetState } from "../runtime/runtime.ts";
-import { listIn } from "../settings/connector-parts.ts";
 import { requireOwnOffsets } from "./left-offsets.ts";
 import type { RestParts, RestRequest } from "./route.ts";
 import { refuseHidden, type SecretChange, withStoredSecrets } from "./shown-secrets.ts";
@@ -66,7 +65,7 @@ async function checkBudget(
   config: Config,
 ): Promise<void> {
   const userRights = await rights.of(user);
-  budgets.transforms.check(userRights, listIn(config.transforms).length, 0);
+  budgets.transforms.check(userRights, commaList(config.transforms).length, 0);
   const own = [...worker.config.connectors.values()].filter(({ owner }) => owner?.name === user.name);
   const count = sum(own, (entry) => tasksMaxOf(entry.config));
   const former = own.find((entry) => entry.name === name);

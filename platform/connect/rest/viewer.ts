@@ -1,11 +1,12 @@
 // Decides whose errors a user may see. Traces, notices, log lines and the offsets of sources may quote records, so they
 // are only for users who could read those records anyway.
+
 import { aclOperations } from "@blumfeld/client";
+import { commaList } from "@blumfeld/core/base";
 import type { User, UserRights } from "@blumfeld/service";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import type { Worker } from "../service/worker.ts";
-import { listIn } from "../settings/connector-parts.ts";
 
 export interface Viewer {
   readonly rights: UserRights;
@@ -26,7 +27,7 @@ export async function viewerOf(
 ): Promise<Viewer> {
   const isOwn = ({ name, owner }: ConnectorEntry): boolean => rights.isAdministrator || rights.owns(name, owner?.name);
   const topicsOf = ({ config, name }: ConnectorEntry): string[] => [
-    ...listIn(config.topics),
+    ...commaList(config.topics),
     ...worker.statuses.topicsOf(name),
   ];
   const others = [...entries].flatMap((entry) => (entry === undefined || isOwn(entry) ? [] : [entry]));

@@ -2,7 +2,7 @@
 // groups. The same checks run when the connector is created or tried, at each start, and while it runs.
 
 import { type Admin, aclOperations, KafkaError } from "@blumfeld/client";
-import { secretReferencesIn } from "@blumfeld/core/base";
+import { commaList, secretReferencesIn } from "@blumfeld/core/base";
 import type { PlatformRight } from "@blumfeld/core/security";
 import { replacePlaceholders } from "@blumfeld/core/settings";
 import {
@@ -20,7 +20,7 @@ import type { Place } from "../api/place.ts";
 import { mayReferToSecret, secretsOf } from "../runtime/config/secrets.ts";
 import type { PluginLibrary } from "../service/parts.ts";
 import { AllowedPlaces, hasPlaceholder } from "../settings/allowed-places.ts";
-import { listIn, partsOf } from "../settings/connector-parts.ts";
+import { partsOf } from "../settings/connector-parts.ts";
 import { Placeholders } from "../validation/placeholders.ts";
 import type { Actor } from "./actor.ts";
 import { WorkerCluster } from "./worker-cluster.ts";
@@ -82,7 +82,7 @@ export class ConnectorRights {
   async secretValues(user: User | null, written: Config): Promise<ReadonlyMap<string, string>> {
     const { owners, plugins, secrets, worker } = this.#parts;
     // A worker may have declared a provider with this name before there were stored secrets.
-    if (listIn(worker["config.providers"]).includes("secret")) return new Map();
+    if (commaList(worker["config.providers"]).includes("secret")) return new Map();
     const references = Object.entries(written).filter(([, value]) => secretReferencesIn(value).length > 0);
     const passwords = references.length === 0 ? new Set() : passwordsOf(plugins, written);
     const misplaced = references.find(([setting]) => !passwords.has(setting) && !mayReferToSecret(setting));
@@ -170,7 +170,8 @@ export class ConnectorRights {
     if (rights.isAdministrator) return true;
     // A path with `..` could leave the prefix that a right or the operator's list names.
     if (right.name.split(/[:/\\]/).includes("..")) return false;
-    const list = right.type === "config-provider" ? listIn(this.#parts.worker["blumfeld.connector.placeholders"]) : [];
+    const list =
+      right.type === "config-provider" ? commaList(this.#parts.worker["blumfeld.connector.placeholders"]) : [];
     const isListed = list.some((one) =>
       one.endsWith("*") ? right.name.startsWith(one.slice(0, -1)) : one === right.name,
     );

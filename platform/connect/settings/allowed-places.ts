@@ -1,11 +1,11 @@
 // Finds the files and hosts that a plug-in's settings declare, and checks them against the operator's lists and a user's rights.
 
+import { commaList } from "@blumfeld/core/base";
 import { hostsIn, type PlaceRefusal, Places, type UserRights } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
 import type { Place } from "../api/place.ts";
 import type { ConfigProblem, PluginSettings } from "../api/settings.ts";
 import { percentDecoded } from "../data/percent-decoded.ts";
-import { listIn } from "./connector-parts.ts";
 
 const foldersSetting = "blumfeld.connector.folders";
 const hostsSetting = "blumfeld.connector.hosts";
@@ -27,7 +27,7 @@ export class AllowedPlaces {
   /** Reads from the worker's configuration which files and hosts its connectors may use. */
   constructor(worker: Config) {
     const listOf = (setting: string) => {
-      const list = listIn(worker[setting]);
+      const list = commaList(worker[setting]);
       return { setting, list: list.length === 0 ? null : list };
     };
     this.#places = new Places({
@@ -67,7 +67,7 @@ export function declaredPlaces(settings: PluginSettings, config: Config, operati
   return Object.entries(settings).flatMap(([setting, { defaultText, leadsTo, type }]) => {
     const text = config[setting]?.trim() || (leadsTo === "address" && defaultText) || "";
     if (leadsTo === undefined || leadsTo === "topic" || text === "") return [];
-    return (type === "LIST" ? listIn(text) : [text]).flatMap((value): Place[] => {
+    return (type === "LIST" ? commaList(text) : [text]).flatMap((value): Place[] => {
       if (leadsTo === "file") return filePlaces(setting, value, operation);
       if (leadsTo === "module") return [{ setting, kind: "function", name: value }];
       const [, database] = /^jdbc:sqlite:(?:file:)?([^?]*)/.exec(value) ?? [];

@@ -1,4 +1,5 @@
 // Finds the plug-ins that a connector's configuration names besides the connector: converters, transforms and predicates.
+import { commaList } from "@blumfeld/core/base";
 import type { Config } from "../api/connector.ts";
 
 export interface ConnectorPart {
@@ -11,7 +12,7 @@ export interface ConnectorPart {
 
 export function partsOf(config: Config): ConnectorPart[] {
   const steps = (list: string, role: ConnectorPart["role"]) =>
-    listIn(config[list]).map((step) => ({ role, setting: `${list}.${step}.type`, prefix: `${list}.${step}.` }));
+    commaList(config[list]).map((step) => ({ role, setting: `${list}.${step}.type`, prefix: `${list}.${step}.` }));
   const converter = (setting: string, role: ConnectorPart["role"]) => ({ role, setting, prefix: `${setting}.` });
   return [
     converter("key.converter", "converter"),
@@ -23,12 +24,4 @@ export function partsOf(config: Config): ConnectorPart[] {
     const name = config[setting]?.trim() ?? "";
     return name === "" ? [] : [{ role, name, prefix }];
   });
-}
-
-/** The entries of a comma-separated list. */
-export function listIn(text: string | undefined): readonly string[] {
-  return (text ?? "")
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }

@@ -1,5 +1,6 @@
 // Lists everything that a connector's configuration leads to: by its own settings, and by those of its converters,
 // transforms, predicates and Kafka clients. Does no IO.
+import { commaList } from "@blumfeld/core/base";
 import { withPresentNames } from "@blumfeld/core/settings";
 import { hostsIn } from "@blumfeld/service";
 import type { Config } from "../api/connector.ts";
@@ -8,7 +9,7 @@ import { withoutPrefix } from "../plugins/plugin-settings.ts";
 import type { Connector, PluginTable } from "../plugins/plugin-table.ts";
 import { sinkGroupId, transactionalIdOf } from "../runtime/clients/client-settings.ts";
 import { declaredPlaces } from "../settings/allowed-places.ts";
-import { listIn, partsOf } from "../settings/connector-parts.ts";
+import { partsOf } from "../settings/connector-parts.ts";
 
 /** `given`: the configuration with its placeholders replaced. `worker`: the worker's properties. */
 export function placesOf(table: PluginTable, worker: Config, given: Config): Place[] {
@@ -44,7 +45,7 @@ function placesByName(setting: string, value: string): Place[] {
   if (is(/sasl\.oauthbearer\..*\.url$/))
     return /^https?:/.test(value) ? addressPlaces(setting, value) : [{ setting, kind: "worker", use: "names a file" }];
   if (!is(/\.bootstrap\.servers$/)) return [];
-  return listIn(value).map((server) => {
+  return commaList(value).map((server) => {
     const [, host = server, port] = /^(?:\w+:\/\/)?\[?(.*?)\]?:(\d+)$/.exec(server) ?? [];
     const place = hostPlace(setting, host, port === undefined ? null : Number(port));
     return place.kind === "host" ? { ...place, isBroker: true } : place;
@@ -64,7 +65,7 @@ function partPlaces(table: PluginTable, worker: Config, config: Config): Place[]
     const isForeign = Object.hasOwn(settings, "schema.registry.url") && !ofWorker.includes(url);
     return [
       ...declaredPlaces(settings, own, "read"),
-      ...listIn(isForeign ? url : "").flatMap((one) => addressPlaces("schema.registry.url", withProtocol(one))),
+      ...commaList(isForeign ? url : "").flatMap((one) => addressPlaces("schema.registry.url", withProtocol(one))),
       ...(proxy === "" ? [] : [hostPlace(proxySetting, proxy, Number(own["proxy.port"]) || null)]),
     ].map((place) => ({ ...place, setting: prefix + place.setting }));
   });
@@ -80,7 +81,7 @@ function kafkaPlaces(connector: Connector, worker: Config, config: Config): Plac
     setting: string,
     kind: "producer" | "consumer" | "admin",
     what: Omit<Extract<Place, { kind: "kafka" }>, "setting" | "kind" | "client" | "names">,
-    names = listIn(config[setting]),
+    names = commaList(config[setting]),
   ): void => {
     const client = new Map(Object.entries(withoutPrefix(config, `${kind}.override.`)));
     if (names.length > 0) places.push({ setting, kind: "kafka", client, names: [...new Set(names)], ...what });
@@ -98,7 +99,7 @@ function kafkaPlaces(connector: Connector, worker: Config, config: Config): Plac
     return places;
   }
   for (const [setting, { leadsTo }] of Object.entries(connector.settings))
-    if (leadsTo === "topic" && listIn(config.transforms).length === 0) add(setting, "producer", writing);
+    if (leadsTo === "topic" && commaList(config.transforms).length === 0) add(setting, "producer", writing);
   add("offsets.storage.topic", "admin", reading);
   add("offsets.storage.topic", "admin", writing);
   if (worker["exactly.once.source.support"]?.toLowerCase() !== "enabled" || name === "") return places;
@@ -108,7 +109,7 @@ function kafkaPlaces(connector: Connector, worker: Config, config: Config): Plac
   const hint =
     "an exactly-once source writes its offsets itself, so set offsets.storage.topic to a topic of its own, which its owner may read and write";
   if (!config["offsets.storage.topic"])
-    add("name", "producer", { ...writing, hint }, listIn(worker["offset.storage.topic"]));
+    add("name", "producer", { ...writing, hint }, commaList(worker["offset.storage.topic"]));
   return places;
 }
 

@@ -1,6 +1,6 @@
 // Checks the whole configuration of a connector: its own settings, those that every connector has, and those of its converters, transforms and predicates. All
 // problems are reported together. Nothing is started, and no other system is asked, except by a connector's own `validate`.
-import { withoutUrlSecrets } from "@blumfeld/core/base";
+import { commaList, withoutUrlSecrets } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import {
   className,
@@ -20,7 +20,6 @@ import type { Connector, PluginRole, PluginTable } from "../plugins/plugin-table
 import { withWorkerRegistry } from "../registry/worker-registry.ts";
 import type { ConfigValidation } from "../service/parts.ts";
 import { AllowedPlaces } from "../settings/allowed-places.ts";
-import { listIn } from "../settings/connector-parts.ts";
 import { sinkConnectorSettings, sourceConnectorSettings } from "../settings/connector-settings.ts";
 import { ConfigCheck } from "./config-check.ts";
 import { checkDelivery } from "./delivery-rules.ts";
@@ -90,7 +89,7 @@ async function checkByConnector(check: ConfigCheck, connector: Connector): Promi
 }
 
 function checkTopics(check: ConfigCheck): void {
-  const topics = listIn(check.config.topics);
+  const topics = commaList(check.config.topics);
   const pattern = check.config["topics.regex"]?.trim() ?? "";
   const both = (message: string): void => {
     check.complain("topics", message);
@@ -120,7 +119,7 @@ const stepKinds = {
 function checkSteps(check: ConfigCheck, table: PluginTable, list: keyof typeof stepKinds): void {
   const { group, role, title } = stepKinds[list];
   const { config } = check;
-  const names = listIn(config[list]);
+  const names = commaList(config[list]);
   if (new Set(names).size < names.length)
     check.complain(list, `${list}=${config[list]} has a name twice; use each name once`);
   for (const name of new Set(names)) {
@@ -155,7 +154,7 @@ function checkSteps(check: ConfigCheck, table: PluginTable, list: keyof typeof s
 function checkPredicateOf(check: ConfigCheck, prefix: string): void {
   const { config } = check;
   const predicate = config[`${prefix}predicate`]?.trim();
-  if (predicate === undefined || listIn(config.predicates).includes(predicate)) return;
+  if (predicate === undefined || commaList(config.predicates).includes(predicate)) return;
   check.complain(
     `${prefix}predicate`,
     `${prefix}predicate=${predicate} is not one of the predicates; list it in predicates`,

@@ -2,7 +2,7 @@
 
 import { unescape as percentDecoded } from "node:querystring";
 import type { Config, ConfigProblem, SettingsOf } from "@blumfeld/connect";
-import { mebibyte, type TlsMaterial } from "@blumfeld/core/base";
+import { commaList, mebibyte, type TlsMaterial } from "@blumfeld/core/base";
 import { basicAuthorization } from "@blumfeld/host/http";
 import { tlsFrom } from "../base/tls.ts";
 import {
@@ -245,8 +245,8 @@ export function problemsOf(own: CommonSettings, config: Config): ConfigProblem[]
   const mapped = pairs((config["topic.to.external.resource.mapping"] ?? "").split(",").map((entry) => entry.trim()));
   const usage = config["external.resource.usage"] ?? "DISABLED";
   if (usage.toUpperCase() !== "DISABLED")
-    for (const topic of (config.topics ?? "").split(",").map((name) => name.trim()))
-      if (topic !== "" && !mapped.has(topic))
+    for (const topic of commaList(config.topics))
+      if (!mapped.has(topic))
         add(
           "topic.to.external.resource.mapping",
           ` does not name the topic ${topic}, and external.resource.usage=${usage} needs that; add ${topic}:NAME`,

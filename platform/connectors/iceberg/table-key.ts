@@ -1,5 +1,7 @@
 // Chooses the key columns of a table with upserts.
+
 import { isFields } from "@blumfeld/connect/data";
+import { commaList } from "@blumfeld/core/base";
 import { type Column, columnNamed, columnsOf, recordNameOf, type Schema, TableProblem } from "@blumfeld/iceberg";
 import type { Change } from "./records/change.ts";
 import { isDocumentKey } from "./records/table-rows.ts";
@@ -13,10 +15,7 @@ export class TableKey {
   readonly #nameKey: (name: string) => string;
 
   constructor(table: string, idColumns: string, nameKey: (name: string) => string) {
-    this.named = idColumns
-      .split(",")
-      .map((name) => name.trim())
-      .filter(Boolean);
+    this.named = commaList(idColumns);
     this.#table = table;
     this.#nameKey = nameKey;
   }

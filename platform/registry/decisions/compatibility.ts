@@ -1,5 +1,6 @@
 // Checks whether a schema is compatible with the versions of a subject, at the subject's compatibility level. If it is not, the reasons have the same wording
 // as in Confluent's registry, because users and tests search for these texts.
+import { commaList } from "@blumfeld/core/base";
 import {
   type CompatibilityOptions,
   type Incompatibility,
@@ -79,11 +80,7 @@ function* incompatibilities(
 const reservedProperty = "confluent:reserved";
 
 function reservedFieldMessages({ metadata, schema }: Candidate, newest: SchemaVersion | null): string[] {
-  const listed = (one: Metadata | null | undefined): string[] =>
-    (one?.properties?.[reservedProperty] ?? "")
-      .split(",")
-      .map((name) => name.trim())
-      .filter((name) => name !== "");
+  const listed = (one: Metadata | null | undefined): string[] => commaList(one?.properties?.[reservedProperty]);
   const reserved = listed(metadata);
   const fields = schema.fieldNames();
   return [

@@ -1,7 +1,7 @@
 // The answers about connectors. They come from the REST API of any Connect worker: Blumfeld's own or Apache Kafka's.
 import { createHash } from "node:crypto";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
-import { hiddenSecret, withoutSecret, withoutUrlSecrets } from "@blumfeld/core/base";
+import { commaList, hiddenSecret, withoutSecret, withoutUrlSecrets } from "@blumfeld/core/base";
 import type { ConnectorPage, ConnectorRow, ConnectorState, DataNotice } from "../../contract/index.ts";
 import { partOf } from "../base/cached.ts";
 import { ConsoleError } from "../base/console-error.ts";
@@ -106,7 +106,7 @@ export function connectorRowOf(name: string, { info, status }: Expanded, view?: 
   const tasks = status?.tasks ?? [];
   const trace = status?.connector.trace ?? tasks.find(({ state }) => state === "FAILED")?.trace ?? null;
   const type = (status?.type ?? info?.type) === "sink" ? "sink" : "source";
-  const topics = (config.topics ?? config.topic ?? "").split(",").flatMap((topic) => topic.trim() || []);
+  const topics = commaList(config.topics ?? config.topic);
   return {
     name,
     type,

@@ -1,5 +1,7 @@
 // The connectors of a Connect cluster as users of topics, and the worker itself with its three topics.
+
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { commaList } from "@blumfeld/core/base";
 import type { Lag } from "../../contract/index.ts";
 import { shownNotices } from "../base/notices.ts";
 import { connectorRowOf, type Expanded, groupOf } from "../connectors/connector-pages.ts";
@@ -43,8 +45,6 @@ async function activeTopics(connect: ConnectClient, name: string): Promise<reado
   }
 }
 
-const listIn = (text: string | undefined): string[] => (text ?? "").split(",").flatMap((name) => name.trim() || []);
-
 export function connectorUser(
   name: string,
   expanded: Expanded,
@@ -68,19 +68,19 @@ export function connectorUser(
   if (type === "source")
     return userOf({
       ...common,
-      reads: listIn(config["signal.kafka.topic"]),
+      reads: commaList(config["signal.kafka.topic"]),
       writes: writtenBy(config, active, topics),
-      keeps: listIn(config["schema.history.internal.kafka.topic"] ?? config["database.history.kafka.topic"]).concat(
-        listIn(config["offsets.storage.topic"]),
+      keeps: commaList(config["schema.history.internal.kafka.topic"] ?? config["database.history.kafka.topic"]).concat(
+        commaList(config["offsets.storage.topic"]),
       ),
       sources: system === null ? [] : [system],
     });
   // The worker goes on listing a topic that was taken out of a sink's settings, so the settings count.
   const pattern = config["topics.regex"]?.trim();
-  const writes = listIn(config["errors.deadletterqueue.topic.name"]);
+  const writes = commaList(config["errors.deadletterqueue.topic.name"]);
   return userOf({
     ...common,
-    reads: pattern ? (matching(pattern, topics) ?? active) : unique(listIn(config.topics)),
+    reads: pattern ? (matching(pattern, topics) ?? active) : unique(commaList(config.topics)),
     writes,
     deadLetters: writes[0] ?? null,
     groups: [groupOf(name, config)],
@@ -103,13 +103,13 @@ function commitIntervalOf(config: Config): number {
 /** Null for other connectors than the Iceberg sink. */
 function icebergTablesOf(id: string, config: Config): OuterSystem[] | null {
   if (!config["connector.class"]?.includes("IcebergSink")) return null;
-  const named = unique(listIn(config["iceberg.tables"])).map((table) => icebergTable(id, table));
+  const named = unique(commaList(config["iceberg.tables"])).map((table) => icebergTable(id, table));
   return named.length > 0 ? named : [{ ...icebergTable(id, "named by the records"), isPlaceholder: true }];
 }
 
 /** Transforms may route records to any topic, so the settings count only if the worker has seen none, or without transforms. */
 function writtenBy(config: Config, active: readonly string[], topics: readonly string[]): string[] {
-  const named = listIn(config.topic ?? config["kafka.topic"]);
+  const named = commaList(config.topic ?? config["kafka.topic"]);
   if (active.length > 0) return unique([...active, ...(config.transforms ? [] : named)]).sort();
   const prefix = config["topic.prefix"];
   // Debezium's connectors put a dot behind the prefix, and the JDBC source does not.

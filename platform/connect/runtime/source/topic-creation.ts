@@ -1,5 +1,7 @@
 // Finds the settings for the topics that a source connector creates, by the rules of `topic.creation.…`. Does no IO.
+
 import type { NewTopic } from "@blumfeld/client";
+import { commaList } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import { parseSettings, SettingsRefused } from "@blumfeld/core/settings";
 import type { Config } from "../../api/connector.ts";
@@ -26,8 +28,7 @@ export class TopicCreation {
   static read(config: Config): TopicCreation | null {
     if (!Object.keys(config).some((name) => name.startsWith("topic.creation.default."))) return null;
     const usual = readGroup(config, "default", null);
-    const names = (config["topic.creation.groups"] ?? "").split(",").map((name) => name.trim());
-    const groups = names.filter((name) => name !== "" && name !== "default");
+    const groups = commaList(config["topic.creation.groups"]).filter((name) => name !== "default");
     return new TopicCreation([...groups.map((name) => readGroup(config, name, usual)), usual]);
   }
 

@@ -1,4 +1,5 @@
 // `message.key.columns`: chooses the columns that make up a record's key, in place of the table's own key.
+import { commaList } from "@blumfeld/core/base";
 import { type Table, type TableId, tableText } from "../table.ts";
 import { NamePatterns, splitPatterns } from "./patterns.ts";
 
@@ -14,11 +15,7 @@ export class KeyChoice {
   constructor(text: string | null | undefined) {
     this.#entries = splitPatterns(text, ";").map((part) => {
       const colon = part.lastIndexOf(":");
-      const columns = part
-        .slice(colon + 1)
-        .split(",")
-        .map((name) => name.trim())
-        .filter((name) => name !== "");
+      const columns = commaList(part.slice(colon + 1));
       if (colon < 1 || columns.length === 0)
         throw new TypeError(`has ${JSON.stringify(part)}; write TABLE:COLUMN,COLUMN, and a semicolon between tables`);
       return { tables: new NamePatterns([part.slice(0, colon).trim()]), columns };

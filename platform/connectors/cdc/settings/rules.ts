@@ -1,5 +1,7 @@
 // Finds settings that do not fit together, among those that all connectors for change data capture have.
+
 import type { Config, ConfigProblem } from "@blumfeld/connect";
+import { commaList } from "@blumfeld/core/base";
 import { KeyChoice } from "../choice/key-choice.ts";
 import { textRuleOf } from "../choice/masks.ts";
 import { NamePatterns } from "../choice/patterns.ts";
@@ -70,8 +72,8 @@ export function commonProblems(
   if (strange !== undefined) add("skipped.operations", `has ${strange}; write c, u, d, t or none`);
   if (skipped.includes("none") && skipped.length > 1)
     add("skipped.operations", "has none together with others; write none alone, or omit it");
-  for (const channel of (config["signal.enabled.channels"] ?? "").split(",").map((each) => each.trim()))
-    if (channel !== "" && !channels.includes(channel))
+  for (const channel of commaList(config["signal.enabled.channels"]))
+    if (!channels.includes(channel))
       add("signal.enabled.channels", `has ${channel}, which does not exist here; write ${channels.join(", ")}`);
   if (/\bkafka\b/.test(config["signal.enabled.channels"] ?? "") && !set("signal.kafka.bootstrap.servers"))
     add("signal.kafka.bootstrap.servers", "is not set; signals from a topic need it");

@@ -5,7 +5,9 @@
 //   east.bootstrap.servers = east1:9092      a setting of every client of this cluster; also of the workers that write to it
 //   east->west.enabled = true                a setting of this flow's connectors
 //   topics = orders.*                        a setting of all connectors
+
 import { type Config, sourceConnectorSettings } from "@blumfeld/connect";
+import { commaList } from "@blumfeld/core/base";
 import { optionRulesOf, problem, type SettingProblem, SettingsRefused } from "@blumfeld/core/settings";
 import { mirrorCheckpoint, mirrorHeartbeat, mirrorSource } from "../index.ts";
 
@@ -161,6 +163,5 @@ function behind(properties: ReadonlyMap<string, string>, prefix: string): Config
 }
 
 function namesIn(text = ""): string[] {
-  const names = text.split(",").map((name) => name.trim());
-  return [...new Set(names)].filter((name) => name !== "");
+  return [...new Set(commaList(text))];
 }

@@ -1,4 +1,5 @@
 // The settings of MongoDB's own sink connector.
+
 import {
   type Config,
   type ConfigProblem,
@@ -6,6 +7,7 @@ import {
   pluginSetting,
   type SettingsOf,
 } from "@blumfeld/connect";
+import { commaList } from "@blumfeld/core/base";
 import { high, otherOptions, parseSettings, required, string } from "@blumfeld/core/settings";
 import { choice, count, flag, refusedByBoth, text, uriSetting } from "../base/settings.ts";
 
@@ -89,11 +91,7 @@ export const sinkSettings = definePluginSettings({
 });
 
 /** Returns the class names in a value of `post.processor.chain`. */
-export const chainOf = (text: string): string[] =>
-  text
-    .split(",")
-    .map((name) => name.trim())
-    .filter(Boolean);
+export const chainOf = (text: string): string[] => commaList(text);
 
 /**
  * Checks that `post.processor.chain` fits the other settings. The original ignores a projection or a renamer whose

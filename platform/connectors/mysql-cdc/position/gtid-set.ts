@@ -2,6 +2,7 @@
 //
 //   MySQL    be11a057-ff88-11f1-a160-02fc00000001:1-27:30,…   every transaction of these sources; with a tag since 8.3: uuid:tag:1-27
 //   MariaDB  0-1-27,1-2-5                                     the last transaction of each domain: domain-server-number
+import { commaList } from "@blumfeld/core/base";
 
 export interface GtidSet {
   /** Adds a single transaction. */
@@ -24,7 +25,7 @@ class MariadbGtids implements GtidSet {
   readonly #last = new Map<string, { readonly server: string; readonly number: bigint }>();
 
   constructor(text: string) {
-    for (const gtid of text.split(",").map((part) => part.trim())) if (gtid !== "") this.add(gtid);
+    for (const gtid of commaList(text)) this.add(gtid);
   }
 
   add(gtid: string): void {
