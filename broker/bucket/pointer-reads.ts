@@ -36,6 +36,8 @@ export class PointerReads {
 
   /** Why reads fail again and again. Null if they do not. */
   get problem(): string | null {
+    // A leader counts if two reads in a row have failed, and the time of direct fetches after the last one is running
+    // or has only just ended.
     const sinceMs = this.parts.clock.monotonicMs() - directMsMax;
     return [...this.failures.values()].find(({ count, untilMs }) => count > 1 && untilMs > sinceMs)?.reason ?? null;
   }

@@ -105,10 +105,13 @@ export class Shipper {
     // An upload for this follower covers the offset already. The follower waits until it has ended.
     if (known !== undefined && offset < known.takenEnd) {
       if (known.offeredEnd < known.takenEnd) return offset;
+      // Pointers that the follower has passed, or that have expired, are dropped. `planFor` has just set `askedMs`, so
+      // it is the present time.
       known.forget(offset, uploads.askedMs);
       const pointers = known.pointersFrom(offset, bytesMax);
       return pointers.length > 0 ? pointers : known.directEnd(offset);
     }
+    // The follower lacks pointers from `offset` up to `end`. Less than a window of records is not worth an upload.
     const end = uploads.ranges.directEnd(offset);
     const logRanges = logRangesOf(uploads.partition.leaderLog, offset, end, this.parts.windowBytes);
     if (bytesOf(logRanges) < this.parts.windowBytes) return end;
@@ -169,6 +172,8 @@ export class Shipper {
         uploads.sendDirectly();
       } else if (isFree && (nowMs >= sinceMs + windowMs || this.waitingBytes >= windowBytes)) this.closeWindow(sinceMs);
       else {
+        // With a free upload, the next call is due when the window closes. Without one, it is due when the records have
+        // waited too long, and an upload that ends calls earlier.
         const leftMs = sinceMs + (isFree ? windowMs : waitMs) - nowMs;
         if (Number.isFinite(leftMs)) this.timer = timers.after(Math.ceil(leftMs), () => this.flushIfDue());
         return;

@@ -29,6 +29,7 @@ export function fill(layout: Layout): void {
       const wanted = Math.min(count.excess(source), -count.excess(target) - count.tolerance / 4);
       if (wanted < 1) break;
       const movable = [...source.hosted].filter((partition) => mayCopy(layout, partition, source, target));
+      // A replica is taken at every `stride` positions, so that the sample is spread over all of the source's topics.
       const stride = Math.max(1, movable.length / wanted);
       for (let position = 0; position < movable.length; position += stride) {
         const partition = movable[Math.floor(position)]!;

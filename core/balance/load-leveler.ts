@@ -94,6 +94,7 @@ export class LoadLeveler {
    */
   private exchange(): boolean {
     const { layout } = this;
+    // All distances within the tolerance count as equal, so a broker may drift as long as it stays inside.
     const distances = (scale: Scale): number[] =>
       layout.eligibleBrokers.map((broker) => Math.max(scale.tolerance, Math.abs(scale.excess(broker))));
     const before = this.earlier.flatMap(distances);
@@ -165,6 +166,7 @@ export class LoadLeveler {
     let isChanged = false;
     for (const partition of this.candidates(source, target, remaining, high - low)) {
       const value = partition.amounts[scale.index]!;
+      // The first partition may be larger than what remains, or nothing could move where all of them are large.
       const overshoots = isChanged && value > remaining;
       if (overshoots || !this.keepsEarlier(partition, source, target)) continue;
       const at = partition.brokers.indexOf(source);
@@ -244,8 +246,10 @@ function unevenness(layout: Layout, measures: readonly Measure[]): number {
   let total = 0;
   for (const measure of measures) {
     const scale = new Scale(layout, measure);
+    // The measures come in the order of their importance, so this gives all earlier ones more weight.
     total *= precedence;
     for (const broker of layout.eligibleBrokers) {
+      // Squaring makes one broker that is far from its share count more than several that are a little off.
       const beyondTolerance = Math.max(0, Math.abs(scale.excess(broker)) - tolerancePartMax * scale.tolerance);
       total += (beyondTolerance / scale.unit) ** 2;
     }

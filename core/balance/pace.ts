@@ -65,6 +65,7 @@ export class AdaptiveThrottle {
     const idleMs = this.idleResponseMs;
     if (!isMoving || idleMs === null) {
       this.doublings = 0;
+      // The response time without moves is the baseline. Each new sample makes up half of it.
       this.idleResponseMs = (responseMs + (idleMs ?? responseMs)) / 2;
     } else if (outOfSyncCount > this.outOfSyncCount || responseMs > Math.max(2 * idleMs, idleMs + responseMsNoise))
       this.doublings = Math.max(0, this.doublings - 1);

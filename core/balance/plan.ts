@@ -41,6 +41,7 @@ export function planMoves(clusterState: ClusterState, options: PlanOptions): Pla
   const { obstacles, settled } = options.evensOut ? evenOut(layout) : { obstacles: [], settled: null };
   // Only the changed partitions are sorted, and each of them has a cause.
   const urgency = ({ cause }: PlacedPartition): number => rules.indexOf(cause!.rule);
+  // The most urgent rule comes first, and within a rule the partition with the fewest replicas in sync.
   const moves = layout.partitions
     .filter(({ cause }) => cause !== null)
     .sort((a, b) => urgency(a) - urgency(b) || a.state.isr.length - b.state.isr.length)

@@ -37,7 +37,9 @@ export class PartitionRates {
     // Retention and compaction shrink a log, and replicas differ in size. The records then have their last known size.
     const growth = sample.leader === last.leader ? sample.sizeBytes - last.sizeBytes : 0;
     if (growth > 0 && records > 0) this.recordBytes = growth / records;
+    // The new sample weighs as much as its part of the averaged time, which grows until it is `windowMs`.
     const weight = Math.min(1, elapsedMs / Math.min(windowMs, sample.atMs - this.firstMs));
+    // This is the rate, in bytes per second, that one record in this sample stands for.
     const perRecord = (this.recordBytes * 1000) / elapsedMs;
     this.bytesInPerSecond += weight * (records * perRecord - this.bytesInPerSecond);
     this.bytesOutPerSecond += weight * (sample.recordsRead * perRecord - this.bytesOutPerSecond);

@@ -100,6 +100,7 @@ export class Safety {
   private outage(): string | null {
     // The layout lists only registered brokers, so each has a state.
     const isFenced = ({ state }: Broker): boolean => state!.fencedMs !== null;
+    // A fenced broker that is empty, or is being emptied anyway, is not part of an outage.
     const used = this.layout.brokers.filter(
       (broker) => !isFenced(broker) || (broker.hosted.size > 0 && !broker.isLeaving),
     );
@@ -191,12 +192,15 @@ export class Safety {
     for (let at = partition.brokers.length - 1; at >= 0; at--) {
       const broker = partition.brokers[at]!;
       const distance = layout.distance(partition, at, broker);
+      // Even the best place could not gain more for this replica than has been found for another.
       if (distanceMax - distance <= (best?.gain ?? 0)) continue;
       const further = this.others(partition).filter((other) => layout.distance(partition, at, other) > distance);
       const target = this.bestTarget(partition, at, further, diskPercentLimit);
       if (target === null || target.distance - distance <= (best?.gain ?? 0)) continue;
       assert(broker.state !== null, "only partitions on registered brokers are spread");
       const { host, rack } = broker.state;
+      // A rack of its own is worth 2 points, so a move that reaches 2 leaves a shared rack, and any other a shared
+      // host.
       const shared = distance < 2 && target.distance >= 2 ? `in rack ${rack ?? "(none)"}` : `on host ${host}`;
       best = { at, target, gain: target.distance - distance, shared };
     }
@@ -230,6 +234,7 @@ export class Safety {
         if (at < 0 || partition.state.sizeBytes === 0 || percentUsed(volume) <= goal) continue;
         const distance = layout.distance(partition, at, broker);
         const keepsDistance = (other: Broker): boolean => layout.distance(partition, at, other) >= distance;
+        // Another directory of the same volume would free no space.
         const hasOtherVolume = (other: Broker): boolean =>
           layout.directoryFor(partition, at, other, goal)?.volume !== volume;
         const brokers = isWithinBroker ? [broker] : this.others(partition);
@@ -271,6 +276,7 @@ export class Safety {
       // The only replica of a partition leads, wherever it is.
       const isAvoided =
         partition.state.avoided.includes(broker.nodeId) || (partition.brokers.length === 1 && isDemoted(broker));
+      // With the weights 4, 2 and 1, each criterion outweighs all later ones together.
       const rank = 4 * distance - (isAvoided ? 2 : 0) - (isFull ? 1 : 0);
       // The burden sums how far the broker is above its share in each measure, weighted by what this replica adds to
       // it.

@@ -59,6 +59,7 @@ export async function reportMoves(admin: Admin): Promise<MovesReport> {
       directories: recorded?.directories ?? [],
       reason: recorded?.reason ?? null,
       startedMs: recorded?.startedMs ?? null,
+      // Each target gets a whole copy, which will be as large as the largest existing one.
       bytes: targets.length * Math.max(0, ...own.map(({ sizeBytes }) => sizeBytes)),
       copiedBytes: sum(written, ({ sizeBytes }) => sizeBytes),
       stuck: dead === undefined ? sourceProblem : `broker ${dead} is down`,

@@ -177,6 +177,7 @@ function directoriesOf(described: readonly LogDirDescription[], drain: Drain | u
  */
 function withUnlisted(nodes: readonly NodeDescription[], partitions: readonly Draft[]): NodeDescription[] {
   const ids = new Set<number>();
+  // A Kafka that lists no fenced brokers leaves `isFenced` null in all of them.
   const listsFenced = nodes[0]?.isFenced !== null;
   for (const { isr, leader, replicas } of partitions) {
     const inSync = leader < 0 ? none : isr;

@@ -125,6 +125,7 @@ function ratesOf(id: number, { bytesPerSecond, moves }: WantedThrottles): Map<st
  * rate is right already, or if an operator has set it.
  */
 function rateChange(name: string, entry: ConfigEntry | undefined, wanted: number | undefined): ConfigChange | null {
+  // The balancer writes its rates so that their last five digits are `rateMark`. Any other rate is an operator's.
   const isOwn = entry?.source === "dynamic-broker" && Number(entry.value) % rateStep === rateMark;
   if (entry !== undefined && !isOwn) return null;
   if (wanted === undefined) return isOwn ? { name, operation: "delete" } : null;
@@ -141,7 +142,10 @@ function listChange(name: string, text: string, moves: readonly Move[]): ConfigC
   const present = new Set(text.split(/[\s,]+/).filter((entry) => entry !== ""));
   if (present.has("*")) return null;
   const partitionOf = (entry: string): number => Number.parseInt(entry, 10);
+  // The balancer adds an entry for the impossible broker `markBroker` to each of its partitions. The entries of a
+  // partition without that mark are an operator's.
   const operators = [...present].filter((entry) => !present.has(`${partitionOf(entry)}:${markBroker}`));
+  // The leader's list names the old replicas, any of which may send, and the follower's list names the new ones.
   const own = moves
     .filter(({ partition }) => !operators.some((entry) => partitionOf(entry) === partition))
     .flatMap((move) =>

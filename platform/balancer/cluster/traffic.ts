@@ -70,6 +70,8 @@ export class Traffic {
         for (const one of offsets) {
           const name = partitionName(one);
           const key = `${name} ${groupId}`;
+          // An offset that is seen for the first time is only a starting point, and one that was reset backwards counts
+          // as nothing.
           const advance = one.offset - (this.#committed.get(key) ?? one.offset);
           if (one.offset >= 0) committed.set(key, one.offset);
           if (advance > 0) read.set(name, (read.get(name) ?? 0) + advance);

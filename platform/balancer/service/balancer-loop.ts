@@ -90,9 +90,11 @@ export class BalancerLoop {
     const next = new Set(mayStart ? movesToStart(this.#waiting, this.#mover.running, tuning.movesMax) : []);
     await this.#mover.start([...next].filter((move) => !state.move.has(partitionName(move))));
     this.#waiting = this.#waiting.filter((move) => !next.has(move));
+    // When the last running move has ended, the next plan is made soon instead of after the interval.
     const isOver = hasEnded && state.move.size === 0;
     if (isOver) this.#planAtMs = Math.min(this.#planAtMs, clock.monotonicMs() + pollMsMax);
     if (isDue || isOver) await this.#publish(tuning);
+    // Moves are checked often after one has begun or ended, and less and less often while nothing happens.
     this.#pollMs = hasEnded || next.size > 0 ? pollMsMin : Math.min(2 * this.#pollMs, pollMsMax);
     return Math.min(this.#pollMs, tuning.intervalMs);
   }
@@ -124,6 +126,8 @@ export class BalancerLoop {
     this.#planInputs = planInputs;
     this.#obstacles = [];
     if (tuning.mode !== "off") this.#choose(clusterState, tuning);
+    // A cluster with nothing to do skips one read for each `partitionsPerInterval` partitions, because reading it is
+    // costly.
     const isCalm =
       this.#observer.hasRates && this.#waiting.length + state.move.size === 0 && instabilityIn(clusterState) === null;
     this.#skipsLeft = isCalm

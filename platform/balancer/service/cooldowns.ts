@@ -36,6 +36,7 @@ export class Cooldowns {
     const earlier = groupByTopic(last.partitions);
     for (const partition of clusterState.partitions) {
       const was = earlier.get(partition.topic)?.[partition.partition] ?? partition;
+      // A reassignment shows as other replicas than at the last read, or as a move that has ended since.
       const hasChanged =
         !isSameList(was.replicas, partition.replicas) || (was.freedom === "moving" && partition.freedom !== "moving");
       if (hasChanged && !this.#isOwn(partition))

@@ -192,6 +192,8 @@ export class Mover {
     const names = new Set(moves.map(partitionName));
     const others = this.running.filter((move) => !names.has(partitionName(move)));
     await this.#throttle(others, moves, this.#brokersOf(moves));
+    // Ended moves are numbered in sequence. Their keys are these numbers modulo `finishedCountMax`, so each new entry
+    // of the history replaces the oldest.
     const first = (state.history[0]?.number ?? -1) + 1;
     const endedMs = clock.wallMs();
     const records: StateRecord[] = [];

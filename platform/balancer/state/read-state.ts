@@ -25,6 +25,7 @@ export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
   const state = new BalancerState();
   let damagedCount = 0;
   const stored = (presence: StoredBalancer["presence"]): StoredBalancer => {
+    // The status has the settings with which the balancer last ran. Those that operators have stored override them.
     const tuning = tuningOf({ ...state.status.get("now")?.settings, ...Object.fromEntries(state.setting) });
     return { presence, state, tuning, damagedCount };
   };

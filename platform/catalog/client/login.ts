@@ -69,6 +69,7 @@ export class CatalogLogin {
     });
     const { access_token: token } = (response.json() ?? {}) as { readonly access_token?: unknown };
     if (response.ok && typeof token === "string") return token;
+    // 429 means too many requests, and the statuses from 500 on are failures of the server. Both may pass.
     const Failure = response.status >= 429 ? LakeUnavailable : TableProblem;
     throw new Failure(
       `${new URL(url).origin} gave no token (status ${response.status}); check credential, scope and oauth2-server-uri`,

@@ -214,6 +214,7 @@ export class RestCatalog {
     responses?: TableResponses,
   ): Promise<Body> {
     let response = await this.#send(method, path, sent);
+    // Iceberg's REST API uses 419 for a token that has expired.
     if ([401, 419].includes(response.status) && this.#login.isRenewable) {
       this.#login.forgetToken();
       response = await this.#send(method, path, sent);
@@ -229,6 +230,8 @@ export class RestCatalog {
     if (body !== null && (ok || (expected.includes(status) && body.error))) return body;
     const isTemporary = status >= 429 || status === 408;
     const isRefusedLogin = status === 401 || status === 403;
+    // A response without Iceberg's error object probably comes from a proxy, so it is retried, unless it refuses the
+    // login.
     const Failure = isTemporary || (!body?.error && !isRefusedLogin) ? LakeUnavailable : TableProblem;
     const reason =
       body?.error?.message?.slice(0, 1000) ??

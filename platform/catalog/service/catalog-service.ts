@@ -176,6 +176,7 @@ class ChangeQueue {
         [],
         unknown,
       );
+      // Null means that the leader could not be reached, so the loop waits for another one.
       if (response !== null) return response;
       leader = await this.leadership.current(leader);
     }

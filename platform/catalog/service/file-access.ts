@@ -76,6 +76,8 @@ export class FileAccess {
   async require(key: TableKey, operation: "read" | "write", location: string): Promise<void> {
     const { owners, rights, state } = this.#parts;
     const name = dottedName(key.table);
+    // Backslashes and control characters are refused, because a store might read them as a way out of the table's
+    // folder.
     if (!isBelow(location, key.location) || /[\\\p{Cc}]/u.test(location))
       throw denied(`The key opens only the files of the table ${name}.`);
     // The catalog believes these files, for example about the table's location.
@@ -93,6 +95,7 @@ export class FileAccess {
     await user.admin();
     const current = await rights.of(user);
     const right = (wanted: "read" | "write") => ({ operation: wanted, type: "table", name }) as const;
+    // Whoever may write a table may also read it, unless reading is denied explicitly.
     const readsAsWriter =
       operation === "read" && current.allows(right("write")) && current.verdict(right("read")) !== "deny";
     if (!readsAsWriter) await rights.require(user, right(operation));

@@ -46,6 +46,7 @@ async function create(call: Call, { state, write }: CatalogParts) {
   if (!mayInside("write", namespace)) await call.requireAllIn("write", namespace);
   if (state.has("namespace", namespace))
     throw refusal("AlreadyExists", `Namespace already exists: ${dottedName(namespace)}`);
+  // The namespaces above `a.b.c` are `a` and `a.b`.
   const parents = namespace
     .slice(1)
     .map((_, at) => namespace.slice(0, at + 1))

@@ -56,6 +56,7 @@ export class Warehouse {
    * folder. For a real bucket, it collects the `addresses`, and if configured the `keys`, that clients are told.
    */
   constructor(place: string, settings: Properties, random: Random, fileBytesMax = metadataBytesMax) {
+    // A scheme has at least two letters, so that a Windows drive such as `C:` is taken for a folder.
     const root = /^\w\w+:/.test(place) ? place : `file://${resolve(place).replaceAll(sep, "/").replace(/^\/?/, "/")}`;
     const isServed = settings["serve.files"]?.toLowerCase() === "true";
     const folder = localPath(root) === null ? null : root.replace(/\/+$/, "");
@@ -121,6 +122,7 @@ export class Warehouse {
     const last =
       former === null ? [] : [{ "timestamp-ms": former.metadata["last-updated-ms"], "metadata-file": former.location }];
     const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...last].slice(-keptCount) };
+    // A file's name begins with its version, as in `00007-….metadata.json`. A table's first file gets 0.
     const formerVersion = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1);
     const version = String(formerVersion + 1).padStart(5, "0");
     const location = `${next.location}/metadata/${version}-${this.#random.bytes(16).toString("hex")}.metadata.json`;

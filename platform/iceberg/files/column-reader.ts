@@ -73,6 +73,7 @@ export async function openColumns(
   async function load(group: RowGroup): Promise<void> {
     const chunks = flat.map(({ element, stored }) => {
       const { codec, data_page_offset, dictionary_page_offset, total_compressed_size } = chunkOf(group, element);
+      // A chunk begins with its dictionary page if it has one.
       const start = Number(dictionary_page_offset || data_page_offset);
       return { codec, stored, start, end: start + Number(total_compressed_size) };
     });

@@ -49,6 +49,7 @@ function stripLogicalTypes(metadata: FileMetaData): SchemaTree {
       name,
       ...((converted === "UTF8" || logical?.type === "STRING") && { converted_type: "UTF8" }),
     });
+    // The root has no path. `paths` maps the former path of each other element to its new one.
     const own = path.length === 0 ? [] : [...above, name];
     paths.set(JSON.stringify(path), own);
     for (const child of children) visit(child, own);

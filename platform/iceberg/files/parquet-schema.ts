@@ -42,6 +42,7 @@ function physicalOf(type: string): Physical {
   if (kindOf(type) === "fixed") return { type: "FIXED_LEN_BYTE_ARRAY", type_length: precision };
   if (kindOf(type) !== "decimal") throw new TableProblem(`columns of type ${type} cannot be written`);
   const decimal = { converted_type: "DECIMAL", precision, scale } as const;
+  // Up to 9 digits fit into 32 bits, and up to 18 into 64. Longer decimals are stored as bytes.
   if (precision <= 18) return { ...decimal, type: precision <= 9 ? "INT32" : "INT64" };
   return { ...decimal, type: "FIXED_LEN_BYTE_ARRAY", type_length: decimalBytes(precision) };
 }

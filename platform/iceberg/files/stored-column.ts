@@ -130,6 +130,7 @@ export class StoredColumn {
       const own = version2.is_compressed === false ? "UNCOMPRESSED" : codec;
       at = this.#append(page.subarray(offset + length), own, size - offset - length);
     }
+    // `count` becomes the number of rows that are not null.
     let count = starts.length;
     if (levels.includes(0)) for (let row = 0; row < levels.length; row++) count -= 1 - levels[row]!;
     if (count > 0) this.#findValues((version2 ?? version1)!.encoding, at, starts.subarray(0, count));
@@ -152,6 +153,7 @@ export class StoredColumn {
     if (encoding === "PLAIN") this.#findPlain(at, starts);
     else if (encoding === "RLE" && this.physical === "BOOLEAN") readRleBitPackedHybrid({ view, offset: at }, 1, starts);
     else if (encoding.endsWith("_DICTIONARY")) {
+      // The first byte is the width of the indexes in bits. With 0, every row has the first value of the dictionary.
       const bits = view.getUint8(at);
       const dictionary = this.#dictionary;
       if (bits === 0) starts.fill(0);
@@ -203,6 +205,7 @@ export class StoredColumn {
         : decompressPage(page, size, codec, undefined);
     if (!(output instanceof Uint8Array)) throw this.#damaged(`has a page that cannot be read: ${output}`);
     if (output.length !== size) throw this.#damaged(`has a page of ${output.length} bytes that announces ${size}`);
+    // Not every codec writes into the buffer that it is given.
     if (output.buffer !== reusedOutput.buffer || output.byteOffset !== reusedOutput.byteOffset)
       reusedOutput.set(output);
     return start;

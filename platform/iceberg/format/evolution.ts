@@ -65,6 +65,7 @@ export function evolvedSchema(
       const isMapKey = have.type === "map" && at === 0;
       return isMapKey ? one : mergedField(one, other);
     });
+    // A new column is optional, because the existing files have no values for it.
     const added = [...others.values()].map((one) => ({
       ...one,
       required: false,
@@ -91,6 +92,7 @@ export function schemaCommit(metadata: TableMetadata, schema: Schema): Commit {
     ],
     updates: [
       { action: "add-schema", schema, "last-column-id": lastId },
+      // The id -1 means the schema that this commit has just added.
       { action: "set-current-schema", "schema-id": -1 },
     ],
   };

@@ -39,6 +39,7 @@ export function metadataText(metadata: TableMetadata): string {
 /** Decompresses and parses a metadata file. Returns the JSON for `readMetadata`. */
 export function parseMetadataFile(location: string, bytes: Buffer): unknown {
   try {
+    // gzip begins with this byte, and JSON never does.
     const isGzip = bytes[0] === 0x1f;
     const plain = isGzip ? codecByName("gzip")!.decompress(bytes, { outputBytesMax: metadataBytesMax }) : bytes;
     if (!(plain instanceof Uint8Array)) throw plain;

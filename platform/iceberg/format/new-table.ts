@@ -39,6 +39,7 @@ export function newMetadata(table: NewTable, uuid: string, location: string, now
     demand(Array.isArray(fields), "the fields of a partition spec or a sort order must be a list");
     return fields.map((field) => ({ ...field, "source-id": ids.get(field?.["source-id"]) ?? -1 }));
   };
+  // Iceberg numbers partition fields from 1000.
   const partitions = withNewSourceIds(table["partition-spec"]?.fields).map((field, at) => ({
     ...field,
     "field-id": 1000 + at,

@@ -30,6 +30,8 @@ export function transformOf(transform: string, type: string): (value: unknown) =
     throw new TableProblem(
       `a column of type ${type} cannot be partitioned by ${transform}; choose another column or transform`,
     );
+  // The specification counts hours, days, months and years from 1970, and takes a bucket from the hash without its
+  // sign.
   const days = (value: unknown): number => (type === "date" ? (value as number) : unitsIn(value, 24n * hourMicros));
   switch (kind) {
     case "bucket":
@@ -56,6 +58,7 @@ export function transformOf(transform: string, type: string): (value: unknown) =
 export function partitionTypes(spec: PartitionSpec, schemas: readonly Schema[]): string[] {
   const columns = spec.fields.length === 0 ? [] : schemas.flatMap(columnsOf);
   return spec.fields.map(({ "source-id": sourceId, transform }) => {
+    // These transforms return a value of their column's type. The others return a count or a bucket's number.
     const keepsType = /^(identity|void|truncate)/.test(transform);
     if (!keepsType) return transform === "day" ? "date" : "int";
     return columns.find(({ id }) => id === sourceId)?.type ?? "int";

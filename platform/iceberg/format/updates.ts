@@ -218,6 +218,7 @@ export function applyUpdates(base: TableMetadata, updates: readonly Update[], no
   const madeMs = newHead?.["timestamp-ms"] ?? nowMs;
   // Readers refuse a table whose times go back.
   const atMs = Math.max(madeMs, base["last-updated-ms"]);
+  // Format version 1 repeats the current schema and partition spec in members of their own.
   const isFirstVersion = table["format-version"] === 1;
   const ofFirstVersion = {
     schema: isFirstVersion ? currentSchema(table) : undefined,

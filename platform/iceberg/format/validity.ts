@@ -37,6 +37,7 @@ function checkType(type: Type, version: number): void {
   const children = childrenOf(type);
   demand(areUnique(children.map(({ name }) => name)), "two fields of a struct have the same name");
   for (const { id, name, required, type: inner } of children) {
+    // `id | 0` equals the id only if that is an integer of 32 bits.
     const isWhole = id === (id | 0) && typeof name === "string" && typeof required === "boolean";
     demand(isWhole, `the field ${name} needs an integer id, a name, and true or false for required`);
     checkType(inner, version);

@@ -67,6 +67,7 @@ function identityTextOf(value: unknown): string {
 export function truncated<Value extends string | Uint8Array>(value: Value, length: number): Value {
   if (value.length <= length) return value;
   if (typeof value !== "string") return value.subarray(0, length) as Value;
+  // A code point has at most two UTF-16 units, so the rest of a long string need not be split.
   return [...value.slice(0, 2 * length)].slice(0, length).join("") as Value;
 }
 

@@ -52,6 +52,8 @@ export const isOwnTable = (properties: Properties): boolean =>
 export function expiredSnapshots(metadata: TableMetadata, properties: Properties, nowMs: number): Snapshot[] {
   const isYoung = (snapshot: Snapshot, ageMs: number): boolean => snapshot["timestamp-ms"] >= nowMs - ageMs;
   const newest = metadata.snapshots.toSorted((one, other) => sequenceOf(other) - sequenceOf(one));
+  // The table's own limits on number and age decide first. Each tag and branch then keeps its head, and a branch also
+  // as many ancestors as its own rules ask for.
   const kept = new Set(
     newest.slice(0, snapshotsMax(properties)).filter((snapshot) => isYoung(snapshot, snapshotAgeMsMax(properties))),
   );
@@ -113,6 +115,8 @@ async function unusedFiles(
   for (const manifest of needed.values()) {
     signal.throwIfAborted();
     const { locations } = await view.filesIn(manifest);
+    // The files that are still needed are taken out of `unused`. Going through the smaller set finds the same ones
+    // faster.
     const smaller = locations.size < unused.size ? locations : unused;
     for (const location of smaller) if (locations.has(location)) unused.delete(location);
   }
@@ -159,6 +163,8 @@ export async function removeOrphans(table: Table, signal: AbortSignal): Promise<
   for (const kind of ["data", "metadata"] as const)
     for await (const location of view.store.list(view.folder(kind), view.filePrefix)) {
       signal.throwIfAborted();
+      // A file's name has the time of its making after the writer's prefix. A young file may belong to a commit in
+      // progress.
       const madeMs = Number.parseInt(nameOf(location).slice(view.filePrefix.length), 10);
       if (madeMs < beforeMs && !needed.has(nameOf(location))) await view.store.remove(location);
     }

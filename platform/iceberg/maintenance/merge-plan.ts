@@ -17,6 +17,7 @@ const rowsMax = 5_000_000;
  * that no row is rewritten often.
  */
 export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (file: LiveFile) => boolean): LiveFile[][] {
+  // A file's rows that are not deleted. Each record of one of its own delete files deletes one.
   const rowsOf = (file: LiveFile): number =>
     live.ownDeletes(file).reduce((rest, one) => rest - one.record_count, file.record_count);
   const hasManyDeletes = (file: LiveFile): boolean => rowsOf(file) <= file.record_count * (1 - deletedShareMax);

@@ -139,6 +139,7 @@ async function replacement(view: TableView, merges: readonly Merged[]) {
       for (let at = 0; at < deleted.length; at++) {
         const isDeleted = deleted[at] === 1;
         const isCopied = input.omitted[at] === 0;
+        // The row was deleted when the file was copied, and a rollback has brought it back, so the output lacks it.
         if (!isCopied && deleted[at] === 0) return null;
         if (isCopied && isDeleted) positions.push(position);
         if (isCopied) position++;

@@ -54,6 +54,7 @@ export async function reshape(table: Table, plan: (metadata: TableMetadata) => R
       for (const file of live.data.values()) {
         if (live.mayHaveEqualityDeletes(file)) return null;
         const deletes = live.deletes(file);
+        // A copy from an earlier attempt is still right if the schema, the file and its delete files are the same.
         const origin = [view.schema["schema-id"], ...[file, ...deletes].map((one) => one.file_path)].join();
         const copy = copies.has(origin) ? copies.get(origin) : await copyOf(view, file, deletes, reshaping);
         // Undefined means that a row cannot be converted, and null that the file has no rows left.

@@ -102,6 +102,9 @@ export function progressOf(metadata: TableMetadata, branch: string, writer: stri
     const [first = 0, last = 0] = commitsOf(metadata, branch, writer) ?? [];
     const oldest = history.at(-1);
     const isHistoryWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
+    // If the remaining history begins at or after the last commit, that commit has merely expired, and the properties
+    // are right. Otherwise a rollback has undone it. One to before the first commit leaves no offsets, and one to
+    // between the two leaves them unknown, unless the whole history is there to show that it has none.
     if (sequenceOf(oldest) >= last) {
       text = properties[names.offsets];
       marks = properties[names.marks];
@@ -130,6 +133,7 @@ export function progressEntries(
   const text = offsetsText(offsets);
   const marksText = JSON.stringify(marks);
   const firstSequence = metadata.properties[names.commits]?.split("-")[0] ?? sequence;
+  // Empty marks are stored only to replace earlier ones.
   const hasMarks = marksText !== "{}" || names.marks in metadata.properties;
   return {
     summary: { [offsetsPrefix + writer]: text, ...(hasMarks && { [marksPrefix + writer]: marksText }) },

@@ -98,6 +98,7 @@ export async function nextSnapshot(
  */
 async function carryOver(view: TableView, id: SnapshotId, removed: readonly LiveFile[]) {
   const fileCount = (manifest: Manifest): number => manifest.added_files_count + manifest.existing_files_count;
+  // A manifest that only records removed files has done its job, and is dropped.
   const manifests = (await view.manifests()).filter((manifest) => fileCount(manifest) !== 0);
   const small = manifests.filter((manifest) => fileCount(manifest) < manifestEntriesMax / 2);
   const isMerging =

@@ -202,6 +202,8 @@ export class TableView implements LoadedTable {
 
   /** Writes the manifests with which a snapshot adds these files. */
   writeManifestsFor(files: readonly ContentFile[]): Promise<NewManifest[]> {
+    // With nulls, an entry takes these values from the snapshot that adds its manifest, so a repeated commit can reuse
+    // it.
     const inherited = { status: statuses.added, snapshot_id: null, sequence_number: null, file_sequence_number: null };
     return this.writeManifests(files.map((data_file) => ({ ...inherited, data_file })));
   }

@@ -72,6 +72,7 @@ export class Table {
 
   /** Begins a commit with a random snapshot id. The id is too large for a number, so it is always a bigint. */
   newIntent(): Intent {
+    // Bit 62 is always set and the 62 bits below it are random, which gives a positive long above 2^53.
     return { snapshotId: (this.#ports.random.bytes(8).readBigUInt64BE() >> 2n) | (1n << 62n), isInDoubt: false };
   }
 

@@ -215,6 +215,8 @@ export class TableWriter {
       if (batch.columnIds?.some((id) => !columnIds.has(id))) return null;
       const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
         marks: { ...marks, ...batch.marks },
+        // Later entries win: an input keeps the start that it has already, and gets the end of this batch as its
+        // offset.
         starts: new Map([...ranges.map(({ input, start }) => [input, start] as const), ...starts]),
         offsets: new Map([...offsets, ...ranges.map(({ end, input }) => [input, end] as const)]),
       });

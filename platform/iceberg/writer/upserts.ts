@@ -75,6 +75,7 @@ export class Upserts {
   set(key: string, row: Row | null): void {
     const former = this.#held.get(key);
     this.heldBytes += (row ? rowBytes(row) : 0) - (former ? rowBytes(former) : 0);
+    // Values that the new row omits come from the change that it replaces, which will never reach a file.
     this.#held.set(key, row && former ? completed(row, former) : row);
   }
 

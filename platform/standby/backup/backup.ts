@@ -233,6 +233,8 @@ export class Backup {
       this.#firstCheckpoints.set(one.generation, header?.firstCheckpointMs ?? null);
     }
     await removeExpired(store);
+    // The current generation is the newest that can be restored. A later one is its successor, and is still catching
+    // up.
     const current = generations.findLast(({ generation }) => this.#firstCheckpoints.get(generation) !== null);
     const successor = generations.at(-1) === current ? undefined : generations.at(-1);
     let isDamaged = false;

@@ -130,6 +130,7 @@ export async function contentsAt(
   onDamage: OnDamage,
 ): Promise<Contents> {
   const contents = new Contents();
+  // Every header whose number is a multiple of the interval is full. If that one is damaged, the one before it serves.
   let first = sequence - (sequence % fullHeaderInterval);
   while (first > 0) {
     const fullHeader = await orDamage(readHeader(store, { generation, sequence: first }));

@@ -282,6 +282,7 @@ export class GenerationWriter implements CopySink {
     const sequence = (earlier?.sequence ?? -1) + 1;
     // At a fixed interval a header lists everything, so that a reader need not begin at the first file.
     const isFull = sequence % fullHeaderInterval === 0;
+    // The times of the headers must not go back, even if the clock does.
     const atMs = Math.max(this.#endsReadMs, earlier?.atMs ?? 0);
     const partitions = this.#partitionRows();
     const changed = {

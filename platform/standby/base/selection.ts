@@ -23,6 +23,7 @@ export function matches(pattern: string, name: string): boolean {
   const last = parts.pop();
   if (last === undefined) return name === pattern;
   if (!name.startsWith(first)) return false;
+  // Each text between two stars is taken where it first occurs, which leaves the most room for the later ones.
   let at = first.length;
   for (const part of parts) {
     const found = name.indexOf(part, at);

@@ -120,6 +120,7 @@ export async function producerIdMinOf({ admin }: Cluster): Promise<number | null
  */
 export async function raiseProducerIds(target: Cluster, known: number, sourceIdMax: number): Promise<number> {
   if (sourceIdMax < 0 || known >= sourceIdMax + producerIdStep) return known;
+  // The next multiple of the step could be just above `sourceIdMax`, so the one after it is taken.
   const wanted = (Math.floor(sourceIdMax / producerIdStep) + 2) * producerIdStep;
   // The standby of another source may have raised it further.
   const current = await requireBlumfeld(target);

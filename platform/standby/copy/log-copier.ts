@@ -80,6 +80,7 @@ export class LogCopier {
       for (const outcome of [start, end])
         if (outcome instanceof KafkaError) cursor.fail(outcome, source.clock.monotonicMs());
       if (start instanceof KafkaError || end instanceof KafkaError) continue;
+      // The two offsets are read at different moments, so the start may have passed this end.
       cursor.sourceStart = Math.min(start, end);
       cursor.sourceEnd = end;
       cursor.sourceEndMs = askedMs;
@@ -150,6 +151,8 @@ export class LogCopier {
   async #append(slices: readonly Slice[]): Promise<void> {
     for (const { batches, cursor } of slices) {
       const firstOffset = batches[0] === undefined ? cursor.sourceEnd : batchBaseOffset(batches[0], 0);
+      // Offsets are lost if both the first batch and the source's log begin after the copy's end. A gap inside the log
+      // comes from compaction.
       const isLost = Math.min(firstOffset, cursor.sourceStart) > cursor.endOffset;
       // What the source had deleted before a partition's first copy is not a loss.
       if (isLost && !cursor.isNew) await this.#sink.onGap(cursor);
@@ -190,6 +193,7 @@ export class LogCopier {
   async #drain(queue: Cursor[], untilMs: number): Promise<void> {
     const source = this.#source;
     while (queue.length > 0 && source.clock.monotonicMs() < untilMs) {
+      // A lane takes only its share of the queue, so that the other lanes have work too.
       const taken = queue.splice(0, Math.min(partitionsPerFetch, Math.ceil(queue.length / lanesPerLeader)));
       const results = await source.fetch(taken.map((cursor) => this.#positionOf(cursor)));
       const slices: Slice[] = [];

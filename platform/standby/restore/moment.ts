@@ -76,6 +76,7 @@ async function lastTimeOf(
       const gone = named.findLast(({ goneMs }) => goneMs !== null);
       const isLive = named.some(({ goneMs }) => goneMs === null);
       if (named.length === 0) continue;
+      // The topic is restored as of the millisecond before it was found gone.
       if (!isLive) goneTimes.push((gone?.goneMs ?? 0) - 1);
       // Later generations do not know the topic, so it is known to exist only until the end of this one.
       else if (!isLatest) goneTimes.push(contents.header?.atMs ?? 0);

@@ -102,6 +102,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     (lowest, part) => Math.min(lowest, lastCheckpointBefore(part, checkpoints.length)),
     checkpointIndex,
   );
+  // If no checkpoint is early enough, the first one has to serve, and a remark says so.
   const isEarly = groupsCheckpoint < 0;
   const ofGroups =
     !isEarly && groupsCheckpoint === checkpointIndex ? before : await contentsOf(Math.max(0, groupsCheckpoint));
@@ -178,6 +179,7 @@ function deletionRemarks(
  */
 function candidatesOf(before: Contents, after: Contents, isWanted: (name: string) => boolean): BackupTopic[] {
   const byName = new Map<string, BackupTopic>();
+  // Topics are numbered in the order of their appearance, so a higher number than any in `before` is a new topic.
   const highest = [...before.topics.keys()].reduce((most, number) => Math.max(most, number), -1);
   const added = [...after.topics.values()].filter(({ number }) => number > highest);
   for (const topic of [...before.liveTopics, ...added])

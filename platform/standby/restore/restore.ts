@@ -155,7 +155,9 @@ export async function restoreTargets(
  */
 function extendedRetentionMs({ settings }: PlannedTopic, ageMs: number): number | null {
   const keptMs = Number(settingOf(settings, "retention.ms") ?? -1);
+  // A retention of 2^50 ms is over 35,000 years, and means forever, as -1 does. Adding to it could lose digits.
   const expires = keptMs >= 0 && keptMs < 2 ** 50 && settingOf(settings, "cleanup.policy") !== "compact";
+  // The age is negligible if it is at most an hour, and at most a tenth of the retention.
   return expires && ageMs > Math.min(ageMsMax, keptMs / 10) ? keptMs + ageMs : null;
 }
 
@@ -339,6 +341,7 @@ async function copyRecords(
         }
       }
       await earlier;
+      // The previous file's requests have ended now, so the next read may overwrite its memory.
       if (earlierMemory !== undefined) spare.push(earlierMemory);
       earlierMemory = memory;
       doneBytes += bytes;
@@ -410,6 +413,7 @@ const requestsOf = (pieces: readonly Piece[]): Piece[][] =>
 /** Divides the items into runs that fit into one request. An item that is larger has a run of its own. */
 function runsOf<Item>(items: readonly Item[], bytesOf: (item: Item) => number): Item[][] {
   const runs: Item[][] = [];
+  // Infinity makes the first item begin a run.
   let bytes = Number.POSITIVE_INFINITY;
   for (const item of items) {
     bytes += bytesOf(item);

@@ -104,6 +104,8 @@ function cutOfEpoch(parts: readonly TransactionPart[], isSteady: IsSteady): Tran
     const later = [...next.values()];
     // The cut is proven if each later part began after the last marker, or the producer was steady in between.
     const beganAfter = ({ firstMs, firstCheckpoint, partition }: TransactionPart): boolean =>
+      // A part began later if it follows that marker in the same log, first appears at least two checkpoints after it,
+      // or has a later timestamp from a clock that is not ahead.
       partition === last.partition ||
       firstCheckpoint > checkpointIndex + 1 ||
       (trustsClock && firstMs > markerMs(last));

@@ -284,6 +284,7 @@ export class Follower {
       missing.map((acl) => [`${source.id} ${aclKey(acl)}`, acl]),
     );
     if (missing.length > 0) throwFirst(await target.admin.createAcls(denialsFirst(missing)));
+    // Grants are deleted before denials, so that none is ever in force without the denials that limit it.
     if (outdated.length > 0)
       throwFirst(await target.admin.deleteAcls(denialsFirst(outdated.map(([, acl]) => acl)).reverse()));
     await state.write(

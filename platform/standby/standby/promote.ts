@@ -89,6 +89,7 @@ export async function canFreeze(source: Cluster, names: readonly string[], targe
 
 /** Whether the user has Alter on the cluster. Only such a user can ask a read-only topic for its committed end. */
 async function mayAlter({ admin }: Cluster): Promise<boolean> {
+  // Kafka reports the permitted operations as a bit for each operation code, and that of Alter is 7.
   const alterBit = 1 << 7;
   const { authorizedOperations } = await admin.describeCluster({ includeAuthorizedOperations: true });
   return ((authorizedOperations ?? 0) & alterBit) !== 0;
@@ -337,6 +338,7 @@ async function catchUp(
   { onProgress }: PlannedOptions,
 ): Promise<void> {
   follower.phase = "promoting";
+  // When the copied bytes last grew. -1 marks the first round.
   let progress = { bytes: -1, atMs: 0 };
   for (;;) {
     const isFirstRound = progress.bytes < 0;

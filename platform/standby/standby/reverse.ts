@@ -51,6 +51,8 @@ export async function planReversal(parts: FollowerParts): Promise<ReversedTopic[
   for (const [old, described] of await describedTopics(target, selection)) {
     const { name } = old;
     const promotion = promotions.get(name);
+    // The topic counts if it was promoted from this old cluster, has not been created again since, and is still
+    // writable.
     const isPromoted =
       promotion?.sourceId === target.id &&
       promotion.topicId === source.topics.get(name)?.id &&

@@ -149,6 +149,7 @@ export async function lastBatches<Item extends TopicPartition & { readonly endOf
     for (const [position, fetched] of await cluster.fetch(positions)) {
       const { item } = position;
       if (fetched instanceof KafkaError) {
+        // A log that does not have the offset has no batch to compare, so its result stays null.
         if (fetched.code !== "OFFSET_OUT_OF_RANGE") results.set(item, fetched);
         continue;
       }

@@ -203,6 +203,7 @@ export class Standby {
       }
       // In a large cluster the requests about topics and groups take long, and must not keep the brokers busy.
       const tookMs = name === "records" || failingSinceMs !== null ? 0 : clock.monotonicMs() - beganMs;
+      // So the pause is four times as long as the step took, but at least the usual pause and at most ten of them.
       await sleep(timers, Math.max(pauseMs, Math.min(4 * tookMs, 10 * pauseMs)), signal);
     }
   }

@@ -84,6 +84,7 @@ export class StateWriter extends StoredState {
       const error = (await admin.createTopics([topic]))[0]?.error;
       if (error && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
     }
+    // A producer's delivery timeout must be longer than the timeout of one request.
     const deliveryTimeoutMs = Math.max(timeoutMs, options.requestTimeoutMs ?? 30_000) + 1_000;
     this.#producer ??= new Producer({ ...options, deliveryTimeoutMs, allowAutoTopicCreation: false });
     return this.#producer;

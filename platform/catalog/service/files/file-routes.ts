@@ -44,6 +44,7 @@ export function declareFileRoutes(http: ServiceContext["http"], parts: FileRoute
     async (request: HttpRequest<string, Body>): Promise<Answer> => {
       try {
         const key = access.keyOf(request);
+        // The path is `/BUCKET/NAME`. A listing has no name, so its prefix is what the key must open.
         const name = decodeURIComponent(request.path.slice(bucket.length + 2));
         const location = `s3://${bucket}/${name || (request.query.get("prefix") ?? "")}`;
         await access.require(key, operation, location);
@@ -127,6 +128,7 @@ class Files {
     const entries: string[] = [];
     for (const name of page) {
       const size = await this.#warehouse.sizeOf(`s3://${bucket}/${name}`);
+      // A name without a size is no file, and so is a common prefix.
       const facts = element("Key", name) + element("Size", size ?? 0) + element("LastModified", modified.toISOString());
       entries.push(
         size === null ? `<CommonPrefixes>${element("Prefix", name)}</CommonPrefixes>` : `<Contents>${facts}</Contents>`,
@@ -234,6 +236,7 @@ function partLocation(location: string, query: URLSearchParams, number: number):
 function rangeIn(header: string | undefined, size: number): { start: number; end: number } | null {
   const [, first, last] = /^bytes=(\d*)-(\d*)$/.exec(header ?? "") ?? [];
   if (!first && !last) return null;
+  // `bytes=-N` asks for the last N bytes. In the header the last byte is included, and `end` is the one after it.
   const start = first ? Number(first) : Math.max(0, size - Number(last));
   const end = first && last ? Math.min(size, Number(last) + 1) : size;
   if (start >= end) throw new S3Error(416, "InvalidRange", `The file has ${size} bytes.`);

@@ -25,6 +25,7 @@ export function signingKeyId(request: SignedRequest, nowMs: number, secretOf: (i
     );
   const time = String(headers["x-amz-date"]);
   const signedMs = Date.parse(time.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/, "$1-$2-$3:$4:$5"));
+  // The negation also refuses a missing or invalid time, which is NaN.
   if (!(Math.abs(nowMs - signedMs) <= skewMsMax))
     throw new S3Error(
       403,

@@ -58,6 +58,7 @@ async function* unframed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
       at++;
       if (line.length > lineBytesMax) throw incomplete();
       if (!line.endsWith("\r\n")) continue;
+      // An empty line is the CRLF after a frame's bytes. Any other line begins the next frame with its length.
       if (line !== "\r\n") {
         if (!/^[\da-f]{1,12}[;\r]/i.test(line)) throw incomplete();
         bytesLeft = Number.parseInt(line, 16);
