@@ -62,6 +62,13 @@ function indexDocument(): string {
 \`blum\` starts brokers and services, and manages any Kafka cluster. Name the cluster with \`--bootstrap HOST:PORT\` or in
 \`BLUM_BOOTSTRAP\`; the default is 127.0.0.1:9092. \`npm run codegen\` generates these pages from the commands' help.
 
+For example, this creates a topic:
+
+\`\`\`console
+$ blum topic create orders --partitions 1
+created orders
+\`\`\`
+
 - Results go to standard output, as tables or, with \`--json\`, as JSON. Errors go to standard error, with the next step.
 - The exit code is 0 on success, and 1 if the command has failed or shows a [notice](notices.md) about missing data. It is
   2 for invalid arguments, and 130 if you interrupt the command twice.

@@ -9,6 +9,8 @@ const count = (value: number): string => value.toLocaleString("en-US");
 
 const opening = `# Functions of ksqlDB
 
+Use this page to look up a built-in function of ksqlDB.
+
 Generated from the table of the built-in functions by \`npm run codegen\`. \`SHOW FUNCTIONS\` and \`DESCRIBE FUNCTION\` print
 the same. You can [add your own](user-functions.md).
 

@@ -35,8 +35,8 @@ const contexts: Readonly<Record<string, string>> = {
     declare global { var app: KafkaStreams; }`,
   "docs/streams/asynchronous.md": `import type { KStream } from "@blumfeld/streams";
     type Order = { customer: string };
-    declare const orders: KStream<string, Order>, stream: KStream<string, Order>;
-    declare const isKnown: (customer: string) => Promise<boolean>, priceOf: (order: Order) => Promise<number>;
+    declare const stream: KStream<string, Order>;
+    declare const priceOf: (order: Order) => Promise<number>;
     declare const database: { insert(order: Order): Promise<void> };`,
   "docs/streams/production.md": `import { createServer } from "node:http";
     import { KafkaStreams, type KafkaStreamsOptions, type Topology } from "@blumfeld/streams";
