@@ -7,7 +7,7 @@ import { supportedFeatures } from "@blumfeld/core/controller";
 import type { BrokerSettings, Endpoint } from "@blumfeld/core/model/settings";
 
 /** Requests that take longer are logged as slow. For comparison: one round of Node.js's event loop should take a hundredth of this time. */
-export const slowRequestMsDefault = 1_000;
+const slowRequestMsDefault = 1_000;
 
 export function brokerConfigFrom(
   settings: BrokerSettings,

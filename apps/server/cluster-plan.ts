@@ -4,7 +4,7 @@
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
 
 /** A cluster on one machine has at most this many controllers. More voters would make the quorum slower, not safer. */
-export const controllerCountMax = 3;
+const controllerCountMax = 3;
 
 export interface ClusterShape {
   readonly host: string;

@@ -14,7 +14,7 @@ export interface NodeStorage {
 }
 
 /** Kafka's name for the lock file of a log directory. */
-export const lockFileName = ".lock";
+const lockFileName = ".lock";
 
 /**
  * Locks and checks the node's data directories, and formats them if they are empty. Throws StartRefused if a directory is in use or is not a data directory of

@@ -8,7 +8,7 @@ export interface BrokerAddress {
   readonly nodeId?: number;
 }
 
-export const bootstrapServerCountMax = 1000;
+const bootstrapServerCountMax = 1000;
 
 /** Returns the addresses in the given order without duplicates. If one of them is invalid, returns what is wrong with it instead. */
 export function parseBootstrapServers(

@@ -9,7 +9,7 @@ import { thrownMessage } from "../base/thrown.ts";
 import type { KeyProvider } from "./key-provider.ts";
 
 /** How many unwrapped data keys are kept for reading. Beyond this, the one that was not used for the longest time is dropped. */
-export const dataKeysReadMax = 1024;
+const dataKeysReadMax = 1024;
 
 /** What a record's headers say about its encryption: the id of the provider's key, and the data key wrapped with that key. */
 export interface KeyReference {

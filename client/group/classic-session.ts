@@ -75,7 +75,7 @@ export interface GroupRole {
 /** How much longer than the rebalance timeout the client waits for the answer to a JoinGroup. The coordinator answers only when the rebalance is over. */
 const joinGraceMs = 5000;
 const leaveMsMax = 1000;
-export const rebalanceReason = "the group rebalances: a member joined or left, or its metadata changed";
+const rebalanceReason = "the group rebalances: a member joined or left, or its metadata changed";
 const silentReason = "the coordinator was not reachable for the duration of a session timeout";
 
 export class ClassicSession {

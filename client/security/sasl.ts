@@ -6,7 +6,7 @@ import { type Credentials, LoginRefused, LoginRefusedInOneForm, loginOf } from "
 import { clientError, errorFromCode } from "../base/errors.ts";
 import type { Authenticator } from "../connection/broker-connection.ts";
 
-export const saslMechanismNames = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"] as const;
+const saslMechanismNames = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"] as const;
 /** The mechanisms for logging in. */
 export type SaslMechanismName = (typeof saslMechanismNames)[number];
 

@@ -12,7 +12,7 @@ export interface AcknowledgementBatch {
 }
 
 /** How many entries `acknowledgeTypes` may have in one batch of a request. If there are more, another batch begins. */
-export const typesPerBatchMax = 4096;
+const typesPerBatchMax = 4096;
 
 export class Acknowledgements {
   readonly #types = new Map<number, number>();

@@ -5,7 +5,7 @@ import type { ShareFetchResponse } from "@blumfeld/core/protocol";
 export type AcquiredRange = ShareFetchResponse["responses"][number]["partitions"][number]["acquiredRecords"][number];
 
 /** The most records of one partition that a response may report as acquired. A response with more is refused. Brokers acquire 2,000 at a time by default. */
-export const acquiredRecordsMax = 100_000;
+const acquiredRecordsMax = 100_000;
 
 /** Returns the offsets in these ranges or, if the ranges are impossible, what is wrong with them. */
 export function acquiredOffsets(ranges: readonly AcquiredRange[]): Set<number> | { readonly problem: string } {

@@ -41,7 +41,7 @@ const pointSource = (point: number): string =>
 const scanned = new Map<string, CharacterSet>();
 
 /** The set of a JavaScript class, given without its brackets. Throws a SyntaxError for an unknown property. */
-export function setOf(body: string): CharacterSet {
+function setOf(body: string): CharacterSet {
   let set = scanned.get(body);
   if (set === undefined) {
     const member = new RegExp(`[${body}]`, "u");

@@ -7,7 +7,7 @@ import { type Declaration, type Field, inVersions, isFlexible, type Message, typ
 export type Frozen = Record<string, Record<string, string>>;
 
 /** The hash of each stable version. An unstable version may still change, so it has none. */
-export function hashesOf(message: Message): Record<string, string> {
+function hashesOf(message: Message): Record<string, string> {
   const hashes: Record<string, string> = {};
   const last = message.versions.max - (message.isUnstable ? 1 : 0);
   for (let version = message.versions.min; version <= last; version++) {

@@ -95,7 +95,7 @@ export function structTypeName(message: string, struct: string): string {
 }
 
 /** The smallest size in bytes of a field's value at a version, without tagged fields. */
-export function fieldBytesMin(message: Message, field: Field, version: number): number {
+function fieldBytesMin(message: Message, field: Field, version: number): number {
   const flexible = isFlexible(message, field, version);
   if (field.isArray) return flexible ? 1 : 4;
   return elementBytesMin(message, field, version);
@@ -113,7 +113,7 @@ export function elementBytesMin(message: Message, field: Field, version: number)
   return flexible ? 1 : base === "string" ? 2 : 4;
 }
 
-export function structBytesMin(message: Message, struct: Struct, version: number): number {
+function structBytesMin(message: Message, struct: Struct, version: number): number {
   let size = inVersions(message.flexible, version) ? 1 : 0;
   for (const field of struct.fields) {
     if (field.tag === null && inVersions(field.versions, version)) size += fieldBytesMin(message, field, version);

@@ -15,7 +15,7 @@ import { csvRows } from "./csv-rows.ts";
 import { readJsonLine } from "./message-json.ts";
 import type { InputRecord } from "./schema-input.ts";
 
-export const inputForms = ["lines", "json", "csv", "whole"] as const;
+const inputForms = ["lines", "json", "csv", "whole"] as const;
 
 export interface InputFlags {
   readonly input: string;

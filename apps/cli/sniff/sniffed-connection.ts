@@ -20,7 +20,7 @@ import { shownRequest, shownResponse } from "./shown-message.ts";
  * The size of the largest frame that is decoded only to print it. Larger frames pass without being decoded, except for the responses in `mustBeWhole`, whose
  * content always has to be changed.
  */
-export const frameBytesLookedInto = 4 * mebibyte;
+const frameBytesLookedInto = 4 * mebibyte;
 /**
  * The maximum size of a request. Kafka's own limit is 100 MiB. If a client uses TLS, its first bytes are read as a size above this maximum, so the connection
  * is refused.
@@ -32,7 +32,7 @@ const changedAnswerBytesMax = 100 * mebibyte;
 /** The most bytes that all connections together hold. Beyond this, frames pass without being decoded, except for the responses in `mustBeWhole`. */
 export const heldBytesMax = 256 * mebibyte;
 /** The most requests for which a connection awaits a response. Beyond this, the oldest requests are printed without a response. */
-export const exchangesOpenMax = 1000;
+const exchangesOpenMax = 1000;
 
 /** The number of bytes that all connections together hold in memory. */
 export interface HeldBytes {

@@ -7,7 +7,7 @@ import type { ExchangePrinter } from "./exchange-printer.ts";
 import { NoFrame } from "./frame-splitter.ts";
 import { type HeldBytes, SniffedConnection } from "./sniffed-connection.ts";
 
-export const brokersMax = 1000;
+const brokersMax = 1000;
 export const connectionsMax = 1000;
 const connectMsMax = 10_000;
 

@@ -7,7 +7,7 @@ export type Token =
   | { readonly kind: "mark"; readonly value: string; readonly at: number }
   | { readonly kind: "end"; readonly value: ""; readonly at: number };
 
-export const expressionCharsMax = 4_000;
+const expressionCharsMax = 4_000;
 
 const token =
   /\s*(?:((?:\d+(?:_\d+)*(?:\.\d+)?|(?<![\p{L}\p{N}_$)\]])\.\d+)(?:[eE][+-]?\d+)?)|("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|([\p{L}_$][\p{L}\p{N}_$]*)|(===|!==|==|!=|<=|>=|=>|&&|\|\||\?\?|\?\.|[-+*/%<>!?:.,()[\]]))/uy;

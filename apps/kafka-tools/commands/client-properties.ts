@@ -52,7 +52,7 @@ export function clientProperties(
   return pairs;
 }
 
-export function propertyPairs(texts: readonly string[]): Record<string, string> {
+function propertyPairs(texts: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     texts.map((text) => {
       const at = text.indexOf("=");

@@ -66,7 +66,7 @@ export async function brokerSetting(admin: Admin, name: string): Promise<string 
 }
 
 /** Whether an entry is about this resource itself, and not about many names among which it happens to be. */
-export const namesExactly = (entry: ResourcePattern, resource: ServiceResource): boolean =>
+const namesExactly = (entry: ResourcePattern, resource: ServiceResource): boolean =>
   entry.resourceType === resource.resourceType &&
   (resource.patternType === "prefixed"
     ? entry.resourceName.startsWith(resource.resourceName)

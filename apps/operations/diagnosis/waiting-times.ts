@@ -80,7 +80,7 @@ export class WaitingTimes {
 }
 
 /** The first record that a consumer of committed records would get from this offset on: no transaction's marker, and no record of an aborted transaction. */
-export function firstRecord(batches: readonly LogBatch[], offset: number): NextRecord | null {
+function firstRecord(batches: readonly LogBatch[], offset: number): NextRecord | null {
   for (const batch of batches) {
     if (batch.mark !== null || batch.transactionEnd === "aborted") continue;
     const cursor = batch.cursor();

@@ -41,7 +41,7 @@ function unauditedFindings(errors: readonly string[]): Finding[] {
   return [warning(check, text, "ask again as a user with the Describe permission on the cluster")];
 }
 
-export function tieringFindings(states: readonly TieringState[]): Finding[] {
+function tieringFindings(states: readonly TieringState[]): Finding[] {
   const [first] = states;
   if (first === undefined) return [];
   const found = [...refusalFindings(states), ...states.flatMap(failureFindings), ...gapFindings(states)];

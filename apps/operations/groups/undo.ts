@@ -20,7 +20,7 @@ export interface Before extends Place {
 
 const form = /^blum-undo 1 (kept|none) (\d+)\n/;
 
-export function undoGroupOf(groupId: string): string {
+function undoGroupOf(groupId: string): string {
   return undoGroupPrefix + groupId;
 }
 

@@ -17,7 +17,7 @@ export interface ConnectionFlags {
   readonly profile?: string;
 }
 
-export const bootstrapVariable = "BLUM_BOOTSTRAP";
+const bootstrapVariable = "BLUM_BOOTSTRAP";
 export const commandConfigVariable = "BLUM_COMMAND_CONFIG";
 export const profileVariable = "BLUM_PROFILE";
 export const bootstrapDefault = "127.0.0.1:9092";

@@ -3,7 +3,7 @@
 import { mebibyte } from "@blumfeld/core/base";
 import { InputFailure } from "./input-failure.ts";
 
-export const pieceBytesMax = 64 * mebibyte;
+const pieceBytesMax = 64 * mebibyte;
 
 /** Yields the pieces between the delimiters. `keepReturn`: keep the carriage return before a line end. */
 export async function* splitBytes(

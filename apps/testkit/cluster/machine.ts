@@ -24,7 +24,7 @@ import type { Faults } from "../faults/faults.ts";
 import { FaultyConnection } from "../faults/faulty-connection.ts";
 import type { TopicNames } from "../faults/request-view.ts";
 
-export const clusterHost = "127.0.0.1";
+const clusterHost = "127.0.0.1";
 
 /** One run of a simulated node or client, from its start to its end. */
 export class TestProcess implements LinkedProcess {

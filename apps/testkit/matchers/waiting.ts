@@ -13,7 +13,7 @@ export interface WaitOptions {
   readonly withinMs?: number;
 }
 
-export const withinMsDefault = 1_000;
+const withinMsDefault = 1_000;
 const betweenLooksMs = 20;
 
 export type Claim = (name: string, records: readonly SeenRecord[]) => Verdict;

@@ -44,7 +44,7 @@ export interface FseState {
 export type FseTable = readonly FseState[];
 
 /** `counts` says how many states each symbol has. -1 is a rare symbol, which gets one state at the table's end. */
-export function fseTableOf(counts: readonly number[], log: number): FseTable {
+function fseTableOf(counts: readonly number[], log: number): FseTable {
   const size = 1 << log;
   const symbols = new Array<number>(size).fill(0);
   let end = size;

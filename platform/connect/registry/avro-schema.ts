@@ -216,7 +216,7 @@ const fieldsText = ({ fields = [] }: Schema): string =>
   JSON.stringify(fields, (_, value: unknown) => (typeof value === "bigint" ? `${value}n` : value));
 
 /** Avro demands a precision of at least 1 and at least the scale. Databases report 0 for a number without one. */
-export function avroPrecision({ parameters }: Schema): number {
+function avroPrecision({ parameters }: Schema): number {
   const scale = Number(parameters?.scale ?? 0);
   const precision = Number(parameters?.[precisionParameter]);
   if (precision >= 1) return Math.max(precision, scale);

@@ -18,7 +18,7 @@ export interface Shown {
 
 const unchanged: Shown = { config: (config) => config, text: (text) => text };
 
-export const hiddenText = "The text is hidden, because it may quote records that you may not read.";
+const hiddenText = "The text is hidden, because it may quote records that you may not read.";
 
 export function shownTo(viewer: Viewer, plugins: PluginLibrary, entry: ConnectorEntry | undefined): Shown {
   const { rights } = viewer;

@@ -13,7 +13,7 @@ import {
 } from "../topics/status-records.ts";
 
 /** The statuses of connectors and tasks, read from the records of the status topic. */
-export class Statuses {
+class Statuses {
   readonly #statuses = new Map<WorkItem, Status>();
   readonly #topics = new Map<string, Map<string, UsedTopic>>();
 

@@ -31,7 +31,7 @@ export interface ComparisonOptions extends Record<Side, { read(request: RowsRequ
   readonly batchRowsMax?: number;
 }
 
-export const differencesShownMax = 100;
+const differencesShownMax = 100;
 const batchRowsMaxDefault = 200_000;
 const shownCharactersMax = 200;
 /** How often the copy may catch up with rows that have changed again meanwhile. */

@@ -11,7 +11,7 @@ const groupBytesMax = 8 * mebibyte;
 type Convert = (value: unknown) => unknown;
 
 /** A struct, a list or a map. Its values are kept as they are until the group is written. */
-export class NestedColumn {
+class NestedColumn {
   values: unknown[] = [];
   byteCount = 0;
   readonly #convert: Convert;

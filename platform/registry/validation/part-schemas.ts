@@ -20,7 +20,7 @@ export const knownMsMax = 60_000;
  * After this time the registry is asked again for a schema that it did not have. The schema may be so new that this instance of the registry has not read it
  * yet.
  */
-export const unknownMs = 300;
+const unknownMs = 300;
 
 /** A schema that records of the topic may use. */
 export interface PartSchema {

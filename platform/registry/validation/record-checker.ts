@@ -58,7 +58,7 @@ export class RecordChecker {
   }
 }
 
-export class TopicChecker {
+class TopicChecker {
   readonly #schemas: TopicSchemas;
   readonly #recordsBytesMax: number;
 

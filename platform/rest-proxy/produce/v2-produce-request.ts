@@ -81,7 +81,7 @@ function* withRest(kept: readonly V2Record[], reader: JsonReader, restAt: number
   while (reader.nextItem());
 }
 
-export const unknownV2Field = (name: string): Error => unprocessable(`Unrecognized field: ${name.slice(0, 100)}`);
+const unknownV2Field = (name: string): Error => unprocessable(`Unrecognized field: ${name.slice(0, 100)}`);
 
 function readRecord(reader: JsonReader): V2Record {
   const record: V2Record = { key: null, value: null, partition: undefined };

@@ -9,7 +9,7 @@ import type { RestRoute } from "../proxy/route.ts";
 import { servicePath } from "../proxy/route.ts";
 import { checkCluster } from "../v3/resource.ts";
 
-export const isV3 = ({ path }: Pick<RestRoute, "path">): boolean => path.startsWith("/v3");
+const isV3 = ({ path }: Pick<RestRoute, "path">): boolean => path.startsWith("/v3");
 
 /** Returns the endpoints that the settings `api.endpoints.allowlist` and `api.endpoints.blocklist` allow. */
 export function allowedRoutes(

@@ -12,7 +12,7 @@ export const placeText = (next: ReadonlyMap<number, number>): string =>
   [...next].map(([partition, offset]) => `${partition}:${offset}`).join(",");
 
 /** Converts a text such as `0:124,1:57` to the offset of the next record for each partition. Throws an HttpError 400 if the text has another form. */
-export function parsePlace(text: string): ReadonlyMap<number, number> {
+function parsePlace(text: string): ReadonlyMap<number, number> {
   if (!form.test(text)) throw new HttpError(400, `${text.slice(0, 60)} is not a valid position, such as 0:124,1:57`);
   return new Map(text.split(",").map((part) => part.split(":").map(Number) as [number, number]));
 }

@@ -118,7 +118,7 @@ const sameAttributes = (one: Attributes, other: Attributes): boolean =>
   one === other || (one.size === other.size && sortedJson(one) === sortedJson(other));
 
 /** Writes a JSON value with sorted keys, so that their order makes no difference. */
-export const sortedJson = (value: Json): string => writeJson(sorted(value));
+const sortedJson = (value: Json): string => writeJson(sorted(value));
 
 export function sorted(value: Json): Json {
   if (value instanceof Map) {

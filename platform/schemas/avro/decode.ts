@@ -153,7 +153,7 @@ export function makeSparseFor(key: string, map: Record<string, unknown>, source:
   return true;
 }
 
-export function symbolOf({ name, symbols }: Extract<Step, { op: "enum" }>, index: number): string {
+function symbolOf({ name, symbols }: Extract<Step, { op: "enum" }>, index: number): string {
   const symbol = symbols[index];
   if (typeof symbol === "string") return symbol;
   throw new BadBytes(
@@ -163,7 +163,7 @@ export function symbolOf({ name, symbols }: Extract<Step, { op: "enum" }>, index
   );
 }
 
-export function branchAt({ branches }: Extract<Step, { op: "union" }>, index: number): Step {
+function branchAt({ branches }: Extract<Step, { op: "union" }>, index: number): Step {
   const branch = branches[index];
   if (branch === undefined)
     throw new BadBytes(`the union has ${branches.length} branches, and none with the number ${index}`);

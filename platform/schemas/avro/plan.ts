@@ -38,7 +38,7 @@ export interface ErrorStep {
 export interface PlainStep {
   readonly op: (typeof plainOps)[number];
 }
-export const plainOps = [
+const plainOps = [
   ...(["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const),
   ...(["intAsFloat", "longAsFloat", "longAsDouble"] as const),
 ] as const;
@@ -271,7 +271,7 @@ const describe = (type: AvroType): string =>
   type.kind === "union" ? `a union of ${type.branches.map(branchName).join(", ")}` : branchName(type);
 
 /** Whether all values of the type take no bytes, so that a message can contain any number of them. */
-export function takesNoBytes(type: AvroType): boolean {
+function takesNoBytes(type: AvroType): boolean {
   const seen = new Set<AvroType>();
   const waiting = [type];
   for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {

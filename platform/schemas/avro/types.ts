@@ -3,7 +3,7 @@
 import type { Json } from "./json.ts";
 import type { LogicalType } from "./logical-types.ts";
 
-export const primitiveKinds = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
+const primitiveKinds = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 export type PrimitiveKind = (typeof primitiveKinds)[number];
 const primitiveNames: ReadonlySet<string> = new Set(primitiveKinds);
 export const isPrimitiveKind = (name: string): name is PrimitiveKind => primitiveNames.has(name);

@@ -43,7 +43,7 @@ function bound<Name extends string>(name: Name, keyword: string, isUpper: boolea
 const closeRemedy =
   "let the property take anything (an empty schema), or close the old schema first (additionalProperties: false)";
 
-export const differenceRules = {
+const differenceRules = {
   ID_CHANGED: allowed("the id is another"),
   TITLE_CHANGED: allowed("the title is another"),
   DESCRIPTION_CHANGED: allowed("the description is another"),

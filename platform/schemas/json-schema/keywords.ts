@@ -100,7 +100,7 @@ export function eachSubschema(schema: JsonObject, visit: (subschema: Json, point
   }
 }
 
-export const escapePointer = (name: string): string => name.replaceAll("~", "~0").replaceAll("/", "~1");
+const escapePointer = (name: string): string => name.replaceAll("~", "~0").replaceAll("/", "~1");
 
 /** Throws a `SchemaError` if a keyword of this schema has an invalid value. */
 export function checkKeywords(schema: JsonObject, draft: Draft, path: string): void {

@@ -9,11 +9,11 @@ import { HttpError } from "./http-error.ts";
 /** The default limit for the size of one body. */
 export const bodyBytesMax = 10 * mebibyte;
 /** The limit for the total size of all bodies that arrive or are being handled at the same time. */
-export const bodiesBytesMax = 256 * mebibyte;
+const bodiesBytesMax = 256 * mebibyte;
 /** One user's share of these, so that the other users' requests always find room. */
 const bodiesOfUserBytesMax = bodiesBytesMax / 2;
 /** How long a client may take to send a body that is read as a whole. */
-export const bodyMsMax = 60_000;
+const bodyMsMax = 60_000;
 /** How deeply JSON may be nested. */
 export const jsonDepthMax = 1_000;
 

@@ -5,8 +5,8 @@ import { mebibyte } from "@blumfeld/core/base";
 import type { IncomingMessage, ServerResponse } from "@blumfeld/host/http";
 
 /** The most characters of one cached answer. `keptCharsTotalMax` is the limit for all cached answers together. */
-export const keptCharsMax = 64 * 1024;
-export const keptCharsTotalMax = 16 * mebibyte;
+const keptCharsMax = 64 * 1024;
+const keptCharsTotalMax = 16 * mebibyte;
 
 export interface KeptAnswer {
   /** Call this each time the answer is sent: it records the request and how long it took. */

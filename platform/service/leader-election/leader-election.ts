@@ -62,7 +62,7 @@ export interface LeaderElectionOptions
 }
 
 /** The pause before a new election if a leader could not take over. Without it, the group would rebalance all the time. */
-export const electAgainMs = 1000;
+const electAgainMs = 1000;
 
 export class LeaderElection implements AsyncDisposable {
   readonly #options: LeaderElectionOptions;

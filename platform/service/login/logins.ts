@@ -44,9 +44,9 @@ export interface Credentials {
  */
 const loginMsMax = 2 * recheckMs;
 /** How many logged-in users are remembered. If there is one more, the login that has been unused for longest ends. */
-export const loginCountMax = 1_000;
+const loginCountMax = 1_000;
 /** How many logins the cluster checks at the same time. Further requests are refused with 503, so that wrong passwords cannot flood the brokers. */
-export const loginChecksMax = 64;
+const loginChecksMax = 64;
 /** Further checks that only super users and the service's own user get, so that a flood cannot keep an administrator out. */
 const reservedChecksMax = 8;
 /** How long the Kafka clients of an ended login stay open, for requests that still use them. */

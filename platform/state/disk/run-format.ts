@@ -14,7 +14,7 @@ export const blockBytes = 4096;
 export const checksumBytes = 4;
 /** How many bytes stand at the end of a block: the number of its entries, and its checksum. */
 export const blockEndBytes = 2 + checksumBytes;
-export const runMark = Buffer.from("blumrun1");
+const runMark = Buffer.from("blumrun1");
 
 export interface RunTrailer {
   readonly blockCount: number;

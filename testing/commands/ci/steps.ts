@@ -51,7 +51,7 @@ export function killStep({ ciSeed, isAlone, name, short }: KillTest): Step {
 }
 
 /** Only some seeds find a planted bug, so the search always begins with seed 1, and the hash only selects the bugs. */
-export function plantedWords(seed: number): string {
+function plantedWords(seed: number): string {
   const parts = plantedSuiteNames.flatMap((suite) =>
     Array.from(
       { length: plantedParts[suite] },

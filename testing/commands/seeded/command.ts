@@ -10,7 +10,7 @@ const jobsDefaultMax = 4;
 /** No seed takes a minute on an idle machine. The rest is for a hunt, which gets only the CPU time that others leave. */
 const seedMsMax = 10 * 60_000;
 
-export const seedOptionsHelp = `  --seed N      alone: repeats this seed, with its trace. Otherwise the first of the seeds (default: a fresh one)
+const seedOptionsHelp = `  --seed N      alone: repeats this seed, with its trace. Otherwise the first of the seeds (default: a fresh one)
   --seeds N     runs so many seeds (default: as many as CI takes)
   --seconds N   starts seeds for so long
   --long        runs as many seeds as the nightly run. A run of that length fails if a rare branch is never reached

@@ -13,7 +13,7 @@ export const group = "matrix-group";
 
 const partition = 0;
 export const groupKeyType = 0;
-export const transactionKeyType = 1;
+const transactionKeyType = 1;
 const pauseMs = 50;
 const readyMsMax = 60_000;
 

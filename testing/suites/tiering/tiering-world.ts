@@ -43,7 +43,7 @@ export interface Mood {
 }
 
 /** A simulated partition of `__remote_log_metadata` that another broker leads. Its records arrive late. */
-export class SlowMetadata implements Peers {
+class SlowMetadata implements Peers {
   /** The segments in remote storage, as the committed records of this partition of `__remote_log_metadata` describe them. */
   readonly store = new RemoteLogStore();
   /**
@@ -107,7 +107,7 @@ export class SlowMetadata implements Peers {
   }
 }
 
-export class SlowStorage implements RemoteStorage {
+class SlowStorage implements RemoteStorage {
   readonly place = "simulated";
   readonly objects = new Map<string, Buffer>();
   private readonly world: SimWorld;

@@ -35,7 +35,7 @@ export interface Called {
   readonly json: Record<string, unknown> | undefined;
 }
 
-export const userPassword = (user: string): string => `${user}-secret`;
+const userPassword = (user: string): string => `${user}-secret`;
 
 export class SecureStart implements AsyncDisposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "blumfeld-secure-")));

@@ -27,7 +27,7 @@ const colors = ["var(--series-1)", "var(--series-2)", "var(--series-3)", "var(--
 const dashes = ["", "5 4", "2 3", "8 3 2 3"];
 
 /** The next larger round number, for the top of a chart. So the lines of the grid stand at round numbers, and little of the chart stays empty. */
-export function roundUp(value: number): number {
+function roundUp(value: number): number {
   if (value <= 0) return 1;
   const power = 10 ** Math.floor(Math.log10(value));
   return [1, 1.2, 1.6, 2, 3, 4, 5, 6, 8, 10].map((step) => step * power).find((step) => step >= value * 0.999) ?? value;
@@ -37,7 +37,7 @@ export function roundUp(value: number): number {
  * The SVG path of a line. It has a gap where a value is missing, and a dot for a value that stands alone. `x` and `y` turn an index and a value into
  * coordinates.
  */
-export function linePath(
+function linePath(
   values: readonly (number | null)[],
   x: (index: number) => number,
   y: (value: number) => number,

@@ -135,7 +135,7 @@ interface CommitFieldProps {
 }
 
 /** A text field that takes effect when the user presses Enter or leaves it. */
-export function CommitField({ label, placeholder, value, onCommit, className, isFilter }: CommitFieldProps) {
+function CommitField({ label, placeholder, value, onCommit, className, isFilter }: CommitFieldProps) {
   const [text, setText] = useState(value);
   useEffect(() => setText(value), [value]);
   const commit = (): void => {

@@ -6,7 +6,7 @@ import { Icon } from "../parts/icons.tsx";
 import { Menu } from "../parts/menu.tsx";
 
 /** Opens the same list in the other cluster. The page of one topic, group or job would name what may not be there. */
-export function goToCluster({ url }: ClusterLink): void {
+function goToCluster({ url }: ClusterLink): void {
   const list = /^#\/(topics|groups|pipeline|schemas|connectors|sql|access|cluster|changes)\b/.exec(location.hash);
   location.assign(url + (list?.[0] ?? ""));
 }

@@ -26,7 +26,7 @@ export interface Choices {
 export const rowCharsMax = 1_024;
 const headerCountMax = 50;
 /** How much of a change event a row of a list has, and how much the open record. */
-export const rowLimits = { chars: rowCharsMax, headers: headerCountMax, fields: 16, fieldChars: 100 };
+const rowLimits = { chars: rowCharsMax, headers: headerCountMax, fields: 16, fieldChars: 100 };
 /** Kafka's own topics whose records the console can decode. */
 export const kafkaTopics: ReadonlySet<string> = new Set([
   "__consumer_offsets",

@@ -86,7 +86,7 @@ export class PageFiles {
 }
 
 /** Writes JSON that can stand in an element of a web page. Without `<`, no text in it can end that element. */
-export const jsonInHtml = (value: unknown): string => JSON.stringify(value).replaceAll("<", "\\u003c");
+const jsonInHtml = (value: unknown): string => JSON.stringify(value).replaceAll("<", "\\u003c");
 
 /** The headers of the page. Their content security policy lets it load only its own files and talk only to its own service. */
 function pageHeaders(nonce: string): Record<string, string> {

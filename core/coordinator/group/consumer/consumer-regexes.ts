@@ -13,13 +13,13 @@ import { metadataHashOf } from "./metadata-hash.ts";
 import { type Refused, refused } from "./refused.ts";
 
 /** The minimum and maximum time between two searches for the topics that match a group's regular expressions. Kafka's fixed values. */
-export const regexIntervalMsMin = 10_000;
-export const regexIntervalMsMax = 10 * 60_000;
+const regexIntervalMsMin = 10_000;
+const regexIntervalMsMax = 10 * 60_000;
 
 const noTopics: ReadonlySet<string> = new Set();
 
 /** The maximum number of steps that the regular expressions may take in one turn of Node's event loop. So many steps take some milliseconds. */
-export const matchingWorkMax = 100_000;
+const matchingWorkMax = 100_000;
 
 export class ConsumerRegexes {
   private readonly context: GroupContext;

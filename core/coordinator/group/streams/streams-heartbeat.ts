@@ -56,7 +56,7 @@ export interface StreamsAnswer {
 const nothing: GroupDecision<void> = { records: [], answer: undefined };
 
 /** Returns the settings of the task assignor. */
-export function assignmentConfigsOf({ rackTags, standbyReplicaCount }: StreamsGroupConfig): readonly KeyValue[] {
+function assignmentConfigsOf({ rackTags, standbyReplicaCount }: StreamsGroupConfig): readonly KeyValue[] {
   const tags = rackTags.length === 0 ? [] : [{ key: "rack.aware.assignment.tags", value: rackTags.join(",") }];
   return [{ key: "num.standby.replicas", value: String(standbyReplicaCount) }, ...tags];
 }

@@ -25,9 +25,9 @@ export interface TaskIds {
   partitions: number[];
 }
 
-export const taskRoles = ["active", "standby", "warmup"] as const;
+const taskRoles = ["active", "standby", "warmup"] as const;
 
-export const noRoleTasks: RoleTasks = new Map();
+const noRoleTasks: RoleTasks = new Map();
 export const noTasks: Tasks = { active: noRoleTasks, standby: noRoleTasks, warmup: noRoleTasks };
 export const noTaskTarget: TaskTarget = { active: new Map(), standby: new Map(), warmup: new Map() };
 

@@ -14,7 +14,7 @@ export interface ErrorCounts {
   lastErrorMs: number;
 }
 
-export const noErrors = (): ErrorCounts => ({
+const noErrors = (): ErrorCounts => ({
   recordFailures: 0,
   recordErrors: 0,
   recordsSkipped: 0,

@@ -10,7 +10,7 @@ import type { ConnectRuntime, RuntimeListener, TaskId } from "../runtime.ts";
 import { openRuntime, type RuntimeOptions } from "../worker-runtime.ts";
 
 /** Stands in for converters and transforms in tests: keys and values are text, a value that begins with `bad` is refused, and the value `drop` is dropped. */
-export const textPipelines: Pipelines = {
+const textPipelines: Pipelines = {
   source: () => ({
     toKafka({ headers: _, key, topic, value }) {
       if (value === "drop") return null;

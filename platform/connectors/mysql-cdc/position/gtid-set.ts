@@ -13,7 +13,7 @@ export interface GtidSet {
 }
 
 /** Thrown for a text that is no set of GTIDs. */
-export class GtidProblem extends Error {
+class GtidProblem extends Error {
   override name = "GtidProblem";
 }
 

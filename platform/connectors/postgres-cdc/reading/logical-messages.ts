@@ -17,7 +17,7 @@ const named = (name: string) => ({ name: `io.debezium.connector.postgresql.${nam
 const keySchema = struct({ prefix: optionalText }, named("MessageKey"));
 
 /** The name under which transaction metadata counts logical messages. Changes of rows are counted there under the table's name. */
-export const messageCollection = "message";
+const messageCollection = "message";
 
 export class LogicalMessages {
   readonly #records: ChangeRecords;

@@ -70,7 +70,7 @@ const messageEnd = 2 ** 29;
 const messageSetEnd = 2 ** 31 - 1;
 const enumEnd = 2 ** 31 - 1;
 
-export const scalarTypes: ReadonlyMap<string, FieldDescriptorProto_Type> = new Map([
+const scalarTypes: ReadonlyMap<string, FieldDescriptorProto_Type> = new Map([
   ["double", FieldDescriptorProto_Type.DOUBLE],
   ["float", FieldDescriptorProto_Type.FLOAT],
   ["int64", FieldDescriptorProto_Type.INT64],

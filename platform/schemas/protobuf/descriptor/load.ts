@@ -48,7 +48,7 @@ const base64 = /^[A-Za-z0-9+/\r\n]+={0,2}\s*$/;
 
 const usesMeta = /\(\s*\.?confluent\.\w+_meta\s*\)/;
 
-export const nameByDefault = "default.proto";
+const nameByDefault = "default.proto";
 
 export function loadFile(text: string, references: readonly ResolvedReference[], name = nameByDefault): LoadedFile {
   return new Loader(references).load(text, name);
@@ -189,7 +189,7 @@ class Loader {
   }
 }
 
-export function editionOf(proto: FileDescriptorProto): Edition {
+function editionOf(proto: FileDescriptorProto): Edition {
   if (proto.syntax === "editions") return proto.edition;
   return proto.syntax === "proto3" ? Edition.EDITION_PROTO3 : Edition.EDITION_PROTO2;
 }

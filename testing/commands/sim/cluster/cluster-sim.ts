@@ -22,7 +22,7 @@ import { unequalReplica } from "./replicas-verdict.ts";
 import { SecondFailures, secondFailureSettings } from "./second-failures.ts";
 
 /** The clients have to finish all of their work within this time after the last fault has ended. */
-export const clusterHealingMsMax = 60_000;
+const clusterHealingMsMax = 60_000;
 /** How long the cluster may take to start. There are no faults yet. */
 const startMsMax = 60_000;
 const commitTopic = "__consumer_offsets";

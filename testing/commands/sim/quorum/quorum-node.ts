@@ -70,7 +70,7 @@ export interface NodeParts {
   readonly checker: QuorumChecker;
 }
 
-export function configRecord(name: string, value: string): MetadataRecordInit {
+function configRecord(name: string, value: string): MetadataRecordInit {
   return { type: "ConfigRecord", version: 0, value: { resourceType: 4, resourceName: "", name, value } };
 }
 

@@ -7,7 +7,7 @@ import { bootstrapPort, type NodePlan, prepared, QuorumNode, type QuorumProcess 
 import { RpcNetwork } from "./rpc-network.ts";
 
 /** How long the quorum may take to be healthy after the faults have ended. */
-export const healingMsMax = 60_000;
+const healingMsMax = 60_000;
 /** The shortest and the longest time for which a quorum has faults. */
 const faultsMsMin = 6_000;
 const faultsMsMax = 20_000;

@@ -15,7 +15,7 @@ import type { QuorumAddress } from "@blumfeld/core/quorum";
 import type { SimProcess, SimWorld } from "../world.ts";
 
 /** The error for a request that got no response. `kind` has the same values as in the interface `Peers` (broker/peers). */
-export class SimSendFailure extends Error {
+class SimSendFailure extends Error {
   readonly kind: "unreachable" | "timeout" | "closed";
   constructor(kind: "unreachable" | "timeout" | "closed") {
     super(kind);

@@ -14,7 +14,7 @@ const folder = join(dirname(fileURLToPath(import.meta.url)), "..", "testdata");
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
 const principalsTitle = "# principals: ";
 
-export function answersText({ principals }: MatrixPlan, rows: readonly MatrixRow[]): string {
+function answersText({ principals }: MatrixPlan, rows: readonly MatrixRow[]): string {
   const head = [
     "# What Apache Kafka 4.4 answered, written by `COMPAT_RECORD=1 npm run check -- compat security-authorization --against kafka`.",
     principalsTitle + principals.map(({ name }) => name).join(" "),

@@ -15,7 +15,7 @@ import { transactionRequests } from "./requests/transactions.ts";
 import { autoTopicPrefix } from "./resources.ts";
 import { MatrixState } from "./state.ts";
 
-export const matrixRequests: readonly MatrixRequest[] = [
+const matrixRequests: readonly MatrixRequest[] = [
   ...dataRequests,
   ...topicRequests,
   ...groupRequests,

@@ -14,7 +14,7 @@ import { estimateReason } from "./record-count.ts";
 /** A grey bar that stands in a table's cell until the cell's figure was read. */
 export const Wait = () => <span class="wait" />;
 
-export function noteText(note: TopicNote): { text: string; level: "warn" | "bad" | "info" } {
+function noteText(note: TopicNote): { text: string; level: "warn" | "bad" | "info" } {
   switch (note.kind) {
     case "groupsBehind":
       return { text: `${many(note.count, "group")} behind`, level: "warn" };

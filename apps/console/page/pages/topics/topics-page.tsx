@@ -199,7 +199,7 @@ function Nothing({
   );
 }
 
-export function readSort(text: string | undefined): Sort {
+function readSort(text: string | undefined): Sort {
   const isDown = text?.startsWith("-") ?? false;
   const by = (isDown ? text?.slice(1) : text) || "name";
   return { by: by in sortValues ? by : "name", isDown };

@@ -24,7 +24,7 @@ interface Share {
  * The maximum number of rounds in which partitions are moved, if the members have different subscriptions. Each round makes the assignment more even by at
  * least one partition, or is the last.
  */
-export const balanceRoundsMax = 100;
+const balanceRoundsMax = 100;
 
 export const assignUniform: Assignor = (input) => {
   const shares = input.members.map((member): Share => ({ member, lists: null, count: 0 }));

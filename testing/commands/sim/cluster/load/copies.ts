@@ -16,7 +16,7 @@ const source = "originals";
 const target = "copies";
 const partitionCount = 2;
 const copierCount = 2;
-export const copierGroup = "copiers";
+const copierGroup = "copiers";
 const deliveryMsMax = 600_000;
 const abortChance = 0.15;
 /** Each time that the number of transactions is a multiple of this, the copier begins an extra one and soon aborts it (`giveUp`). */

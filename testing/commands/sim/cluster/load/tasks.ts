@@ -6,7 +6,7 @@ import { ClientProcess, type Load, type SimClientOptions, type SimClients } from
 
 const topic = "tasks";
 const workerCount = 2;
-export const workerGroup = "workers";
+const workerGroup = "workers";
 const deliveryMsMax = 600_000;
 /** The final inspection polls at most this many times. That is long enough for the record locks of a killed worker to expire. */
 const inspectionPolls = 20;
