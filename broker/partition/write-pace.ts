@@ -1,21 +1,33 @@
 // Decides whether a log directory is written on the event loop or on the thread pool. A write to the page cache takes
 // microseconds, less than handing it to the thread pool. But while the disk cannot keep up, the system makes writers
 // sleep, and on the event loop that would block every connection.
+//
+// A directory is slow, and is written on the thread pool, for one of two reasons:
+//   evidence: its writes have waited for longer than the pool would cost, or the system is about to throttle writers
+//   caution: the devices are busy, or have stalled repeatedly. This counts only while the pool is cheap.
 import { assertRising, type Clock, type Disk } from "@blumfeld/core/base";
+import { PoolCost } from "./pool-cost.ts";
 
 /** Shorter waits are ignored, because the system reports a thread's CPU time only in steps of a few milliseconds. */
 export const blockedWriteMs = 5;
 /**
  * A directory is slow if its writes waited for longer than this within `paceWindowMs`, all together. A healthy disk has
- * several waits of 10 ms in a row, and with many partitions the thread pool would cost two thirds of the throughput.
+ * several waits of 10 ms in a row.
  */
 export const slowWriteMs = 50;
+/**
+ * With many writes the limit rises to what the thread pool would cost in that time, but not beyond this. Longer waits
+ * would endanger the node's heartbeats.
+ */
+export const toleratedWaitMsMax = 500;
+/** The thread pool is cheap while it takes at most this much of each second. That is about 8,000 small writes. */
+export const cheapPoolMs = 250;
 export const paceWindowMs = 1_000;
 /** A slow directory is written on the event loop again when it has not been slow for this long. */
 export const calmMs = 5_000;
 /**
  * Writes on the thread pool often look fast between two stalls of a saturated disk, and each return to the event loop
- * would cost another stall. So a directory stays slow for this long if the event loop stalls within `relapseMs` of an
+ * would cost another stall. So caution lasts for this long if the event loop stalls within `relapseMs` of an
  * earlier stall. One stall is not enough: a healthy disk has them too, and the thread pool needs much more CPU time.
  */
 export const longCalmMs = 180_000;
@@ -32,6 +44,7 @@ export const congestionCheckMs = 250;
 /** Node's default. */
 const poolThreadCount = 4;
 assertRising({ blockedWriteMs, slowWriteMs, stalledWriteMs, congestionCheckMs, paceWindowMs, calmMs, longCalmMs });
+assertRising({ slowWriteMs, cheapPoolMs, toleratedWaitMsMax, paceWindowMs });
 
 /** The beginning of a write, by both clocks. */
 export interface WriteStart {
@@ -41,7 +54,7 @@ export interface WriteStart {
 
 export interface WritePaceParts {
   readonly clock: Clock;
-  readonly disk: Pick<Disk, "isCongested">;
+  readonly disk: Pick<Disk, "isBusy" | "isCongested">;
   /** Called when writes on the event loop have waited too long, and when the directory is fast again after that. */
   readonly onChange: (isSlow: boolean, waitedMs: number) => void;
 }
@@ -56,7 +69,9 @@ export class WritePace {
   private checkAtMs = Number.NEGATIVE_INFINITY;
   private windowEndMs = Number.NEGATIVE_INFINITY;
   private windowWaitedMs = 0;
+  private readonly poolCost = new PoolCost();
   private calmAtMs = 0;
+  private busyUntilMs = 0;
   private stalledAtMs = Number.NEGATIVE_INFINITY;
   private longCalmAtMs = 0;
   private readAtMs = Number.NEGATIVE_INFINITY;
@@ -67,6 +82,11 @@ export class WritePace {
   constructor(parts: WritePaceParts) {
     this.parts = parts;
     this.clock = parts.clock;
+  }
+
+  /** Call this for all writes, on the event loop and on the thread pool. */
+  count(writeCount: number, bytes: number): void {
+    this.poolCost.add(this.clock.monotonicMs(), writeCount, bytes);
   }
 
   begin(): WriteStart {
@@ -96,9 +116,11 @@ export class WritePace {
     const nowMs = this.clock.monotonicMs();
     if (nowMs < this.checkAtMs) return;
     this.checkAtMs = nowMs + congestionCheckMs;
-    if (this.parts.disk.isCongested?.() !== true) return;
-    this.calmAtMs = Math.max(this.calmAtMs, nowMs + calmMs);
-    this.isSlow = true;
+    const { disk } = this.parts;
+    if (disk.isCongested?.() === true) this.calmAtMs = nowMs + calmMs;
+    else if (disk.isBusy?.() === true) this.busyUntilMs = nowMs + calmMs;
+    // Only a write that has ended quickly makes a directory fast again.
+    this.isSlow ||= this.needsPool(nowMs);
   }
 
   /** Time in which the event loop ran, or waited for a CPU, is not the disk's fault, and does not count. */
@@ -120,12 +142,24 @@ export class WritePace {
     // Writes on the thread pool overlap, so their times are not added up.
     if (this.isSlow) this.windowWaitedMs = 0;
     if (waitedMs > blockedWriteMs) this.windowWaitedMs += waitedMs;
-    if (this.windowWaitedMs > slowWriteMs) this.staySlow(nowMs);
+    const hasWaitedTooLong = this.windowWaitedMs > this.toleratedWaitMs(nowMs);
+    if (hasWaitedTooLong) this.staySlow(nowMs);
     const wasSlow = this.isSlow;
-    this.isSlow = nowMs < this.calmAtMs;
-    if (this.isSlow === wasSlow || this.isSlow === this.isReported) return;
+    this.isSlow = this.needsPool(nowMs);
+    const isNews = this.isReported ? !this.isSlow : hasWaitedTooLong && !wasSlow;
+    if (!isNews) return;
     this.isReported = this.isSlow;
     this.parts.onChange(this.isSlow, this.windowWaitedMs);
+  }
+
+  private toleratedWaitMs(nowMs: number): number {
+    return Math.min(Math.max(this.poolCost.msPerSecond(nowMs), slowWriteMs), toleratedWaitMsMax);
+  }
+
+  private needsPool(nowMs: number): boolean {
+    if (nowMs < this.calmAtMs) return true;
+    const isCautious = nowMs < this.busyUntilMs || nowMs < this.longCalmAtMs;
+    return isCautious && this.poolCost.msPerSecond(nowMs) <= cheapPoolMs;
   }
 
   private staySlow(nowMs: number): void {
@@ -134,6 +168,6 @@ export class WritePace {
       if (isRelapse || nowMs < this.longCalmAtMs) this.longCalmAtMs = nowMs + longCalmMs;
       this.stalledAtMs = nowMs;
     }
-    this.calmAtMs = Math.max(this.longCalmAtMs, nowMs + calmMs);
+    this.calmAtMs = nowMs + calmMs;
   }
 }

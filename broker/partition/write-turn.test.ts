@@ -1,7 +1,7 @@
 // Tests how the records that were appended in one round of the event loop are written at its end (see `write-turn.ts`), with disks that fail and disks that are
 // slow, through the broker's own sockets.
 
-import { type Clock, type Disk, DiskError, type DiskFile } from "@blumfeld/core/base";
+import { type Clock, type Disk, DiskError, type DiskFile, mebibyte } from "@blumfeld/core/base";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { MemoryDisk } from "@blumfeld/host/disk";
@@ -347,6 +347,38 @@ describe("write pace", () => {
       }
     }
     expect(pace.isSlow).toBe(false);
+  });
+
+  it.each([
+    { writeCount: 100, mebibytes: 1, waitedMs: 200, isSlow: true },
+    { writeCount: 50_000, mebibytes: 50, waitedMs: 200, isSlow: false },
+    { writeCount: 100, mebibytes: 900, waitedMs: 200, isSlow: false },
+    { writeCount: 50_000, mebibytes: 50, waitedMs: 600, isSlow: true },
+  ])("after $writeCount writes of $mebibytes MiB, a wait of $waitedMs ms is too long: $isSlow", (each) => {
+    const pace = new WritePace({ clock, disk: {}, onChange() {} });
+    pace.count(each.writeCount, each.mebibytes * mebibyte);
+    stall(each.waitedMs);
+    pace.note(each.waitedMs);
+    expect(pace.isSlow).toBe(each.isSlow);
+  });
+
+  it("uses the thread pool for a busy disk only while there are few writes, and logs nothing", () => {
+    const onChange = vi.fn();
+    let isBusy = true;
+    const pace = new WritePace({ clock, disk: { isBusy: () => isBusy }, onChange });
+    const isSlowWith = (writesPerSecond: number): boolean => {
+      for (let second = 0; second < 6; second++) {
+        stall(1_000);
+        pace.count(writesPerSecond, 0);
+        pace.checkCongestion();
+        pace.end(pace.begin());
+      }
+      return pace.isSlow;
+    };
+    expect([500, 50_000, 500].map(isSlowWith)).toEqual([true, false, true]);
+    isBusy = false;
+    expect(isSlowWith(500)).toBe(false);
+    expect(onChange).not.toHaveBeenCalled();
   });
 
   it("takes a congested disk for slow before a write has waited, and logs nothing", () => {

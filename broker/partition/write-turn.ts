@@ -141,7 +141,13 @@ export class WriteTurn {
 
   private writeGroup(group: readonly Partition[], pace: WritePace, written: Partition[]): void {
     const logs: PartitionLog[] = [];
-    for (const { log } of group) if (log !== null) logs.push(log);
+    let bytes = 0;
+    for (const { log } of group) {
+      if (log === null) continue;
+      logs.push(log);
+      bytes += log.pendingBytes;
+    }
+    pace.count(logs.length, bytes);
     const start = pace.begin();
     if (logs.length > 1) PartitionLog.writeBytesOf(logs);
     for (const partition of group) if (this.write(partition)) written.push(partition);
@@ -195,6 +201,7 @@ export class WriteTurn {
       for (let log = partition.log; log !== null && (log.hasPending || log.awaitsCommit); log = partition.log) {
         beginStep();
         log.copyPending();
+        pace.count(1, log.pendingBytes);
         await pace.timeLater(() => log.writePendingLater());
         if (log.awaitsCommit) await this.commit(log);
         this.finish([partition]);

@@ -114,6 +114,8 @@ export interface Disk {
   openLater(path: string, mode: "read" | "append" | "create"): Promise<DiskFile>;
   /** Whether the system is about to make writers wait for the devices. Costs about 0.1 ms. Not every disk can tell. */
   isCongested?(): boolean;
+  /** Whether the devices have a long queue, so that a write may wait now and then. Weaker than `isCongested`, at the same cost. */
+  isBusy?(): boolean;
   /** A disk in memory has none. A disk that wraps another must pass this on, or its directories all look alike. */
   identityOf?(directory: string): DirectoryIdentity | null;
   /** The free space of the file system that contains `path`. */

@@ -129,6 +129,10 @@ export class PartitionLog {
   get hasPending(): boolean {
     return !this.pending.isEmpty;
   }
+  /** About how many bytes the next write has. */
+  get pendingBytes(): number {
+    return this.pending.sizeBytes;
+  }
   /** Only with group commit: true if records are written but not yet on the device. `commitLater` flushes them. */
   get awaitsCommit(): boolean {
     const { writtenEndOffset, recoveryPoint, environment } = this.state;

@@ -17,7 +17,7 @@ import { join } from "node:path";
 import { diskCompliance } from "@blumfeld/testing/support/compliance/disk.ts";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { DescriptorBudget } from "../process/descriptor-budget.ts";
-import { isNearThrottling } from "./dirty-pages.ts";
+import { isNearThrottling, isWritingBack } from "./dirty-pages.ts";
 import { FileDisk } from "./index.ts";
 import { takeKernelLock } from "./kernel-lock.ts";
 
@@ -61,6 +61,15 @@ describe("a file disk", () => {
       true,
       false,
     ]);
+  });
+
+  test.each([
+    { dirty: 100_000, queued: 50, isBusy: false },
+    { dirty: 100_000, queued: 20_000, isBusy: true },
+    { dirty: 480_000, queued: 0, isBusy: true },
+  ])("with $dirty dirty and $queued queued pages, the devices are busy: $isBusy", ({ dirty, isBusy, queued }) => {
+    const vmstat = `nr_free_pages 7\nnr_dirty ${dirty}\nnr_writeback ${queued}\nnr_dirty_background_threshold 500000\n`;
+    expect(isWritingBack(vmstat)).toBe(isBusy);
   });
 
   test("closes files to make room for sockets, and takes the room back when they are closed", () => {

@@ -30,7 +30,7 @@ import {
 import { type DescriptorBudget, processBudget } from "../process/descriptor-budget.ts";
 import { Descriptors } from "./descriptors.ts";
 import { directoryIdentity } from "./directory-identity.ts";
-import { isPageCacheCongested } from "./dirty-pages.ts";
+import { isPageCacheBusy, isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
 import { syncDirectory, syncDirectoryLater } from "./sync-directory.ts";
@@ -178,6 +178,10 @@ export class FileDisk implements Disk {
 
   isCongested(): boolean {
     return isPageCacheCongested();
+  }
+
+  isBusy(): boolean {
+    return isPageCacheBusy();
   }
 
   identityOf(directory: string): DirectoryIdentity {

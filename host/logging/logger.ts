@@ -1,8 +1,8 @@
 // Implementations of the Logger port: pino for a process (one JSON object per line, or short lines for a terminal), and a silent one for a broker inside a
-// test. Pino is loaded when the first line is written, so that a node that logs nothing starts without it.
+// test. Pino is loaded for the first line or soon after the start, so that a node that logs nothing starts without it.
 import { fstatSync, writeFile } from "node:fs";
 import { type Logger, mebibyte, requireInstalled } from "@blumfeld/core/base";
-import { isPageCacheCongested } from "../disk/dirty-pages.ts";
+import { isPageCacheBusy } from "../disk/dirty-pages.ts";
 import { LogFile } from "./log-file.ts";
 import { BrokerLoggers, type BrokerLogLevel } from "./loggers.ts";
 
@@ -54,8 +54,12 @@ export function createProcessLogger(options: ProcessLoggerOptions): ProcessLogge
     made ??= createPino(options);
     return made;
   };
+  // Loading reads dozens of files on the event loop. It must not wait for the warning that the disk has become slow.
+  if (options.level !== "silent") setTimeout(root, loadDelayMs).unref();
   return { ...portOf(root, loggers, { logger: defaultName }), loggers };
 }
+
+const loadDelayMs = 2_000;
 
 const defaultName = "kafka";
 
@@ -86,7 +90,7 @@ function standardError(pino: typeof import("pino").pino): { write(line: string):
   const file = new LogFile({
     monotonicMs: () => performance.now(),
     isDiskSlow: () => slowDirectories.size > 0,
-    isCongested: isPageCacheCongested,
+    isCongested: isPageCacheBusy,
     write: (text) => void destination.write(text),
     writeLater: (text, done) => writeFile(2, text, done),
   });

@@ -100,6 +100,9 @@ export class ReservingDisk implements Disk {
   isCongested(): boolean {
     return this.disk.isCongested?.() ?? false;
   }
+  isBusy(): boolean {
+    return this.disk.isBusy?.() ?? false;
+  }
   identityOf(directory: string): DirectoryIdentity | null {
     return this.disk.identityOf?.(directory) ?? null;
   }
