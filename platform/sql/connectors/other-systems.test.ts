@@ -145,6 +145,27 @@ test.each([
   });
 });
 
+test.each([
+  ["integers", "INTEGER", "(1, 'a'), (2, 'b'), (2, 'c'), (-3, 'd'), (40, 'e'), (NULL, 'f'), (2.5, 'g')"],
+  ["texts", "TEXT", "('1', 'a'), ('02', 'b'), ('2', 'c'), ('40', 'd')"],
+  ["texts that equal a key without being its text", "TEXT COLLATE RTRIM", "('1', 'a'), ('2 ', 'b'), ('2', 'c')"],
+])("lookups that wait together find what the database finds for each key, among %s", async (_name, type, rows) => {
+  await withEngine(async ({ folder, run }) => {
+    const file = join(folder, "shop.db");
+    const database = new Database(file);
+    database.exec(`CREATE TABLE buyers (id ${type}, name TEXT); INSERT INTO buyers VALUES ${rows}`);
+    const keys = [2, ...Array.from({ length: 45 }, (_, at) => at - 4), 2];
+    const byKey = database.prepare("SELECT name FROM buyers WHERE id = ?").raw();
+    const expected = keys.flatMap((key) => (byKey.all(BigInt(key)) as string[][]).map(([name]) => [0, key, name]));
+    database.close();
+    await run(`CREATE TABLE buyers (id INT, name STRING)
+      WITH ('connector' = 'jdbc', 'url' = 'jdbc:sqlite:${file}', 'table-name' = 'buyers')`);
+    const orders = `SELECT *, PROCTIME() AS p FROM (VALUES (${keys.join("), (")})) AS t(buyer)`;
+    const query = await run(`SELECT buyer, name FROM (${orders}) JOIN buyers FOR SYSTEM_TIME AS OF p ON buyer = id`);
+    expect(await rowsOf(query)).toEqual(expected);
+  });
+});
+
 test("a database's table is read within its bounds, and whole for each place that reads it", async () => {
   await withEngine(async ({ folder, run }) => {
     const file = join(folder, "shop.db");

@@ -4,8 +4,9 @@ import { jdbcSource as connectSource, jdbcSink } from "@blumfeld/connectors/jdbc
 import { type RowKind, rowKinds } from "../../operators/index.ts";
 import { ConnectSink } from "../connect/connect-sink.ts";
 import type { Connector, TablePlugin } from "../connector.ts";
+import { JdbcLookUp } from "./jdbc-look-up.ts";
 import { jdbcTable } from "./jdbc-options.ts";
-import { JdbcLookUp, jdbcSource } from "./jdbc-reader.ts";
+import { jdbcSource } from "./jdbc-reader.ts";
 import { WriteAheadSink } from "./write-ahead-sink.ts";
 
 const changes: readonly RowKind[] = [rowKinds.insert, rowKinds.updateAfter, rowKinds.delete];
