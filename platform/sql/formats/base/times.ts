@@ -4,6 +4,7 @@
 import { clockText, dayMs, dayOf, fractionText, isDate, isoDate } from "@blumfeld/core/java";
 import type { SqlType } from "../../types/index.ts";
 import { momentOf, timestampOf } from "../../values/calendar.ts";
+import { oncePerSecond } from "../../values/second-texts.ts";
 import type { Value, Whole } from "../../values/value.ts";
 
 /** `SQL` has a space between the date and the time, `ISO-8601` a `T`. */
@@ -87,9 +88,23 @@ export function writeTime(ms: number, nanos = 0): string {
   return clockText(ms) + fractionText((ms % 1000) * 1_000_000 + nanos, 1);
 }
 
-export function writeTimestamp(value: Whole, type: SqlType, style: TimestampStyle): string {
-  const { ms, nanos } = momentOf(value, "precision" in type ? type.precision : 3);
-  const days = Math.floor(ms / dayMs);
-  const text = `${isoDate(days)}${style === "SQL" ? " " : "T"}${writeTime(ms - days * dayMs, nanos)}`;
-  return type.kind === "TIMESTAMP_LTZ" ? `${text}Z` : text;
+/** Makes the function that writes timestamps of this type, with as many digits after the second as they need. */
+export function timestampWriter(type: SqlType, style: TimestampStyle): (value: Whole) => string {
+  const precision = "precision" in type ? type.precision : 3;
+  const separator = style === "SQL" ? " " : "T";
+  const zone = type.kind === "TIMESTAMP_LTZ" ? "Z" : "";
+  const secondText = oncePerSecond((ms) => {
+    const days = Math.floor(ms / dayMs);
+    // `join` makes a flat string. Each row would otherwise copy this text from its many pieces again.
+    return [isoDate(days), clockText(ms - days * dayMs)].join(separator);
+  });
+  return (value) => {
+    const { ms, nanos } = momentOf(value, precision);
+    const msOfSecond = ms - Math.floor(ms / 1000) * 1000;
+    return secondText(ms) + fractionText(msOfSecond * 1_000_000 + nanos, 1) + zone;
+  };
 }
+
+/** For a single value. Use `timestampWriter` for a column. */
+export const writeTimestamp = (value: Whole, type: SqlType, style: TimestampStyle): string =>
+  timestampWriter(type, style)(value);

@@ -95,7 +95,11 @@ function writer(table: FormatTable): RowWriter {
   const writers = table.columns.map(({ type }) => fieldWriter(type, options, quote));
   const { delimiter } = options.style;
   return {
-    write: (_kind, row) => Buffer.from(writers.map((write, index) => write(row[index]!)).join(delimiter)),
+    write(_kind, row) {
+      let line = writers[0]?.(row[0]!) ?? "";
+      for (let at = 1; at < writers.length; at++) line += delimiter + writers[at]!(row[at]!);
+      return Buffer.from(line);
+    },
   };
 }
 

@@ -7,7 +7,7 @@ import type { Value, Whole } from "../../values/value.ts";
 import { int64Max, int64Min, whole } from "../../values/whole.ts";
 import { booleanParser, changeCounter, decimalParser } from "../base/changed-values.ts";
 import { ownText } from "../base/own-text.ts";
-import { readTime, readTimestamp, writeTime, writeTimestamp } from "../base/times.ts";
+import { readTime, readTimestamp, timestampWriter, writeTime } from "../base/times.ts";
 import type { FormatTable } from "../format.ts";
 import { BadCsv } from "./line.ts";
 
@@ -156,8 +156,10 @@ function writerOf(type: SqlType, options: CsvValueOptions, quote: WriteField): W
     case "TIME":
       return (value) => quote(writeTime(value as number));
     case "TIMESTAMP":
-    case "TIMESTAMP_LTZ":
-      return (value) => quote(writeTimestamp(value as Whole, type, "SQL"));
+    case "TIMESTAMP_LTZ": {
+      const write = timestampWriter(type, "SQL");
+      return (value) => quote(write(value as Whole));
+    }
     default:
       return listWriter(type, options);
   }

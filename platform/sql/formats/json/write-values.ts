@@ -4,7 +4,7 @@ import { utf8JsonString } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
 import { type Field, isCharacter, type SqlType, typeText } from "../../types/index.ts";
 import type { MapValue, Row, Value, Whole } from "../../values/value.ts";
-import { type TimestampStyle, writeTime, writeTimestamp } from "../base/times.ts";
+import { type TimestampStyle, timestampWriter, writeTime } from "../base/times.ts";
 
 export interface JsonWriteOptions {
   readonly timestamps: TimestampStyle;
@@ -57,8 +57,10 @@ function writerOf(type: SqlType, options: JsonWriteOptions): WriteJson {
     case "TIME":
       return (value) => `"${writeTime(value as number)}"`;
     case "TIMESTAMP":
-    case "TIMESTAMP_LTZ":
-      return (value) => `"${writeTimestamp(value as Whole, type, options.timestamps)}"`;
+    case "TIMESTAMP_LTZ": {
+      const write = timestampWriter(type, options.timestamps);
+      return (value) => `"${write(value as Whole)}"`;
+    }
     default:
       return constructedWriter(type, options);
   }

@@ -26,6 +26,7 @@ import {
 } from "../../types/index.ts";
 import { distanceMsMax, momentOf, timestampOf } from "../../values/calendar.ts";
 import { parseDate, parseTimestamp } from "../../values/date-time-text.ts";
+import { oncePerSecond } from "../../values/second-texts.ts";
 import type { Value, Whole } from "../../values/value.ts";
 import { int64Min, multiplyWhole, wrapLong } from "../../values/whole.ts";
 import { type Call, type FunctionDefinition, type SimpleFunction, simpleFunction } from "../base/definition.ts";
@@ -61,6 +62,15 @@ function checked<Result>(make: (pattern: string) => Result): (pattern: string) =
   };
 }
 
+/** The letters of DateTimeFormatter whose values change within a second. No time zone's offset has a fraction of one. */
+const fractionLetters = /[SnNA]/;
+
+/** Like `dateFormatter`, but a pattern without fractions of a second is written only once a second. */
+export function timestampFormatter(pattern: string, zone: TimeZone): (ms: number, nanos: number) => string {
+  const write = dateFormatter(pattern, dateTimeFormatter, zone);
+  return fractionLetters.test(pattern) ? write : oncePerSecond(write);
+}
+
 /** DATE_FORMAT. For a text or a DATE, the pattern is one of SimpleDateFormat; for a timestamp, one of DateTimeFormatter. */
 function formatted([type]: readonly SqlType[], context: RunContext): Implementation {
   const zone = zoneOf(context);
@@ -78,7 +88,7 @@ function formatted([type]: readonly SqlType[], context: RunContext): Implementat
     return (days: number, pattern: string) => write(pattern)(days * dayMs);
   }
   const ownZone = type!.kind === "TIMESTAMP_LTZ" ? zone : utc;
-  const write = rememberLast(checked((pattern) => dateFormatter(pattern, dateTimeFormatter, ownZone)));
+  const write = rememberLast(checked((pattern) => timestampFormatter(pattern, ownZone)));
   const precision = "precision" in type! ? type.precision : 3;
   return (value: Whole, pattern: string) => {
     const { ms, nanos } = momentOf(value, precision);
