@@ -2,6 +2,7 @@
 // can only be added. The bytes never leave the process, so their format may change.
 //
 // A row is one byte that counts how often it was read, then its header and its columns. Each of these values is a byte from `tags` and the value's own bytes.
+import { shortAsciiText } from "@blumfeld/core/columns";
 import type { Row } from "../base/row.ts";
 
 /** Where a packed row is: the number of its page times `pageBytes`, plus its position in the page. */
@@ -123,7 +124,8 @@ export class PackedRows {
         return view.getFloat64(at, true);
     }
     this.#at += 2 + view.getUint16(at, true);
-    const text = bytes.toString(tag === tags.utf16 ? "utf16le" : "latin1", at + 2, this.#at);
+    if (tag === tags.utf16) return bytes.toString("utf16le", at + 2, this.#at);
+    const text = shortAsciiText(bytes, at + 2, this.#at) ?? bytes.toString("latin1", at + 2, this.#at);
     return tag === tags.bigint ? BigInt(text) : text;
   }
 }

@@ -20,7 +20,7 @@ class KeptRow extends StateRecord {
 abstract class Deduplicate extends SingleInput {
   protected readonly rows = new Map<RowKey, KeptRow>();
   protected readonly state: StateTable<KeptRow>;
-  readonly #keyOf: RowFunction<RowKey>;
+  protected readonly keyOf: RowFunction<RowKey>;
 
   /**
    * `mayBeOnDisk`: whether stored rows may be only on disk while they are not used. This works only if a new row never needs another stored row than the one
@@ -28,27 +28,26 @@ abstract class Deduplicate extends SingleInput {
    */
   constructor(partitionBy: readonly number[], ttlMs: number, mayBeOnDisk = true) {
     super();
-    this.#keyOf = keyOfColumns(partitionBy);
+    this.keyOf = keyOfColumns(partitionBy);
     this.state = new StateTable<KeptRow>(this, {
       ttlMs,
       all: () => this.rows.values(),
       save: ({ isSent, row }) => [row, isSent],
-      keyOf: ([row]) => this.#keyOf(row as Row),
+      keyOf: ([row]) => this.keyOf(row as Row),
       load: ([row, isSent]) => {
         const kept = new KeptRow(row as Row, isSent as boolean);
-        this.rows.set(this.#keyOf(kept.row), kept);
+        this.rows.set(this.keyOf(kept.row), kept);
         this.onRestored(kept);
         return kept;
       },
-      forget: (kept) => this.rows.delete(this.#keyOf(kept.row)),
-      ...(mayBeOnDisk ? { groups: onePerKey(this.rows, ([row]) => this.#keyOf(row as Row)) } : {}),
+      forget: (kept) => this.rows.delete(this.keyOf(kept.row)),
+      ...(mayBeOnDisk ? { groups: onePerKey(this.rows, ([row]) => this.keyOf(row as Row)) } : {}),
     });
   }
 
   protected onRestored(_kept: KeptRow): void {}
 
-  protected find(row: Row): KeptRow | undefined {
-    const key = this.#keyOf(row);
+  protected find(key: RowKey): KeptRow | undefined {
     this.state.use(key);
     const kept = this.rows.get(key);
     if (kept === undefined || !this.state.hasExpired(kept)) return kept;
@@ -57,9 +56,9 @@ abstract class Deduplicate extends SingleInput {
     return undefined;
   }
 
-  protected keep(row: Row, isSent: boolean): KeptRow {
+  protected keep(key: RowKey, row: Row, isSent: boolean): KeptRow {
     const kept = new KeptRow(row, isSent);
-    this.rows.set(this.#keyOf(row), kept);
+    this.rows.set(key, kept);
     this.state.add(kept);
     return kept;
   }
@@ -68,8 +67,9 @@ abstract class Deduplicate extends SingleInput {
 /** For each key, keeps only the row that arrives first. The row is sent at once and never changes. */
 export class KeepFirstArrival extends Deduplicate {
   override onRow(_kind: RowKind, row: Row): void {
-    if (this.find(row) !== undefined) return;
-    this.keep(row, true);
+    const key = this.keyOf(row);
+    if (this.find(key) !== undefined) return;
+    this.keep(key, row, true);
     this.output.onRow(rowKinds.insert, row);
   }
 }
@@ -87,8 +87,9 @@ export class KeepFirstByTime extends Deduplicate {
   override onRow(_kind: RowKind, row: Row): void {
     const time = this.#timeOf(row);
     if (time < this.watermark) return this.drop("late");
-    let kept = this.find(row);
-    if (kept === undefined) kept = this.keep(row, false);
+    const key = this.keyOf(row);
+    let kept = this.find(key);
+    if (kept === undefined) kept = this.keep(key, row, false);
     else if (!kept.isSent && time < this.#timeOf(kept.row)) {
       kept.row = row;
       this.state.change(kept);
@@ -129,9 +130,10 @@ export class KeepLast extends Deduplicate {
   }
 
   override onRow(_kind: RowKind, row: Row): void {
-    const kept = this.find(row);
+    const key = this.keyOf(row);
+    const kept = this.find(key);
     if (kept === undefined) {
-      this.keep(row, true);
+      this.keep(key, row, true);
       return this.output.onRow(rowKinds.insert, row);
     }
     const old = kept.row;

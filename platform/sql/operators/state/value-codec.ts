@@ -115,7 +115,11 @@ function writeNumber(writer: ByteWriter, value: number): void {
 }
 
 /** Texts up to this length are encoded by a loop if they are ASCII, which is faster than a call of native code. */
-const loopLengthMax = 100;
+const loopLengthMax = 16;
+/** Longer ASCII texts are encoded here, if they fit, because a new buffer for each would cost more than its encoding. */
+const scratch = Buffer.allocUnsafeSlow(1024);
+/** For each length, the view of so many bytes of `scratch`. */
+const scratchViews = new Array<Buffer | undefined>(scratch.length).fill(undefined);
 
 function isAscii(text: string): boolean {
   for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) >= 0x80) return false;
@@ -128,6 +132,12 @@ function writeText(writer: ByteWriter, text: string): void {
     writer.unsignedVarint(text.length);
     for (let at = 0; at < text.length; at++) writer.int8(text.charCodeAt(at));
     return;
+  }
+  // With room for the longest character after them, as many bytes as characters can only be ASCII.
+  if (text.length + 4 <= scratch.length && scratch.write(text) === text.length) {
+    writer.int8(tags.text);
+    scratchViews[text.length] ??= scratch.subarray(0, text.length);
+    return writeBytes(writer, scratchViews[text.length]!);
   }
   // V8 answers the first test at once for a string in Latin-1.
   const isWellFormed = !/[\ud800-\udfff]/.test(text) || !/\p{Surrogate}/u.test(text);
