@@ -130,13 +130,15 @@ async function pullRows({ bootstrap, folder, isQuick, marks, rounds }: Bench): P
   await using server = await startServer(bootstrap, folder);
   await server.run(queries.count);
   await server.hasRead(marks[1]);
+  // A quick run has so few orders that some of the first 10,000 customers have none.
+  const table = { url: server.url, askedCustomers: isQuick ? 3000 : 10_000 };
   const rows: Row[] = [];
   for (const protocol of protocols) {
-    await pullLatencies(server.url, protocol, 1000, 3);
-    await pullLatencies(server.url, protocol, 2000, isQuick ? 2 : 5);
+    await pullLatencies(table, protocol, 1000, 3);
+    await pullLatencies(table, protocol, 2000, isQuick ? 2 : 5);
     const runs: number[][] = [];
     for (let round = 0; round < rounds; round++)
-      runs.push(await pullLatencies(server.url, protocol, 2000, isQuick ? 3 : 10));
+      runs.push(await pullLatencies(table, protocol, 2000, isQuick ? 3 : 10));
     const at = (share: number) => runs.map((latencies) => latencies[Math.floor(share * latencies.length)]!);
     const name = `pull by key at 2,000/s, ${protocol}`;
     rows.push(

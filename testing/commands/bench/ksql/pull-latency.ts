@@ -7,8 +7,6 @@ import { keyOf } from "../streams/fill-topics.ts";
 
 export const protocols = ["HTTP/1.1", "HTTP/2"] as const;
 
-/** The table RESULTS has a row for each of the first customers. */
-const askedCustomers = 10_000;
 const contentType = "application/json";
 
 interface Client {
@@ -34,9 +32,15 @@ function http1Client({ hostname, pathname, port }: URL, onError: (error: Error) 
   };
 }
 
+export interface PulledTable {
+  readonly url: string;
+  /** The table RESULTS has a row for each of so many first customers. */
+  readonly askedCustomers: number;
+}
+
 /** Returns the latencies in milliseconds, sorted. A query is sent when it is due, whether earlier ones have ended or not. */
 export async function pullLatencies(
-  url: string,
+  { askedCustomers, url }: PulledTable,
   protocol: (typeof protocols)[number],
   perSecond: number,
   seconds: number,
