@@ -16,7 +16,7 @@ import { contentTypes, formFor } from "./query-responses.ts";
 
 const lineBytesMax = 10 * mebibyte;
 
-/** A record of this size may be too large for its topic. It is sent alone, so that its failure hides no other's result. */
+/** A record of this size may be too large for its topic. It is sent alone, so that its failure affects no other row. */
 const aloneBytesMin = 64 * 1024;
 
 /** Joins the parts, and returns their lines without the blank ones. */
@@ -72,6 +72,7 @@ async function rowEncoderFor(
   const head = objectOf(line && parseLine(line, JSON.parse), 'The first line, such as {"target":"ORDERS"},');
   if (typeof head.target !== "string")
     throw apiError("badRequest", "The first line needs the member target, the name of a stream or a table.");
+  // A name in quotes keeps its case, and any other becomes upper case, as in SQL.
   const name = /^([`"])(.*)\1$/s.exec(head.target)?.[2] ?? head.target.toUpperCase();
   const source = sourceNamed(backend.catalog, name);
   if (!(await access.visibleSources(backend.catalog)).has(name))

@@ -33,6 +33,7 @@ export interface OpenPrint {
  * The query ends when the request's signal aborts or the server stops, even if nobody has read from it.
  */
 export async function openQuery({ session: first, text }: Script, call: ApiCall): Promise<OpenQuery | OpenPrint> {
+  // A look-up that differs from an earlier one only in its key is neither parsed nor planned. It has no LIMIT (null).
   const prepared = cachedPullPlan(text, first.properties, call.backend.catalog);
   if (prepared !== undefined)
     return openPull(prepared, null, text, first, call).catch((error: unknown) =>

@@ -21,6 +21,7 @@ const plansByCatalog = new WeakMap<Catalog, Plans>();
 function splitAtKey(script: string, properties: Properties) {
   const [, start, string, integer] = endsWithKey.exec(script) ?? [];
   if (start === undefined) return null;
+  // Adding 0 turns -0 into 0. The id includes the key's type, because `= 1` and `= '1'` are planned differently.
   const key = string ?? Number(integer) + 0;
   return { key, id: `${typeof key}${JSON.stringify(properties)}${start}` };
 }

@@ -18,7 +18,9 @@ export const contentTypes = {
 
 type ResponseForm = keyof typeof contentTypes;
 
-/** The first of the route's forms that `Accept` names, or else the first one. */
+/**
+ * Chooses the form of a response: the first in the `Accept` header that the route offers, or else the route's first.
+ */
 export function formFor({ headers }: Pick<HttpRequest, "headers">, forms: readonly ResponseForm[]): ResponseForm {
   if (headers.accept === undefined || headers.accept === "*/*") return forms[0]!;
   const accepted = headers.accept.split(",").map((type) => type.split(";")[0]!.trim().toLowerCase());
@@ -47,7 +49,7 @@ function rowElementWriter({ columns }: OpenQuery, form: ResponseForm): (row: Pus
   };
 }
 
-/** A kept plan has the same columns for each of its queries, so what depends on them is made once. */
+/** All queries from one cached plan share their array of columns, so the writers for it are cached too. */
 const columnWriters = new WeakMap<OpenQuery["columns"], ReturnType<typeof newColumnWriters>>();
 
 const newColumnWriters = (columns: OpenQuery["columns"]) => ({
@@ -73,7 +75,8 @@ function elementWriter(query: OpenQuery, form: ResponseForm): Writer {
   const protoSchema = form === "protobuf" ? protobufRows(columns).schema : undefined;
   const header = JSON.stringify({ header: { queryId: id, schema: columnWritersOf(columns).schema, protoSchema } });
   const elementOf = rowElementWriter(query, form);
-  // A table's rows have no final message after them, so the comma of each waits for the next.
+  // The last element of a JSON array has no comma after it. For a pull query on a table that element is a row, so each
+  // row is written with the comma before it. Other queries end with a final message, so their rows end with a comma.
   const [before, after] = kind === "pullTable" ? [",\n", ""] : ["", ",\n"];
   const finalMessage = (rowCount: number) =>
     `{"finalMessage":"${rowCount === limit ? "Limit Reached" : "Query Completed"}"}`;
@@ -121,7 +124,7 @@ export async function queryAnswer(
   const hasElements = form === "elements" || form === "protobuf";
   const writer = hasElements ? elementWriter(query, form) : plainWriter(query, form);
   const isPushedElements = hasElements && query.kind === "push";
-  // Clients of these forms take each piece that arrives for one line.
+  // Clients of these forms expect exactly one line in each chunk that they receive, so lines must not be joined.
   const isLineByLine = isPushedElements || (form === "lines" && httpVersion === "2.0");
   // The result of a look-up of one key is complete already.
   if (!(Symbol.asyncIterator in query.batches)) {
@@ -179,7 +182,8 @@ const quietMsMax = 4000;
 async function* withKeepAlive(pieces: AsyncIterator<string[], void>, timers: Timers): AsyncIterable<string[]> {
   for (;;) {
     const next = pieces.next();
-    // `Promise.race` with `next` would hold memory for each empty line until a row comes.
+    // The signal ends the sleep when the next piece arrives. `Promise.race` with `next` would be simpler, but would
+    // leak memory for each empty line until a row comes.
     const arrival = new AbortController();
     const onSettled = () => arrival.abort(null);
     next.then(onSettled, onSettled);

@@ -138,6 +138,7 @@ function declareStatusRoutes(http: Http, backend: Backend): void {
   });
   http.route("GET", "/status/:type/:name/:action", async ({ params: { action, name, type }, user }) => {
     const statuses = await backend.as(user).commandStatuses();
+    // A stored id may have the name in backquotes, as in stream/`ORDERS`/create, and the path need not.
     const ids = [name, `\`${name}\``].map((each) => `${type.toLowerCase()}/${each}/${action.toLowerCase()}`);
     const found = statuses.get(ids[0]!) ?? statuses.get(ids[1]!);
     if (found === undefined) throw apiError("notFound", `There is no command ${ids[0]}. GET /status lists them.`);

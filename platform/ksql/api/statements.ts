@@ -57,7 +57,8 @@ async function dryRun({ session: first, text }: Script, call: ApiCall): Promise<
   for (const part of statementsOf(text)) {
     try {
       const step = { statement: session.parse(part), session };
-      // The numbers of the real ids are not known yet. These cannot clash with them.
+      // The number for a new query's id is not known yet. A negative one stands in for it, and cannot clash with a real
+      // one.
       catalog = await dryRunStep(step, catalog, draft, -1 - steps.length, call);
       session = session.with(step.statement) ?? session;
       steps.push(step);
@@ -82,7 +83,7 @@ async function dryRunStep(
     throw apiError("queryEndpoint", "SELECT and PRINT return rows. Send them to /query or /query-stream.");
   if (statement.kind === "assertValues" || statement.kind === "assertTombstone" || statement.kind === "assertSource")
     throw refusal("This ASSERT belongs in a test. Run the script with `blum ksql test`.", statement.at);
-  // The user may see what the script itself has made.
+  // This checks against the stored catalog, so the sources that the script itself creates always pass.
   await checkVisible(statement, backend.catalog, call);
   if (statement.kind === "set") backend.checkProperty(statement.name, statement.value);
   if (statement.kind === "unset") backend.checkProperty(statement.name);

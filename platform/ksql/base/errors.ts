@@ -11,5 +11,6 @@ export function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const at = error instanceof SqlError && error.at !== null ? `line ${error.at.line}:${error.at.column}: ` : "";
   const cause = error.cause === undefined ? "" : errorText(error.cause);
+  // A cause whose text is in the message already is not repeated.
   return `${at}${error.message}${error.message.includes(cause) ? "" : `: ${cause}`}`;
 }

@@ -48,6 +48,7 @@ export function typeText(type: SqlType): string {
     case "MAP":
       return `MAP<${typeText(type.key)}, ${typeText(type.value)}>`;
     case "ROW":
+      // A struct without fields is written `STRUCT< >`, with a blank.
       return `STRUCT<${type.fields.map((field) => `${quotedName(field.name)} ${typeText(field.type)}`).join(", ") || " "}>`;
     default:
       return typeName(type);

@@ -174,6 +174,7 @@ export class Catalog implements Contents {
 export function sourceNamed({ sources }: QueryInputs, name: string, at: Place | null = null): Source {
   const source = sources.get(name);
   if (source !== undefined) return source;
+  // A name that differs only in case is suggested.
   const meant = [...sources.keys()].find((other) => other.toUpperCase() === name.toUpperCase());
   const nextStep =
     meant === undefined

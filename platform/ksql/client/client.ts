@@ -171,6 +171,7 @@ export class KsqlClient {
     }
   }
 
+  /** Returns the body of a request: the statements, and the session that this client keeps. */
   #request(statements: string): string {
     return JSON.stringify({
       ksql: withSemicolon(statements),
@@ -246,7 +247,10 @@ function reasonOf(error: unknown): string {
   return message || (code ?? String(error));
 }
 
-/** The first word in upper case. Only the server parses a statement, because its grammar may differ from ours. */
+/**
+ * Returns a statement's first word in upper case, which is enough to choose its route. The client does not parse the
+ * rest, because the server may be ksqlDB or another release, with another grammar.
+ */
 export const firstWordOf = (statement: string): string =>
   new Lexer(statement, { dialect: ksqlDialect }).next().text.toUpperCase();
 

@@ -49,6 +49,7 @@ export async function* queryParts(
   for await (const lines of batches) {
     const rows: QueryRow[] = [];
     for (const line of lines) {
+      // Each element is an object, so only the last line of the array ends with `]`.
       isComplete = line.trimEnd().endsWith("]");
       const element = elementOf(url, line);
       const values = member(member(element, "row"), "columns");

@@ -131,6 +131,7 @@ export function valueWrapping(
       "WRAP_SINGLE_VALUE",
       `It is for a single value column, and there are ${columnCount}. Remove it.`,
     );
+  // The setting counts only for a single column, and only if WITH does not say.
   const preferred = settings.get("ksql.persistence.wrap.single.values")?.toLowerCase();
   if (wraps !== undefined || preferred === undefined || columnCount !== 1) return wraps;
   if (preferred !== "true" && preferred !== "false")

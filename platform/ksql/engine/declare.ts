@@ -138,6 +138,7 @@ export function declaredColumns(
     const wanted = header === undefined ? headersType : bytesType;
     if (!isSameType(column.type, wanted))
       throw refusal(`${columnText(column)} must have the type ${typeText(wanted)}.`, at);
+    // Two header columns overlap if either has all headers, or if both name the same one.
     const overlaps = (other: ColumnNode) =>
       other.part === "headers" && (header === undefined || (other.header ?? header) === header);
     const other = nodes.slice(0, index).find(overlaps);
@@ -179,8 +180,9 @@ async function withInferredColumns(
 }
 
 /**
- * Returns the columns that inference will give for a schema that an earlier statement of the request has yet to
- * register.
+ * Predicts the columns that will be inferred from a schema that an earlier statement of the same request has yet to
+ * register. `fields` are the columns from which that schema is made. A value, or a Protobuf key, gives a column for
+ * each field. Any other key gives the one column ROWKEY, which is a STRUCT if there are several fields.
  */
 function plannedAsInferred(fields: readonly Pick<Column, "name" | "type">[], part: "key" | "value", format: Format) {
   if (part === "value" || format.name === "PROTOBUF")

@@ -128,7 +128,10 @@ async function derivationOf(
   return { statement, options, plan, stored, sink, usualTopic };
 }
 
-/** The change that starts the query with this id, or replaces it in place. */
+/**
+ * Returns the change that starts a query with this id, and creates its sink's topic and schemas. If a query with the id
+ * runs already, the new one replaces it, and continues with its offsets and state.
+ */
 async function startChange(
   derivation: Derivation,
   queryId: string,
@@ -178,8 +181,9 @@ async function replaceChange(derivation: Derivation, old: Source, environment: S
     if (definingQuery !== undefined)
       checkQueryReplaces(name, plan, persistentPlanOf(definingQuery, functions), environment);
   };
-  // In place, a table that is made from a table would keep the old result of each row until that row changes.
-  // A terminated query has left neither offsets nor state.
+  // A rebuild is needed in three cases. The old query was terminated, so there are no offsets and no state to continue
+  // with. Or the statement has changed and reads a table: each row would keep its old result until its source row
+  // changes. Or the new query is incompatible with the old one's state or sink.
   const needsRebuild = () =>
     definingQuery === undefined ||
     (plan.sources[0]!.type === "TABLE" && !isSameStatement(statement, definingQuery.statement)) ||
@@ -228,6 +232,7 @@ async function sinkTopicDefaults({ sources }: PersistentPlan, { window }: Query,
   const facts = await draft.topic(sources[0]!.topic);
   assert(facts !== null, "planning has refused a query whose source has no topic");
   const own = window?.retentionMs ?? null;
+  // A retention of -1 means forever.
   const isShorter = own !== null && facts.retentionMs !== -1 && (facts.retentionMs ?? 0) < own;
   return isShorter ? { ...facts, retentionMs: own } : facts;
 }

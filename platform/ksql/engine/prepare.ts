@@ -64,7 +64,7 @@ async function prepareDrop(
   if (!deletesTopic) return { id, command, message, effects: {} };
   checkWritable(source);
   const other = [...catalog.sources.values()].find((each) => each !== source && each.topic === source.topic);
-  // Whoever sees a source sees all sources of its topic.
+  // The message may name the other source, because a user who can see one source of a topic can see all of them.
   if (other !== undefined)
     throw refusal(`${other.name} has the topic ${source.topic} too. Drop it first, or omit DELETE TOPIC.`, at);
   return { id, command, message, effects: { deleteTopic: source.topic, deleteSubjects: subjectsOf(source) } };

@@ -21,11 +21,11 @@ export interface PreparedRebuild {
   readonly warnings: readonly string[];
 }
 
-/** Whether a rebuild has given a sink this topic in the place of the usual one. */
+/** Whether a topic is a numbered version of the usual one, such as `TOTALS_V2` of `TOTALS`, which a rebuild makes. */
 export const isVersionOf = (topic: string, usualTopic: string): boolean =>
   topic.startsWith(usualTopic) && /^_V\d+$/.test(topic.slice(usualTopic.length));
 
-/** The queries that cannot go on as they are, once the source of this name has the new definition. */
+/** Returns the queries that read a source, and that have to be rebuilt if it gets this new definition. */
 export function outdatedReaders(catalog: Catalog, source: Source): PersistentQuery[] {
   const fits = ({ inputs }: PersistentQuery) => passes(() => checkReplaces(source, inputs.sources.get(source.name)!));
   return catalog.readersOf(source.name).filter((reader) => !fits(reader));

@@ -37,6 +37,7 @@ function checkSame(name: string, aspects: Readonly<Record<string, readonly [want
       );
 }
 
+/** Describes a format with its options sorted by name, so that equal formats give equal strings. */
 const formatText = (format: object): string => JSON.stringify(Object.fromEntries(Object.entries(format).sort()));
 
 /** Throws an SqlError unless the records of both sources can stand in one topic. */
@@ -52,7 +53,10 @@ function checkSameTopic(source: Source, old: Source): void {
   });
 }
 
-/** Throws an SqlError unless those who read the old source can go on as they are. */
+/**
+ * Throws an SqlError unless the queries that read the old source can continue with the new definition. It must have the
+ * same topic, key, formats and timestamp column, and may add columns only at the end.
+ */
 export function checkReplaces(source: Source, old: Source): void {
   const both = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
   const others = ({ columns }: Source) => columns.filter(({ part }) => part !== "key").map(columnText);

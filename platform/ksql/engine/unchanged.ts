@@ -9,7 +9,10 @@ import { parseStatement } from "../syntax/parse.ts";
 import type { Statement, StatementOf } from "../syntax/statements.ts";
 import type { Change, StatementEnvironment } from "./change.ts";
 
-/** A statement without its layout, its comments, and the words that say what to do if its name is taken. */
+/**
+ * Returns a parsed statement as a string that is equal for statements with the same meaning. It omits the text and the
+ * places in it (`at`), OR REPLACE and IF NOT EXISTS, and sorts the options of WITH, which are a Map.
+ */
 function meaningOf(statement: Statement): string {
   const bare = { ...statement, text: undefined, orReplace: undefined, ifNotExists: undefined };
   return JSON.stringify(bare, (name, value: unknown) => {
@@ -65,8 +68,9 @@ export const noChange = (id: string, name: string, query?: PersistentQuery): Cha
 });
 
 /**
- * Whether a repeated statement may count as a no-op. ksqlDB has no such rule, and another user's statement takes the
- * source over.
+ * Whether repeating the statement that has created `name` may succeed without a change. That is one of our additions to
+ * ksqlDB, so they must be switched on. The user must also own the source, because the same statement from another user
+ * is a real change: it makes that user the owner.
  */
 export const mayBeRepeated = (name: string, environment: StatementEnvironment): boolean =>
   hasExtensions(environment) && environment.owns?.(name) !== false;

@@ -24,6 +24,7 @@ import { implicitCast, operation, rowError, withErrorPlace } from "./typed.ts";
 type Kernel = (left: never, right: never) => Whole | null;
 type Kernels<Operand> = Readonly<Record<ArithmeticOperator, (left: Operand, right: Operand) => Whole | null>>;
 
+/** The operators for INT. `| 0` cuts off a fraction and wraps around at 32 bits, as Java's int does. */
 const intKernels: Kernels<number> = {
   "+": (left, right) => (left + right) | 0,
   "-": (left, right) => (left - right) | 0,
@@ -48,7 +49,11 @@ const doubleKernels: Kernels<number> = {
   "%": (left, right) => left % right,
 };
 
-/** Returns the precision and the scale of an operation on two DECIMALs. */
+/**
+ * Returns the type of an operation on two DECIMALs, with enough digits before the point for any result. For example,
+ * DECIMAL(4, 2) + DECIMAL(3, 1) is DECIMAL(5, 2), with one more digit for the carry. A quotient gets at least six
+ * digits after the point.
+ */
 function decimalResult(operator: ArithmeticOperator, left: DecimalType, right: DecimalType): SqlType {
   const leftDigits = left.precision - left.scale;
   const rightDigits = right.precision - right.scale;
@@ -70,6 +75,7 @@ function decimalResult(operator: ArithmeticOperator, left: DecimalType, right: D
 function decimalKernel(operator: ArithmeticOperator, leftScale: number, rightScale: number, scale: number): Kernel {
   if (operator === "*") return multiplyWhole;
   if (operator === "/") {
+    // The dividend is scaled up first, so that the division of two integers gives the result's digits after the point.
     const factor = powerOfTenWhole(scale + rightScale - leftScale);
     return (left: Whole, right: Whole) => {
       const dividend = multiplyWhole(left, factor);
@@ -127,8 +133,12 @@ function concatenation([first, second]: readonly Compute[], context: RowContext,
 const nullOperand = (operator: string, at: Place) =>
   rowError(`an operand of ${operator} is null; IFNULL can replace it with a number`, at);
 
-/** Compiles a binary operator. It fails the row if an operand is null, or if the kernel has no result. */
+/**
+ * Compiles a binary operator into a function of a row. `kernel` does the arithmetic, and returns null for a division by
+ * zero, or for a DECIMAL quotient that is not exact. The function throws in these cases, and if an operand is null.
+ */
 function compileBinary(operator: string, kernel: Kernel, args: readonly Compute[], at: Place): Compute {
+  // The three errors below are made once, because making one for each failing row would be slow.
   const [first, second] = args as [Compute, Compute];
   const ofNull = nullOperand(operator, at);
   const ofZero = rowError("division by zero", at);
@@ -138,6 +148,7 @@ function compileBinary(operator: string, kernel: Kernel, args: readonly Compute[
     const right = second(row);
     if (left === null || right === null) throw ofNull;
     const result = kernel(left as never, right as never);
+    // A BIGINT or a DECIMAL is held as a bigint only if it is large, so zero is always the number 0.
     if (result === null) throw right === 0 ? ofZero : ofRounding;
     return result;
   };

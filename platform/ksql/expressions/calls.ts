@@ -20,7 +20,9 @@ const unitMs: Readonly<Record<TimeUnit, number>> = {
   DAYS: 86_400_000,
 };
 
-/** In a lambda, reading a value counts less towards the budget than making it. */
+/**
+ * The work of lambdas is limited for each row. Passing a value to a function costs this share of what making it costs.
+ */
 const readingWeight = 1 / 16;
 
 /**

@@ -46,8 +46,9 @@ export function commonType(leading: SqlType, next: SqlType): SqlType | null {
 }
 
 /**
- * Returns the struct with the fields of both, those of `next` first. `unite` gives the type of each field of `next`,
- * from its type in `leading` and its index in `next`. Returns null if `unite` does.
+ * Returns the struct type that has the fields of both, those of `next` first. The type of each field of `next` comes
+ * from `unite`, which gets the type of the field with that name in `leading` (NULL if there is none), and the field's
+ * index in `next`. If `unite` returns null for a field, the structs do not fit together, and the result is null.
  */
 function mergeStructs(leading: StructType, next: StructType, unite: (type: SqlType, index: number) => SqlType | null) {
   const rest = new Map(leading.fields.map((field) => [field.name, field]));
@@ -61,7 +62,10 @@ function mergeStructs(leading: StructType, next: StructType, unite: (type: SqlTy
   return structType([...fields, ...rest.values()]);
 }
 
-/** The type that a string would have as a number literal. Null if it is not a number. */
+/**
+ * Returns the type that a string would have as a number: INT for '1', BIGINT for '3000000000', DECIMAL(2, 1) for '1.5',
+ * and DOUBLE if it needs more digits than a DECIMAL has. Returns null if it is not a number.
+ */
 function numberTypeOf(text: string): SqlType | null {
   const parts = text.length > decimalDigitsMax ? null : decimalParts(text, decimalDigitsMax);
   if (parts === null) return null;
@@ -127,6 +131,7 @@ function coerce(typed: TypedExpression, type: SqlType, at: Place, scope: Scope):
     return construct(type, fields, at, scope);
   }
   const types = type.kind === "MAP" ? [type.key, type.value] : [(type as SqlType & { kind: "ARRAY" }).element];
+  // The members of a map are its keys and values in turns, so their types alternate.
   const elements = members.map((member, index) => coerce(member, types[index % types.length]!, at, scope));
   return construct(type, elements, at, scope);
 }

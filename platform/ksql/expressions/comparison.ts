@@ -26,7 +26,10 @@ type Test = (left: Value, right: Value) => boolean;
 const isTimeColumn = (node: Expression): boolean =>
   node.kind === "column" && (node.name === "ROWTIME" || isWindowBound(node.name));
 
-/** Types an operand that is compared with `other`. Beside ROWTIME or a window bound, a string literal is a time. */
+/**
+ * Types an operand that is compared with `other`. ROWTIME and the window bounds are BIGINTs, so in
+ * `ROWTIME > '2026-01-31T08:00:00'` the string is converted to milliseconds since 1970.
+ */
 function typeOperand(node: Expression, other: Expression, typing: Typing): TypedExpression {
   if (node.kind !== "literal" || typeof node.value !== "string" || !isTimeColumn(other)) return typing.type(node);
   const text = node.value;
@@ -90,7 +93,10 @@ function compare(operator: ComparisonOperator, left: TypedExpression, right: Typ
   });
 }
 
-/** Compiles IS DISTINCT FROM or, without `ifDistinct`, its negation. Two nulls are not distinct. */
+/**
+ * Compiles IS DISTINCT FROM, or IS NOT DISTINCT FROM if `ifDistinct` is false. Two nulls are not distinct, and a null
+ * is distinct from any value. `differ` compares two values that are not null.
+ */
 function compileIsDistinct(first: Compute, second: Compute, differ: Test, ifDistinct: boolean): Compute {
   return (row) => {
     const one = first(row);

@@ -64,6 +64,7 @@ function convertForColumn(value: Value, from: SqlType, to: SqlType, context: Row
 function isAssignable(value: Value, from: SqlType, to: SqlType): boolean {
   if (from.kind === "VARCHAR") return isTime(to) || to.kind === "VARBINARY";
   if (from.kind === "DECIMAL" && to.kind === "DECIMAL")
+    // No digit is lost if cutting the value to the new scale, and scaling it back, gives the same value.
     return rescale(cutScale(value as Whole, from.scale, to.scale), to.scale, from.scale) === value;
   return numberRank(from) >= 0 && numberRank(from) <= numberRank(to);
 }

@@ -8,6 +8,7 @@ import { operation, type Typing } from "./typed.ts";
 
 type Budget = NonNullable<Typing["budget"]>;
 
+/** Takes steps from the work that lambdas may do for one row, and fails the row when none are left. */
 function spend(budget: Budget, steps: number): void {
   budget.stepsLeft -= steps;
   if (budget.stepsLeft < 0) throw new Error(`lambdas may take ${lambdaStepsMax} steps for a row, and these need more`);

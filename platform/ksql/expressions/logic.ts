@@ -14,6 +14,7 @@ const nullCondition = (word: string, at: Place) =>
 /** Types AND or OR. The conditions are computed from the left, until one decides the result. */
 export function andOr({ args, at, kind }: Expression, typing: Typing): TypedExpression {
   const word = kind.toUpperCase();
+  // One true condition decides an OR, and one false condition an AND.
   const deciding = kind === "or";
   const conditions = args.map((arg) => condition(arg, word, typing));
   return operation(word, conditions, booleanType, at, (computes) => {

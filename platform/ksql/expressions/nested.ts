@@ -22,6 +22,7 @@ export function arrayConstructor(node: Expression, typing: Typing): TypedExpress
   return construct(arrayType(type), members, node.at, typing.scope);
 }
 
+/** Types `MAP(k := v, …)`. The node's arguments are the keys and the values in turns. */
 export function mapConstructor(node: Expression, typing: Typing): TypedExpression {
   const half = (parity: number) => node.args.filter((_, index) => index % 2 === parity);
   const keys = typedMembers(half(0), "the keys of MAP", node, typing);
@@ -41,6 +42,7 @@ export function structConstructor({ args, at, names }: ExpressionOf<"struct">, t
   return construct(structType(fields), members, at, typing.scope);
 }
 
+/** Types `struct->name`, which is null if the struct is. */
 export function field({ args, at, name }: ExpressionOf<"field">, typing: Typing): TypedExpression {
   const struct = typing.type(args[0]!);
   const { type } = struct;

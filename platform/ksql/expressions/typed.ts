@@ -78,7 +78,10 @@ export function orRefusal<Result>(at: Place | null, run: () => Result): Result {
   }
 }
 
-/** If the expression fails, the error is reported and the value is null, unless the settings forbid that. */
+/**
+ * Wraps a part of a larger expression, so that a failure in it is reported and gives null instead of failing the whole.
+ * It does nothing if `ksql.nested.error.set.null` is off, or for a column or a literal, which cannot fail.
+ */
 export function nullIfFailed(typed: TypedExpression, { settings }: Scope): TypedExpression {
   if (typed.kind !== "call" || !settings.get("ksql.nested.error.set.null")) return typed;
   return operation("TRY", [typed], typed.type, typed.at, ([compute], context) => (row) => {
@@ -110,7 +113,10 @@ export function cast(typed: TypedExpression, type: SqlType, at: Place): TypedExp
   });
 }
 
-/** A cast that the statement does not spell out. */
+/**
+ * Converts an expression to a type where the statement has no CAST, such as the INT in `1 + 2.5E0`. A literal whose
+ * value needs no change stays a literal, and only gets the new type.
+ */
 export function implicitCast(typed: TypedExpression, type: SqlType, at: Place): TypedExpression {
   if (isSameType(typed.type, type)) return typed;
   const isSameValue = typed.kind === "literal" && casterOf(typed.type, type) === unchanged;

@@ -37,6 +37,7 @@ function problemOf(format: Format, fields: readonly Field[]): string | null {
   return hasOwnNames && format.schemaId === undefined ? schemaProblem(format, fields) : null;
 }
 
+/** Returns why a format cannot hold a column of this type, or null if it can. */
 function typeProblem({ name }: Format, type: SqlType): string | null {
   const isNested = type.kind === "ARRAY" || type.kind === "MAP" || type.kind === "ROW";
   const lacksType = name === "KAFKA" ? !kafkaKinds.includes(type.kind) : name === "DELIMITED" && isNested;

@@ -72,7 +72,10 @@ function readerOf(format: Format, schema: Schema, type: SqlType): Read | null {
 const isUnsignedLong = ({ parameters, type }: Schema): boolean =>
   type === "int64" && /^(uint|fixed)64$/.test(parameters?.[protobufParameters.type] ?? "");
 
-/** Reads Protobuf's `uint64` and `fixed64`, whose 64 bits Connect has in a signed number. */
+/**
+ * Returns the reader for Protobuf's `uint64` and `fixed64`, or null if the type cannot hold them. Connect keeps their
+ * 64 bits in a signed number, so a value from 2^63 on arrives as a negative one.
+ */
 function unsignedReader(type: SqlType): Read | null {
   const digitsOf = (value: unknown): string => String(BigInt.asUintN(64, value as bigint));
   if (type.kind === "VARCHAR") return digitsOf;
@@ -106,16 +109,19 @@ const unitsPerMs = ({ name = "" }: Schema): bigint =>
 const isDays = ({ name }: Schema): boolean => name === logicalNames.date || name === "io.debezium.time.Date";
 
 /**
- * Returns the reader for an INT, a BIGINT, a date or a time, or null. Microseconds and nanoseconds are rounded down to
- * milliseconds, and a date that is read as a TIMESTAMP is its midnight.
+ * Returns the function that reads Connect's values as an INT, a BIGINT, a DATE, a TIME or a TIMESTAMP. Returns null if
+ * the schema does not fit the type. Microseconds and nanoseconds are rounded down to milliseconds, and a date that is
+ * read as a TIMESTAMP is its midnight. `units` says how many of the schema's units make a millisecond.
  */
 function integerReader(schema: Schema, type: SqlType): Read | null {
   const { kind } = type;
   if (kind === "TIMESTAMP" && schema.name === "io.debezium.time.ZonedTimestamp") return instantReader(type);
   const units = kind === "TIMESTAMP" || kind === "TIME" ? unitsPerMs(schema) : 1n;
+  // A 64-bit integer fits only the types that have 64 bits, and a TIME that is given in a finer unit.
   const takesLong = kind === "BIGINT" || kind === "TIMESTAMP" || units > 1n;
   if (!schema.type.startsWith("int") || (schema.type === "int64" && !takesLong)) return null;
   const stored = storedInteger(schema);
+  // Dividing bigints rounds towards zero, so 1 is subtracted for a negative remainder, to round down before 1970 too.
   const floored = (value: unknown) => whole((value as bigint) / units - ((value as bigint) % units < 0n ? 1n : 0n));
   const read = units === 1n ? stored : floored;
   if (kind === "TIME") return (value) => checkedInRange(read(value), type);

@@ -10,6 +10,8 @@ export function delimitedCodec({ delimiter = "," }: Format, fields: readonly Fie
   const style = { delimiter, quote: '"', escape: null, hasComments: false, isTrimmed: false };
   const readers = fields.map(({ type }) => scalarReader(type));
   const writers = fields.map(({ type }) => scalarWriter(type));
+  // These are the rules of Commons CSV. The first field is also quoted if it is empty, or if it begins with anything
+  // but a letter or a digit.
   const needsQuotes = (text: string, isFirst: boolean): boolean => {
     if (text === "") return isFirst;
     if (isFirst && /^[^0-9A-Za-z]/.test(text)) return true;

@@ -81,12 +81,14 @@ function readPresent(json: Json, type: SqlType): Value | undefined {
       if (json instanceof JsonNumber) return scalarReader(type)(json.text);
       return typeof json === "string" ? scalarReader(type)(json) : undefined;
   }
+  // The remaining types are integers, dates and times. All take a number without a fraction, and the last two a string.
   if (typeof json === "string") return readTime(json, type);
   if (!(json instanceof JsonNumber)) return undefined;
   const { isExact, value } = parseScaled(json.text, 0, type);
   return isExact ? checkedInRange(value, type) : undefined;
 }
 
+/** Parses a string as a DATE, a TIME or a TIMESTAMP. Returns undefined for any other type. */
 function readTime(text: string, { kind }: SqlType): number | undefined {
   try {
     return timeParsers[kind]?.(text);

@@ -29,7 +29,10 @@ function plainForm(type: SqlType): Form {
   return { type: { kind: "json" }, parse };
 }
 
-/** The decoder finds a member's field by its key alone, and gives no member to two fields, such as `id` and `ID`. */
+/**
+ * Whether the compiled decoder can read an object with these fields. It cannot read a struct that stands for a `oneOf`,
+ * whose field is chosen by the value. Nor can it give one member to two fields, as it would have to for `id` and `ID`.
+ */
 const canDecode = (fields: readonly Field[]): boolean =>
   !isChoiceStruct(fields) && new Set(fields.map(({ name }) => name.toUpperCase())).size === fields.length;
 
@@ -46,7 +49,8 @@ function formOf(type: SqlType, isUsed: boolean): Form {
     case "DOUBLE":
       return { type: { kind: "double" } };
     case "DECIMAL":
-      // The decoder has 15 digits, which a large scale leaves to the smallest numbers.
+      // The decoder handles at most 15 digits. With a large scale, few are left before the point, and most values would
+      // not fit.
       if (type.scale > 9) return plainForm(type);
       return { type: { kind: "decimal", precision: type.precision, scale: type.scale } };
     case "INT":
@@ -66,8 +70,9 @@ function formOf(type: SqlType, isUsed: boolean): Form {
 }
 
 /**
- * A member belongs to the field with its name, or with its name in upper case. If a name is not ASCII, only a key with
- * other bytes than ASCII can mean it in another case, and the decoder hands those over.
+ * Whether the compiled decoder should match JSON keys to this field in either case. A member also belongs to the field
+ * whose name is its key in upper case: the field `ID` takes `id` and `Id`, but the field `id` takes only `id`. The
+ * decoder can ignore case only in ASCII. It leaves the other spellings of any other name to the plain reader.
  */
 const ignoresCase = (name: string): boolean => name === name.toUpperCase() && Buffer.byteLength(name) === name.length;
 

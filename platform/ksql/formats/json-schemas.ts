@@ -34,7 +34,9 @@ const isNullType = (json: Json): boolean => isJsonObject(json) && json.get("type
 const objectOf = (members: Readonly<Record<string, Json>>): JsonObject => new Map(Object.entries(members));
 const orNull = (json: Json): Json => objectOf({ oneOf: [objectOf({ type: "null" }), json] });
 
-/** ksqlDB has the properties that no `connect.index` orders in the order of Java's HashMap. */
+/**
+ * Sorts properties as Java's HashMap does, because ksqlDB gives columns that order unless they have `connect.index`.
+ */
 const inColumnOrder = (properties: JsonObject) => inHashOrder([...properties], ([name]) => javaStringHash(name));
 
 /**
@@ -62,6 +64,7 @@ function inlineReferences({ json: root, resources }: JsonSchema, hasChoices: boo
     if (typeof reference !== "string") return normalizeType(members, hasChoices);
     const target = resources.resolve(reference, resource);
     const referred = visit(target.schema, target.resource, depth + 1);
+    // The keywords that stand beside a `$ref` override those of its target.
     return isJsonObject(referred) ? new Map([...referred, ...members]) : referred;
   };
   return visit(root, resources.root, 0);

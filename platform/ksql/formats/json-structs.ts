@@ -45,10 +45,12 @@ export function structReader(fields: readonly Field[], readers: readonly Read[],
     if (place < rememberedMax && key.length < rememberedMax) usual[place] = member;
     return member;
   };
-  /** For each field, the number of the last object that had a member with exactly its name. */
+  // The objects are numbered, and this has for each field the number of the last one that had a member with exactly its
+  // name. Unlike flags, the numbers need not be cleared for each object.
   const exactIn = new Float64Array(fields.length);
   let objectCount = 0;
   return (cursor) => {
+    // 0x7b is `{`.
     if (cursor.peek() !== 0x7b) return other(cursor);
     const row = nulls.slice();
     objectCount++;
@@ -66,6 +68,7 @@ export function structReader(fields: readonly Field[], readers: readonly Read[],
           exactIn[field] = object;
         }
         if (folded >= 0 && exactIn[folded] !== object) {
+          // The value may just have been read for the field with the exact name, so the cursor goes back to its start.
           field = folded;
           cursor.at = start;
           row[field] = readers[field]!(cursor);
@@ -109,6 +112,8 @@ export function choiceReader(fields: readonly Field[], readers: readonly Read[],
     const keys = isJsonObject(json) ? [...json.keys()].map((key) => key.toUpperCase()) : [];
     cursor.at = start;
     if (json === null || keys.some((name) => isChoice({ name }))) return asStruct(cursor);
+    // A field scores -1 if its type does not fit the value, and otherwise the number of the object's keys that it
+    // knows.
     const scores = fields.map(({ type }, at) =>
       isOfKind(json, type) ? keys.filter((key) => type.kind === "MAP" || names[at]!.includes(key)).length : -1,
     );

@@ -32,7 +32,10 @@ function storedType(format: Format, type: SqlType, target?: Schema): SqlType {
   );
 }
 
-/** Names each record and each map after the path that leads to it. */
+/**
+ * Gives each record and each map of a schema the name that Avro needs, made of the path that leads to it. In a schema
+ * named `S`, the struct in the field `ADDRESS` is named `S_ADDRESS`.
+ */
 function withAvroNames(schema: Schema, name: string): Schema {
   const { fields, type, valueSchema } = schema;
   if (type === "array") return { ...schema, valueSchema: withAvroNames(valueSchema!, name) };

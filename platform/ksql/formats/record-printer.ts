@@ -159,6 +159,7 @@ function registryGuesses(subject: string, registry: RegistryClient): Guess[] {
  * and alone.
  */
 function withWindows(inner: Guess): Guess[] {
+  // This reads the time in the 8 bytes that end `end` bytes before the end of the key.
   const timeBefore = (bytes: Buffer, end: number): bigint => {
     const ms = bytes.readBigInt64BE(bytes.length - end - 8);
     if (ms < windowMsMin || ms >= windowMsMax) throw new Error("the key does not end with a time");

@@ -63,6 +63,7 @@ export async function schemaFor(
   const { stored, type } = await registeredType(format, part, topic, registry);
   const hasFields = type.kind === "ROW" && !isBare(format, fields);
   const wanted = hasFields ? type.fields : [{ name: fields[0]!.name, type }];
+  // Each column is compared, by its name and type as text, with the schema's field at the same position.
   const wrong = fields.filter((field, at) => fieldsText([field]) !== fieldsText(wanted.slice(at, at + 1)));
   if (wrong.length > 0)
     throw refusal(
@@ -86,7 +87,10 @@ async function storedSchema(format: Format, subject: string, registry: RegistryC
   }
 }
 
-/** Fetches the schema of a topic's key or value, checks that it is of this format, and converts it to a type. */
+/**
+ * Fetches the schema of a topic's key or value, checks that it is of this format, and converts it to a SQL type. The
+ * result also has the schema as it is stored and, for Protobuf, the full name of the message that is used.
+ */
 async function registeredType(format: Format, part: Part, topic: string, given: RegistryClient | null) {
   if (!usesRegistry(format.name))
     throw refusal(`The format ${format.name} has no schemas from which ${part} columns could be inferred. List them.`);
@@ -101,13 +105,17 @@ async function registeredType(format: Format, part: Part, topic: string, given: 
       `${which} is for the format ${fitting}, not ${format.name}. Set ${part.toUpperCase()}_FORMAT to that.`,
     );
   }
+  // `isNew: false` skips the checks that registries have added over time, which a stored schema need not pass.
   const parsed = mapping.format.parse(stored.text, await registry.resolve(stored.references), { isNew: false });
+  // A .proto file can define several messages. This is undefined if it lacks the wanted one, and null for other
+  // formats.
   const message = isProtobuf(format) ? messageNamed(parsed, format.schemaFullName) : null;
   if (message === undefined)
     throw refusal(
       `${which} has no message ${format.schemaFullName ?? "type"}. Check ${part.toUpperCase()}_SCHEMA_FULL_NAME.`,
     );
   try {
+    // If the statement names a schema id, the fields keep their case. Otherwise their names become upper case.
     const type = typeOf(mapping.schemaOf(parsed, format.schemaFullName), format.schemaId !== undefined);
     return { stored, type, fullName: message?.typeName ?? null };
   } catch (error) {

@@ -10,9 +10,10 @@ import { throwMismatch } from "./type-mismatch.ts";
 /** Jackson's limit. Converting a number takes time that grows faster than its length. */
 const digitsMax = 1000;
 
-/** Decodes UTF-8 without a byte order mark. Throws if a character would be replaced. */
+/** Decodes UTF-8, and drops a byte order mark at its start. Throws if the bytes are not valid UTF-8. */
 export function utf8Text(bytes: Buffer): string {
   const text = bytes.toString();
+  // Invalid bytes are decoded as U+FFFD, so only a string with that character needs the full check.
   if (text.includes("\ufffd") && !isUtf8(bytes)) throw new Error("the bytes are not valid UTF-8");
   return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
 }
@@ -37,12 +38,14 @@ export function checkedInRange(value: Whole, type: SqlType): Whole {
 export function parseScaled(text: string, scale: number, type: SqlType): { value: Whole; isExact: boolean } {
   const parts = decimalParts(text) ?? throwMismatch(JSON.stringify(text), type);
   const digits = parts.digits.replace(/^0+/, "");
+  // This is the number of digits before the point, after the multiplication. For 12.5 with the scale 2, it is 4.
   const length = digits === "" ? 0 : digits.length + scale + parts.exponent - parts.fractionLength;
   if (length > Math.max(digitsMax, "precision" in type ? type.precision : 0))
     throwMismatch(text, type, "it is too large");
   const kept = length <= 0 ? "0" : digits.slice(0, length).padEnd(length, "0");
   const sign = parts.isNegative ? "-" : "";
   return {
+    // A double holds 15 digits exactly. Adding 0 turns -0 into 0.
     value: kept.length <= 15 ? Number(sign + kept) + 0 : whole(BigInt(sign + kept)),
     isExact: !/[1-9]/.test(digits.slice(Math.max(length, 0))),
   };
@@ -82,6 +85,7 @@ export function scalarReader(type: SqlType): (text: string) => Value {
     default:
       return (text) => {
         if (!/^[+-]?\d+$/.test(text)) refuse(text);
+        // A double holds 15 digits exactly. Adding 0 turns -0 into 0.
         return checkedInRange(text.length <= 15 ? Number(text) + 0 : parseScaled(text, 0, type).value, type);
       };
   }

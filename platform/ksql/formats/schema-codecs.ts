@@ -15,7 +15,10 @@ import { type EncodeRow, foreignEncoder, ownSchema } from "./own-schema.ts";
 import { type RowCodec, rowsFrom } from "./row-codec.ts";
 
 const noIndexes = Buffer.alloc(0);
-/** The indexes of a file's first message. */
+/**
+ * In the registry's wire format, a Protobuf payload begins with a list of indexes that says which message of the .proto
+ * file it is. These bytes are that prefix for the file's first message.
+ */
 export const firstMessage = writeIndexes([0]);
 
 /**
@@ -39,8 +42,9 @@ function payloadReader(format: Format, fields: readonly Field[], written: Parsed
 }
 
 /**
- * Returns the codec of PROTOBUF_NOSR. Connect's mapping writes and expects the message's indexes, which this format
- * lacks.
+ * Returns the codec of PROTOBUF_NOSR, which is plain Protobuf without a registry. It reuses Connect's mapping, whose
+ * payloads begin with a prefix that says which message of the .proto file they are. Here that is always the first one,
+ * so the prefix (`firstMessage`) is cut off after encoding, and put in front before decoding.
  */
 export function protobufCodec(format: Format, fields: readonly Field[]): RowCodec {
   const own = ownSchema(format, fields);
@@ -82,6 +86,8 @@ export function registrySerde(
       writer: (schema) => withIndexes(own?.encoder(schema) ?? foreignEncoder(format, fields, schema), schema),
       reader(written) {
         const read = payloadReader(format, fields, written);
+        // If the schema's id came in a header, Protobuf's indexes came there too (`headerRest`), and are put back in
+        // front.
         return (payload, headerRest) => read(headerRest === null ? payload : Buffer.concat([headerRest, payload]))!;
       },
     },

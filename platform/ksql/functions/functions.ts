@@ -54,7 +54,10 @@ export class Functions {
   }
 }
 
-/** One description for each number of optional arguments. */
+/**
+ * Describes an overload for DESCRIBE FUNCTION. Optional parameters give several entries: `f(a, [b])` is listed as
+ * `f(a)` and `f(a, b)`.
+ */
 function describeVariant({ parameters, result }: Signature): FunctionDescription["variants"] {
   const lists: (readonly Parameter[])[] = parameters.flatMap(({ isOptional }, index) =>
     isOptional ? [parameters.slice(0, index)] : [],

@@ -100,13 +100,14 @@ export function activeCommandsOf(all: readonly OldCommand[], skipped: readonly s
   const kept = new Set([...running, ...types.values()]);
   const keptBetween = (first: OldCommand, last: OldCommand) =>
     [...kept].filter(({ offset }) => offset > first.offset && offset < last.offset);
-  // A query keeps the columns that its sources had when it was created, so it may need an older version of one.
+  // A source's `versions` are its CREATE, CREATE OR REPLACE and ALTER commands. One that a later CREATE OR REPLACE has
+  // superseded is kept only if a query was created in between, because a query keeps the columns that it then saw.
   for (const [name, versions] of sources)
     for (const [index, version] of versions.entries()) {
       const next = versions[index + 1];
       const isReplaced = next !== undefined && isCreation(next.ddl) && isCreation(version.ddl);
       if (!isReplaced || keptBetween(version, next).some((each) => uses(each, name))) kept.add(version);
-      // ALTER needs the versions before it.
+      // An ALTER only adds columns, so it needs the version before it.
       if (!isCreation(version.ddl)) kept.add(versions[index - 1]!);
     }
   // A dropped type is created and dropped again if a statement in between may use it.

@@ -115,7 +115,10 @@ function beginsAtEnd({ defaults, properties }: PersistentQuery, sources: readonl
   return reset === undefined ? sources.some(({ type }) => type === "STREAM") : reset === "latest";
 }
 
-/** Describes a query that keeps its id, and so its group's offsets and its state. */
+/**
+ * Describes, for the user's review, a query that keeps its id, and so continues with the offsets and the state that it
+ * had in ksqlDB. `committed` are the offsets of its group, and `starts` the first offsets of its sources.
+ */
 function continueInPlace({ committed, query, sources, starts }: QueryPositions, hasState: boolean): Continuation {
   const unread = starts.filter((start) => offsetAt(committed, start) === undefined);
   const where = beginsAtEnd(query, sources) ? "end, when the server starts" : "start";

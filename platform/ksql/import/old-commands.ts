@@ -107,7 +107,7 @@ export interface OldStep {
   readonly aggregationFunctions?: readonly string[];
 }
 
-/** All steps in a query's physical plan. */
+/** Finds all steps in the JSON of a query's physical plan: the objects whose `@type` is like `streamFilterV1`. */
 export function stepsOf(node: unknown): OldStep[] {
   if (typeof node !== "object" || node === null) return [];
   const inner = Object.values(node).flatMap(stepsOf);

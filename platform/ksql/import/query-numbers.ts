@@ -20,11 +20,12 @@ export class QueryNumbers {
   constructor(serviceId: string, { groups, topics }: OldCluster, catalog: Catalog, oldIds: readonly string[]) {
     const prefix = applicationIdOf(serviceId, "");
     const left = [...groups, ...topics.keys()].filter((name) => name.startsWith(prefix));
+    // A name is the prefix, a query's id and, for a topic, a suffix such as `-KsqlTopic-Reduce-changelog`.
     this.#leftMax = highestNumberIn(left.map((name) => name.slice(prefix.length).replace(/(?<=_\d+)-.*/, "")));
     this.#last = Math.max(this.#leftMax, highestNumberIn([...oldIds, ...catalog.queries.keys()]));
   }
 
-  /** The id with a number that no query has had. */
+  /** Returns a query's id with a new number at its end, which no query has had: `CTAS_T_3` may become `CTAS_T_12`. */
   renumbered(id: string): string {
     this.#last++;
     return `${generatedId.exec(id)?.[1] ?? id}_${this.#last}`;

@@ -23,6 +23,7 @@ export function internalTopicsOf(
   functions: Functions,
   registry: QueryRun["registry"],
 ): string[] {
+  // The topology is only described and never runs, so it needs no real clock and no log.
   const run: QueryRun = { registry, now: () => 0, random: () => 0, log: () => undefined };
   const nodes = runnablePlanOf(query, functions)
     .topology(run)

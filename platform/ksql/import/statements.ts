@@ -85,7 +85,7 @@ function formatOptions(part: "KEY" | "VALUE", { format, properties = {} }: OldFo
   };
 }
 
-/** The CREATE statement without a query that declares an old source. */
+/** Writes a CREATE STREAM or CREATE TABLE without a query, from ksqlDB's stored description of a source. */
 function declarationOf(old: OldSource, orReplace: boolean): string {
   const { formats, isSource, schema, sourceName, timestampColumn, topicName, windowInfo } = old;
   const isTable = old["@type"] === "createTableV1";

@@ -68,7 +68,10 @@ const allowedWords = "CREATE DROP ALTER INSERT DELETE TERMINATE PAUSE RESUME SET
   " ",
 );
 
-/** The statements of a file. Only the server parses them, so this finds only those of a wrong kind, or cut off. */
+/**
+ * Splits a migration's file into statements. Throws if it has none, if one has no end, or if one begins with a word
+ * that a migration may not use, such as SELECT. Their syntax is left for the server to check.
+ */
 export function checkedStatements(fileName: string, text: string): ScriptStatement[] {
   const statements = statementsOf(text);
   for (const { isComplete, line, text: statement } of statements) {

@@ -52,8 +52,10 @@ export interface PersistentPlan {
 const projectionStore = "Project-Last";
 
 /**
- * Plans the query of CREATE … AS SELECT or INSERT … SELECT. The result has the columns from which the sink is defined,
- * and its `into` then gives the topology that writes to that sink.
+ * Plans the query of CREATE … AS SELECT or INSERT … SELECT, in two stages. The returned plan has the columns of the
+ * result, from which the caller defines the sink (the stream or table that is written). The caller then passes that
+ * sink to the plan's `into`, which gives the topology. The selected key columns come from the record's key, so only the
+ * value columns are computed.
  */
 export function planPersistent(
   query: Query,
@@ -87,6 +89,7 @@ export function planPersistent(
     placements: steps.placements,
     topology(run) {
       const build = { builder: builderFor(environment), run };
+      // A table's rows are kept in a store for pull queries, unless the query aggregates and so has a store already.
       const stored = () =>
         internalSerdes(relation.key, formatForAppendedColumns(relation.valueFormat), valueColumns(columns), run);
       const records =
@@ -206,11 +209,12 @@ function withSinkTime(
 }
 
 /**
- * Plans the query that keeps a SOURCE TABLE in a store, for pull queries. It has no sink. A stored row has the value
- * and header columns first, and `valuesOf` cuts off the system and key columns after them. `placements` tells the
- * server to watch that all records of a key are in one partition.
+ * Plans the query of a CREATE SOURCE TABLE, which only keeps the topic's rows in a store for pull queries, and writes
+ * to no topic. A stored row has the value and header columns first, and `valuesOf` cuts off the system and key columns
+ * after them. `placements` tells the server to watch that all records of a key are in one partition.
  */
 export function planSourceTable(source: Source, environment: PlanEnvironment): RunnablePlan {
+  // There is no SELECT, so the place in the statement is a dummy, and every column counts as used.
   const relation = sourceStep(
     querySource(source, source.name, { line: 1, column: 1, endLine: 1, endColumn: 1 }),
     () => true,

@@ -89,7 +89,11 @@ export function planPush(query: Query, partitions: PartitionCounts, environment:
   };
 }
 
-/** Whether a push query is what ksqlDB calls scalable: it filters and projects the new results of one persistent query. */
+/**
+ * Whether a push query may share a consumer with others, which ksqlDB calls a scalable push query. The setting must
+ * allow it, the query must only filter and project (`onRecords`) the records that arrive from now on, and exactly one
+ * persistent query must write its source.
+ */
 export function isScalable(
   { offsetReset, onRecords, sources }: PushPlan,
   catalog: Catalog,
@@ -105,11 +109,13 @@ export function isScalable(
  */
 function tombstoneMaker({ key: aliases, select }: Analysis): (key: Key) => Row {
   const selected = select.map(({ expression }) => expressionText(expression));
+  // After `ON A.ID = B.ID`, several expressions have the value of a key column. The first that is selected counts.
   const chosen = aliases.map((each) => each.map(expressionText).find((alias) => selected.includes(alias)));
   const getters = select.map(({ expression }, index) => {
     const name = expression.kind === "column" ? expression.name : null;
     if (name === "WINDOWSTART") return (key: Key) => (key as Windowed<Row>).window?.start ?? null;
     if (name === "WINDOWEND") return (key: Key) => (key as Windowed<Row>).window?.end ?? null;
+    // The position is -1 for a column that is not a part of the key, which therefore gets null.
     const position = chosen.indexOf(selected[index]);
     return (key: Key) => keyRow(key)[position] ?? null;
   });

@@ -37,6 +37,7 @@ const differences = { emptyForeignValuesCount: true };
 export const builderFor = (environment: PlanEnvironment): StreamsBuilder =>
   new StreamsBuilder({ differences: hasExtensions(environment) ? differences : "none" });
 
+/** Refuses ORDER BY in a push query or a persistent one. */
 export function checkUnordered({ orderBy }: Query): void {
   if (orderBy.length > 0)
     throw refusal(
@@ -63,7 +64,7 @@ export function querySteps(
     needExtensions(environment, "A join or GROUP BY on values in the format KAFKA", kafkaSource.at);
   const grouping = groupBy && groupingOf(analysis, having === null ? [] : [having], environment);
   const expressions = selected.map((index) => select[index]!.expression);
-  // A side that has the join's key already needs no column for it.
+  // These are the expressions of ON that have to be computed. A side that is keyed by them already needs none.
   const compared = joins.flatMap(({ isKeyed, pairs }) =>
     pairs.map(({ left, right }) => [isKeyed.left ? null : left, isKeyed.right ? null : right]),
   );
@@ -87,7 +88,8 @@ export function querySteps(
   const groupKey = hasGroupKey ? groupBy : [];
   const joined = joins.length === 0 ? null : joinSteps(analysis, groupKey, isUsed, partitions, environment);
   let relation = joined?.relation ?? sourceStep(first, isUsed, environment);
-  // The server watches the topics in which the query relies on the partition of each key ("placements").
+  // The query relies on the producers' partitioning if it keeps state for each key of its source. "Placements" are the
+  // groups of topics for which the server then checks that equal keys are in the same partition.
   const keepsByKey = first.source.type === "TABLE" || (hasGroupKey && joined === null);
   const placements = joined?.placements ?? [{ topics: [first.source.topic], needsHash: false }];
   const facts = {
@@ -105,7 +107,8 @@ export function querySteps(
       aggregate: { step, having: condition, grouping },
     };
   }
-  // An outer join sends a row without a key if one of several compared columns is null. PARTITION BY keeps the rest.
+  // PARTITION BY the present key needs no step, with one exception. After an outer join on several columns, a row has
+  // no key at all if one of them is null, whereas PARTITION BY must give it a key with the other values.
   const mayLackKey = key.length > 1 && joins.some(({ kind }) => kind !== "INNER");
   if (partitionBy !== null && (mayLackKey || !isKey(partitionBy, key)))
     relation = partitionByStep(relation as StreamRelation, partitionBy, key, environment);
@@ -133,10 +136,15 @@ export function placementsToWatch(
 ): readonly Placement[] {
   // A key with a window is not placed by the hash of all its bytes.
   if (source.window !== null || repartitionsAll(environment)) return [];
+  // A group needs one topic to be watched in the two cases above, and otherwise two.
   return placements.filter(({ needsHash, topics }) => topics.length > (needsHash || keepsByKey ? 0 : 1));
 }
 
-/** Whether the expressions are the columns of the present key. An outer join leaves null in the others that it compares. */
+/**
+ * Whether the expressions are the columns of the rows' present key, in their order. `key` lists, for each key column,
+ * the expressions that have its value, such as `A.ID` and `B.ID` after a join. Only the first of them counts, because
+ * an outer join can leave the others null.
+ */
 const isKey = (expressions: readonly Expression[], key: KeyAliases): boolean =>
   expressions.length > 0 &&
   expressions.length === key.length &&

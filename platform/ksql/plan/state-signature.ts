@@ -22,6 +22,7 @@ const fieldsText = (fields: readonly Field[]): string =>
 const unqualified = (expression: Expression): Expression =>
   rewritten(expression, (node) => (node.kind === "column" ? { ...node, source: null } : null));
 
+/** Describes a query's WINDOW clause for comparison, without its place in the statement (`at`). */
 function windowText({ emit, window }: Analysis): string {
   if (window === null) return "none";
   const { at: _, ...bounds } = window;
@@ -60,6 +61,7 @@ export function stateSignatureOf(analysis: Analysis, steps: QuerySteps, environm
     "HAVING clause": hasExtensions(environment) && having !== null ? listed([having]) : "none",
     "columns of the joined tables": isJoinedTable ? listed(select.map(({ expression }) => expression)) : "none",
     "setting blumfeld.ksql.repartition": String(repartitionsAll(environment)),
+    // Without a join or a window this is always "true", so that such a query may change the setting.
     "setting blumfeld.ksql.extensions": String(hasExtensions(environment) || !hasJoinOrWindow),
   };
   return { aspects, used: fieldsText(aggregate?.grouping.used ?? []), hasJoinOrWindow };

@@ -1,4 +1,5 @@
-// Checks a change against all stored commands, performs its effects, and stores its command.
+// Carries out a change of the catalog: checks it against all stored commands, creates the topic and the subjects that
+// it needs, stores its command, and then deletes the topic and the subjects that it drops.
 
 import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
 import type { AuditOutcome } from "@blumfeld/core/security";
@@ -70,6 +71,7 @@ export class Changes {
       queryBudget(context, "persistent").check(await context.rights.of(user), own.length);
     }
     const groupId = applicationIdOf(serviceId, query.id);
+    // A refusal advises an ACL for the group id without the query's number, because the next attempt may get another.
     await permissions.requireGroup(user, groupId, groupId.replace(/\d+$/, ""));
     // The query will run as this user after the request has ended. This rejects if the server cannot arrange that.
     await context.owners.of(user);
@@ -88,7 +90,11 @@ export class Changes {
     }
   }
 
-  /** Prepares a change, stores its command, and performs its effects. The outcome is written to the audit log. */
+  /**
+   * Carries out a change, and writes the outcome to the audit log. `prepare` makes the change from the catalog, and is
+   * called again if another server changes the catalog first. Its latest result is kept, so that a failure can be
+   * audited too.
+   */
   async perform(user: User, prepare: Prepare): Promise<StoredChange> {
     let latest: Change | undefined;
     const remembered: Prepare = async (catalog, queryNumber) => {
@@ -120,7 +126,7 @@ export class Changes {
   /** Stores the command after this server's earlier changes, and then deletes the topic and subjects that it drops. */
   async #perform(user: User, prepare: Prepare): Promise<StoredChange> {
     const stored = this.#lastChange.then(() => this.#attempt(user, prepare, 0, {}));
-    // The caller gets the error.
+    // The next change waits for this one, but does not fail with it. The error reaches the caller through `stored`.
     this.#lastChange = stored.catch(() => {});
     const change = await stored;
     if (change instanceof UnknownOutcome)
@@ -146,6 +152,7 @@ export class Changes {
     const { random, timers } = this.#parts.context;
     if (attempt === attemptsMax)
       throw unavailable("Other servers keep changing the catalog. Send the statement again.");
+    // The delay grows from 5 ms to 500 ms, and is random, so that two servers do not collide again.
     if (attempt > 0) await sleep(timers, withJitter(backoffMs(5, 500, attempt), random, 0.9));
     await log.readToEnd().catch((error: unknown) => Promise.reject(unavailable(errorText(error))));
     const { catalog, last, queryNumber } = log.history;
@@ -156,6 +163,7 @@ export class Changes {
     const isMade = made.createTopic !== undefined && made.createTopic.name === change.effects.createTopic?.name;
     const effects = isMade ? { ...change.effects, createTopic: undefined } : change.effects;
     const { command: prepared } = change;
+    // This becomes true when the creations have succeeded. An error after that comes from storing the command.
     let isCreated = false;
     const store = async () => {
       isCreated = true;

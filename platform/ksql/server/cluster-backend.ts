@@ -73,6 +73,10 @@ export class ClusterBackend implements Backend {
     return this.#defaults.all;
   }
 
+  /**
+   * Waits until this server has applied the command with this sequence number, which a client may have got from another
+   * server. Rejects with status 503 if that takes too long.
+   */
   async reached(sequenceNumber: number, signal: AbortSignal): Promise<void> {
     const waitMs = this.#server.parts.context.settings.get("ksql.server.command.response.timeout.ms");
     const late = AbortSignal.timeout(waitMs);
@@ -95,6 +99,7 @@ export class ClusterBackend implements Backend {
     return { metastore: true, kafka: kafka !== timedOut && kafka, commandRunner: log.failure === null };
   }
 
+  /** Returns what a statement needs to evaluate expressions. Their failures go to the processing log under `logger`. */
   runOf(logger: string): QueryRun {
     const run = this.#statementReport.runWith(this.#server.parts.serviceClients.registry);
     return { ...run, log: (step, ...rest) => run.log(`${logger}.${step}`, ...rest) };
@@ -195,6 +200,7 @@ export class ClusterBackend implements Backend {
       .filter(([name]) => isPerQuery(name) || name === "ksql.service.id" || (isAdministrator && !looksSecret(name)))
       .map(([name, value]) => ({
         name,
+        // This removes `user:password@` from each URL of a comma-separated list.
         value: name.endsWith(".url") ? (value?.replace(/(^|,|\/\/)[^/,]*@/g, "$1") ?? null) : value,
         isPerQuery: isPerQuery(name),
         isDefault: !given.has(name) && !settings.isGiven(name),
@@ -224,6 +230,7 @@ export class ClusterBackend implements Backend {
       // The other servers must have read the command before its topic is deleted.
       for (let retries = 0; retries < endRetriesMax; retries++) {
         const stillRunning = await cleaner.sweep();
+        // They have read it when no terminated query has members left, and all of them have left the servers' group.
         if (stillRunning.length === 0 && peers.others.length === 0) break;
         await sleep(context.timers, endRetryMs);
       }

@@ -64,8 +64,9 @@ export async function planScript(script: string, defaults: Properties, functions
 }
 
 /**
- * Returns the defaults that the service had at its first start, and stores `own` if this is that start. A later change
- * of the server's file must not change the plans of its queries.
+ * Returns the default settings that the service had at its first start. If the log is empty, this is that start, and
+ * this server's defaults (`own`) are stored as its first command. A later change of the server's file thus cannot
+ * change the plans of the queries.
  */
 async function firstDefaults(log: CommandLog, own: Properties): Promise<Properties> {
   if (log.history.last < 0) await log.append("settings", { statement: "", system: own }, -1);
@@ -87,6 +88,7 @@ export async function headlessCatalog(
   const cluster = new UserCluster(context.owners.userOf(null), serviceClients.registry);
   const isFirst = log.history.last < 0;
   for (let attempt = 1; ; attempt++) {
+    // This becomes true if another server creates one of the topics first.
     let isRace = false;
     try {
       const script = new FileDisk().readFile(file).toString();

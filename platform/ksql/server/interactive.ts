@@ -95,6 +95,7 @@ async function declareProcessingLog({ log, parts }: BackendParts, backend: Clust
   const { statement } = processingLog;
   const isKnown = [...log.history.statuses.values()].some(({ topics }) => topics.includes(processingLog.topic));
   if (statement === null || isKnown || log.failure !== null) return;
+  // The user for the owner null is the server itself.
   const access = backend.as(context.owners.userOf(null));
   const rest = { functions, settings: querySettingsOf(), defaults: {}, properties: {} };
   await access

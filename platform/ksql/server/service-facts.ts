@@ -53,7 +53,8 @@ async function ownFacts({ parts, pushes, queries }: Server, user: User, ids: rea
       standByPartitions: thread?.standbyTasks.flatMap(({ topicPartitions }) => topicPartitions) ?? [],
     };
     const mayRead = readable.includes(runner);
-    // Its owner must learn why a query has stopped after the loss of that very permission, or of its topic.
+    // The owner also sees the errors about a lost permission or a missing topic. In those cases they cannot read the
+    // sources, and would otherwise never learn why the query has stopped.
     const isShown = (text: string) =>
       mayRead ||
       (runner.query.owner?.name === user.name &&
@@ -115,6 +116,7 @@ export async function queryFacts(
   return new Map(await Promise.all(queries.map(async (query) => [query.id, await factsOf(query)] as const)));
 }
 
+/** Lists the user's push queries on all servers, each with its server's address. */
 export async function pushFacts(server: Server, user: User): Promise<PushFacts[]> {
   return (await allFacts(server, user, [])).flatMap(
     ([host, facts]) => facts?.pushes.map((push) => ({ ...push, host })) ?? [],

@@ -223,6 +223,7 @@ class ExpressionReader {
   #argument(mayBeUnit: boolean): Expression {
     const reader = this.#reader;
     const start = reader.token;
+    // A word is a unit only if it is the whole first argument, that is, if it stands between `(` and `,`.
     const unit = mayBeUnit && reader.peek(-1).key === "(" && reader.peek().key === "," && unitOf(start.key);
     if (unit) return this.#node(reader.next(), { kind: "unit", unit });
     if (!this.#isLambda()) return this.expression();

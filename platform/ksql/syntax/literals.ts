@@ -62,7 +62,7 @@ function decimalLiteral(reader: Reader, text: string, start: Token): Typed {
     reader.refuse(`This DECIMAL has ${before.length + after.length} digits: the limit is ${decimalDigitsMax}.`, start);
   const unscaled = BigInt(before + after);
   const digits = String(unscaled).length;
-  // A number below 1 counts the zero before its point.
+  // A number below 1 counts the zero before its point, so 0.05 is DECIMAL(3, 2), and 12.50 is DECIMAL(4, 2).
   const precision = unscaled === 0n || digits <= after.length ? after.length + 1 : digits;
   return { type: decimalType(precision, after.length), value: whole(sign === "-" ? -unscaled : unscaled) };
 }

@@ -95,6 +95,7 @@ function show(reader: Reader): StatementBody {
 
 function describe(reader: Reader): StatementBody {
   if (reader.take("CONNECTOR")) return { kind: "describeConnector", name: name(reader) };
+  // FUNCTION is not reserved. Unless another name follows, it is itself the name of a stream or a table.
   if (reader.isName(1) && reader.take("FUNCTION"))
     return { kind: "describeFunction", name: name(reader).toUpperCase() };
   if (reader.isOneOf("STREAMS", "TABLES")) {

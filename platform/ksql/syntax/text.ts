@@ -31,6 +31,7 @@ function literalText({ type, value }: ExpressionOf<"literal">): string {
   return `${(value as number) < 0 ? "-" : ""}${padded.slice(0, point)}.${padded.slice(point)}`;
 }
 
+/** Writes an expression as SQL. Each operator gets brackets, so that the text does not depend on precedence. */
 export function expressionText(node: Expression): string {
   const args = node.args.map(expressionText);
   const pairs = (write: (first: string, second: string) => string) =>

@@ -51,6 +51,7 @@ function baseType(reader: Reader): TypeNode {
     reader.expect(",");
     return closed({ kind: "map", key, value: type(reader), at });
   }
+  // The lexer reads `<>` as one symbol, the operator for "not equal".
   if (reader.take("STRUCT", "<>")) return { kind: "struct", fields: [], at };
   if (reader.take("STRUCT", "<")) {
     const fields = reader.is(">") ? [] : list(reader, () => ({ name: name(reader), type: type(reader) }));

@@ -13,6 +13,7 @@ export class MemoryApi {
 
   /** Collects the API's handlers, by declaring its routes on a stand-in for the HTTP server. */
   constructor(backend: Backend) {
+    // The handler is the last argument of a route, after its options if it has any.
     const route = (method: string, path: string, ...rest: unknown[]) =>
       void this.#handlers.set(`${method} ${path}`, rest.at(-1) as never);
     declareRoutes({ route }, backend);

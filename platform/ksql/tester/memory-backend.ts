@@ -79,6 +79,7 @@ export function memoryBackend(engine: MemoryEngine): Backend {
   };
 }
 
+/** Yields a single batch, which is computed only when the iteration begins. */
 async function* once<Batch>(batch: () => Promise<Batch>): AsyncIterable<Batch> {
   yield await batch();
 }

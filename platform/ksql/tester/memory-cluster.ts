@@ -55,7 +55,8 @@ export class MemoryCluster implements Cluster {
   }
 
   /**
-   * Adds a record to the log, in the partition of its key's hash. `windowBytes` at the end of the key are not hashed.
+   * Adds a record to the log, in the partition of its key's hash. If the key ends with a window, `windowBytes` is the
+   * size of that part. It is not hashed, so that all windows of a key are in one partition.
    */
   append(record: MemoryRecord, windowBytes = 0): void {
     const { key, topic } = record;

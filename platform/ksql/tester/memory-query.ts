@@ -20,9 +20,10 @@ const raw = { key: bytes() as Serde<Buffer>, value: bytes() as Serde<Buffer> };
 /** By topic: whether a query is to read the record at this index of the log. */
 type Starts = ReadonlyMap<string, (record: MemoryRecord, index: number) => boolean>;
 
-/** Where a query that starts now begins to read. */
+/** Returns, for each source's topic, the test of whether a query that starts now reads a record of the log. */
 export function startsOf(cluster: MemoryCluster, sources: readonly Source[], settings: QuerySettings): Starts {
   const startOf = (source: Source) => {
+    // A source of another type than the first is a table in which a stream looks rows up. It ignores a start time.
     const reset = offsetResetOf({ source }, settings, source.type !== sources[0]!.type);
     const first = reset === "latest" ? cluster.log.length : cluster.startOf(source.topic);
     const timeMin = typeof reset === "object" && "timestamp" in reset ? reset.timestamp : Number.NEGATIVE_INFINITY;

@@ -24,7 +24,8 @@ const url = "mock://ksql-test";
 
 export function memoryRegistry(): MemoryRegistry {
   const client = new RegistryClient({ url });
-  // The client keeps its registry, and the next one gets another.
+  // Mock registries are shared by their URL. This client keeps its own, and dropping it here gives the next test a new
+  // one.
   dropMockRegistry(url);
   const mock = client.mock!;
   // Like a real registry, the mock stores each schema in its format's standard layout, and not as it was written.

@@ -105,7 +105,10 @@ export class PlainRecords {
   }
 }
 
-/** Finds the converter of a topic by the first source that has it. Null if none has. */
+/**
+ * Returns the function that finds the converter for a topic's records, or null if no source has that topic. If several
+ * have it, the first counts: the list is reversed because the last entry for a key wins in a Map.
+ */
 export function plainRecordsOf(
   sources: readonly Source[],
   cluster: MemoryCluster,

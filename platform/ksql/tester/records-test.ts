@@ -69,6 +69,7 @@ async function runQueries({ cluster, queries }: MemoryEngine, inputs: readonly M
   const inserted = [...cluster.log];
   const inputTopics = new Set(inputs.map(({ topic }) => topic));
   for (const query of queries.all) {
+    // If the test has inputs for a topic, a query does not get what earlier queries have written to it.
     const written = cluster.log.slice(inserted.length).filter(({ topic }) => !inputTopics.has(topic));
     for (const record of [...inserted, ...inputs, ...written])
       if (query.reads(record.topic)) await query.process(record);

@@ -39,8 +39,9 @@ export interface Access {
   /** Rejects if the user may not make this change to this catalog, or if a limit forbids it. Nothing is changed. */
   check(change: Change, catalog: Catalog): Promise<void>;
   /**
-   * Calls `prepare` with the catalog after all stored commands, and again if another server stores one meanwhile. Checks
-   * the change, performs its effects, stores its command, and resolves when this server has applied it.
+   * Calls `prepare` with the catalog after all stored commands, and again if another server stores one meanwhile.
+   * Checks the change, creates what it needs, stores its command, and deletes what it drops. Resolves when this server
+   * has applied the command.
    */
   change(prepare: (catalog: Catalog, queryNumber: number) => Promise<Change>): Promise<StoredChange>;
   /** The last command of each id that the user may see. */

@@ -40,6 +40,7 @@ export class StatementError extends HttpError {
 export function clientErrorOf(error: unknown): HttpError {
   if (error instanceof SqlError) return apiError("badStatement", errorText(error));
   const httpError = httpErrorOf(error);
+  // Only an error that has become a bare status 500 needs a closer look.
   if (httpError === error || httpError.status !== 500 || !(error instanceof Error)) return httpError;
   if (error.name === "KafkaError" && /TOO_LARGE/.test(String((error as { code?: string }).code)))
     return apiError("badStatement", errorText(error));

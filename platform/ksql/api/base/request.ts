@@ -63,7 +63,7 @@ function stringsOf(value: unknown, member: string): Properties {
   return Object.fromEntries(entries);
 }
 
-/** By the server's defaults: the sessions that requests have brought. A program sends the same one again and again. */
+/** The sessions of recent requests, cached for each version of the server's defaults. */
 const recentSessions = new WeakMap<Properties, RecentMap<string, Session>>();
 const recentSessionsMax = 100;
 const sessionLengthMax = 2000;
@@ -99,7 +99,11 @@ export interface Script {
   readonly session: Session;
 }
 
-/** Reads a request, and waits for the command that it names. `member` is the one with the statements. */
+/**
+ * Reads the SQL and the session from a request's body. `member` names the member that has the SQL. If the request has a
+ * `commandSequenceNumber`, this first waits until the server has applied that command, so that a client sees its own
+ * earlier changes on any server.
+ */
 export async function scriptOf(given: unknown, member: "ksql" | "sql", call: ApiCall): Promise<Script> {
   const body = objectOf(given, "The request's body");
   const { [member]: text, commandSequenceNumber: awaited } = body;
@@ -133,7 +137,10 @@ function sourcesIn(statement: Statement): string[] {
   return [...(namesSource && "name" in statement ? [statement.name] : []), ...read.map(({ name }) => name)];
 }
 
-/** Refuses a statement that names a source which the user may not see. Even an error about it would show its columns. */
+/**
+ * Refuses a statement that names a stream or a table which the user may not see. It must be refused as a whole, because
+ * even an error message about it could reveal the source's columns.
+ */
 export async function checkVisible(statement: Statement, catalog: Catalog, { access }: ApiCall): Promise<void> {
   const named = sourcesIn(statement).filter((name) => catalog.sources.has(name));
   if (named.length === 0) return;

@@ -31,9 +31,11 @@ async function waitFor(
   }
 }
 
+/** Returns the message for something that exists but should not, or the reverse. Null if it is as `wanted`. */
 const existenceProblem = (what: string, exists: boolean, wanted: boolean): string | null =>
   exists === wanted ? null : `${what} ${exists ? "still exists" : "does not exist"}`;
 
+/** Runs ASSERT [NOT EXISTS] TOPIC. An existing topic must also have the PARTITIONS and REPLICAS that WITH gives. */
 export async function assertTopic(statement: StatementOf<"assertTopic">, call: ApiCall): Promise<object> {
   const { exists, topic } = statement;
   const options = new WithOptions(statement.options, ["PARTITIONS", "REPLICAS"]);

@@ -50,7 +50,7 @@ export async function createConnector(
   { ifNotExists, name, options, type }: StatementOf<"createConnector">,
   call: ApiCall,
 ): Promise<object> {
-  // Connect's names are in lower case, and a name without quotes has become upper case.
+  // Connect's options are in lower case, but the parser has turned a name without quotes into upper case.
   const config = Object.fromEntries(
     [...options].map(([key, { value }]) => [key === key.toUpperCase() ? key.toLowerCase() : key, value]),
   );
@@ -88,7 +88,7 @@ function stateText({ connector, tasks }: ConnectorStatus): string {
   return `${state} (${running}/${tasks.length} tasks RUNNING)`;
 }
 
-/** `wanted` is source or sink, or null for both. */
+/** Runs SHOW CONNECTORS. `wanted` is "source" or "sink", or null for both. */
 export async function listConnectors(wanted: string | null, call: ApiCall): Promise<object> {
   type Expanded = Readonly<Record<string, { readonly info: ConnectorInfo; readonly status: ConnectorStatus }>>;
   const all = await callConnect<Expanded>(call, "GET", "/connectors?expand=info&expand=status");
@@ -113,6 +113,7 @@ export async function listPlugins(call: ApiCall): Promise<object> {
   return { "@type": "connector_plugins_list", connectorsPlugins };
 }
 
+/** Runs DESCRIBE CONNECTOR. The result also describes the streams and tables on the topics that the connector uses. */
 export async function describeConnector({ name }: StatementOf<"describeConnector">, call: ApiCall): Promise<object> {
   const [info, status, used] = await Promise.all([
     callConnect<ConnectorInfo>(call, "GET", pathOf(name)),

@@ -52,6 +52,7 @@ async function sourceDescription(
 ) {
   const { columns, formats, name, statement, timestamp, topic, type, window } = source;
   const readers = catalog.readersOf(name).filter((query) => queries.includes(query));
+  // The query of a SOURCE TABLE has no sink, and counts as the writer of the table that it reads.
   const writers = queries.filter(({ sink, sources }) => (sink ?? sources[0]) === name);
   const entries = (list: readonly PersistentQuery[]) => list.map((query) => queryEntry(query, facts.get(query.id)!));
   const topicFacts = isExtended ? await access.cluster.topic(topic) : null;

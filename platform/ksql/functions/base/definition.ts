@@ -117,6 +117,7 @@ export const aggregate = (name: string, description: string, ...variants: Aggreg
   variants,
 });
 
+/** Declares one overload of an aggregate function: its parameters, its result's type, and what makes its aggregator. */
 export const aggregating = (takes: Takes, result: TypePattern, make: AggregateVariant["make"]): AggregateVariant => ({
   parameters: parametersOf(takes),
   result,

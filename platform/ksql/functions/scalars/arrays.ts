@@ -74,7 +74,11 @@ function series(from: Whole, to: Whole, step: number = to >= from ? 1 : -1): Row
   return Array.from({ length }, (_, index) => addWhole(from, multiplyWhole(index, step)));
 }
 
-/** Implements CUBE_EXPLODE. The bits of each row's number say which of the elements that are not null it keeps. */
+/**
+ * Implements CUBE_EXPLODE, which gives an array for each way to replace elements with null: `[1, 2]` gives
+ * `[null, null]`, `[null, 2]`, `[1, null]` and `[1, 2]`. The bits of each result's number (`choice`) say which of the
+ * elements that are not null it keeps, with the lowest bit for the last one.
+ */
 function cube(values: Row | null): Row {
   if (values === null) return [];
   const present = values.flatMap((value, index) => (value === null ? [] : index)).reverse();

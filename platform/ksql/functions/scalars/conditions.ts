@@ -25,7 +25,11 @@ const firstValue = (...values: Value[]): Value => values.find((value) => value !
 const widest = (types: readonly SqlType[]): SqlType =>
   types.reduce((one, other) => (one.kind === "NULL" ? other : other.kind === "NULL" ? one : widerNumber(one, other)));
 
-/** Returns the variants of GREATEST for the sign 1, and those of LEAST for -1. */
+/**
+ * Returns the overloads of GREATEST for the sign 1, and those of LEAST for -1: one for each type. All share one body,
+ * which `perCall` makes once for each call in a statement, when the types of its arguments and its result are known.
+ * `loose` declares an overload whose body also gets null arguments, which this one skips.
+ */
 function extremes(sign: number): ScalarVariant[] {
   const body = perCall(({ result, types }) => {
     const order = orderOf(result)!;
@@ -36,6 +40,7 @@ function extremes(sign: number): ScalarVariant[] {
         return value !== null && (best === null || order(value, best) * sign > 0) ? value : best;
       }, null);
   });
+  // These are the types that have an overload of their own. DECIMALs share one, whose result is the widest argument's.
   const types = [intType, bigintType, doubleType, stringType, bytesType, dateType, timeType, timestampType];
   return [
     ...types.map((type) => loose({ value: type, "others...": type }, type, body)),

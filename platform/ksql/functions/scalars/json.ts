@@ -24,7 +24,7 @@ import { joinWithinLimit, memberText, valueText } from "../values/print.ts";
 
 const scalar = scalarsOf("JSON");
 
-/** A number that Java's BigDecimal may print in another way than it is written. */
+/** Matches a number that Java's BigDecimal may print in another way than it is written, such as 1e3 or -0. */
 const unusualNumber = /[eE]|^-0|^0\.0{6}/;
 const shape = {
   number: (text: string) => new JsonNumber(unusualNumber.test(text) ? Decimal.parse(text).toJavaString() : text),
@@ -55,6 +55,8 @@ const plainText = (json: Json): string => (typeof json === "string" ? json : wri
 
 /** Splits a path such as `$.a[0]["b c"]` into its names and indexes. Throws if it is invalid. */
 function stepsOf(path: string): string[] {
+  // A step is `.name`, `["name"]` or `[index]`. The path is valid if it consists of `$` and these steps, without a
+  // rest.
   const steps = [...path.slice(1).matchAll(/\.([^.[]+)|\.?\["((?:[^"\\]|\\.)*)"\]|\.?\[([^\]"]+)\]/gy)];
   if (path !== `$${steps.map(([step]) => step).join("")}`)
     throw new Error(`${quotedExcerpt(path)} is not a valid JSON path; write one such as $.a[0].b`);
@@ -79,7 +81,10 @@ function isEqual(json: Json, value: Value, type: SqlType): boolean {
   return isNumber(type) && json.text === String(value);
 }
 
-/** Implements JSON_CONCAT. */
+/**
+ * Implements JSON_CONCAT. If all arguments are objects, they are merged, and the last of equal keys wins. Otherwise the
+ * result is an array, with the items of each array and each other value as it is.
+ */
 function concat(...texts: string[]): string | null {
   checkLength(texts.reduce((length, text) => length + text.length, 0));
   const all = texts.map(parse);

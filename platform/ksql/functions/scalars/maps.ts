@@ -21,12 +21,14 @@ function asMap(keys: Row, values: Row): MapValue {
   );
 }
 
+/** The body of MAP_UNION. `perCall` makes it once for each call in a statement, when the type of the keys is known. */
 const union = perCall(({ result }) => (one: MapValue | null, other: MapValue | null) => {
   if (one === null || other === null) return one ?? other;
   checkElements(one.keys.length + other.keys.length);
   return mapFrom([...entriesOf(one), ...entriesOf(other)], (result as MapType).key);
 });
 
+/** Implements ENTRIES: a map's entries, sorted by key or in the order of Java's HashMap. */
 const entries = (value: MapValue, isSorted: boolean): Entry[] =>
   isSorted ? entriesOf(value).sort(([one], [other]) => (one! < other! ? -1 : 1)) : hashedEntriesOf(value);
 

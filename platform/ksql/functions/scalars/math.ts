@@ -27,6 +27,7 @@ type Rounding = (remainder: Whole, divisor: Whole) => number;
 const towardsZero: Rounding = () => 0;
 const up: Rounding = (remainder) => (remainder > 0 ? 1 : 0);
 const down: Rounding = (remainder) => (remainder < 0 ? -1 : 0);
+/** Rounds to the nearest integer, and a half towards positive infinity: 2.5 becomes 3, and -2.5 becomes -2. */
 const halfUp: Rounding = (remainder, divisor) => {
   const twice = multiplyWhole(remainder, 2);
   return twice >= divisor ? 1 : negateWhole(twice) > divisor ? -1 : 0;
@@ -38,7 +39,10 @@ function withoutDigits(value: Whole, count: number, rounding: Rounding): Whole {
   return addWhole(divideWhole(value, divisor), rounding(remainderWhole(value, divisor), divisor));
 }
 
-/** Rounds so that the last `count` digits are 0. `digitsMax` bounds the value's digits, and with them the work. */
+/**
+ * Rounds an integer so that its last `count` digits are 0: 1234 with the count 2 becomes 1200. The value has at most
+ * `digitsMax` digits, so a higher count gives 0 at once, without computing a huge power of ten.
+ */
 function withZeros(value: Whole, count: number, digitsMax: number, rounding: Rounding): Whole {
   if (count <= 0) return value;
   return count > digitsMax ? 0 : multiplyWhole(withoutDigits(value, count, rounding), powerOfTenWhole(count));
@@ -78,6 +82,7 @@ const decimalRounder = (rounding: Rounding) =>
  * Each `strict` declares one overload by its parameters, its result and its body, and gives null for a null argument.
  */
 function toPlaces(rounding: Rounding, roundDouble: (value: number) => number): ScalarVariant[] {
+  // Only negative places change an integer, as in ROUND(1234, -2). A BIGINT has at most 19 digits.
   const ofWhole = (value: Whole, places = 0) => wrapLong(withZeros(value, -places, 19, rounding));
   const toWholePart = perCall(({ result, types }) => {
     const { scale } = asDecimal(types[0]!);

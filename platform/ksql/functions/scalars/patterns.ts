@@ -24,6 +24,7 @@ const withPatterns = (make: (compiled: (source: string) => Pattern) => (...args:
     });
   });
 
+/** Implements REGEXP_EXTRACT_ALL: returns this group of each match, or null if the pattern has no such group. */
 function extractAll(pattern: Pattern, text: string, group: number): Value {
   if (group < 0 || group > pattern.groupCount) return null;
   const found: Value[] = [];
@@ -46,8 +47,9 @@ function replaceAll(pattern: Pattern, text: string, replacement: string): string
 }
 
 /**
- * Implements REGEXP_SPLIT_TO_ARRAY. An empty match at either end makes no piece. A pattern that matches '' drops all
- * empty pieces at the end.
+ * Implements REGEXP_SPLIT_TO_ARRAY, which returns the pieces between the matches. An empty match at the start or the
+ * end of the string does not split it. Empty pieces are kept, except those at the end if the pattern can match the
+ * empty string.
  */
 function splitAt(pattern: Pattern, text: string): string[] {
   const pieces: string[] = [];

@@ -35,6 +35,7 @@ function stringAndBytesVariants(
   ];
 }
 
+/** Implements SUBSTRING. `from` counts from 1, or from the end if it is negative. */
 function substring(text: string, from: number, length = text.length): string {
   const start = from < 0 ? Math.max(text.length + from, 0) : Math.max(from - 1, 0);
   return text.slice(start, start + Math.max(length, 0));
@@ -60,6 +61,7 @@ const padding = (side: "padStart" | "padEnd") =>
     },
   );
 
+/** Implements SPLIT. It stops one piece beyond the limit, so that too many pieces fail without all being made. */
 export function split(text: string, delimiter: string): string[] {
   const pieces = text === "" ? [""] : text.split(delimiter, elementsMax + 1);
   checkElements(pieces.length);

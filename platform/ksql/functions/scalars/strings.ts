@@ -14,6 +14,7 @@ type Text = string | null;
 const ofString = (name: string, description: string, compute: (text: string) => string) =>
   scalar(name, description, strict({ string: stringType }, stringType, compute));
 
+/** Implements INITCAP. The pattern matches a character that is not white space, at the start or after white space. */
 const capitalized = (text: string): string =>
   text.toLowerCase().replace(/(?<![^ \t-\r])[^ \t-\r]/g, (first) => first.toUpperCase());
 
@@ -35,6 +36,7 @@ function position(text: Text, part: Text, from: number | null = 1, nth: number |
   if (from === null || nth === null) return null;
   if (text === null || part === null || from === 0 || nth < 1 || Math.abs(from) > text.length) return 0;
   const step = Math.sign(from);
+  // Backwards, the search begins where a match would end at the character that `from` names, counted from the end.
   let at = from > 0 ? from - 1 : text.length + from + 1 - part.length;
   for (let found = 1; at >= 0 && at <= text.length; found++, at += step) {
     at = from > 0 ? text.indexOf(part, at) : text.lastIndexOf(part, at);
@@ -85,6 +87,7 @@ function partialMask(side: "LEFT" | "RIGHT", keeps: boolean) {
     const border = side === "LEFT" ? n : Math.max(0, text.length - n);
     const left = text.slice(0, border);
     const right = text.slice(border);
+    // MASK_KEEP_LEFT and MASK_RIGHT mask the right part. The other two mask the left part.
     return (side === "LEFT") === keeps ? left + masked(right, masks) : masked(left, masks) + right;
   };
   return scalar(

@@ -38,6 +38,7 @@ const byPattern = (make: (pattern: string, zone: string) => (value: never) => Va
     return (value: never, pattern: string, zone = defaultZone) => remembered(zone)(pattern)(value);
   });
 
+/** Declares the overload of FORMAT_TIMESTAMP, or with the type BIGINT that of TIMESTAMPTOSTRING. */
 const formatTimestamp = (type: SqlType, defaultZone: string) =>
   strict(
     { timestamp: type, pattern: stringType, "zone?": stringType },
@@ -45,6 +46,7 @@ const formatTimestamp = (type: SqlType, defaultZone: string) =>
     byPattern((pattern, zone) => timestampWriter(pattern, zoneOf(zone)), defaultZone),
   );
 
+/** Declares the overload of PARSE_TIMESTAMP, or with the type BIGINT that of STRINGTOTIMESTAMP. */
 const parseTimestamp = (type: SqlType) =>
   strict(
     { string: stringType, pattern: stringType, "zone?": stringType },
@@ -52,6 +54,7 @@ const parseTimestamp = (type: SqlType) =>
     byPattern((pattern, zone) => timestampReader(pattern, zoneOf(zone))),
   );
 
+/** Declares the overload of FORMAT_DATE, or with the type INT that of DATETOSTRING. A date is its days since 1970. */
 const formatDate = (type: SqlType) =>
   strict(
     { date: type, pattern: stringType },
@@ -62,6 +65,7 @@ const formatDate = (type: SqlType) =>
     }),
   );
 
+/** The body of STRINGTODATE, which returns days since 1970. */
 const parseDays = byPattern((pattern) => {
   const read = timestampReader(patternWithDay(pattern), null);
   return (text: string) => Math.floor(read(text) / dayMs);
@@ -72,6 +76,7 @@ const parseDays = byPattern((pattern) => {
  * which it recognizes by writing the result with the same pattern.
  */
 const parseLenientDate = perCall(({ context }) => {
+  // The parser needs the present year to choose the century of a year with two digits.
   const parserOf = rememberLast((pattern) => dateParser(pattern, dateOf(Math.floor(context.now() / dayMs)).year));
   const formatterOf = rememberLast((pattern) => dateFormatter(pattern));
   const numbersIn = (text: string) => (text.match(/\d+/g) ?? []).map(Number);

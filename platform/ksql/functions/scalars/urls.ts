@@ -52,16 +52,19 @@ function parseUri(text: string): Uri {
   return { ...server, scheme, path, query, fragment };
 }
 
+/** Decodes the `%xx` escapes. Those that follow each other are decoded together, as the bytes of UTF-8. */
 const unescaped = (text: string): string =>
   text.replace(/(?:%[\da-f]{2})+/gi, (escapes) => Buffer.from(escapes.replaceAll("%", ""), "hex").toString());
 
 const decodedPart = (part: string | undefined): string | null => (part === undefined ? null : unescaped(part));
 
+/** Implements URL_EXTRACT_PARAMETER: returns the value of the first `name=value` in the URL's query, or null. */
 function parameter(url: string, name: string): string | null {
   const pairs = decodedPart(parseUri(url).query)?.split("&") ?? [];
   return pairs.find((pair) => pair.split("=", 1)[0] === name)?.slice(name.length + 1) ?? null;
 }
 
+/** Implements URL_ENCODE_PARAM. It encodes a form with one field whose name is empty, and cuts off the leading `=`. */
 function formEncoded(text: string): string {
   const encoded = new URLSearchParams([["", text]]).toString().slice(1);
   checkLength(encoded.length);

@@ -44,7 +44,7 @@ export function trimmed(text: string): string {
   return text.slice(start, end);
 }
 
-/** Reads any beginning of true, yes, false or no. Null for other strings. */
+/** Reads a string as a boolean if it is a beginning of true, yes, false or no, such as 't' or 'Ye'. Otherwise null. */
 export function parseBoolean(text: string): boolean | null {
   const word =
     text === "" ? undefined : ["true", "yes", "false", "no"].find((each) => each.startsWith(text.toLowerCase()));
@@ -71,6 +71,7 @@ export function fittedDays(days: Whole): number {
   return days;
 }
 
+/** Returns the function that casts a value, which is not null, between two types. Null if there is no such cast. */
 function nonNullCasterOf(from: SqlType, to: SqlType): NonNullCaster | null {
   if (to.kind === "VARCHAR") return from.kind === "VARBINARY" ? null : (value: Value) => valueText(value, from);
   if (from.kind === "VARCHAR") {

@@ -5,7 +5,7 @@ export type DecimalType = SqlType & { readonly kind: "DECIMAL" };
 
 const numberKinds: readonly string[] = ["INT", "BIGINT", "DECIMAL", "DOUBLE"];
 
-/** −1 for a type that is not a number. */
+/** Returns the position of a number's type in the order of widening, from 0 for INT. It is -1 for any other type. */
 export const numberRank = ({ kind }: SqlType): number => numberKinds.indexOf(kind);
 export const isNumber = (type: SqlType): boolean => numberRank(type) >= 0;
 export const isTime = ({ kind }: SqlType): boolean => kind === "DATE" || kind === "TIME" || kind === "TIMESTAMP";

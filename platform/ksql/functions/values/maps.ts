@@ -6,7 +6,7 @@ import type { SqlType } from "../../base/types.ts";
 export type Entry = readonly [key: Value, value: Value];
 export type MapType = SqlType & { readonly kind: "MAP" };
 
-/** Of entries with equal keys, the last counts. */
+/** Builds a map from entries. Of entries with equal keys, the last counts. */
 export function mapFrom(entries: Iterable<Entry>, keyType: SqlType): MapValue {
   const identity = keyOf(keyType);
   const unique = new Map<unknown, Entry>();
@@ -20,8 +20,9 @@ export function mapFrom(entries: Iterable<Entry>, keyType: SqlType): MapValue {
 export const entriesOf = ({ keys, values }: MapValue): Entry[] => keys.map((key, index) => [key, values[index]!]);
 
 /**
- * ksqlDB makes most maps with the least capacity that holds their entries. Keys other than strings and integers stay in
- * the order of their insertion.
+ * Lists a map's entries in the order in which ksqlDB's Java HashMap would. That order depends on the map's capacity,
+ * and ksqlDB makes most maps with the least one that holds their entries, so the capacity starts at 1 here. Keys other
+ * than strings and integers stay in the order of their insertion.
  */
 export const hashedEntriesOf = (map: MapValue): Entry[] => inHashOrder(entriesOf(map), ([key]) => hashOf(key), 1);
 

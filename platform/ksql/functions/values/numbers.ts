@@ -20,17 +20,21 @@ export function checkedDecimal(value: Whole, type: DecimalType): Whole {
   return value;
 }
 
-/** The lowest 32 bits. */
+/** Converts an integer to an INT as Java does, by keeping its lowest 32 bits. */
 export const wrapInt = (value: Whole): number =>
   typeof value === "number" ? value | 0 : Number(BigInt.asIntN(32, value));
 
-/** Cuts the fraction off. A number out of range becomes the nearest BIGINT, and NaN becomes 0. */
+/**
+ * Converts a DOUBLE to a BIGINT as Java does: the fraction is cut off, a number out of range becomes the nearest
+ * BIGINT, and NaN becomes 0. Adding 0 turns -0 into 0.
+ */
 export function doubleToLong(value: number): Whole {
   if (Number.isNaN(value)) return 0;
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return Math.trunc(value) + 0;
   return value >= 2 ** 63 ? int64Max : value <= -(2 ** 63) ? int64Min : BigInt(value);
 }
 
+/** Converts a DOUBLE to an INT, by the rules of `doubleToLong`. */
 export const doubleToInt = (value: number): number => Math.max(-(2 ** 31), Math.min(2 ** 31 - 1, value)) | 0;
 
 /** Reads a number of any type. A DECIMAL is rounded half up. */
@@ -49,6 +53,7 @@ export function parseNumber(text: string, type: SqlType): Whole {
     return value;
   }
   if (!/^[+-]?\d+$/.test(text)) throw invalidNumber(text, type);
+  // A double holds 15 digits exactly. Adding 0 turns -0 into 0.
   const value = text.length < 16 ? Number(text) + 0 : whole(BigInt(text));
   const bound = type.kind === "INT" ? 2 ** 31 : 2 ** 63;
   if (value >= bound || value < -bound) throw invalidNumber(text, type);

@@ -7,15 +7,16 @@ export type Order = (one: Value, other: Value) => number;
 
 const plainOrder: Order = (one, other) => (one! < other! ? -1 : one! > other! ? 1 : 0);
 
-/** NaN is the greatest, and −0 is less than 0. */
+/** Compares two DOUBLEs as Java does: NaN is the greatest, and −0 is less than 0. */
 function doubleOrder(one: number, other: number): number {
   if (one < other) return -1;
   if (one > other) return 1;
+  // Dividing 1 by a zero gives an infinity with its sign, which tells −0 from 0.
   if (one === other) return one === 0 ? plainOrder(1 / one, 1 / other) : 0;
   return Number(Number.isNaN(one)) - Number(Number.isNaN(other));
 }
 
-/** Java's bytes have a sign, so 0x80 is the least. */
+/** Compares BYTES as Java does, whose bytes have a sign. Flipping the top bit makes 0x80 (-128) the least. */
 function bytesOrder(one: Uint8Array, other: Uint8Array): number {
   const length = Math.min(one.length, other.length);
   for (let at = 0; at < length; at++) if (one[at] !== other[at]) return (one[at]! ^ 0x80) - (other[at]! ^ 0x80);
@@ -28,7 +29,7 @@ export function orderOf(type: SqlType): Order | null {
   return (type.kind === "DOUBLE" ? doubleOrder : type.kind === "VARBINARY" ? bytesOrder : plainOrder) as Order;
 }
 
-/** Null equals null, and NaN equals NaN. */
+/** Returns the test for equal values of a type. Unlike with `=`, null equals null, and NaN equals NaN. */
 export function sameOf(type: SqlType): (one: Value, other: Value) => boolean {
   if (!isNested(type) && type.kind !== "VARBINARY") return Object.is;
   const key = keyOf(type);

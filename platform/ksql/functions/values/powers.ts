@@ -18,14 +18,18 @@ function add(one: Pair, other: Pair): Pair {
   return pairOf(sum[0], sum[1] + one[1] + other[1]);
 }
 
-/** The upper 26 bits, so that products of halves are exact (Dekker). */
+/**
+ * Returns a double with only its upper 26 bits, so that the product of two such halves is exact. This is Dekker's
+ * split: multiplying by 2^27 + 1, and subtracting again, rounds the lower bits away.
+ */
 function upperHalf(value: number): number {
   const scaled = 134_217_729 * value;
   return scaled - (scaled - value);
 }
 
 /**
- * Multiplies two pairs. The high parts are split into halves, whose exact products give the rounding error of theirs.
+ * Multiplies two pairs. The product of the high parts is rounded, so each is also split into halves (`a + b` and
+ * `c + d`), whose products are exact, and give what that rounding has lost.
  */
 function multiply(one: Pair, other: Pair): Pair {
   const a = upperHalf(one[0]);
@@ -45,7 +49,10 @@ function divide(one: Pair, other: Pair): Pair {
 /** Later terms of the series are so small that plain doubles are enough. */
 const pairedTerms = 6;
 
-/** Evaluates a polynomial by Horner's rule. The coefficients begin with the constant one. */
+/**
+ * Evaluates a polynomial by Horner's rule. The coefficients begin with the constant one. The terms from `pairedTerms`
+ * on are so small that plain doubles are precise enough for them.
+ */
 function polynomial(coefficients: readonly Pair[], x: Pair): Pair {
   let tail = 0;
   for (let n = coefficients.length - 1; n >= pairedTerms; n--) tail = tail * x[0] + coefficients[n]![0];

@@ -52,7 +52,10 @@ export function valueText(value: Value, type: SqlType): string {
   }
 }
 
-/** A member of an array, a map or a struct. Its times have the forms of java.sql. */
+/**
+ * Writes a member of an array, a map or a struct. ksqlDB prints those with Java's `toString`, so they differ from a
+ * value that stands alone: a TIME always has its seconds, and a TIMESTAMP looks like `2026-01-31 08:00:00.0`.
+ */
 export function memberText(value: Value, type: SqlType): string {
   if (value === null) return "null";
   if (type.kind === "DECIMAL") return new Decimal(BigInt(value as Whole), type.scale).toJavaString();

@@ -15,11 +15,13 @@ export function zoneOf(name: string): TimeZone {
   return zone;
 }
 
+/** Returns a pattern without its quoted text, such as `'T'`, whose letters do not stand for fields. */
 const lettersOf = (pattern: string): string => pattern.replace(/'[^']*'/g, "");
 
+/** For each type, the letters of the fields that it does not have: a DATE has no hours, and a TIME no year. */
 const foreignLetters = { DATE: /[ahKkHmsSAnN]/, TIME: /[GuyDMLdQqYwWEecF]/ };
 
-/** Throws if the pattern has a field that the type lacks. */
+/** Returns the pattern as it is, or throws if it has a field that the type lacks. */
 export function patternFor(type: "DATE" | "TIME", pattern: string): string {
   const letter = foreignLetters[type].exec(lettersOf(pattern))?.[0];
   if (letter !== undefined)
@@ -27,14 +29,20 @@ export function patternFor(type: "DATE" | "TIME", pattern: string): string {
   return pattern;
 }
 
-/** Throws unless the pattern says the hour of the day. */
+/**
+ * Returns the pattern as it is, or throws unless it gives the hour of the day: on a 24-hour clock (H, k), as a count
+ * since midnight (A, N), or on a 12-hour clock (h, K) with AM or PM (a).
+ */
 export function patternWithHour(pattern: string): string {
   const letters = lettersOf(pattern);
   if (/[HkAN]/.test(letters) || (/[hK]/.test(letters) && letters.includes("a"))) return pattern;
   throw new Error(`the pattern ${quotedExcerpt(pattern)} has no hour of the day; write HH, or hh with a`);
 }
 
-/** Throws unless the pattern says the year and the day in it. */
+/**
+ * Returns the pattern as it is, or throws unless it gives a whole date: the year (u, y), and either the day of the year
+ * (D), or the month (M, L) and its day (d).
+ */
 export function patternWithDay(pattern: string): string {
   const letters = lettersOf(pattern);
   if (/[uy]/.test(letters) && (letters.includes("D") || (/[ML]/.test(letters) && letters.includes("d"))))
@@ -42,15 +50,16 @@ export function patternWithDay(pattern: string): string {
   throw new Error(`the pattern ${quotedExcerpt(pattern)} lacks the year, the month or the day; use PARSE_DATE`);
 }
 
-/** Throws if the pattern is invalid. */
+/** Returns the function that writes a time by a pattern, in this zone. Throws if the pattern is invalid. */
 export function timestampWriter(pattern: string, zone: TimeZone): (ms: Whole) => string {
   const write = dateFormatter(pattern, dateTimeFormatter, zone);
   return (ms) => write(calendarMs(ms));
 }
 
 /**
- * Throws if the pattern is invalid, and the reader if a string does not fit it. Missing fields are those of
- * 1970-01-01T00:00. A zone in the string goes before `zone`. With null for `zone`, the result is the local time.
+ * Returns the function that parses a string by a pattern into milliseconds since 1970, and throws if it does not fit.
+ * Missing fields are those of 1970-01-01T00:00. A zone in the string takes precedence over `zone`. If `zone` is null,
+ * the time is taken as it is written, without any conversion. Throws at once if the pattern is invalid.
  */
 export function timestampReader(pattern: string, zone: TimeZone | null): (text: string) => number {
   const read = dateTimeReader(pattern, { ignoresCase: true, hasRegions: true, isResolved: true });

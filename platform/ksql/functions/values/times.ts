@@ -4,7 +4,7 @@ import { distanceMsMax } from "@blumfeld/sql/kernels";
 import type { Whole } from "@blumfeld/sql/values";
 import { quotedExcerpt } from "./limits.ts";
 
-/** Throws if a calendar cannot show the time. */
+/** Returns milliseconds since 1970 as a number, or throws if they are too far away for a calendar to show them. */
 export function calendarMs(ms: Whole): number {
   if (ms > distanceMsMax || ms < -distanceMsMax)
     throw new Error(`the time ${ms} is more than ${distanceMsMax} milliseconds away from 1970`);
@@ -53,6 +53,7 @@ export function parseTimestamp(text: string): number {
   const [, year, month = 1, day = 1, hour, minute, second, fraction, offset = "Z"] = timestampForm.exec(text) ?? [];
   const ms = clockMs(hour, minute, second, fraction);
   const zone = timeZone(offset);
+  // The month is checked with its first day, and the day with January, so that any day up to 31 passes.
   if (year === undefined || ms === null || zone === null || !isDate(+year, +month, 1) || !isDate(+year, 1, +day))
     throw new Error(
       `${quotedExcerpt(text)} is not a TIMESTAMP; write yyyy-MM-ddTHH:mm:ss.SSS, with an offset if it is not UTC`,

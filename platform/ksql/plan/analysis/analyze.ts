@@ -50,6 +50,7 @@ export function analyze(query: Query, environment: PlanEnvironment, isPersistent
   if (having !== null) checkCalls(having, "HAVING", environment, ["aggregate"]);
   if (groupBy !== null)
     for (const { expression } of select) checkCalls(expression, "a query with aggregates", environment, ["aggregate"]);
+  // GROUP BY or PARTITION BY gives the result a new key, whose columns are that clause's expressions.
   const key = (groupBy ?? partitionBy)?.map((expression) => [expression]) ?? joinedKey;
   return {
     names,
@@ -116,7 +117,10 @@ export const callsIn = (expression: Expression, kind: CallKind, { functions }: P
     (node): node is ExpressionOf<"call"> => node.kind === "call" && functions.kindOf(node.name) === kind,
   );
 
-/** Refuses the calls of aggregate and table functions, but for the kinds that are allowed. */
+/**
+ * Throws an SqlError if the expression calls an aggregate function or a table function whose kind is not in `allowed`.
+ * `place` says where the expression stands, such as "WHERE", for the message.
+ */
 export function checkCalls(
   expression: Expression,
   place: string,
@@ -124,6 +128,7 @@ export function checkCalls(
   allowed: readonly CallKind[],
 ): void {
   for (const kind of ["aggregate", "table"] as const) {
+    // Only the first forbidden call is reported.
     const [call] = allowed.includes(kind) ? [] : callsIn(expression, kind, environment);
     if (call === undefined) continue;
     const nextStep = "Compute it in a query of its own, and read that query's result.";

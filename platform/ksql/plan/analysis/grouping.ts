@@ -31,10 +31,12 @@ export const aggregateName = (index: number): string => `KSQL_AGG_VARIABLE_${ind
 const keyName = (index: number): string => `KSQL_GROUP_KEY_${index}`;
 
 /**
- * Collects a query's aggregate calls, and rewrites its results to use a column for each call and each expression of
- * GROUP BY. Refuses any other column, because it has no single value in a group. `later` are the expressions that are
- * computed for each group after SELECT: HAVING and ORDER BY. In the result, `resultSlots` are the columns that the
- * rewritten `results` read, and `used` are the source columns that the query names.
+ * Collects a query's aggregate calls, and rewrites its results to read a column in the place of each call and of each
+ * expression of GROUP BY. In `SELECT CITY, SUM(X) + 1 … GROUP BY CITY`, the results become `KSQL_GROUP_KEY_0` and
+ * `KSQL_AGG_VARIABLE_0 + 1`. Any other column is refused, because it has no single value in a group.
+ *
+ * `later` has the expressions of HAVING and ORDER BY, which are rewritten too. In the returned value, `resultSlots` are
+ * the columns that the rewritten `results` read, and `used` are the source columns that the query names.
  */
 export function groupingOf(analysis: Analysis, later: readonly Expression[], environment: PlanEnvironment): Grouping {
   const { at, names, select, where, window } = analysis;
@@ -47,6 +49,7 @@ export function groupingOf(analysis: Analysis, later: readonly Expression[], env
       calls.push(node);
       return own(aggregateName(calls.length - 1), node);
     }
+    // A literal stays as it is, even if the query groups by the same literal.
     const index = node.kind === "literal" || keyTexts.length === 0 ? -1 : keyTexts.indexOf(expressionText(node));
     if (index >= 0) return own(keyName(index), node);
     if (node.kind !== "column" || isOwnBound(node)) return null;
@@ -79,8 +82,9 @@ const isOwnBound = (node: Expression): boolean =>
   node.kind === "column" && node.source === null && isWindowBound(node.name);
 
 /**
- * Checks the arguments of an aggregate call, and gives one to a call such as `COUNT(*)` that has none. The star stands
- * for ROWTIME, which only an outer join can make null, so COUNT without a join counts a constant.
+ * Checks the arguments of an aggregate call. A call with a star, such as `COUNT(*)`, has none, and gets the first
+ * source's ROWTIME as its argument. ROWTIME can be null only after an outer join, so without a join, COUNT gets the
+ * constant 1 instead, which saves carrying that column along.
  */
 function withArguments(call: Call, { joins, names }: Analysis, environment: PlanEnvironment): Call {
   const { args, at, name } = call;
@@ -121,14 +125,17 @@ export class Aggregator {
     return this.#functions.map((fn) => fn.create());
   }
 
+  /** Returns a group's states after one more row. A group has one state for each aggregate function. */
   add(group: Row, input: Row): Row {
     return this.#functions.map((fn, index) => fn.add(group[index]!, this.#argumentsOf[index]!(input)));
   }
 
+  /** Returns a group's states without a row that was added earlier. Aggregates over a table need this. */
   retract(group: Row, input: Row): Row {
     return this.#functions.map((fn, index) => fn.retract!(group[index]!, this.#argumentsOf[index]!(input)));
   }
 
+  /** Combines the states of two groups, for two session windows that become one. */
   merge(one: Row, other: Row): Row {
     return this.#functions.map((fn, index) => fn.merge(one[index]!, other[index]!));
   }

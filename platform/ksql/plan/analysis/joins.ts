@@ -30,7 +30,9 @@ export interface CheckedJoin extends Pick<Join, "kind" | "within" | "at"> {
   readonly key: KeyAliases;
 }
 
-/** Returns a source's key before any join: each of its columns is known only by its own name. */
+/**
+ * Returns a source's key before any join. For each key column, the only expression that has its value is that column.
+ */
 export const sourceKey = (source: QuerySource): KeyAliases =>
   keySlots(source).map((slot) => [columnNode(slot, source.at)]);
 
@@ -51,6 +53,8 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
     const leftKey = joins.at(-1)?.key ?? sourceKey(first);
     checkWindows(first, right, join.at);
     const written = pairsOf(join, new NameResolver(sources.slice(0, index + 2)), environment);
+    // If ON compares the whole key of a side, the equalities are put into the order of that key's columns, so that the
+    // side can keep its key. `ofRight` is null if ON does not compare the right side's key.
     const ofRight = inKeyOrder(written, sourceKey(right), "right");
     const pairs = ofRight ?? inKeyOrder(written, leftKey, "left") ?? written;
     const isLeftKeyed = pairs.length === leftKey.length && pairs.every(({ left }, at) => isAmong(leftKey[at]!, left));
@@ -58,7 +62,8 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
     const sides = sidesOf(join, first, right, isKeyed, index === 0);
     if (first.source.window !== null && !(isKeyed.left && isKeyed.right))
       throw refusal("Windowed sources can be joined only by their keys. Compare the key columns in ON.", join.on.at);
-    // The aliases of the earlier key hold only if this join does not add rows without a left side.
+    // After a FULL JOIN either side may be missing, so no expression is sure to have the key's value. Otherwise both
+    // compared expressions have it. So do the aliases from the earlier joins, if the left side keeps its key.
     const aliases = ({ left, right: own }: KeyPair, at: number) =>
       join.kind === "FULL" ? [] : [...(isLeftKeyed && index > 0 ? leftKey[at]! : [left]), own];
     const key = sides === "foreignKey" ? leftKey : pairs.map(aliases);
@@ -80,6 +85,7 @@ function checkWindows(left: QuerySource, right: QuerySource, at: Place): void {
     );
 }
 
+/** Splits `a AND b AND c` into its terms. */
 const conjunctsOf = (condition: Expression): Expression[] =>
   condition.kind === "and" ? condition.args.flatMap(conjunctsOf) : [condition];
 
@@ -128,7 +134,9 @@ function inKeyOrder(pairs: readonly KeyPair[], key: KeyAliases, side: "left" | "
 
 /**
  * Returns which kind of join this is, and refuses the combinations of sides, windows and keys that cannot run.
- * `isKeyed` says for each side whether ON compares exactly its key.
+ * `isKeyed` says for each side whether ON compares exactly its key. The left side is a stream if the query's `first`
+ * source is one. Two tables are joined "by a foreign key" if ON compares the right key with something other than the
+ * left key, as in `ORDERS JOIN USERS ON ORDERS.USER_ID = USERS.ID`.
  */
 function sidesOf(
   { at, kind, on, within }: Join,

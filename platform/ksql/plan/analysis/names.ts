@@ -23,6 +23,7 @@ export interface QuerySource {
   readonly at: Place;
 }
 
+/** Lists all columns that a query can name in a source, with the system columns. A column is called a "slot" here. */
 export function querySource(source: Source, alias: string, at: Place): QuerySource {
   const { columns, window } = source;
   const fields: readonly Field[] = [
@@ -67,6 +68,7 @@ export class NameResolver {
     this.#hasWindows = hasWindows;
   }
 
+  /** All columns that the query can name: those of its sources, the keys that joins make up, and its window bounds. */
   get slots(): Slot[] {
     const bounds = this.#hasWindows ? windowColumns.map((column) => ({ ...column, source: null })) : [];
     return [...this.sources.flatMap(({ slots }) => slots), ...this.synthetic, ...bounds];
@@ -134,6 +136,7 @@ export class NameGenerator {
     return expression.kind === "field" ? this.like(expression.name) : this.#first((number) => `KSQL_COL_${number}`);
   }
 
+  /** Tries the names for 0, 1, 2 and so on, and takes the first that is free. */
   #first(nameOf: (number: number) => string): string {
     let number = 0;
     while (this.#taken.has(nameOf(number))) number++;

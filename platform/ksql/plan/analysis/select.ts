@@ -55,6 +55,8 @@ function selectExpression(
     return column.source !== null && names.isShared(column.name) ? prefixed(column) : column.name;
   };
   const name = item.alias ?? defaultName();
+  // A push or pull query may select ROWTIME and the like under their own names. No other column may have such a name,
+  // and no column of a persistent query may, because its sink gets system columns of its own.
   if (isSystemColumn(name) && (isPersistent || column?.name !== name))
     throw refusal(`${name} is the name of a system column. Give the column another name with AS.`, item.at);
   return { name, expression };
@@ -87,7 +89,7 @@ function expandStar(alias: string | null, at: Place, context: SelectContext, gen
   const selected = (slots: readonly Slot[]) =>
     slots
       .map((slot) => ({ name: nameOf(slot), expression: columnNode(slot, at) }))
-      // In a topic, the window is a part of the key.
+      // A persistent query writes the window as a part of the record's key, and not as columns.
       .filter(({ name }) => !(isPersistent && isWindowBound(name)));
   if (partitionBy === null || (isJoin && alias !== null))
     return selected([...synthetic, ...sources.flatMap(starSlots)]);

@@ -57,6 +57,7 @@ export function typeCondition(clause: string, condition: Expression, scope: Scop
   throw refusal(`${clause} needs a BOOLEAN, but ${found}. Compare it with a value.`, condition.at);
 }
 
+/** Returns what expressions need while they run. A failure that they report is logged under the name of this `step`. */
 export const rowContextOf = (run: QueryRun, step: string): RowContext => ({
   now: () => run.now(),
   random: () => run.random(),
@@ -65,10 +66,11 @@ export const rowContextOf = (run: QueryRun, step: string): RowContext => ({
 
 /**
  * Compiles an expression into a function of a row. If that fails for a row, the failure is logged and the result is
- * null.
+ * null. `step` and `outcome` are only for the log: they name the part of the query, and say what becomes of the row.
  */
 export function computeOrNull(expression: TypedExpression, run: QueryRun, step: string, outcome: RowOutcome): Compute {
   const compute = computeOf(expression, rowContextOf(run, step));
+  // A column or a literal cannot fail.
   if (expression.kind !== "call") return compute;
   return (row) => {
     try {

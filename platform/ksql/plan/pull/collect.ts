@@ -30,6 +30,7 @@ export function groupCollector(
 ): Collector {
   const idOf = keys.length === 0 ? () => null : rowKeyOf(keys.map(({ type }) => type));
   const groups = new Map<unknown, { readonly key: Row; state: Row }>();
+  // Without GROUP BY there is always one group, so `SELECT COUNT(*)` gives a row even if there is no input.
   if (keys.length === 0) groups.set(null, { key: [], state: aggregator.create() });
   return {
     add(row) {
@@ -45,7 +46,10 @@ export function groupCollector(
   };
 }
 
-/** Compares rows by their last columns, which have these types. Null comes last in ascending order. */
+/**
+ * Returns the function that compares two rows for ORDER BY. The values of the sort keys are the last columns of each
+ * row, and have these `types`. Null comes last in ascending order, and first in descending order.
+ */
 export function comparatorOf(orderBy: Query["orderBy"], types: readonly SqlType[]): (one: Row, other: Row) => number {
   const comparisons = orderBy.map(({ expression, isDescending }, index) => {
     const order = orderOf(types[index]!);
@@ -54,6 +58,7 @@ export function comparatorOf(orderBy: Query["orderBy"], types: readonly SqlType[
         `${expressionText(expression)} is ${typeText(types[index]!)}, which has no order. Sort by a part of it.`,
         expression.at,
       );
+    // The index `at` is negative, and so counts from the end of the row.
     return { order, sign: isDescending ? -1 : 1, at: index - orderBy.length };
   });
   return (one, other) => {
@@ -82,6 +87,7 @@ export function sortCollector(
   return {
     add(row) {
       rows.push(row);
+      // The rows are sorted and cut only when many have gathered, so that the cost of sorting is spread over them.
       if (isCut && rows.length > 2 * limit + 1000) rows = best();
       else if (!isCut && rows.length > rowsMax)
         throw tooMany("The input of ORDER BY", rowsMax, "Add a LIMIT below that, or narrow WHERE.");

@@ -33,8 +33,10 @@ const mirrored: Readonly<Record<string, string>> = { "=": "=", "<": ">", "<=": "
 const isConstant = (expression: Expression): boolean => nodesOf(expression).every(({ kind }) => kind !== "column");
 
 /**
- * Rewrites a condition as an OR of ANDs, and keeps only the terms that are bounds on the columns that `isIndexed`
- * accepts. So `[[]]` means that any row may match. Returns null if there are too many alternatives.
+ * Rewrites a condition as a list of alternatives (an OR), each of which is a list of bounds (an AND). A bound compares
+ * a constant with a column that `isIndexed` accepts, and all other terms are dropped. If only ID is indexed,
+ * `ID IN (1, 2) AND X > 5` gives `[[ID = 1], [ID = 2]]`. So `[[]]`, one alternative without bounds, means that any row
+ * may match. Returns null if there are too many alternatives.
  */
 function alternativesOf(node: Expression, isIndexed: (name: string) => boolean): Bound[][] | null {
   const [first, ...others] = node.args;
@@ -51,6 +53,7 @@ function alternativesOf(node: Expression, isIndexed: (name: string) => boolean):
   if (node.kind === "between") return [[...bound(first!, ">=", others[0]!), ...bound(first!, "<=", others[1]!)]];
   if (node.kind === "in") return simplified(others.map((item) => bound(first!, "=", item, true)));
   if (node.kind !== "and" && node.kind !== "or") return [[]];
+  // OR collects the alternatives of its operands. AND combines each alternative so far with each of the next operand.
   let all: Bound[][] = node.kind === "or" ? [] : [[]];
   for (const arg of node.args) {
     const own = alternativesOf(arg, isIndexed);
@@ -63,7 +66,7 @@ function alternativesOf(node: Expression, isIndexed: (name: string) => boolean):
   return simplified(all);
 }
 
-/** An alternative without bounds includes all others. */
+/** An alternative without bounds matches every row, so if there is one, the others can be dropped. */
 const simplified = (alternatives: Bound[][]): Bound[][] =>
   alternatives.some((terms) => terms.length === 0) ? [[]] : alternatives;
 
@@ -144,8 +147,9 @@ function checkKeyConstant({ column, constant, isListed }: Bound, key: readonly F
 }
 
 /**
- * Evaluates each alternative's key, and the range in which its windows start. Alternatives with the same key are merged
- * into one look-up, so that no row is returned twice.
+ * Turns the alternatives of a WHERE (the operands of its OR) into look-ups. Each has the values of the key, and the
+ * range in which the key's windows must start. Alternatives with the same key are merged into one look-up with a range
+ * that covers them all, so that no row is returned twice.
  */
 function lookUpsOf(alternatives: readonly Bound[][], fields: readonly Field[], scope: Scope, run: QueryRun): LookUp[] {
   const context = rowContextOf(run, "WhereFilter");
@@ -178,11 +182,15 @@ function lookUpsOf(alternatives: readonly Bound[][], fields: readonly Field[], s
   return [...found.values()];
 }
 
-/** The keys that the WHERE of a DELETE names. Throws an SqlError if it says anything else. */
+/**
+ * Returns the keys that the WHERE of a DELETE names, as in `WHERE ID = 1 OR ID IN (2, 3)`. Throws an SqlError if it has
+ * any other condition, such as `AND PRICE > 5`, because DELETE writes tombstones without reading the rows.
+ */
 export function exactKeysOf(where: Expression, key: readonly Field[], scope: Scope, run: QueryRun): Row[] {
   const isKey = (node: Expression) => node.kind === "column" && key.some(({ name }) => name === node.name);
   const isExact = (node: Expression): boolean => {
     if (node.kind === "and" || node.kind === "or") return node.args.every(isExact);
+    // `1 = ID` is turned around, so that the key column comes first.
     const args = node.kind === "comparison" && !isKey(node.args[0]!) ? node.args.toReversed() : node.args;
     return (node.kind === "in" || node.kind === "comparison") && isKey(args[0]!) && args.slice(1).every(isConstant);
   };

@@ -39,9 +39,9 @@ export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
 }
 
 /**
- * For a query that `planPull` accepts and that ends with `WHERE key = literal`: returns the function that gives its
- * plan for another literal of that type. Null for other queries. This lets the server cache one plan for all look-ups
- * that differ only in their key.
+ * Lets the server cache one plan for all pull queries that differ only in their key. For a query that `planPull`
+ * accepts and that ends with `WHERE key = literal`, it returns the function that gives the plan for another literal of
+ * the same type. For any other query, it returns null.
  */
 export function planPullByKey(query: Query, environment: PlanEnvironment): ((key: string | number) => PullPlan) | null {
   const analysis = analyze(query, environment, false);
@@ -55,6 +55,7 @@ export function planPullByKey(query: Query, environment: PlanEnvironment): ((key
   const isStringKey = literal.type.kind === "VARCHAR" && keyKind === "VARCHAR";
   const isIntegerKey = literal.type.kind === "INT" && (keyKind === "INT" || keyKind === "BIGINT");
   if (!isStringKey && !isIntegerKey) return null;
+  // WHERE has this query's literal, so the shared plan must not apply it. The look-up alone selects the rows.
   const plan = planOf(query, analysis, false, environment);
   if (plan.keys.scanReason !== null) return null;
   const { columns, finish, keys, records, source } = plan;
@@ -125,6 +126,7 @@ function checkedKeyFilter(
 ): KeyFilter {
   const { settings } = environment;
   const key = keyColumns(columns);
+  // A store is sorted by the bytes of its keys. Only for a plain string is that also the order of the values.
   const isOrdered = formats.key.name === "KAFKA" && key[0]?.type.kind === "VARCHAR" && window === null;
   const usesRanges = isOrdered && settings.get("ksql.query.pull.range.scan.enabled");
   const keys = keyFilterOf(type === "TABLE" ? where : null, key, scopeOf([], environment), usesRanges);
@@ -134,6 +136,7 @@ function checkedKeyFilter(
   throw refusal(`The query must read the whole table, because ${keys.scanReason}. ${nextStep}`, where?.at ?? at);
 }
 
+/** Refuses the clauses that a pull query cannot have, and those that the settings have switched off. */
 function checkClauses(query: Query, environment: PlanEnvironment): void {
   const { at, joins, limit, orderBy, partitionBy, window } = query;
   const clause =
@@ -192,6 +195,7 @@ function groupedRows(analysis: Analysis, sortKeys: readonly Expression[], enviro
   const records = new RecordQuery(analysis, [...groupBy, ...needed.map((slot) => columnNode(slot, at))], environment);
   const keys = records.results.slice(0, groupBy.length);
   const aggregates = grouping.aggregates(scopeOf(needed, environment));
+  // HAVING, if there is one, is the last of the rewritten expressions. It is a filter, and not a column of the result.
   const results = typeColumns(grouping.results.slice(0, having === null ? undefined : -1), resultSlots, environment);
   const condition = having && typeCondition("HAVING", grouping.results.at(-1)!, scopeOf(resultSlots, environment));
   const rowsMax = environment.settings.get("blumfeld.ksql.pull.rows.max");

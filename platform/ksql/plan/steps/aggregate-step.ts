@@ -49,13 +49,16 @@ export interface AggregateStep extends TableRelation {
 
 /** For asking an aggregate about its state. Nothing is computed with it. */
 const planningContext: RowContext = { now: () => 0, random: () => 0, report: () => undefined };
+/** The constant key under which a query without GROUP BY aggregates all its rows. */
 const oneGroup: TypedExpression = { kind: "literal", type: intType, value: 1 };
 
 /**
  * Plans GROUP BY: checks that the aggregates can work on this input, and chooses the key and the format of their store.
- * `hasKey` says whether the input is a stream whose key is that of the groups already. The result describes the table
- * of the groups, and its `build` adds the step to a topology. `hasExtensions` and `needExtensions` ask whether our
- * additions to ksqlDB are switched on; with them, the state is kept in JSON where the source's format would not do.
+ * `hasKey` is true if the input is a stream that has the key of the groups already, and so needs no repartition topic.
+ * The result describes the table of the groups, and its `build` adds the step to a topology.
+ *
+ * ksqlDB keeps the state in the source's format, and refuses a query whose state that format cannot hold. If our
+ * additions to ksqlDB ("extensions") are switched on, such a state is kept in JSON instead.
  */
 export function aggregateStep(
   input: Relation,
@@ -87,7 +90,8 @@ export function aggregateStep(
       `An aggregate whose state the format ${input.valueFormat.name} cannot hold`,
       calls[0]!.at,
     );
-  // Protobuf would turn a state that is null into 0, and DELIMITED an empty string into null.
+  // With the extensions, only JSON, JSON_SR and AVRO are kept, and any other format is replaced by JSON. Protobuf would
+  // turn a state that is null into 0, and DELIMITED an empty string into null.
   const format = hasExtensions(environment) ? formatForInsertedColumns(input.valueFormat) : input.valueFormat;
   const key: KeyShape = keys === null ? input.key : { ...input.key, fields: keyFields(groupBy, keys), window: null };
   const windowing = window && windowingOf(window, analysis.emit === "FINAL", environment);
@@ -165,7 +169,7 @@ function aggregateStream(
     return groupsOfRows.aggregate(create, (_, row, group) => aggregator.add(group, inputOf(row)), stored);
   }
   const add = (_: Key, input: Row, group: Row) => aggregator.add(group, input);
-  // Streams' windows would take the records without a value too.
+  // Records without a value are dropped here, because the windowed aggregates of Streams would process them.
   const rows = stream.filter((_, row): row is Row => row !== null);
   const inputs =
     keyOf === null ? rows.mapValues(inputOf) : rows.map((_, row) => ({ key: keyOf(row), value: inputOf(row) }));
@@ -203,7 +207,10 @@ function resultReader(aggregator: Aggregator, keyCount: number, isWindowed: bool
   };
 }
 
-/** Computes a row's group. Null, and an entry in the log, if one of the expressions is null. */
+/**
+ * Returns the function that computes the key of a row's group. If an expression of GROUP BY is null, the function logs
+ * that and returns null, and the row is skipped. The errors are made in advance, because that is slow.
+ */
 function groupKeyOf(keys: readonly TypedExpression[], groupBy: readonly Expression[], run: QueryRun) {
   const keyOf = rowMaker(keys.map((key) => computeOrNull(key, run, "Aggregate.GroupBy", "changed")));
   const errors = groupBy.map((key) => new Error(`The row belongs to no group, because ${expressionText(key)} is null`));

@@ -59,10 +59,13 @@ export interface JoinSteps {
 }
 
 /**
- * Plans all joins of a query, and decides which of their sides are repartitioned. `groupKey` has the expressions of
- * GROUP BY if the groups go by the key of the joined rows. Beside the joined rows (`relation`), it returns the topics
- * that must be co-partitioned (`placements`), and a description of the joins' state (`layout`), which CREATE OR REPLACE
- * compares. `moves` says which sides of a join are repartitioned.
+ * Plans all joins of a query from left to right: the result of each is the left side of the next. For each join it
+ * decides which sides pass through a repartition topic (`moves`).
+ *
+ * `isUsed` says which source columns ("slots") the query needs. `groupKey` has the expressions of GROUP BY if they are
+ * the key that the joined rows have anyway, and is empty otherwise. The result has the joined rows (`relation`), the
+ * groups of topics that must be co-partitioned (`placements`), and a description of the joins' state (`layout`), which
+ * CREATE OR REPLACE compares.
  */
 export function joinSteps(
   analysis: Analysis,
@@ -74,14 +77,16 @@ export function joinSteps(
   const { joins, names } = analysis;
   const first = names.sources[0]!;
   const read = (from: QuerySource) => {
+    // A source of another type than the first is a table in which a stream looks rows up. It ignores a start time.
     const reset = offsetResetOf(from, environment.settings, from.source.type !== first.source.type);
-    // If no column is used, `dropUnusedColumns` keeps the first one, and the join stores it.
+    // The first value column is always decoded, because `dropUnusedColumns` keeps it if the query uses no column.
     const [firstValue] = valueColumns(from.source.columns);
     const isRead = (slot: Slot): boolean => isUsed(slot) || slot.name === firstValue?.name;
     return dropUnusedColumns(recordsOf(from, isRead, reset, environment), isUsed);
   };
   let left: Relation = read(first);
-  /** Null after all sides were repartitioned: Streams then fits their topics to those that they meet. */
+  // This is the number of partitions of the left side. It is null after a join that has repartitioned both sides,
+  // because Streams then gives those topics the number that the next join needs.
   let leftCount: number | null = partitions[first.source.name]!;
   const plans: JoinPlan[] = [];
   const outerRows = outerRowsOf(joins, groupKey, environment);
@@ -95,6 +100,8 @@ export function joinSteps(
     const moves: JoinPlan["moves"] = repartitionsAll(environment)
       ? { left: join.sides !== "foreignKey", right: true }
       : sidesToRepartition(join, left, right, leftCount !== null && leftCount !== rightCount);
+    // The prefix keeps the names of the joins' topics and stores apart. It has an `L_` for each later join, of which
+    // this one is the left side: three joins are named `L_L_Join`, `L_Join` and `Join`.
     const plan = { join, prefix: "L_".repeat(joins.length - 1 - index), moves, environment, ...outerRows[index]! };
     plans.push(plan);
     left = joinStep(plan, left, right);
@@ -102,7 +109,9 @@ export function joinSteps(
   }
   const facts = { placements: placementsOf(first, plans), layout: layoutOf(plans, left) };
   if (names.synthetic.length === 0) return { ...facts, relation: left };
-  // The synthetic key columns get their values from the records' keys.
+  // After a FULL JOIN, or one that compares only computed values, no source column has the value of the key. The query
+  // then has a made-up ("synthetic") column such as ROWKEY, which is filled here from the record's key. `last.key`
+  // lists, for each key column, the expressions that have its value (`aliases`).
   const last = joins.at(-1)!;
   const syntheticIndexes = last.key.flatMap((aliases, index) =>
     aliases.some(({ kind }) => kind === "column") ? [] : [index],
@@ -114,22 +123,25 @@ export function joinSteps(
   return { ...facts, relation: mapRows(left, { slots: [...left.slots, ...names.synthetic] }, () => withKey) };
 }
 
-/** What a join does about the rows without a partner. ksqlDB lets later steps go by their key. */
+/** What a join does about rows without a partner, so that no later step matches them by their key, as ksqlDB does. */
 interface OuterRows {
-  /** Whether its own are dropped, because a later step would drop them for their nulls. */
+  /** Whether it drops its rows without a partner, because a later step would have to drop them for their nulls. */
   readonly dropsUnmatched: boolean;
-  /** The column in which it marks its own, if a later join has to know them. */
+  /** The name of the flag column in which it marks its rows without a partner. Null if no later join needs that. */
   readonly mark: string | null;
-  /** The marks of the left rows that match nothing in this join. */
+  /** The names of earlier joins' flag columns. A left row in which one of them is true matches nothing in this join. */
   readonly unmatchable: readonly string[];
 }
 
 /**
- * Decides for each join what becomes of its rows without a partner. Such a row keeps its key although its compared
- * columns are null, so a later step that goes by the key would wrongly match it. The row is dropped at once if that
- * step would drop it, and is marked if that step is a LEFT JOIN with a table. In the result, `mark` names the flag
- * column that a join adds for this, and `unmatchable` has the flags that it must look at. With our additions to ksqlDB
- * switched off, nothing is done, as in ksqlDB.
+ * Decides for each join what becomes of its rows without a partner. Take
+ * `A LEFT JOIN B ON A.ID = B.ID JOIN C ON B.ID = C.ID`. A row of A without a partner has null in `B.ID`, so it must not
+ * match any row of C. But the second join looks at the record's key, which is still `A.ID`, and would find a match.
+ *
+ * There are two remedies. If the later step has no use for the row (an inner join, a RIGHT JOIN or GROUP BY), the first
+ * join drops it: `dropsUnmatched`. If the later step is a LEFT JOIN with a table, which must keep the row, the first
+ * join sets a flag column in it (`mark`), and the later join ignores any match of a row with that flag (`unmatchable`).
+ * ksqlDB does neither, so nothing is done if our additions to it are switched off.
  */
 function outerRowsOf(
   joins: readonly CheckedJoin[],
@@ -137,9 +149,12 @@ function outerRowsOf(
   environment: PlanEnvironment,
 ): OuterRows[] {
   if (!hasExtensions(environment)) return joins.map(() => ({ dropsUnmatched: false, mark: null, unmatchable: [] }));
+  // For each join, these are the indexes of the earlier outer joins whose rows without a partner it must not match.
   const earlier = unmatchableRows(joins);
+  // These are the indexes of the joins that drop such rows: for the sake of a later join, and then also of GROUP BY.
   const dropping = joins.flatMap(({ kind }, index) => (kind === "INNER" || kind === "RIGHT" ? earlier[index]! : []));
   const dropped = new Set([...dropping, ...joinsThatOmit(groupKey, joins)]);
+  // For each join, these are the indexes of the earlier joins whose flags it reads.
   const marked = joins.map(({ kind, sides }, index) => (kind === "LEFT" && sides !== "streams" ? earlier[index]! : []));
   const markOf = (index: number): string => `KSQL_UNMATCHED_${index}`;
   return marked.map((indexes, index) => ({
@@ -212,7 +227,10 @@ function sidesToRepartition(
   return sides === "streamAndTable" ? { left: true, right: false } : { left: false, right: true };
 }
 
-/** Whether equal keys of two sources are serialized alike. A key of several columns may contain their names. */
+/**
+ * Whether equal keys of two sources are serialized to equal bytes. A key of several columns may be written with their
+ * names, as in JSON, so those must be equal too.
+ */
 const haveEqualBytes = (one: KeyShape, other: KeyShape): boolean =>
   one.format.name === other.format.name &&
   one.format.delimiter === other.format.delimiter &&
@@ -275,6 +293,7 @@ function prepareSide(plan: JoinPlan, side: Side, input: Relation, key: KeyShape)
   const isTable = side === "right" ? join.sides !== "streams" : join.sides === "tables" || join.sides === "foreignKey";
   const name = `${prefix}${side === "left" ? "Left" : "Right"}`;
   if (!moves[side])
+    // The argument `true` says that the store belongs to a join, so its fields are named like `ORDERS_ID`.
     return isTable && input.type === "STREAM" ? tableOf(input, `KafkaTopic_${name}-Reduce`, true) : input;
   const build = (context: Build): RowStream => {
     const stream = (input.type === "STREAM" ? input.build(context) : input.build(context).toStream()) as RowStream;
@@ -323,6 +342,7 @@ function joinerOf(plan: JoinPlan, left: Shape, right: Shape): (left: Row | null,
   };
 }
 
+/** Returns the serdes with which a join stores or repartitions the rows of one side. */
 const serdesOf = ({ key, slots, valueFormat }: Shape, { run }: Build) =>
   internalSerdes(key, valueFormat, storedFields(slots, true), run);
 
@@ -346,6 +366,7 @@ function joinStream(plan: JoinPlan, left: StreamRelation, right: Relation, build
   const other = right.build(build) as typeof stream;
   assert(within !== null, "a join of streams without WITHIN has been refused");
   const { afterMs, beforeMs, graceMs } = within;
+  // Without GRACE PERIOD, an outer join sends a row without a partner at once. With it, it waits for the window's end.
   const windows = (
     graceMs === null ? JoinWindows.of(beforeMs) : JoinWindows.ofTimeDifferenceAndGrace(beforeMs, graceMs)
   ).after(afterMs);
@@ -366,7 +387,7 @@ function joinStream(plan: JoinPlan, left: StreamRelation, right: Relation, build
  */
 function joinTables(plan: JoinPlan, left: Relation, right: Relation, build: Build): RowTable {
   const { kind, sides } = plan.join;
-  // In a table, null deletes the row.
+  // The joiner gives null for a row that is to be dropped. In a table that deletes the row, so no filter is needed.
   const joiner = joinerOf(plan, left, right) as (left: Row | null, right: Row | null) => Row;
   const [table, other] = [left.build(build), right.build(build)] as [RowTable, RowTable];
   if (sides === "foreignKey") {

@@ -23,7 +23,7 @@ export class RecordQuery {
   constructor({ names, where }: Analysis, expressions: readonly Expression[], environment: PlanEnvironment) {
     const from = names.sources[0]!;
     const isNamed = usedBy([...expressions, where]);
-    // A table's store has the header columns with the values.
+    // The header columns are always included, because a row from a table's store has them after its value columns.
     const isHeader = (name: string) =>
       from.source.columns.some((each) => each.name === name && each.part === "headers");
     this.rows = new SourceRows(from, (slot) => isNamed(slot) || isHeader(slot.name), environment);

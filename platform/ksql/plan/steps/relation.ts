@@ -19,6 +19,7 @@ export function keyRow(key: Key): Row {
   return Array.isArray(key) ? key : keyRow((key as Windowed<Row>).key);
 }
 
+/** Returns the key for these values of its columns. A single string is taken out of its row, which is faster. */
 export const keyOfRow = (row: Row): string | Row => (row.length === 1 && typeof row[0] === "string" ? row[0] : row);
 
 export interface KeyShape {

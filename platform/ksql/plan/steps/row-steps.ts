@@ -11,6 +11,7 @@ import { isSameSlot, predicateOf, projector, type Slot, scopeOf, typeCondition }
 import { type Build, describeStep, type Key, keyRow, type Relation, type StreamRelation } from "./relation.ts";
 import type { Explosion } from "./table-functions.ts";
 
+/** Adds the step for WHERE or HAVING, which keeps the rows for which the condition is true. */
 export function filterStep<Input extends Relation>(
   input: Input,
   clause: "WHERE" | "HAVING",
@@ -21,6 +22,7 @@ export function filterStep<Input extends Relation>(
   const build = (context: Build) => {
     const passes = predicateOf(typed, context.run, clause === "WHERE" ? "WhereFilter" : "Aggregate.HavingFilter");
     const test = (_: Key | null, row: Row | null) => row !== null && passes(row);
+    // The branches look alike, but TypeScript needs to know whether it calls the `filter` of a stream or of a table.
     return input.type === "STREAM" ? input.build(context).filter(test) : input.build(context).filter(test);
   };
   return { ...input, description: describeStep(`[ FILTER ] ${expressionText(condition)}`, input), build };
@@ -77,6 +79,7 @@ export function partitionByStep(
   const build = (context: Build) => {
     const keyOf = projector(typed, context.run, "PartitionBy");
     const keyOfKey = projector(ofKey, context.run, "PartitionBy");
+    // This rebuilds a row from the old key, with null in all other columns, and computes the new key from that row.
     const withoutValue = (key: Key | null) => keyOfKey(keyIndexes.map((index) => (key && keyRow(key)[index]) ?? null));
     return input
       .build(context)

@@ -42,6 +42,7 @@ function acceptingStringKeys(serde: Serde<Row>): Serde<string | Row> {
   };
 }
 
+/** Returns the serde of a key with these columns, and with its window if it has one. A session has no `sizeMs`. */
 export function keySerde({ fields, format, window }: KeyShape, registry: RegistryClient | null): Serde<Key> {
   const isText = format.name === "KAFKA" && fields[0]?.type.kind === "VARCHAR";
   const inner = isText ? textKeys : acceptingStringKeys(rowSerde(format, "key", fields, registry));
@@ -83,7 +84,10 @@ export function canHold(format: Format, part: "key" | "value", fields: readonly 
   }
 }
 
-/** A single key column stands alone wherever the format leaves a choice. */
+/**
+ * Returns the format for a key with this number of columns. If the format can write a single column either alone
+ * (`bare`) or in a record (`wrapped`), it is set to write it alone: in JSON, the key is `1` and not `{"ID":1}`.
+ */
 export function withKeyWrapping({ wrapsSingle: _, ...format }: Format, columnCount: number): Format {
   const { bare, wrapped } = wrappings(format.name);
   return columnCount === 1 && bare && wrapped ? { ...format, wrapsSingle: false } : format;
@@ -95,6 +99,7 @@ export function internalKey({ fields, format: { schemaId: _, ...format }, window
   return { fields, window, format: canHold(own, "key", fields) ? own : withKeyWrapping(jsonFormat, fields.length) };
 }
 
+/** Returns a source's value format without what applies only to the source's own topic, such as a schema id. */
 export const internalValueFormat = ({ delimiter, name, nullableRepresentation }: Format): Format => ({
   name,
   delimiter,
@@ -117,7 +122,11 @@ export function internalSerdes(
   return { key: keySerde(internalKey(key), registry), value: withSizeLimit(value, limits?.stateBytesMax) };
 }
 
-/** The serdes of a query's results. They use the sink's subjects, also while the results go to another topic. */
+/**
+ * Returns the serdes with which a query writes its results to `topic`. That is the sink's topic, except while a table
+ * is rebuilt, when it is a temporary staging topic. The staged records are later copied to the sink's topic byte for
+ * byte, so their schemas are registered under the sink's subjects in both cases.
+ */
 export function sinkSerdes(sink: Source, { limits, registry }: QueryRun, topic: string): RecordSerdes {
   const serdes = sourceSerdes(sink, registry);
   const value = withSizeLimit(serdes.value, limits?.sinkBytesMax);
@@ -135,7 +144,7 @@ function forTopic<Value>(serde: Serde<Value>, topic: string): Serde<Value> {
   };
 }
 
-/** No character takes more bytes in UTF-8 for each of its UTF-16 units. */
+/** A string needs at most this many bytes of UTF-8 for each unit of its `length`. */
 const unitBytesMax = 3;
 
 /**
@@ -146,6 +155,7 @@ function withSizeLimit(serde: Serde<Row>, bytesMax: number | undefined): Serde<R
   if (bytesMax === undefined) return serde;
   const serialize: Serde<Row>["serialize"] = (row, context) => {
     const encoded = serde.serialize(row, context);
+    // `encoded` may be a string. Counting its bytes takes time, so that is skipped if it fits even in the worst case.
     if (encoded === null || encoded.length * unitBytesMax <= bytesMax) return encoded;
     const bytes = Buffer.byteLength(encoded);
     if (bytes <= bytesMax) return encoded;
@@ -156,7 +166,7 @@ function withSizeLimit(serde: Serde<Row>, bytesMax: number | undefined): Serde<R
   return { ...serde, serialize };
 }
 
-/** Whether rows stay readable when CREATE OR REPLACE changes their columns. */
+/** Whether a format finds columns by their names, so that stored rows stay readable when a query's columns change. */
 export const findsByName = ({ name }: Format): boolean => ["JSON", "JSON_SR", "AVRO"].includes(name);
 
 /** The format of a store in which CREATE OR REPLACE may add columns anywhere. */

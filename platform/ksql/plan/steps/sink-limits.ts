@@ -6,8 +6,9 @@ import type { Key, RowStream } from "./relation.ts";
 import { UnwritableRecord } from "./source-rows.ts";
 
 /**
- * Adds a step that throws UnwritableRecord for a result that is too old, or lacks a key that the topic needs. The
- * limits come from the topic's settings. The step is omitted if the topic has neither.
+ * Adds a step that throws UnwritableRecord for a result that the sink's topic would refuse: one whose timestamp is more
+ * than `behindMsMax` old, or one without a key for a compacted topic. The step is omitted if the topic's settings allow
+ * both.
  */
 export function withinLimits(results: RowStream, isStream: boolean, { limits, now }: QueryRun): RowStream {
   const { behindMsMax = Number.POSITIVE_INFINITY } = limits ?? {};

@@ -52,8 +52,9 @@ export class SourceRows {
   }
 
   /**
-   * Returns the function that appends the other columns to a record's value, with its timestamp as ROWTIME.
-   * It skips those that the row has already.
+   * Returns the function that appends the header, system and key columns of a record to `row`, which begins with the
+   * record's value columns. It continues after the columns that `row` has already, because a row from a table's store
+   * includes its header columns. ROWTIME is the record's timestamp.
    */
   appender(): (record: SourceRecord, row: Value[]) => void {
     const valueCount = this.#valueCount;
@@ -64,10 +65,10 @@ export class SourceRows {
   }
 
   /**
-   * Returns the function that turns a record's value into its row, by appending the other columns in place, and that
-   * returns the row's time. That time comes from the column that the source names as TIMESTAMP in WITH, and without one
-   * (`timestamp` is null) from the record. A negative time means that there is no valid one, and that the record must
-   * be skipped.
+   * Returns a function that does two things for a record: it appends the header, system and key columns to the record's
+   * value in place, and it returns the row's time. If the source names a TIMESTAMP column in WITH, the time comes from
+   * that column, and otherwise from the record. A negative time means that there is no valid one, and that the record
+   * must be skipped.
    */
   completer(run: QueryRun): (record: SourceRecord, partitionTime: number) => number {
     const append = this.appender();
@@ -136,6 +137,7 @@ function getterOf({ columns }: Source, name: string): (record: SourceRecord) => 
   if (column === undefined) return systemGetters[name]!;
   const index = keyColumns(columns).indexOf(column);
   if (index >= 0) return ({ key }) => (key === null ? null : (keyRow(key)?.[index] ?? null));
+  // A column declared with HEADERS has all headers. One declared with HEADER('name') has the last of that name.
   if (column.header === undefined) return ({ headers }) => headers.map(({ key, value }) => [key, copyBytes(value)]);
   return ({ headers }) => copyBytes(headers.findLast(({ key }) => key === column.header)?.value);
 }
@@ -152,6 +154,8 @@ export function rowTimeReader(
   run: QueryRun,
   step: string,
 ): (row: Row) => number {
+  // The time is computed as the expression `column`, or `STRINGTOTIMESTAMP(column, format)`. No statement contains that
+  // expression, so its place is a dummy.
   const at = { line: 1, column: 1, endLine: 1, endColumn: 1 };
   const node = columnNode(slots.find(({ name }) => name === column)!, at);
   const pattern: Expression = { kind: "literal", type: stringType, value: format, args: [], at };
@@ -172,7 +176,8 @@ export function rowTimeReader(
     }
   };
   const { aheadMsMax = Number.POSITIVE_INFINITY } = run.limits ?? {};
-  /** The clock is read only for a time beyond the limit of the last reading. */
+  // This is the latest time that was allowed when the clock was last read. The clock is read again only for a later
+  // one.
   let timeMax = -1;
   return (row) => {
     const time = validTimeOf(row);

@@ -29,8 +29,10 @@ import { SourceRows } from "./source-rows.ts";
 export const sourceStore = "KsqlTopic-Reduce";
 
 /**
- * Where a query begins to read if it has no committed offset. `isLookedUp`: the source is a table that a stream joins.
- * Such a table is read from its beginning even with a start time, because the join needs all its rows.
+ * Returns where a query begins to read a source if it has no committed offset: at `blumfeld.ksql.start.time`, or else
+ * where `auto.offset.reset` says, or else at the beginning of a table and the end of a stream. `isLookedUp` is true for
+ * a table that a stream is joined with. It is read from its beginning even with a start time, because the join needs
+ * all its rows.
  */
 export function offsetResetOf(
   { source }: Pick<QuerySource, "source">,
@@ -39,6 +41,7 @@ export function offsetResetOf(
 ): OffsetReset {
   const time = settings.get("blumfeld.ksql.start.time");
   if (time !== null) {
+    // Five or more digits are milliseconds since 1970. Anything else is parsed as a date and time.
     const timestamp = /^\d{5,}$/.test(time) ? Number(time) : parseInstant(time);
     if (!(Number.isSafeInteger(timestamp) && timestamp >= 0))
       throw refusal(
@@ -76,13 +79,18 @@ export function recordsOf(
       builder.stream(source.topic, {
         ...sourceSerdes(source, run.registry, (place) => run.logsRows === true || rows.needsValue(place)),
         offsetReset,
-        // The extractor sees the whole record, so it also appends those columns to the value. Plain rows need neither.
+        // Streams shows the whole record to the timestamp extractor, so that also appends the key and system columns to
+        // the value. No extractor is needed if the query uses none of them, and the record's own timestamp counts.
         timestampExtractor: rows.isPlain ? undefined : rows.completer(run),
       }) as RowStream,
   };
 }
 
-/** Keeps the latest row of each key in a store. `name` is that of the repartition topic, if the keys are new. */
+/**
+ * Turns a stream of records into a table, which keeps the latest row of each key in the store named `store`. In a join
+ * (`isJoined`), the stored fields are named like `ORDERS_ID`. Otherwise the store gets a format in which CREATE OR
+ * REPLACE can add columns. `name` is that of the repartition topic, if the records have got new keys.
+ */
 export function tableOf(records: StreamRelation, store: string, isJoined: boolean, name?: string): Relation {
   const format = isJoined ? records.valueFormat : formatForInsertedColumns(records.valueFormat);
   const build = (context: Build) => {

@@ -12,7 +12,10 @@ export const serversGroupOf = (serviceId: string): string => `${prefixOf(service
 export const originalCommandTopicOf = (serviceId: string): string => `${prefixOf(serviceId)}_command_topic`;
 
 export const applicationIdOf = (serviceId: string, queryId: string): string => `${prefixOf(serviceId)}query_${queryId}`;
-/** Gets the results of a table while it is rebuilt. It ends as `isInternalOf` expects, so it goes with its query. */
+/**
+ * Returns the topic that gets the results of a table while it is rebuilt. The name ends in `-topic`, so that
+ * `isInternalOf` accepts it, and it is deleted with the query's other internal topics.
+ */
 export const stagingTopicOf = (applicationId: string): string => `${applicationId}-Rebuild-topic`;
 /** The members of a query's group have this client id as long as they write to the staging topic. */
 export const stagingSuffix = "-staging";
@@ -27,7 +30,10 @@ export function pushApplicationIdOf(serviceId: string, user: string | null, quer
   return `${pushPrefixOf(serviceId)}${own}${queryId}_${nowMs}`;
 }
 
-/** The application that an internal topic or subject of a push query belongs to. Null for any other name. */
+/**
+ * Returns the id of the push query's application to which a group, an internal topic or a subject belongs, or null for
+ * any other name. Such an id ends with the 13 digits of its start time in milliseconds.
+ */
 export function pushApplicationIn(serviceId: string, name: string): string | null {
   return name.startsWith(pushPrefixOf(serviceId)) ? (/^(.*_\d{13})(?:-|$)/.exec(name)?.[1] ?? null) : null;
 }

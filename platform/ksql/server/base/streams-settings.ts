@@ -43,6 +43,7 @@ export function checkProperty(name: string, value?: string): void {
       `A request cannot set ${name}. SHOW PROPERTIES lists what it can set; the others belong in the server's file.`,
     );
   if (value === undefined) return;
+  // These two calls are made only for their errors: each throws if the value is invalid.
   querySettingsOf({ [name]: value });
   streamsOptionsOf({ [name]: value });
 }
@@ -67,13 +68,13 @@ function parseStreamsProperties(texts: ReadonlyMap<string, string>) {
  */
 export function streamsOptionsOf(...layers: readonly Properties[]): Tuning {
   const texts = new Map<string, string>();
-  // Within a layer, `consumer.x` comes after `x`, so that the more specific name is not deleted below.
+  // Shorter names go first. The loop deletes `consumer.x` when it meets `x`, which must not happen within one layer.
   const byLength = (layer: Properties) =>
     Object.entries(layer).sort(([one], [other]) => bareName(one).length - bareName(other).length);
   for (const [given, value] of layers.flatMap(byLength)) {
     const name = bareName(given).replace(/^cache\.max\.bytes\.buffering$/, "statestore.cache.max.bytes");
     if (Object.hasOwn(querySettings, given) || Object.hasOwn(withoutEffect, name)) continue;
-    // Streams would prefer an earlier layer's name with a prefix.
+    // Streams prefers `consumer.x` to `x`, so an earlier layer's `consumer.x` has to go if this layer's `x` is to win.
     for (const earlier of texts.keys()) if (earlier.replace(clientPrefix, "") === name) texts.delete(earlier);
     if (name === "processing.guarantee") texts.set(name, guaranteeOf(value));
     else texts.set(name, name.endsWith("auto.offset.reset") ? value.toLowerCase() : value);
@@ -123,6 +124,7 @@ export function serverPropertiesOf(
   given: ReadonlyMap<string, string>,
   unknown: ReadonlyMap<string, string>,
 ): ServerProperties {
+  // A name that an admin client knows too, without a prefix, configures all of the server's clients, and not Streams.
   const isOfAllClients = (name: string) => settingsFor("admin", { [name]: "" }).settings.has(name);
   const isOfStreams = (name: string) =>
     name.startsWith(prefix) || clientPrefix.test(name) || (perQueryNames.has(name) && !isOfAllClients(name));
@@ -134,6 +136,7 @@ export function serverPropertiesOf(
       throw refusal(`${name} cannot be set for single clients. Write it without a prefix, for all of them.`);
   }
   const streams = Object.fromEntries(own.map(([name, value]) => [bareName(name), value]));
+  // This call is made only to throw for an invalid value.
   streamsOptionsOf(streams);
   const reset = streams["consumer.auto.offset.reset"] ?? streams["auto.offset.reset"];
   const used = Object.entries(streams).filter(
@@ -158,7 +161,10 @@ export function serverPropertiesOf(
 
 const resetName = `${prefix}consumer.auto.offset.reset`;
 
-/** The name under which ALTER SYSTEM stores a setting. */
+/**
+ * Returns the name under which ALTER SYSTEM stores a setting. All spellings of `auto.offset.reset` become the one with
+ * the lowest precedence, so that a request can override it under any of them.
+ */
 export const defaultName = (name: string): string => (name.endsWith("auto.offset.reset") ? resetName : name);
 
 /** The beginnings of the names that `serverPropertiesOf` reads. */

@@ -53,7 +53,10 @@ export class History {
   readonly typeOwners = new Map<string, string | null>();
   #highestNumber = -1;
 
-  /** The number for the id of the next query. Imported queries may have higher numbers than their offsets. */
+  /**
+   * The number for the id of the next query, such as the 7 of `CTAS_TOTALS_7`. It follows the offset of the last
+   * command, unless a query that was imported from ksqlDB has a higher number.
+   */
   get queryNumber(): number {
     return Math.max(this.last, this.#highestNumber) + 1;
   }

@@ -63,6 +63,7 @@ export class Applications {
   tuningOf({ unknown }: QuerySettings): Tuning {
     const tuning = streamsOptionsOf(this.#serverProperties, Object.fromEntries(unknown));
     const isExactlyOnce = tuning.processingGuarantee === "exactly_once_v2";
+    // A member sends at least three heartbeats in a session's time, so that one that is lost does not end the session.
     const heartbeatIntervalMs = Math.min(5000, Math.floor((tuning.sessionTimeoutMs ?? sessionTimeoutMs) / 3));
     return { ...defaults, heartbeatIntervalMs, ...tuning, ...(isExactlyOnce && { isolationLevel: "read_committed" }) };
   }
@@ -86,9 +87,10 @@ export class Applications {
     return new KafkaStreams(options.topology(report.runWith(registry, options.limits)), {
       ...(await user.clientOptions()),
       ...tuning,
-      // The rows of a push query are sent at once, so a transaction could not take them back.
+      // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
       ...(kind === "transient" && { processingGuarantee: "at_least_once", standbyReplicas: undefined }),
-      // The changelogs of a rebuilt query may have aborted records, even if it does not run with exactly once now.
+      // A store is always restored from committed records only. A rebuild runs with exactly-once, so a query's
+      // changelogs may have aborted records even if it no longer uses transactions.
       clients: {
         ...clients,
         mainConsumer,

@@ -38,7 +38,7 @@ export class Cleaner {
    */
   sweep(): Promise<readonly string[]> {
     const swept = this.#sweeping.then(() => this.#sweep());
-    // The caller gets the error.
+    // The next sweep waits for this one, but does not fail with it. The error reaches the caller through `swept`.
     this.#sweeping = swept.catch(() => {});
     return swept;
   }
@@ -77,7 +77,7 @@ export class Cleaner {
     const { admin } = context;
     if (this.#log.failure !== null) return [];
     const [topics, groups, subjects] = await Promise.all([admin.listTopics(), admin.listGroups(), this.#subjects()]);
-    // After the listing: whatever is in it then belongs to a query that the history knows.
+    // The commands are read after the listing, so that the history knows every query that has something in the lists.
     await this.#log.readToEnd();
     const { catalog, terminated } = this.#log.history;
     const idsOf = (ids: Iterable<string>) => [...ids].map((id) => applicationIdOf(serviceId, id));
@@ -88,6 +88,7 @@ export class Cleaner {
       const pushId = pushApplicationIn(serviceId, name);
       if (pushId !== null) return this.pushing.has(pushId) ? null : pushId;
       if (ended.has(name)) return name;
+      // An internal name is `<application id>-<rest>`, and an id may contain hyphens. The longest id that fits wins.
       const prefixes = [...name.matchAll(/-/g)].map(({ index }) => name.slice(0, index));
       return prefixes.findLast((id) => ended.has(id) && isInternalOf(id, name, active)) ?? null;
     };

@@ -11,7 +11,7 @@ import type { Context } from "../base/server-settings.ts";
 import { hasCode } from "../users/user-cluster.ts";
 
 const checkIntervalMs = 10_000;
-/** The query's committed offsets are stored as its marks at every so many checks. */
+/** At every so many checks, the query's committed offsets are stored, so that a later run can detect lost input. */
 const checksPerMark = 6;
 /** A query that stops waits at most this long for its group's last offsets. */
 const lastCheckMsMax = 2000;
@@ -43,6 +43,7 @@ export const repartitionFlag = "--set blumfeld.ksql.repartition=true";
 
 const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicPartitionKey(topic, partition);
 
+/** Returns a topic's id, or an empty string if the brokers have given it none. */
 const idText = (id: string): string => (id === uuidZero ? "" : id);
 /** Returns a string that changes when one of the topics is created again or gets more partitions. */
 const fingerprintOf = (topics: readonly TopicDescription[]): string =>
@@ -206,7 +207,8 @@ export class InputWatch {
     if (!isCounted && topic !== sinkTopic) return;
     const board = store.boardOf(folder);
     const marks = store.marksOf(folder);
-    // The marks of partitions are kept in the same place, under names that cannot clash with this one.
+    // The positions in partitions are stored in the same place, under names that cannot clash with this one. A mark has
+    // the fields of such a position, of which only the topic's id and its number of partitions matter here.
     const name = `${topic}:shape`;
     const now = { topicId: idText(id), partitionCount: partitions.length, start: 0, offset: 0, empty: null };
     const before = marks.get(name);

@@ -40,7 +40,9 @@ export function paceOf(server: Server, user: Pick<UserRights, "name" | "isAdmini
         429,
         `The query has computed for ${Math.round(slowMs)} ms on expensive records, and blumfeld.budget.cpu.ms allows User:${user.name} ${budgetMs}. Simplify its expressions, or ask an administrator to raise the limit.`,
       );
-    // The pauses of all queries queue up, so that their slow turns together get at most half of the thread.
+    // Each slow turn books twice its length on a timeline that all queries of the server share: once for itself, and
+    // once for the other requests. The query sleeps until its booking ends, so slow turns get at most half of the
+    // thread.
     const endMs = Math.max(pausesEndMs.get(server) ?? 0, nowMs - tookMs) + 2 * tookMs;
     pausesEndMs.set(server, endMs);
     await sleep(timers, endMs - nowMs);

@@ -9,8 +9,8 @@ const sampleStep = 17;
 const knownKeysMax = 2000;
 const keyBytesMax = 200;
 /**
- * So many distinct keys in Java's partitions show that a topic follows Java's rule. Another rule puts them there at
- * most once in 65,536 cases.
+ * This many distinct keys in the partitions of Java's hash show that a topic's producers use that hash. With two or
+ * more partitions, another hash would put them all there by chance at most once in 65,536 cases.
  */
 const proofCount = 16;
 
@@ -68,7 +68,7 @@ export class PlacementWatch {
     return this.#groups.length > 0;
   }
 
-  /** For a consumer's interceptor. */
+  /** A consumer's interceptor, which inspects the first `fullCount` records of each topic, and a sample after that. */
   readonly onMessage = (record: PlacedRecord): undefined => {
     for (const group of this.#groups)
       for (const topic of group.topics) {
@@ -96,7 +96,7 @@ export class PlacementWatch {
     if (atFault === undefined) return;
     const isSplit = key.length <= keyBytesMax && (group.partitions.get(text) ?? partition) !== partition;
     const isHashed = ({ hashedKeys, hasOtherRule }: WatchedTopic) => !hasOtherRule && hashedKeys.size === proofCount;
-    // Topics that all follow one other rule fit each other.
+    // If all topics of the group use the same other hash, their equal keys still meet, and nothing is wrong.
     if (!isSplit && !group.needsHash && !group.topics.some(isHashed)) return;
     group.isReported = true;
     this.#onMisplaced(atFault.name, record);

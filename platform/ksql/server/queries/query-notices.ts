@@ -1,5 +1,6 @@
-// The notices of the persistent queries, in a compacted topic that all servers of the service read. The topic is
-// created when the first query starts. A query is named by its folder, because its id may be used again.
+// The notices (lasting warnings to the user) of the persistent queries, in a compacted topic that all servers of the
+// service read. The topic is created when the first query starts. A query's id may be used again after TERMINATE, so
+// notices are filed under the name of the query's state folder, which is unique: `<id>.<offset of its command>`.
 import { within } from "@blumfeld/core/base";
 import { TopicTable } from "@blumfeld/service";
 import { type Notice, NoticeStore } from "@blumfeld/service/notices";
@@ -31,6 +32,7 @@ export class QueryNotices {
 
   /** Opens the topic at the first call. Resolves with the store once it has what other servers have stored so far. */
   async current(): Promise<NoticeStore> {
+    // A failure is not remembered, so the next call tries to open the topic again.
     this.#opening ??= this.#open().catch((error: unknown) => {
       this.#opening = null;
       throw error;
@@ -40,7 +42,10 @@ export class QueryNotices {
     return store;
   }
 
-  /** Deletes what is stored for the queries that have ended. A failure is logged: the next start deletes it. */
+  /**
+   * Deletes the notices of the queries that have ended. `store.owners` lists the folder names under which anything is
+   * filed. A failure is only logged, because the next start of a server tries again.
+   */
   async forget(hasEnded: (folder: string) => boolean): Promise<void> {
     try {
       const store = await this.current();

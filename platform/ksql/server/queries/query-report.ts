@@ -41,7 +41,7 @@ export const placeText = ({ offset, partition, topic }: Pick<FailedRecord, "topi
 /** Turns Streams' counts of dropped records into the counts that the API shows for a query. */
 export const droppedAsSkipped = (dropped: readonly DroppedRecords[]): Skipped =>
   dropped.flatMap(({ count, last, processor, reason }) => {
-    // GROUP BY logs such a row itself.
+    // The GROUP BY step has counted this row already, when it found that its key is null.
     if (reason === "nullKeyToRepartition" && processor.includes("GroupBy")) return [];
     const text = dropReasons[reason];
     return text === undefined ? [] : [{ reason: text, count, example: last === null ? "" : placeText(last) }];
@@ -82,7 +82,11 @@ export class QueryReport {
     }));
   }
 
-  /** Returns the `QueryRun` for a query's plan: what fails for a row is counted and logged in this report. */
+  /**
+   * Returns what a query's plan needs while it runs: the clock, the limits of its topics, and a `log` that counts each
+   * failure of a row in this report and writes it to the processing log. `registry` may be null if nothing is decoded
+   * or encoded with a schema from the registry.
+   */
   runWith(registry: RegistryClient | null, limits?: TopicLimits): QueryRun {
     const { clock, settings } = this.#context;
     return {
@@ -144,7 +148,7 @@ export class QueryReport {
     this.#write(() => ({ kind: "recordProcessingError", step, summary, error }));
   }
 
-  /** A serde or a broker has refused a result. */
+  /** Writes an entry to the processing log for a result that a broker (a KafkaError) or a serde has refused. */
   logUnwritten(error: unknown): void {
     const kind = (error as Error | null)?.name === "KafkaError" ? "productionError" : "serializationError";
     this.#write(() => ({ kind, step: "Sink", summary: "A result cannot be written", error }));

@@ -38,7 +38,7 @@ export interface DesiredState {
   readonly skips: readonly string[] | undefined;
 }
 
-/** The rebuild of a query that has not taken the old one's place yet. */
+/** Returns the query's rebuild if the query is still catching up beside the one that it is to replace. */
 const buildingOf = ({ rebuild }: DesiredState): Rebuild | undefined =>
   rebuild?.phase === "building" ? rebuild : undefined;
 
@@ -145,7 +145,11 @@ export class QueryRunner {
     else this.running?.application.resume();
   }
 
-  /** Runs the query again and again until it is stopped. The delay after a failure grows with the failures in a row. */
+  /**
+   * Runs the query again and again until it is stopped. The delay after a failure grows with the failures in a row.
+   * After a failure on a record, the next attempt begins at once but stays paused for that delay (`holdMs`), so that
+   * its stores answer pull queries. After any other failure, this loop sleeps, and the query is down.
+   */
   async #run(): Promise<void> {
     const { clock, settings, timers } = this.#parts.context;
     const firstMs = settings.get("ksql.query.retry.backoff.initial.ms");
@@ -161,13 +165,14 @@ export class QueryRunner {
       try {
         await this.#attempt(holdMs, signal);
       } catch (error) {
+        // Neither is a failure: the query was stopped, or has to restart at once with a new definition or new topics.
         if (signal.aborted || isOfChangedTopic(error)) continue;
         if (clock.monotonicMs() - startedMs > recoveredMs) failures = 0;
         const delayMs = backoffMs(firstMs, lastMs, failures);
         failures++;
         this.#onFailure(error, delayMs);
-        // Only a query that has failed on a record is held. After any other failure it leaves its group, because another
-        // server may do better with the partitions.
+        // Only a query that has failed on a record is held, and only if its last hold was over. After any other failure
+        // it leaves its group, because another server may do better with the partitions.
         if (this.#failedRecord !== undefined && clock.monotonicMs() >= startedMs) nextHoldMs = delayMs;
         this.isDown = nextHoldMs === 0;
         if (this.isDown) await sleep(timers, delayMs, signal);
@@ -189,6 +194,7 @@ export class QueryRunner {
     const start = { query, folder: this.folder, report: this.report, building: buildingOf(this.#desired), skips };
     const running = await startQuery(this.#parts, start, signal);
     const { application } = running;
+    // `lost` aborts when the owner loses a permission or a topic changes, and `closed` when the application has closed.
     const lost = new AbortController();
     const lose = (error: unknown) => lost.abort(error);
     const endWatch = context.rights.watch(user, lose, () => permissions.requireQuery(user, query));

@@ -27,7 +27,7 @@ export interface RecordFailuresOptions {
   readonly skips: readonly string[];
 }
 
-/** Brokers refuse one record with these codes, and would take the next. */
+/** With these error codes, a broker refuses only one record, and would accept the next. */
 const singleRecordCodes = /TOO_LARGE|INVALID_TIMESTAMP|INVALID_RECORD|CORRUPT_MESSAGE/;
 
 /**

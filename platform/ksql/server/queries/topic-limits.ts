@@ -10,7 +10,10 @@ const defaults = {
   "max.message.bytes": 1_048_588,
 };
 const requestBytesDefault = 1_048_576;
-/** What a batch needs beside the value. A refused changelog record would stop the query, so that bound has room for a long key. */
+/**
+ * The bytes that a batch needs beside a record's value. A changelog record that is refused would stop the query, so the
+ * allowance for state also has room for a long key.
+ */
 const sinkOverheadBytes = 80;
 const stateOverheadBytes = 4096;
 
@@ -24,7 +27,7 @@ export async function topicLimitsOf(admin: Admin, topic: string, { clients }: Tu
   const settingOf = (name: keyof typeof defaults): number =>
     error === null ? Number(entries.find((entry) => entry.name === name)?.value ?? Infinity) : defaults[name];
   const { compression = "none", requestBytesMax = requestBytesDefault } = clients?.producer ?? {};
-  // The brokers measure a batch after its compression.
+  // The brokers measure a batch after its compression, so the topic's limit says nothing about a compressed record.
   const topicBytesMax = compression === "none" ? settingOf("max.message.bytes") : Infinity;
   return {
     aheadMsMax: settingOf("message.timestamp.after.max.ms"),
@@ -32,6 +35,7 @@ export async function topicLimitsOf(admin: Admin, topic: string, { clients }: Tu
     needsKey:
       error === null && entries.some(({ name, value }) => name === "cleanup.policy" && /compact/.test(value ?? "")),
     sinkBytesMax: Math.min(requestBytesMax, topicBytesMax) - sinkOverheadBytes,
+    // With a very small `max.request.size`, the allowance takes at most half of it.
     stateBytesMax: Math.max(requestBytesMax - stateOverheadBytes, requestBytesMax / 2),
   };
 }

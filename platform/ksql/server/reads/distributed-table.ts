@@ -133,6 +133,7 @@ export class DistributedTable implements TableStore {
       if (runner.isDown) throw unavailable(problem());
       return runner.running?.query === runner.query ? runner.running : null;
     };
+    // After CREATE OR REPLACE, the instance that is running may still be that of the old definition, and is not used.
     return runner.running?.query === runner.query ? runner.running : this.#retryUntilFound(attempt, problem);
   }
 
@@ -167,7 +168,8 @@ export class DistributedTable implements TableStore {
     const known = last === undefined ? null : await this.#readFromPeer(last, read);
     if (known !== null) return known;
     holders.delete(read.partition);
-    // The first page wins, so that a server that hangs delays nobody.
+    // All other servers are asked at once, and the first page that arrives wins, so a server that hangs causes no
+    // delay. If all have responded without a page, the result is null.
     return new Promise((resolve, reject) => {
       const asked = peers.others
         .filter((url) => url !== last)

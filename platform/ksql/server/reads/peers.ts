@@ -100,6 +100,7 @@ export class Peers {
     return new Promise((onError) => {
       signal.addEventListener("abort", onError, { once: true });
       const started = member.start({
+        // Each member sends its address as its metadata, and the leader assigns the list of all addresses to everyone.
         protocols: () => [{ name: "v1", metadata: Buffer.from(this.url) }],
         assign: ({ members }) => {
           const urls = Buffer.from(JSON.stringify(members.map(({ metadata }) => metadata.toString())));

@@ -21,7 +21,7 @@ import { decoderOf, followTopic, resolveStartOffsets } from "./topic-records.ts"
 type Rows = AsyncIterable<readonly PushedRow[]>;
 
 interface ActiveQuery {
-  /** Null for PRINT. */
+  /** The query's id, statement and sources, as SHOW QUERIES lists them. Null for PRINT. */
   readonly facts: Omit<PushFacts, "host"> | null;
   readonly userName: string | null;
   readonly stop: AbortController;
@@ -67,6 +67,7 @@ export class PushQueries {
     const { sources } = plan;
     const source = sources[0]!;
     const isShared = isScalable(plan, this.#history.catalog, request.settings);
+    // The id ends in a random number of 63 bits, so that servers need not agree on it.
     const number = this.#parts.context.random.bytes(8).readBigUInt64BE() >> 1n;
     const id = `${isShared ? "SCALABLE_PUSH_QUERY" : "transient"}_${source.name.replace(/\W/g, "_").slice(0, 60)}_${number}`;
     const facts = { id, statement: request.statement, sources: sources.map(({ name }) => name) };
@@ -97,7 +98,10 @@ export class PushQueries {
     return (await this.#ownedBy(user)).flatMap(({ facts }) => facts ?? []);
   }
 
-  /** Ends the push query with this id, if the user may see it. Resolves with whether there was one. */
+  /**
+   * Ends the push query with this id if it is the user's own, or if the user is an administrator. Resolves with whether
+   * there was such a query. `facts` has a query's id, and is null for a PRINT, which cannot be ended this way.
+   */
   async closeFor(user: User, id: string): Promise<boolean> {
     const found = (await this.#ownedBy(user)).find(({ facts }) => facts?.id.toUpperCase() === id.toUpperCase());
     found?.stop.abort(closedNormally);
@@ -109,6 +113,7 @@ export class PushQueries {
     await Promise.all(this.#closing);
   }
 
+  /** Returns the user's push queries and PRINTs on this server. For an administrator, it returns those of all users. */
   async #ownedBy(user: User): Promise<ActiveQuery[]> {
     const { isAdministrator } = await this.#parts.context.rights.of(user);
     return [...this.#active].filter(({ userName }) => isAdministrator || userName === user.name);
@@ -205,6 +210,7 @@ export class PushQueries {
     const { applications, context, permissions, processingLog, serviceId, stateFolder } = this.#parts;
     const { sources } = plan;
     const applicationId = pushApplicationIdOf(serviceId, user.name, id, context.clock.wallMs());
+    // The last argument is the prefix that all of this user's push queries share, for which a refusal advises an ACL.
     await permissions.requireGroup(user, applicationId, applicationId.slice(0, applicationId.lastIndexOf(id)));
     const queue = new RowQueue<PushedRow>({
       countMax: behindMax,
@@ -219,7 +225,7 @@ export class PushQueries {
       sources,
       startOffsets: await startOffsetsOf(await user.admin(), sources, settings),
       report: new QueryReport(context, processingLog, id),
-      // Only its client can be told, so the query ends, as one without an application does.
+      // A push query has no notices in which lost input could be reported, so it ends, and its client gets the error.
       onGap: ({ offset, partition, topic }) =>
         Promise.reject(
           new Error(

@@ -40,6 +40,7 @@ export async function readPartition(
   const { after, lagMax, lookUp, partition } = read;
   assert(table !== null, "the query of a table has a store");
   const { store: name } = table;
+  // The highest number stands for no limit, and then the lags need not be fetched.
   if (lagMax !== null && lagMax < Number.MAX_SAFE_INTEGER) {
     const lags = await application.allLocalStorePartitionLags();
     if (lags.some((each) => each.store === name && each.partition === partition && each.offsetLag > lagMax))
@@ -77,7 +78,9 @@ function storeOf(running: QueryInstance, partition: number, includesStandby: boo
   return store;
 }
 
+/** Limits a bound of a window's start to the times that a store accepts, and that JSON carries exactly. */
 const clampTime = (ms: number): number => Math.min(Math.max(ms, 0), Number.MAX_SAFE_INTEGER);
+/** Returns the range of a windowed store that has one key's windows within the look-up's bounds. */
 const boundsOf = ({ key, startMax, startMin }: LookUp) => ({
   from: key,
   to: key,

@@ -77,6 +77,7 @@ export async function* followTopic(
     if (performance.now() < nextCheckMs) continue;
     nextCheckMs = performance.now() + partitionCheckIntervalMs;
     const known = consumer.assignment();
+    // Partitions are numbered from 0 without gaps, so the new ones are those beyond the number that is assigned.
     const added = (await partitionsOf(await user.admin(), topic)).filter(({ partition }) => partition >= known.length);
     if (added.length > 0)
       consumer.assign([...known, ...added.map((each) => ({ ...each, startAt: "beginning" as const }))]);
@@ -126,6 +127,7 @@ export function decoderOf(
     for (const message of messages) {
       const { headers, key, offset, partition, timestamp, value } = message;
       try {
+        // `prepareRead` returns a promise only if a schema has to be fetched, so most records cause no wait.
         const keySchema = key && serdes.key.prepareRead?.(key, ofKey, message);
         const valueSchema = value && serdes.value.prepareRead?.(value, ofValue, message);
         if (keySchema || valueSchema) await Promise.all([keySchema, valueSchema]);

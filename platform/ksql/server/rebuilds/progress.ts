@@ -18,7 +18,8 @@ const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicParti
  * its steps.
  */
 export async function positionsOf(admin: Admin, groupId: string, sources: readonly string[]): Promise<Position[]> {
-  // First the offsets: the topics between the steps then have everything that was made of the records before them.
+  // The committed offsets are fetched before the ends. The ends of the topics between the steps then include all that
+  // was made from the committed input, so the query cannot seem to be done while some of that is unread.
   const offsets = await admin.listGroupOffsets(groupId).catch((error: unknown) => {
     if (hasCode(error, "GROUP_ID_NOT_FOUND")) return [];
     throw error;
@@ -34,7 +35,7 @@ export async function positionsOf(admin: Admin, groupId: string, sources: readon
       const name = nameOf(end);
       const first = firsts.find(({ partition }) => partition === end.partition)?.offset ?? 0;
       const committed = Math.min(Math.max(first, committedOf.get(name) ?? 0), end.offset);
-      // The application deletes what it has read of its own topics.
+      // Streams deletes what it has read from its internal topics, so progress in those is counted from offset 0.
       positions.push({ name, first: sources.includes(topic) ? first : 0, committed, end: end.offset });
     }
   }

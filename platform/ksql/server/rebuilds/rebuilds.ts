@@ -61,7 +61,7 @@ export class Rebuilds {
   async factsOf(query: PersistentQuery): Promise<RebuildFacts | undefined> {
     const rebuild = this.#log.history.catalog.rebuilds.get(query.id);
     if (rebuild === undefined) return undefined;
-    // What keeps the positions from being known also fails the query, whose errors then show it.
+    // An error is ignored here. Its cause, such as a missing topic, also fails the query, and shows among its errors.
     const positions = await this.#positionsOf(query).catch(() => []);
     const total = (of: (position: Position) => number) => sum(positions, (each) => of(each));
     return {

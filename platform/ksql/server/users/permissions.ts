@@ -20,7 +20,10 @@ const cachedCountMax = 20_000;
 export const topicsOf = ({ inputs }: PersistentQuery, names: Iterable<string> = inputs.sources.keys()): string[] =>
   [...names].map((name) => inputs.sources.get(name)!.topic);
 
-/** What a command changes, for the audit log. The entry of its request has only the path. */
+/**
+ * Lists what a command changes, as entries for the audit log. The entry that the HTTP request itself gets shows only
+ * the request's path, and not what its statements do.
+ */
 export function accessesOf(command: Command, { deleteTopic }: Change["effects"]) {
   const { dropSource, dropType, pause = [], query, resume = [], source, system = {}, terminate = [], type } = command;
   const accesses = (operation: string, kind: string, names: readonly (string | undefined)[]) =>
@@ -67,6 +70,8 @@ export class Permissions {
     const admin = await user.admin();
     const described = await admin.describeTopics(asked);
     for (const { authorizedOperations, error, name } of described) {
+      // `authorizedOperations` has a bit for each operation that the user may perform. Without it, all count as
+      // allowed.
       const isAuthorized = ((authorizedOperations ?? -1) & (1 << aclOperations[operation])) !== 0;
       if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION" || error?.code === "INVALID_TOPIC_EXCEPTION") missing.add(name);
       else if (error !== null && error.code !== "TOPIC_AUTHORIZATION_FAILED") throw error;
@@ -211,6 +216,7 @@ export class Permissions {
    */
   async #requireOwner(user: User, name: string, owner: string | null | undefined, action: string): Promise<void> {
     const { rights } = this.#context;
+    // The 0 asks for fresh permissions instead of cached ones.
     const own = await rights.of(user, 0);
     const team = own.teamOf(name);
     const isOwner = team === null ? owner === user.name : owner != null && own.reservingTeam(name) === null;
@@ -222,7 +228,10 @@ export class Permissions {
     );
   }
 
-  /** Aborts within 30 s after the user was deleted, or may no longer read the topics. Returns what ends the watch. */
+  /**
+   * Aborts `stop` within 30 seconds after the user is deleted or may no longer read the topics. Returns the function
+   * that ends this watch.
+   */
   watchReading(user: User, topics: readonly string[], stop: AbortController): () => void {
     return this.#context.rights.watch(
       user,

@@ -63,12 +63,18 @@ export class ServiceClients {
   }
 }
 
-/** Reads the registry's address and login, whose settings have other prefixes in ksqlDB than in a registry's client. */
+/**
+ * Returns the registry's address and login, or null if the server has no registry. The settings for the login and the
+ * certificates are not declared in the server's table of settings, so they are among `settings.unknown`. They are
+ * renamed to what `registryConnectionFrom` expects: `ksql.schema.registry.x` to `schema.registry.x`, and `sasl.x` to
+ * `client.sasl.x`.
+ */
 function connectionOf({ settings }: Context): RegistryConnection | null {
   const url = settings.get("ksql.schema.registry.url") ?? "";
   const renamed = (name: string) =>
     name.replace(/^ksql\.(?=schema\.registry\.)/, "").replace(/^sasl\./, "client.sasl.");
   const unknown = new Map([...settings.unknown].map(([name, value]) => [renamed(name), value]));
+  // The only setting for which that function calls `get` is the URL.
   return url === "" ? null : registryConnectionFrom({ get: () => url, unknown });
 }
 

@@ -26,6 +26,7 @@ export class UserCluster implements Cluster {
     this.registry = registry;
   }
 
+  /** Returns a topic's partitions, replicas and retention, or null if it does not exist. */
   async topic(name: string): Promise<TopicFacts | null> {
     const admin = await this.#user.admin();
     const [[described], [configs]] = await Promise.all([
@@ -41,6 +42,7 @@ export class UserCluster implements Cluster {
     return { partitions: partitions.length, replicas: partitions[0]!.replicas.length, retentionMs };
   }
 
+  /** Creates a topic as the user, and waits until it is visible. Rejects with TopicAppeared if it exists already. */
   async createTopic({ cleanupPolicy, name, partitions, replicas, retentionMs }: NewTopic): Promise<void> {
     const admin = await this.#user.admin();
     const configs = {
@@ -104,7 +106,10 @@ export async function offsetsOf(admin: Admin, topic: string, spec: "earliest" | 
   return found.map(({ offset, partition }) => ({ topic, partition, offset }));
 }
 
-/** The present ends of the sources that a query reads from their end. */
+/**
+ * Returns the present end offsets of the sources that a query reads from their end. Starting the query at these offsets
+ * keeps it from missing the records that arrive before its consumer has joined.
+ */
 export async function startOffsetsOf(
   admin: Admin,
   sources: readonly Source[],
