@@ -123,7 +123,7 @@ export function joinSteps(
   return { ...facts, relation: mapRows(left, { slots: [...left.slots, ...names.synthetic] }, () => withKey) };
 }
 
-/** What a join does about rows without a partner, so that no later step matches them by their key, as ksqlDB does. */
+/** What a join does about rows without a partner. In ksqlDB, a later step wrongly matches them by their key. */
 interface OuterRows {
   /** Whether it drops its rows without a partner, because a later step would have to drop them for their nulls. */
   readonly dropsUnmatched: boolean;
@@ -227,10 +227,7 @@ function sidesToRepartition(
   return sides === "streamAndTable" ? { left: true, right: false } : { left: false, right: true };
 }
 
-/**
- * Whether equal keys of two sources are serialized to equal bytes. A key of several columns may be written with their
- * names, as in JSON, so those must be equal too.
- */
+/** Whether equal keys of two sources have equal bytes. A key of several columns may contain their names, as in JSON. */
 const haveEqualBytes = (one: KeyShape, other: KeyShape): boolean =>
   one.format.name === other.format.name &&
   one.format.delimiter === other.format.delimiter &&
