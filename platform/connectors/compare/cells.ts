@@ -1,5 +1,6 @@
 // Turns values into cells for `blum verify`: strings that are equal if the values mean the same, in whatever type a
-// database or a copy holds them. A value that has no such meaning gets a cell that no source has. Does no I/O.
+// database or a copy holds them. A value that is invalid for its column, such as "abc" for a number, gets a specially
+// marked cell, so that it differs from every valid value. Does no I/O.
 import { type Cell, Decimal, logicalNames, type Schema } from "@blumfeld/connect";
 import { decimalParts, decimalText, isoDate } from "@blumfeld/core/java";
 import { isJsonArray, isJsonObject, type Json, JsonNumber, parseJson } from "@blumfeld/core/json";
@@ -42,7 +43,10 @@ const kinds: Readonly<Record<string, Kind>> = {
   [logicalNames.timestamp]: "timestamp",
 };
 
-/** Returns the kind of a schema's values. A logical type, such as a date, counts before the type that carries it. */
+/**
+ * Returns the kind of a schema's values. A logical type wins over its underlying type, so a date that is sent as an
+ * int32 has the kind "date".
+ */
 export function kindOf(schema: Schema): Kind {
   const { name = "", type } = schema;
   const logicalKind = kinds[meaningOf(schema)?.kind ?? name];
@@ -175,7 +179,8 @@ function documentText(value: unknown): string {
   if (value === null || typeof value === "string" || typeof value === "boolean") return JSON.stringify(value);
   if (value instanceof Uint8Array) return `"${Buffer.from(value).toString("base64")}"`;
   if (Array.isArray(value)) return `[${value.map(documentText).join(",")}]`;
-  // The digits of a double depend on who has printed it.
+  // Java and JavaScript may print one double with different digits, so a number with an exponent is read as a double
+  // and printed again.
   if (value instanceof JsonNumber && /e/i.test(value.text)) return anyNumberCell(Number(value.text));
   if (typeof value !== "object" || value instanceof Decimal || value instanceof JsonNumber) return anyNumberCell(value);
   const members = (value instanceof Map ? [...value] : Object.entries(value)).filter(([, item]) => item !== null);

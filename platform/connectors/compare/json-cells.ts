@@ -1,7 +1,7 @@
 // Makes cells of the JSON in which a sink has written values of Connect. Does no I/O.
 //
-// A *cell* is a canonical string for a value, which `blum verify` compares between a table and its copy. An invalid
-// cell equals that of no valid value.
+// A *cell* is a canonical string for a value, which `blum verify` compares between a table and its copy. A value that
+// is invalid for its column gets a marked cell, which differs from that of every valid value.
 import type { Schema } from "@blumfeld/connect";
 import { isIntegerText, isJsonArray, isJsonObject, JsonNumber, JsonProblem, parseJson } from "@blumfeld/core/json";
 import {
@@ -31,6 +31,7 @@ export function jsonCellOf(exact: Schema, sent: Schema): CellOf {
     return jsonMapCellOf(mapCellOf(keyCellOf, valueCellOf));
   }
   if (kind === "struct") {
+    // The fields of a struct are assumed to have been sent with their exact schemas, so `sent` is not consulted.
     const cellOf = structCellOf(exact.fields!.map(({ name, schema }) => [name, jsonCellOf(schema, schema)]));
     return (json) => (isJsonObject(json) ? cellOf(Object.fromEntries(json)) : invalidCell(json));
   }
@@ -63,7 +64,7 @@ function jsonScalarCellOf(kind: Kind, sent: Schema): CellOf {
       return cellOf(isFloat ? Number(json.text) : json);
     }
     if (kind === "document" || typeof json !== "object") return cellOf(json);
-    // The only valid object is a decimal without a fixed scale, as the records have it.
+    // The only valid object is Debezium's decimal without a fixed scale: `{"scale": 2, "value": BASE64}`.
     if (kind !== "number" || !isJsonObject(json)) return invalidCell(json);
     const scale = json.get("scale");
     const bytes = json.get("value");

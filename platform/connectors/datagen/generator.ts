@@ -60,7 +60,10 @@ const scalars = new Map(
 );
 const hintNames = ["options", "range", "length", "iteration", "regex", "prefix", "suffix", "odds", "keys"];
 const lengthMax = 1_000_000;
-/** For a whole record. Lengths multiply in nested arrays, and a record is made without a pause for other tasks. */
+/**
+ * The most elements and characters in a whole record. The lengths of nested arrays multiply, and making a huge record
+ * would block the worker's other tasks.
+ */
 const sizeMax = 2_000_000;
 /** How often a pattern's `*` or `+` repeats at most. */
 const repeatsMax = 10;
@@ -198,7 +201,7 @@ function scalarGenerator(node: Node, hints: Hints, { listOf, longest }: Lengths,
 
 /**
  * Returns a random number in `range`. With `iteration`, it counts instead: from `initial` in steps of `step`, and from
- * `start` again when it reaches `restart`.
+ * `start` again when it reaches `restart`. With start 1 and restart 4, the records get 1, 2, 3, 1, 2 and so on.
  */
 function numberAt(index: number, { iteration, range }: Hints, random: () => number): number {
   if (iteration === undefined) {

@@ -65,7 +65,8 @@ async function startTask(context: SourceTaskContext<typeof settings>): Promise<S
   let drawCount = 0;
   let dueMs = 0;
   const seed = own.get("random.seed");
-  // Seeded numbers depend on the record's number alone, so a restart changes no record.
+  // A seeded number is the first 48 bits of a hash, scaled to the range from 0 up to 1. It does not depend on earlier
+  // records, so a restarted task makes the same ones.
   const seededRandom = (): number => {
     const hash = createHash("sha256").update(`${seed} ${task} ${recordCount} ${drawCount}`).digest();
     drawCount++;

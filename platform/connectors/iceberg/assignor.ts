@@ -3,8 +3,9 @@ import { type Assignor, rangeAssignor } from "@blumfeld/client";
 import type { TopicPartition } from "@blumfeld/connect";
 
 /**
- * The assignors for a sink with upserts. With `isRouted`, the topics may have different tables, so they go to the tasks
- * in turn. Otherwise all go to the first.
+ * Returns the assignors for a sink with upserts, which never split a topic among tasks. If records are routed by a
+ * field (`isRouted`), the topics may feed different tables, so they are dealt out to the tasks in turn. Otherwise all
+ * topics feed the same tables, and go to the first task.
  */
 export function keepingTablesTogether(isRouted: boolean): Assignor[] {
   const wholeTopics: Assignor = {
@@ -23,6 +24,7 @@ export function keepingTablesTogether(isRouted: boolean): Assignor[] {
       return assignment;
     },
   };
-  // While the configuration changes, the group has members that know only the second.
+  // While upserts are being turned on, tasks with the old configuration know only the range assignor. The group needs
+  // one assignor that all of its members know.
   return [wholeTopics, rangeAssignor];
 }

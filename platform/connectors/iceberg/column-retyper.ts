@@ -38,21 +38,25 @@ export interface RetypedTable {
 
 export class ColumnRetyper {
   readonly #rules: TableRules;
-  /** The retypings that have failed. An attempt may read the whole table, so it is not repeated for every record. */
+  /**
+   * The attempts that have failed, each as a column's id and a type. An attempt may read the whole table, so it is not
+   * repeated for every record.
+   */
   readonly #failed = new Set<string>();
 
   constructor(rules: TableRules) {
     this.#rules = rules;
   }
 
-  /** Call this when the table has lost the rows that may have been in the way. */
+  /** Call this after a truncate. The rows that could not be converted may be gone, so retyping is worth another try. */
   forgetFailures(): void {
     this.#failed.clear();
   }
 
   /**
-   * Widens the columns that cannot hold their fields of this value, each to the first type that fits. With
-   * `mayUseStrings`, the last resort is a string, which holds everything.
+   * Widens each column that cannot hold its field of this value, to the first type that fits. For example, a `long`
+   * column becomes a `double` for the value 1.5. With `mayUseStrings`, the last resort is a string, which holds
+   * everything.
    */
   async widenFor(
     table: RetypedTable,
@@ -62,7 +66,8 @@ export class ColumnRetyper {
   ): Promise<void> {
     const rules = { ...this.#rules, keepsEmptyLists: false };
     for (const { column, want } of this.#misfits(table, data, samples, rules)) {
-      // A transform that derives schemas from values takes a null for a string.
+      // A transform that derives schemas from values gives a null the type string. So a string column may be only a
+      // guess. If it has nothing but nulls (the argument `true`), it gets the type that this value shows.
       const wasGuessed = mayUseStrings && data.schema !== null && column.type === "string";
       if (wasGuessed) {
         const isRetyped = await this.retype(table, column, want, true);
@@ -90,7 +95,7 @@ export class ColumnRetyper {
     }
   }
 
-  /** The columns that cannot hold their fields of this value by these rules, and the types that the fields need. */
+  /** Returns the columns that cannot hold their fields of this value, each with the type that its field needs. */
   #misfits({ metadata }: RetypedTable, data: SchemaAndValue, samples: readonly unknown[], rules: TableRules) {
     const { fields } = wantedType(data, rules, samples);
     const wanted = new Map(fields.map(({ name, type }) => [rules.nameKey(name), type]));
@@ -118,7 +123,8 @@ export class ColumnRetyper {
       const { fields } = currentSchema(metadata);
       const at = fields.findIndex(({ id }) => id === column.id);
       const current = fields[at];
-      // Another task may have been first.
+      // A retyped column gets a new id. If the old id is gone, another task has retyped the column first, which counts
+      // as success.
       isGone = current === undefined;
       if (current === undefined) return null;
       const schema = retypedSchema(metadata, column.id, type);

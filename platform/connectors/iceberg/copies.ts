@@ -49,7 +49,7 @@ class LakeCopy implements TableCopy {
     this.#context = context;
   }
 
-  /** The table as it is now. Null if it does not exist. */
+  /** Returns the table as it is now, or null if it does not exist. */
   async #load(): Promise<View | null> {
     if (this.#table !== null) return this.#table.load();
     const { config, connector: writer } = this.#context;
@@ -58,6 +58,7 @@ class LakeCopy implements TableCopy {
     return this.#table?.view ?? null;
   }
 
+  /** Returns the name in lower case if the sink matches fields to columns without regard to case. */
   #folded(name: string): string {
     return this.#context.settings.get("iceberg.tables.schema-case-insensitive") ? name.toLowerCase() : name;
   }

@@ -23,8 +23,9 @@ type Stored = NonNullable<FileColumn["stored"]>;
 export type Shortcut = (start: number, writer: CellWriter) => boolean;
 
 /**
- * Returns the function that turns a stored value of this type into a cell. `exact` says what the source's values mean,
- * and `sent` how the records had them. Null if the type cannot hold such values.
+ * Returns the function that turns a stored value of this Iceberg type into a cell, or null if the type cannot hold the
+ * source's values. `exact` is the schema that represents the source's column without loss. `sent` is the schema that
+ * the records had, which gives the unit of a time that the table stores as a plain number.
  */
 export function storedCellOf(type: Type, exact: Schema, sent: Schema): CellOf | null {
   const kind = kindOf(exact);
@@ -43,7 +44,8 @@ export function storedCellOf(type: Type, exact: Schema, sent: Schema): CellOf | 
   }
   const children = childrenOf(type);
   if (storedKind === "struct" && kind === "number") {
-    // A decimal without a fixed scale, as the records have it.
+    // Debezium sends a decimal without a fixed scale as a struct of `scale` and `value`, and the table has stored that
+    // struct.
     const scaleAt = children.findIndex(({ name }) => name === "scale");
     const valueAt = children.findIndex(({ name }) => name === "value");
     const cellOf = plainCellOf(kind, {});
@@ -108,6 +110,7 @@ export function shortcutOf(type: Type, exact: Schema, stored: Stored): Shortcut 
     case "timestamp as timestamptz":
     case "instant as timestamptz":
       return numberShortcut(stored, scale, Number.MAX_SAFE_INTEGER);
+    // A larger count of days may stand for infinity, which only the plain path recognizes.
     case "date as date":
       return numberShortcut(stored, 0, daysFinite - 1);
     default:
@@ -144,8 +147,8 @@ function numberShortcut(stored: Stored, scale: number, sizeMax: number): Shortcu
 }
 
 /**
- * Reads a big-endian integer of eight bytes or more. It is exact if it is a safe integer, and infinite if it needs more
- * than eight.
+ * Reads a signed big-endian integer of eight bytes or more. The result is exact if it is a safe integer. The bytes
+ * before the last eight may only repeat the sign (`upper >> 31` is 0 or -1); otherwise the result is infinity.
  */
 function bigEndianAt(view: DataView, start: number, end: number): number {
   const upper = view.getInt32(end - 8);

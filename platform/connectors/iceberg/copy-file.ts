@@ -47,6 +47,7 @@ export async function readFile(
     const start = shortcut === null ? -1 : columns[at]!.stored!.starts[row]!;
     if (start < 0 || !shortcut!(start, writer)) writer.cell(cell(at));
   };
+  // `cell` and `write` read the variable `row`, which this loop sets. `start` is the part's first row in the file.
   const handOver = (start: number, count: number): void => {
     for (row = 0; row < count; row++) if (deleted[start + row] !== 1) onRow(cell, write);
   };

@@ -9,7 +9,7 @@ import { BlockCache, MemtableRoom, openDiskStore, StateDamagedError, type StateS
 
 export interface IndexStore {
   readonly store: StateStore;
-  /** `isTrusted`: false after a failure, which may have come from the store. It is then removed. */
+  /** Closes the store. Pass false after a failure that may have come from the store, to delete it too. */
   close(isTrusted: boolean): Promise<void>;
 }
 
@@ -19,9 +19,9 @@ const holderSilentMs = 60_000;
 let shared: { readonly disk: FileDisk; readonly cache: BlockCache; readonly memtableBytes: MemtableRoom } | undefined;
 
 /**
- * Opens the first store with this name that nobody has locked, and removes those that were not used for a week. Without
- * `folder`, they are in the temporary directory. The returned `close(false)` also deletes the store, for when a failure
- * may have come from it.
+ * Opens the first of the stores `NAME0`, `NAME1` and so on that nobody has locked, and removes those that were not used
+ * for a week. Without `folder`, they are in the temporary directory. The returned `close(false)` also deletes the
+ * store, for when a failure may have come from it.
  */
 export function openIndexStore(folder: string | null, name: string): IndexStore {
   shared ??= {

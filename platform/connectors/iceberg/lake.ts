@@ -1,5 +1,5 @@
-// The real catalog, stores and indexes of a writer. A catalog names the places of its tables, so each of them is checked
-// against the rights of the writer's owner when it is used.
+// Connects a writer to its catalog, its file stores and its key indexes. The catalog decides where a table's files are,
+// so each such location is checked against the permissions of the writer's owner before it is used.
 import { posix } from "node:path";
 import { type CatalogTable, RestCatalog } from "@blumfeld/catalog/client";
 import { bucketPlaceOf, isBelow, localPath, Stores, storedLocation } from "@blumfeld/catalog/stores";
@@ -35,7 +35,7 @@ export const newTableProperties = {
   [expiryProperty]: "true",
 };
 
-/** Five days of commits at the default interval are fewer, with their merges. */
+/** This is more than five days of commits at the default interval, including the snapshots that merge files. */
 const newTableSnapshotsMax = 2000;
 
 /**
@@ -79,12 +79,14 @@ export async function openLake(
     throw new TableProblem(
       `there is no catalog; set ${setting}, or start one beside this service: blum start --with connect,catalog`,
     );
-  // With a login, headers or certificates of the user's choice, the owner's login could reach somebody else.
+  // The owner's login is sent only to the worker's own catalog, and only if the user has set no login, headers, prefix
+  // or certificates. With such settings, it could reach somebody else.
   const hasOwnLogin = Object.keys(own).some((name) =>
     /^(token$|credential|rest\.|ssl\.|header\.(?!x-iceberg)|prefix)/i.test(name),
   );
   const workerCatalog =
     offered !== null && sameAddress(uri) === sameAddress(offered.url) && !hasOwnLogin ? offered : null;
+  // Without keys of their own, signed requests use the AWS keys of the worker's machine, which needs a permission.
   const isSigned = /true|sigv4/i.test(`${own["rest.sigv4-enabled"]} ${own["rest.auth.type"]}`);
   if (isSigned && !(own["rest.access-key-id"] && own["rest.secret-access-key"]))
     await worker?.requirePlace(machineKeys);
@@ -138,8 +140,8 @@ export async function openLake(
 }
 
 /**
- * What the writer's owner must be permitted to reach for a location: the file, or the bucket's host and maybe the
- * machine's keys.
+ * Returns what the writer's owner needs permission for in order to use a location. For a local path, that is the file.
+ * For a bucket, it is the host, and also the machine's AWS keys if `properties` has no keys.
  */
 function placesOf(location: string, properties: Properties, use: "read" | "write"): Place[] {
   const path = localPath(location);

@@ -1,7 +1,7 @@
 // Merges the partitions of each topic into the order of the database's log. After partitions were added, one key has
 // changes in two of them, and a consumer gets the partitions in any order. A record is handed on when every other
-// partition has a later one waiting, or has nothing more to read. So the offsets of each commit are a cut through the
-// log, and a restart needs to remember nothing.
+// partition has a later one waiting, or has nothing more to read. So each commit covers exactly the changes up to some
+// point in the log, and a restart needs nothing but the offsets.
 import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { assert, BinaryHeap } from "@blumfeld/core/base";
 import { isTruncate, type LogPosition, operationOf, positionOf } from "../base/log-position.ts";
@@ -40,9 +40,9 @@ const sizeOf = ({ first, waiting }: Queue): number => waiting.length - first;
 const isLoneTombstone = ({ position, record }: PositionedRecord): boolean => position === null && record.value === null;
 
 /**
- * Whether one record is to be applied before another. The log's order decides, and at the same position a truncate is
- * first. Otherwise the order in which they were sent does. A lone tombstone is one without a position in the database's
- * log.
+ * Whether one record is to be applied before another. Their positions in the database's log decide, and at the same
+ * position a truncate is first. Otherwise their timestamps decide, and at last their partitions' numbers. A lone
+ * tombstone is one whose deletion the task has not seen, so that it has no position.
  */
 function isBefore(one: PositionedRecord, other: PositionedRecord): boolean {
   const order = orderOf(one.position, other.position);
@@ -122,8 +122,8 @@ export class LogOrder {
   }
 
   /**
-   * Asks the worker which of the partitions have more to read. While the task is stopping, a failure means that all
-   * have.
+   * Asks the worker which of the partitions have more to read. If that fails while the task is stopping, all are
+   * assumed to have more, which holds the waiting records back instead of risking a wrong order.
    */
   async #findUnread(queues: readonly Queue[]): Promise<void> {
     const { signal, worker } = this.#context;

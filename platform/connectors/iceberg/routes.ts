@@ -5,8 +5,9 @@ import { isKeyed, isTableName, tableOption } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
 
 /**
- * Returns the function that names a record's tables: all configured ones, those whose `route-regex` matches its route
- * field, or with dynamic routing the one that this field names.
+ * Returns the function that names a record's tables. Without a route field, these are all configured tables. With one,
+ * they are those whose `route-regex` matches the field's value. With dynamic routing no tables are configured, and the
+ * field's value is itself the table's name.
  */
 export function router({
   config,
@@ -16,12 +17,17 @@ export function router({
   const field = settings.get("iceberg.tables.route-field");
   if (!field) return () => tables;
   const patterns = tables.map((table) => javaRegExp(tableOption(config, table, "route-regex"), { isWhole: true }));
-  // With an operation in each record, a tombstone only repeats the deletion before it.
+  // A tombstone has no value, so it can be routed only by its key. That is needed only in tables with keys, and only if
+  // nothing else deletes the row. If records name their operation, a record for the deletion has come before the
+  // tombstone. They do so with `cdc-field`, and in Debezium's envelopes, which a route field in `source.` implies.
   const needsTombstones =
     isKeyed(settings) && !settings.get("iceberg.tables.cdc-field") && !field.startsWith("source.");
   return ({ key, value }) => {
     if (value === null && !needsTombstones) return [];
     const route = valueAt(value ?? key, field);
+    // A value without the field matches none of the configured tables' patterns, and is skipped like any other that
+    // matches none. Below, a missing field is an error in two cases: with dynamic routing, which has no other way to
+    // name a table, and in a tombstone's key, where skipping would leave a row undeleted.
     if (route === null && value !== null && tables.length > 0) return [];
     if (route === null)
       throw new DataError(

@@ -9,7 +9,7 @@ import { isDocumentKey } from "./records/table-rows.ts";
 export class TableKey {
   /** The key columns of the configuration. */
   readonly named: readonly string[];
-  /** The keys, as lists of ids, that the table's rows were found to lack. */
+  /** The sets of column ids that cannot become the key, because some rows have a null in them. */
   readonly refused = new Set<string>();
   readonly #table: string;
   readonly #nameKey: (name: string) => string;
@@ -24,7 +24,7 @@ export class TableKey {
     return this.named.length > 0;
   }
 
-  /** The column of a field of the records, or that with this name. */
+  /** Finds a column by the name that its field has in the records, or else by the column's own name. */
   columnOf(schema: Schema, name: string): Column | undefined {
     const isWanted = (one: string): boolean => this.#nameKey(one) === this.#nameKey(name);
     const field = schema.fields.find((one) => isWanted(recordNameOf(one)));

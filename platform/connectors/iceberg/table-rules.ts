@@ -7,9 +7,8 @@ import type { Context } from "./table-sink.ts";
 const warnedFieldsMax = 100;
 
 /**
- * Collects these rules for one table. `nameKey` makes the names equal that count as the same. `isPlaceholder`
- * recognizes what a database's source sends in place of an unchanged value. `onUnknown` warns once of each field that
- * has no column.
+ * Collects these rules for one table. `nameKey` normalizes a name for comparison. `isPlaceholder` recognizes what a
+ * database's source sends in place of an unchanged value. `onUnknown` warns once of each field that has no column.
  */
 export function tableRules(table: string, { logger, settings }: Context): TableRules {
   const warned = new Set<string>();

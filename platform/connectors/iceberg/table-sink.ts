@@ -104,7 +104,10 @@ export class TableSink {
     return hasChanges || (head !== undefined && head.summary?.["total-data-files"] !== "0");
   }
 
-  /** Whether a sink has created the table, and so has chosen its key. */
+  /**
+   * Whether a sink has created the table, and so has chosen its key and its types. A table without rows counts too if
+   * it has the expiry property that the sink gives to new tables.
+   */
   get isOwn(): boolean {
     const { properties } = this.metadata;
     return isOwnTable(properties) || (properties[expiryProperty] === "true" && !this.hasRows);
@@ -114,6 +117,7 @@ export class TableSink {
     return this.#key.isNamed;
   }
 
+  /** The names of the key columns. The list is empty until `useKeys` has found them. */
   get keyNames(): string[] {
     return columnsOf(currentSchema(this.metadata)).flatMap(({ id, name }) => (this.#keyIds?.includes(id) ? name : []));
   }
@@ -209,6 +213,7 @@ export class TableSink {
     if (this.#keyIds === null) this.#setKeys(this.#key.idsIn(currentSchema(this.metadata), change, former));
   }
 
+  /** Returns the change's key as a string, which is equal for equal keys. */
   identityOf(change: Change): string {
     return this.#writer.identityOf(this.#keyOf(change));
   }
@@ -247,7 +252,9 @@ export class TableSink {
       this.#key.refused.add(String(ids));
       return obstacle;
     }
-    // Older snapshots may have nulls, so an optional column stays so, and the marks of the topic remember the key.
+    // Iceberg's identifier fields must be required, but an optional column has to stay optional, because older
+    // snapshots may have nulls in it. Such a key is not declared in the schema, and is stored only with the topic's
+    // offsets.
     await this.#writer.evolve((metadata) => {
       const { "identifier-field-ids": _, ...current } = currentSchema(metadata);
       const next = optional.length === 0 ? withIdentifiers(current, ids) : current;
@@ -283,7 +290,10 @@ export class TableSink {
     );
   }
 
-  /** Resolves with whether the column has the type now. */
+  /**
+   * Gives a column another type, and converts its stored values. Resolves with whether that has succeeded. `onGuess` is
+   * called if the database may have converted its own values differently.
+   */
   retype(column: Field, type: Type, change: Change, hooks: TaskHooks, onGuess: () => void): Promise<boolean> {
     return this.#retyper.retype(this.#retyped(change, hooks, onGuess), column, type);
   }
@@ -298,7 +308,7 @@ export class TableSink {
     return this.writer;
   }
 
-  /** The converter for the writer's present metadata. */
+  /** The converter of values to rows for the table's present metadata. It is made again when that changes. */
   get #rows(): TableRows {
     const { metadata } = this.#writer;
     if (this.#converting?.metadata !== metadata)
@@ -391,14 +401,16 @@ export class TableSink {
     const { settings } = this.#context;
     const isFollowing = this.#isKeyed && settings.get("iceberg.tables.follow-source-enabled");
     const { kind, schema } = change;
-    // The schema of a database's row says which type a column needs, and plain JSON has a stray value now and then.
+    // Falling back to strings is not right for two kinds of records. A database's row with a schema says exactly which
+    // type the column needs. In plain JSON without a schema, one stray value must not turn a whole column into strings.
     const isRowWithoutSchema = kind === "row" && schema === null;
     const isOtherWithSchema = kind !== "row" && schema !== null;
     const mayUseStrings = isFollowing && (kind === "document" || isRowWithoutSchema || isOtherWithSchema);
     const mayWiden = mayUseStrings || (kind === "plain" && settings.get("iceberg.tables.json-types-enabled"));
     const mayBeFirstElement = this.rules.keepsEmptyLists === true && schema === null;
     if (!mayWiden && !mayBeFirstElement && !handling.isLate) throw error;
-    // In another table, a person has chosen the strings.
+    // A list of strings is a guess only in a table that the sink has created. In any other, a person has chosen that
+    // type.
     if (mayBeFirstElement && this.isOwn)
       await this.#retyper.typeEmptyLists(this.#retyped(change, hooks), change, hooks.samples());
     if (mayWiden) {

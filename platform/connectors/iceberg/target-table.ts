@@ -79,7 +79,7 @@ export class TargetTable {
     return this.#followed.get(topic)?.problems.repairedGaps ?? [];
   }
 
-  /** Raises the notices that have come up. Await it before the offsets pass their records. */
+  /** Raises the notices that have come up. Await this before committing the offsets of the records that caused them. */
   async announce(): Promise<void> {
     for (const { problems } of this.#followed.values()) await problems.announce();
   }
@@ -125,7 +125,7 @@ export class TargetTable {
     await this.sink.reset();
     this.#beganMs = nowMs;
     this.#committedMs = nowMs;
-    // What was refused before the table existed is still missing in it.
+    // A new table keeps the followed topics, because they know the records that were refused before it existed.
     if (!isNew) this.#followed.clear();
     if (this.sink.writer === null) return;
     const { marks, offsets, starts } = this.#progress();
@@ -136,10 +136,12 @@ export class TargetTable {
   }
 
   /**
-   * Finishes the files of the rows so far as `batch`, for `commit`. That is due if the offsets have advanced, and the
-   * table has got a record, is the task's only one, or was last committed an hour ago. `isForced` seals in any case.
+   * Finishes the files of the rows so far as `batch`, for `commit`, if a commit is due or `isForced`. None is due
+   * unless the offsets have advanced. If they have advanced only by records for the task's other tables, one is due
+   * just once an hour, so that an idle table does not collect empty snapshots.
    */
   async seal(inputs: readonly Input[], nowMs: number, isOnlyTable: boolean, isForced = false): Promise<void> {
+    // An input is omitted if the table has no offset for it yet and nothing was read from it.
     const ranges = this.#offsetRanges(inputs).filter(({ end, expected, start }) => expected !== null || end > start);
     const isAhead = ranges.some(({ end, expected }) => end !== expected);
     const isDue = isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs);
@@ -163,7 +165,8 @@ export class TargetTable {
       if (sink.writer?.table.view.isBeforeReshape) return false;
       if (sink.writer?.continues(this.#progress().offsets, this.#offsetRanges(inputs)) === false) return false;
     } else {
-      // After three days, uncommitted files count as orphans.
+      // Maintenance deletes uncommitted files as orphans after three days. To stay well clear of that, a batch that was
+      // begun more than a day ago is given up.
       if (nowMs - this.#beganMs > dayMs) return false;
       assert(sink.writer !== null, "only a table that exists has a batch");
       const isCommitted = await sink.writer.commit(batch);
@@ -177,7 +180,10 @@ export class TargetTable {
     return true;
   }
 
-  /** Whether this task maintains the table, which it does if it has the first partition that feeds it, of any topic. */
+  /**
+   * Whether the task with these inputs runs the table's maintenance. So that not all tasks do, it must read the lowest
+   * partition for which the table has an offset, in at least one topic.
+   */
   isMaintainedBy(inputs: readonly Input[]): boolean {
     if (this.sink.writer === null) return false;
     const { offsets } = this.#progress();

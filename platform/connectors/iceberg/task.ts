@@ -113,6 +113,7 @@ export class IcebergSinkTask implements SinkTask {
     }
   }
 
+  /** Called for a record that the worker could not convert. Tables with keys will report that they lack its change. */
   skipped({ offset, partition, topic }: SinkRecord["original"], reason: string): void {
     if (this.#order !== null) this.#skipped.push({ topic, partition, offset, reason });
   }
@@ -141,7 +142,10 @@ export class IcebergSinkTask implements SinkTask {
     );
   }
 
-  /** Commits for all partitions, because their rows share files. If another task was first, the table refuses that. */
+  /**
+   * Called when partitions are taken away. It commits for all partitions, because their rows share files. If a
+   * partition's new task has committed first, the table refuses this commit, and the records are read again.
+   */
   async close(): Promise<void> {
     try {
       if (this.#state !== "rewinding") await this.#commit();
@@ -190,9 +194,11 @@ export class IcebergSinkTask implements SinkTask {
 
   /**
    * Drops what is not committed, reads the tables again, and seeks to the first record that any table lacks. `unread`
-   * has the records of this `put`, which are not taken. A table without an offset for a partition begins at 0 if the
-   * topic was created again. Otherwise it begins at the task's own stored offset, or else at the group's, or else at
-   * the lowest among the unread records and the offsets at which tables have begun.
+   * has the records of this `put`, which are not taken.
+   *
+   * A table may have no offset for a partition yet. It then begins at 0 if the topic was deleted and created again.
+   * Otherwise it begins at the first of these that is known: the offset that this task has last stored, the group's
+   * committed offset, or the lowest of the unread records and the offsets at which the tables once began.
    */
   async #rewind(unread: readonly SinkRecord[]): Promise<void> {
     const { settings, worker } = this.#context;
@@ -214,6 +220,8 @@ export class IcebergSinkTask implements SinkTask {
       const { partition, topic } = place;
       const { name, partitionCount } = described[at]!;
       const former = this.#inputs.get(topic)?.[partition];
+      // Names are `TOPIC/TOPIC_ID/PARTITION`, so a known name with the same topic and another id shows a recreated
+      // topic.
       const withSameTopicId = name.replace(/\d+$/, "");
       const isRecreated =
         !known.includes(name) && known.some((one) => one.startsWith(`${topic}/`) && !one.startsWith(withSameTopicId));
@@ -225,7 +233,8 @@ export class IcebergSinkTask implements SinkTask {
       ]);
       const stored = former?.name === name ? former.stored : null;
       const earliest = lowest([firstUnread, ...targets.map(({ starts }) => starts.get(name))]);
-      // Where a table begins that has no offset yet, or that no record has named yet.
+      // This is where a table without an offset begins. With dynamic routing, a record may name such a table at any
+      // time.
       const fallback = isRecreated ? 0 : (stored ?? ofGroup[at] ?? earliest);
       const start = lowest([
         settings.get("iceberg.tables.dynamic-enabled") ? fallback : null,
@@ -241,7 +250,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#skipped = [];
     await this.#settle();
     this.#state = "writing";
-    // Each task has its own moment in the interval, so that few commits meet.
+    // The first commit is due at random after half to all of the interval, so that the tasks' commits rarely conflict.
     this.#commitDueMs = this.#lake.clock.monotonicMs() + withJitter(this.#intervalMs * 0.75, this.#lake.random, 1 / 3);
   }
 
@@ -255,7 +264,7 @@ export class IcebergSinkTask implements SinkTask {
    * the tables report as missing.
    */
   async #write(records: readonly SinkRecord[]): Promise<void> {
-    // If the next records fail, those of every partition must come again.
+    // Each partition's first offset is noted before anything is written, so that a failure rewinds all of them.
     for (const { original } of records) {
       const input = this.#inputOf(original);
       followReset(input, original.offset);
@@ -293,7 +302,8 @@ export class IcebergSinkTask implements SinkTask {
     } finally {
       await this.#awaitDeadLetters();
     }
-    // A truncate that came before a skipped record has not repaired its loss.
+    // The skipped records are reported again, because a truncate above has cleared the tables' problems, although it
+    // does not repair the loss of a record that came after it.
     this.#noteSkipped();
     this.#skipped = this.#skipped.filter((one) => this.#order?.holds(one));
     for (const target of this.#targets.values()) if (target.isTouched) await target.announce();
@@ -440,9 +450,10 @@ export class IcebergSinkTask implements SinkTask {
   }
 
   /**
-   * Commits one table in the middle of a `put`. The others may have the present record already, so they wait. This is
-   * needed before its columns or its key change. The arguments `true` force a batch even if none is due. Throws an
-   * OffsetMismatch, which rewinds the task, if the table has other offsets than expected.
+   * Commits one table in the middle of a `put`, which is needed before its columns or its key change. The other tables
+   * are not committed, because they may already have the present record, which the offsets do not cover yet. The two
+   * arguments `true` force a batch even if none is due. Throws an OffsetMismatch, which rewinds the task, if the table
+   * has other offsets than expected.
    */
   async #commitTable(target: TargetTable): Promise<void> {
     const { clock } = this.#lake;
@@ -499,8 +510,9 @@ export class IcebergSinkTask implements SinkTask {
 }
 
 /**
- * Moves the input back if a record comes from before its start. The consumer resets its position if the start lies
- * beyond the partition's end, and only a table's own offset may skip records.
+ * Moves the input back if a record comes from before the offset that the task has sought. That happens when the offset
+ * lies beyond the partition's end, so that the consumer resets its position. Each table then still skips the records
+ * before its own offset.
  */
 function followReset(input: Input, offset: number): void {
   if (input.start === null || offset >= input.start) return;

@@ -1,8 +1,8 @@
 // The RabbitMQ source. A message is acknowledged only when Kafka has its record.
 //
 // A quorum queue drops a message that it has delivered too often without an acknowledgement. So a message that is close
-// to this *delivery limit* gets a *notice*: a warning for the user, which stays until it is withdrawn by its subject
-// (its key).
+// to this *delivery limit* gets a *notice*: a warning for the user, which stays until the task withdraws it. A notice's
+// *subject* is the key that identifies it.
 import { createHash } from "node:crypto";
 import {
   defineSource,
@@ -90,7 +90,8 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       failure ??= `RabbitMQ does not let the task continue to consume: ${(error as Error).message}`;
     };
     if (!settings.get("rabbitmq.prefetch.global")) return subscribe(channel, queues, { prefetch, onMessage, onError });
-    // Quorum queues refuse a global prefetch count, and other queues count no deliveries.
+    // Only queues without a delivery limit accept a prefetch count for the whole channel (`true`). So the careful start
+    // of `subscribe` is not needed here.
     await channel.prefetch(prefetch, true);
     for (const queue of queues) await channel.consume(queue, (message) => onMessage(queue, message));
   });
@@ -111,7 +112,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
     },
     /** Called when Kafka has a record. Acknowledges its message, and lets the next poll withdraw its notice, if any. */
     committed({ sourceOffset }) {
-      // RabbitMQ delivers a message again that can no longer be acknowledged.
+      // On a lost channel the message cannot be acknowledged. RabbitMQ will deliver it again.
       if (!connection.isUsable()) return;
       connection.channel.ack({ fields: sourceOffset } as unknown as Message);
       const notice = limitNotices.get(sourceOffset.deliveryTag);

@@ -38,8 +38,9 @@ async function* textOf(path: string, charset: string): AsyncGenerator<string> {
 }
 
 /**
- * Returns the delimiter, and how many lines precede the table. Excel may name the delimiter in a line `sep=;`. Without
- * that and without a setting, it is the one usual delimiter that the first row has.
+ * Returns the delimiter, and how many lines precede the table. Excel may name the delimiter in a line `sep=;`.
+ * Otherwise `csv.separator.char` names it. Without either, it is whichever of comma, semicolon, tab and bar the first
+ * row has. Throws if that has several.
  */
 async function layoutOf(path: string, settings: CsvSettings): Promise<[delimiter: string, skipped: number]> {
   const texts = textOf(path, settings.get("file.charset"));

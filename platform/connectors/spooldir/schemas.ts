@@ -51,7 +51,9 @@ function timeReader(pattern: string): (text: string) => Date | undefined {
   const hasZone = /[XZz]/.test(pattern.replace(/'[^']*'/g, ""));
   const numbers = (text: string): string => `${text.match(/\d+/g)?.map(Number)}`;
   return (text) => {
-    // Java's patterns take a 13th month, and ignore what follows them. Writing the time back reveals both.
+    // The parser is as lenient as Java's: it accepts a 13th month, and ignores text after the pattern's end. Formatting
+    // the time again and comparing the numbers reveals both. That does not work for a pattern with a zone, because the
+    // time may be written back in another zone.
     const ms = parse(text);
     return ms !== null && (hasZone || numbers(format(ms)) === numbers(text)) ? new Date(ms) : undefined;
   };

@@ -7,8 +7,8 @@
 //   sent → finished: `cleanup.policy` moves it, deletes it, or leaves it
 //   sent → failed: it has an invalid row; it goes to `error.path`, unless the policy is NONE
 //
-// A file's *version* is its size and modification time. A *notice* is a warning for the user, which stays until it is
-// withdrawn by its subject (its key).
+// A file's *version* is its size and modification time. A *notice* is a warning for the user, which stays until the
+// task withdraws it. A notice's *subject* is the key that identifies it.
 import { lstatSync, type Stats } from "node:fs";
 import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, join, parse } from "node:path";
@@ -111,7 +111,7 @@ export class FolderTask implements SourceTask {
       // This warns if a file has grown after it was moved or deleted, because its writer was not done.
       await this.#finished.check();
       await sleep(systemTimers, scanMs, signal);
-      // A poll waits for a file that is about to be ready, as long as a poll may take.
+      // If a file is about to be ready, this scans again within the same poll, for up to `pollMsMax`.
       const hasTimeForScan = performance.now() + scanMs < polledMs + pollMsMax;
       if (quiet.size < files.size && !signal.aborted && hasTimeForScan) continue;
       yield [];
@@ -164,7 +164,8 @@ export class FolderTask implements SourceTask {
     let failure: RowFailure | null = null;
     try {
       for await (const record of this.#records(path, stats)) {
-        // The last row stays in the last batch, which is not sent if the file has grown meanwhile.
+        // A full batch is sent only when a further row has been read. So the file's last row, which a writer may not
+        // have finished, is always in the last batch, and that is dropped if the file has changed meanwhile.
         if (count > 0 && count % settings.get("batch.size") === 0) {
           yield batch;
           batch = [];

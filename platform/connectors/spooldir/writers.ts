@@ -4,7 +4,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { basename } from "node:path";
 import type { NoticeBoard } from "@blumfeld/connect";
 
-/** Tells a file from an earlier one of the same name. */
+/** Returns a file's size and modification time, which tell it from an earlier file of the same name. */
 export const versionOf = (stats: Stats | undefined): string => `${stats?.size}@${stats?.mtimeMs}`;
 
 /**
@@ -27,8 +27,8 @@ function ifVisible<Result>(read: () => Result): Result | null {
 }
 
 /**
- * Whether a descriptor's link in /proc leads to this file, and is open for writing. The link's own mode shows the
- * latter.
+ * Whether a descriptor's link in /proc leads to this file, and the descriptor is open for writing. Linux then sets the
+ * owner's write bit (0o200) on the link itself.
  */
 function writesTo(link: string, file: Stats | undefined): boolean {
   if (file === undefined) return false;
@@ -68,7 +68,10 @@ export class OpenFiles {
   }
 }
 
-/** Whether the file ends as a whole row does: with a line break, or a closing brace or bracket. Also in UTF-16. */
+/**
+ * Whether the file ends as a whole row does: with a line break, or a closing brace or bracket. It reads the last two
+ * bytes and drops zero bytes, so that it also works for UTF-16.
+ */
 export async function endsWithWholeRow(path: string, { size }: Stats): Promise<boolean> {
   const file = await open(path);
   try {

@@ -62,7 +62,10 @@ export function withKey(losses: readonly Loss[], key: readonly string[]): Loss[]
   return losses.map((loss) => (isOfKey(loss) ? { ...loss, needs: "truncate" } : loss));
 }
 
-/** A loss after which copies may have rows that the table does not have. */
+/**
+ * Makes a loss after which copies may have rows that the table does not have, so that its repair needs a truncate
+ * record. `about` tells it from the table's other losses. `kind` is "doubtful" if the damage is only possible.
+ */
 export function staleRows(id: TableId, about: string, text: string, kind: Loss["kind"] = "missing"): Loss {
   return { table: tableText(id), about, needs: "truncate", kind, text };
 }

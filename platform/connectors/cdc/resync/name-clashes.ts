@@ -11,9 +11,10 @@ export interface Naming {
 
 /**
  * Finds the groups of tables that map to the same topic, and returns a loss (a warning that copies of the table are
- * wrong) for each table in them. Only groups with a table of `concerned`, such as a new one, are reported. With
- * `isAutomatic` (automatic resyncs), sinks name their tables after the topics. Topics that differ only by case then
- * clash too, and renaming the topics is not offered as a remedy.
+ * wrong) for each table in them. Only groups with a table of `concerned`, such as a new one, are reported.
+ *
+ * With `isAutomatic` (automatic resyncs), sinks name their tables after the topics, so topics that differ only by case
+ * clash too. The warning then advises only to rename or exclude a table, and not to change `topic.naming.strategy`.
  */
 export function nameClashes(
   tables: readonly TableId[],
@@ -28,6 +29,8 @@ export function nameClashes(
   const strategy =
     isAutomatic || unicodeStrategy === undefined ? "" : `, or set topic.naming.strategy=${unicodeStrategy}`;
   const nextStep = `Rename one of them or leave it out${strategy}.`;
+  // `staleRows` makes a loss, here about the table's "name". A shared topic certainly mixes rows. Names that differ
+  // only by case do so only in some sinks, so that loss is "doubtful".
   const lossOf = (id: TableId, others: readonly TableId[]): Loss => {
     const sharing = others.find((other) => topicOf(other) === topicOf(id));
     const both = `${tableText(id)} and ${tableText(sharing ?? others[0]!)}`;

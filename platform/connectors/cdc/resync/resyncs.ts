@@ -158,6 +158,8 @@ export class Resyncs implements TableResyncs {
     const wanted = joined.filter((id) => this.#wantsRows(id));
     const returned = wanted.filter((id) => before?.tables.get(tableText(id))?.shape === null);
     const allLosses = [...losses, ...returned.map(returnedLoss)];
+    // A table that has joined needs only its rows (`true`). With automatic resyncs, the loop below adds a truncate
+    // record where that is possible.
     const plans = new Map(wanted.map((id) => [tableText(id), plannedReading(id, true, "joined")]));
     const current = known ?? before;
     if (this.isAutomatic) {
@@ -217,7 +219,10 @@ export class Resyncs implements TableResyncs {
     return [...this.#state.ended.map(shown), ...this.#state.planned.map((planned) => this.#progressOf(planned))];
   }
 
-  /** Call this when the worker polls. It tells that the offsets of earlier milestones are stored. */
+  /**
+   * Call this when the worker polls. It polls again only after storing the state that `#save` has queued, so this
+   * resolves those saves.
+   */
   onPolledAgain(): void {
     this.#marks.onPolledAgain();
   }
@@ -290,6 +295,7 @@ export class Resyncs implements TableResyncs {
     return obstacleOf(records.sampleTruncate(id), topics, this.#options.destinations);
   }
 
+  /** Returns the losses for those of the `concerned` tables that share a topic with another, and for these others. */
   #clashesOf(concerned: readonly TableId[], known = this.#state.known): Loss[] {
     return nameClashes(capturedIn(known), concerned, this.#records, this.isAutomatic);
   }
@@ -481,9 +487,10 @@ export class Resyncs implements TableResyncs {
   }
 
   /**
-   * Whether a change must not be sent before the planned reading of its table. A change in a new shape must not reach
-   * the sinks before the truncate record, and a row without a key must reach them only once. An update that lacks
-   * values would reach copies that do not have its row yet.
+   * Whether a change must be dropped, because the planned reading of its table will send its effect. Before a reading
+   * with a truncate record, all changes are dropped, since they may have new columns that the copies are not ready for.
+   * Before a rows-only reading, two kinds are: a row without a key, which would arrive twice, and an update that lacks
+   * values, which the copies cannot apply without the row.
    */
   #isReplacedBy(planned: PlannedReading, change: SourceRecord): boolean {
     return !planned.isRowsOnly || change.key === null || lacksValues(change, this.#placeholder);
@@ -505,11 +512,13 @@ function readingLoss({ isRowsOnly, table }: PlannedReading, text: string): Loss 
   };
 }
 
+/** The loss of a table that is new in the capture: its topic lacks the rows from before. */
 function joinedLoss(id: TableId): Loss {
   const text = `${tableText(id)} has joined the capture, and the rows that it had before are not in its topic yet.`;
   return { table: tableText(id), about: "joined", needs: "rows", kind: "missing", text };
 }
 
+/** The loss of a table that is captured again after a pause, in which its deletions were missed. */
 function returnedLoss(id: TableId): Loss {
   const text = `${tableText(id)} was not captured for a while, so its copies may have rows that were deleted then.`;
   return staleRows(id, "returned", text, "doubtful");

@@ -1,5 +1,6 @@
-// Brings the connector's state into its offsets at no cost for each record. A change of the state is a mark in the
-// queue. The last record of a poll, whose offset alone the worker stores, gets the state of the last mark before it.
+// Adds the connector's state to its offsets, without any work for each record. When the state changes, a placeholder
+// record, a *mark*, is queued among the records. The worker stores only the offset of a poll's last record, so only
+// that record gets the state, as of the last mark before it.
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import { positionRecord } from "../position-record.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
@@ -57,7 +58,7 @@ export class StateMarks {
     return record.sourceOffset === noOffset ? [] : [{ ...record, isMilestone: true }];
   }
 
-  /** The worker polls again only when it has stored the offset of a milestone. */
+  /** Tells those who wait for a state that it is stored. That is certain once the worker polls again. */
   onPolledAgain(): void {
     if (this.#awaitingStore.length > 0) for (const onStored of this.#awaitingStore.splice(0)) onStored();
   }

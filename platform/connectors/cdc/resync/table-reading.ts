@@ -212,7 +212,10 @@ export class TableReading {
     return true;
   }
 
-  /** Whether a later change of the key has passed while this one waited. */
+  /**
+   * Whether a held update is obsolete, because a later change of its key was sent while it waited. `#trackKey` has then
+   * removed the key from `#heldKeys`. That happens only in a rows-only reading.
+   */
   #isOvertaken({ key }: SourceRecord): boolean {
     return this.#options.isRowsOnly && key !== null && !this.#heldKeys.has(textOf(key));
   }

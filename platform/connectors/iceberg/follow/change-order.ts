@@ -1,12 +1,15 @@
-// Judges the changes of one topic that arrive out of the log's order although its partitions are merged: the copies of
-// a truncate, what a source repeats after a crash, and records that were still on their way to their partition.
+// Decides what to do with a database's changes that arrive out of order. The task merges a topic's partitions into the
+// order of the database's log, but three kinds of records can still come late: the copies of a truncate in the other
+// partitions, changes that a source repeats after a crash, and records that were slow to reach their partition.
 //
-// In a resync, the source reads its whole table again. It first sends a truncate to each partition, and gives that and
-// the rows an id.
+// In a resync, the source reads its whole table again. It first sends a truncate to each partition, and then the rows.
+// All these records carry the resync's id.
 //
 // A position is a change's place in the database's log, and an identity is a row's key as a string. `#high` is the
-// latest position so far, and a change before it is late. `#versions` and `#olderVersions` have the last change of the
-// recently changed keys; for changes up to the position `#forgotten`, that may be lost.
+// latest position so far, and a change before it is late. A late change must not overwrite a newer row, so the last
+// change of each key is remembered. To bound the memory, there are two generations: new entries go into `#versions`,
+// and when that is full, it replaces `#olderVersions`. `#forgotten` is the position up to which entries may have been
+// dropped in this way, and `#olderHigh` is the value that it gets when the older generation is dropped.
 import type { SinkRecord } from "@blumfeld/connect";
 import { partitionOfKey } from "@blumfeld/core/protocol";
 import {
@@ -44,8 +47,11 @@ const hourUs = 3_600_000_000n;
 
 /**
  * Orders two positions in the database's log: negative if `one` is earlier, 0 if they are equal, and null if they
- * cannot be compared. The log of a database that was restored begins again at lower positions, so it is null too if the
- * change at the lower one was made much later.
+ * cannot be compared.
+ *
+ * The log of a restored database begins again at lower positions, which makes its new changes look old. So the result
+ * is also null if the change at the lower position was made much later by the clock: more than an hour, or more than a
+ * minute for a row of a snapshot.
  */
 export function orderOf(one: LogPosition | null, other: LogPosition | null): number | null {
   if (one === null || other === null) return null;
@@ -98,12 +104,15 @@ export class ChangeOrder {
     };
   }
 
-  /** Within one partition the offsets decide, because a source that repeats a change repeats the later ones too. */
+  /**
+   * With one partition, records are simply applied in the order of their offsets. That is safe, because a source that
+   * repeats a change repeats all later ones too.
+   */
   get hasOnePartition(): boolean {
     return this.#partitionCount === 1;
   }
 
-  /** Whether the table has met a later change. */
+  /** Whether a change from later in the database's log has arrived already. */
   isLate(position: LogPosition | null): boolean {
     return precedes(position, this.#high);
   }
@@ -124,17 +133,24 @@ export class ChangeOrder {
     return precedes(position, this.#truncate) || this.#resyncIds.indexOf(resyncIdOf(record) ?? "") > 0;
   }
 
-  /** For a late change: whether its key has had a later one in another partition. Null if that is no longer known. */
+  /**
+   * Whether a late change is obsolete, because its key has had a later change in another partition. Returns null if the
+   * key's last change may have been forgotten, so that nobody can tell.
+   */
   isSuperseded({ original }: SinkRecord, position: LogPosition, identity: string): boolean | null {
     const version = this.#versions.get(identity) ?? this.#olderVersions.get(identity);
     if (version !== undefined) return version.partition !== original.partition && precedes(position, version.position);
     if (!precedes(position, this.#forgotten)) return false;
-    // A key that is still sent to this partition has its later changes here too.
+    // The key's entry may have been dropped. But if the key still hashes to this partition, its later changes come
+    // through this partition too, and so follow this one.
     const { key } = original as { readonly key?: unknown };
     return key instanceof Uint8Array && partitionOfKey(key, this.#partitionCount) === original.partition ? false : null;
   }
 
-  /** Whether a late record is a repetition: its own partition has brought this task a later change. */
+  /**
+   * Whether the source has sent this late record for the second time. That shows when the record's own partition has
+   * already delivered a later change.
+   */
   isRepeated({ original }: SinkRecord, position: LogPosition | null): boolean {
     return this.hasOnePartition || precedes(position, this.#highs[original.partition] ?? null);
   }
@@ -158,7 +174,11 @@ export class ChangeOrder {
     this.#versions = new Map();
   }
 
-  /** Call this when the identities of the keys change. */
+  /**
+   * Forgets which change each key has had last, and notes that this is unknown for all positions so far. Call this when
+   * the entries no longer describe the table: it has got other key columns, it was emptied, or a change was not
+   * applied.
+   */
   forgetKeys(): void {
     this.#versions.clear();
     this.#olderVersions.clear();
@@ -167,8 +187,9 @@ export class ChangeOrder {
   }
 
   /**
-   * Whether the table has had this truncate, or a later one. If it is another partition's copy of the one that has
-   * begun the current resync, that partition is noted.
+   * Whether this truncate can be ignored, because the table has had it or a later one. Each partition has its own copy
+   * of a truncate. For a copy of the one that began the current resync, this also notes the partition as having
+   * delivered it.
    */
   isKnownTruncate(record: SinkRecord, position: LogPosition | null): boolean {
     if (this.hasOnePartition) return false;
@@ -178,7 +199,8 @@ export class ChangeOrder {
     // The age is 0 for the current resync, above 0 for an earlier one, and -1 for a new one.
     const age = this.#resyncIds.indexOf(resyncId);
     if (age !== 0) return age > 0;
-    // A source that begins a resync again may keep its id.
+    // A source that begins a resync again may keep its id. So a truncate with the current id is new if its position is
+    // later, or cannot be compared.
     if ((order ?? 1) > 0) return false;
     if (order === 0)
       this.#truncatedPartitions &&= [...new Set([...this.#truncatedPartitions, record.original.partition])];
@@ -186,8 +208,9 @@ export class ChangeOrder {
   }
 
   /**
-   * The keys whose rows must survive a new truncate, because they are later in the log and came first through another
-   * partition. Null if they are not all known.
+   * Returns the keys whose rows must survive a new truncate. For example, partition 1 has delivered an insert at
+   * position 12, and only then does partition 0 deliver a truncate at position 10: the inserted row has to stay.
+   * Returns null if some of these keys may have been forgotten.
    */
   keysKeptBy(record: SinkRecord, position: LogPosition): string[] | null {
     if (this.hasOnePartition) return [];
@@ -200,9 +223,10 @@ export class ChangeOrder {
     const isUnknown = resyncId === null ? precedes(position, this.#forgotten) : this.#hasForgottenPartOf(position);
     if (isUnknown) return null;
     if (resyncId !== null && !versions.some(([, version]) => version.resyncId === resyncId)) {
-      // No row of the resync has come yet, so it brings all of them again. But it lacks the changes after it, and a
-      // partition that was added since has no copy of the truncate. The time is compared too, because a restored
-      // database has old changes at high positions.
+      // No row of this resync has come yet, so the older rows can go: the resync will bring them again. It will not
+      // bring the changes from after its start, so these are kept. They can have come through a partition that was
+      // added later and has no copy of the truncate. The time is compared too, because a restored database has old
+      // changes at high positions.
       const isLater = (other: LogPosition): boolean => precedes(position, other) && other.timeUs >= position.timeUs;
       return keysWhere((version) => version.resyncId === null && isLater(version.position));
     }
@@ -210,9 +234,9 @@ export class ChangeOrder {
   }
 
   /**
-   * Whether the table has taken rows of the resync that begins at this position, or changes after it, without knowing
-   * their keys. That happens if it was stopped meanwhile. They do not come again, so the resync cannot repair the
-   * table.
+   * Whether the table may already hold rows from this resync, or changes after its start, whose keys were forgotten,
+   * for example in a restart of the task. The truncate would delete these rows and nothing would send them again, so
+   * the resync cannot repair the table.
    */
   #hasForgottenPartOf(resyncStart: LogPosition): boolean {
     const forgotten = this.#forgotten;

@@ -24,9 +24,14 @@ interface OwnMarks extends ShapeMarks {
   readonly key?: readonly string[] | undefined;
   /** Whether the table's key is that of the records, and not one that a user has chosen. */
   readonly isKeyFollowed?: boolean | undefined;
-  /** Set while the table has no rows after a truncate. `anew`: the next row decides its columns and its key. */
+  /**
+   * Set while the table has no rows after a truncate. With `anew`, the next row also decides its columns and its key.
+   */
   readonly empty?: "truncated" | "anew" | undefined;
-  /** `whole`: updates have been seen to bring their documents. */
+  /**
+   * Set for a topic of MongoDB. `whole` means that an update has come with its whole document, and `seen` that none has
+   * yet.
+   */
   readonly documents?: "whole" | "seen" | undefined;
   /** The keys of documents that an update has changed in an unknown way. */
   readonly unknown?: readonly string[] | undefined;
@@ -51,7 +56,7 @@ export type Skipped = SinkRecord["original"] & { readonly reason: string };
 
 const unknownKeysMax = 20;
 
-/** A value that is the same for records with the same fields: their schema, or else the list of their names. */
+/** Returns a value that is identical for records with the same fields: their schema, or else the fields' names. */
 function shapeOf({ schema, value }: { readonly schema: Schema | null; readonly value: unknown }): Schema | string {
   if (value !== null && schema) return schema;
   return isFields(value) ? Object.keys(value).join() : "";
@@ -90,7 +95,8 @@ export class FollowedTopic {
   apply(positioned: PositionedRecord, given: Change, hooks: TaskHooks): Promise<void> | null {
     const { position, record } = positioned;
     if (record.value !== null) this.#last = record;
-    // The tombstone after an envelope of MongoDB does not show where it comes from.
+    // A tombstone has no value that would show that it comes from MongoDB. If the topic's earlier records did, its key
+    // is read as MongoDB's.
     const isOfDocument = record.value === null && this.#own.documents !== undefined;
     const change: Change = isOfDocument ? { ...given, kind: "document", key: documentKey(record.key) } : given;
     if (change.operation === "truncate") return this.#truncate(positioned, change);
@@ -100,6 +106,8 @@ export class FollowedTopic {
       this.#order.note(record, position, null);
       return null;
     }
+    // The change can be written without further checks if the table has not just been emptied, the change is not late,
+    // and its key and its row have the same fields as the last ones that were checked.
     const isUsual =
       this.#own.empty === undefined &&
       change.operation !== "unknown" &&
@@ -140,6 +148,7 @@ export class FollowedTopic {
     this.#own = { ...this.#own, ...marks };
   }
 
+  /** Whether the table may have rows. Right after a truncate it has none, although its old files may still be there. */
   get #hasRows(): boolean {
     return this.#own.empty === undefined && this.#sink.hasRows;
   }
@@ -180,8 +189,10 @@ export class FollowedTopic {
   }
 
   /**
-   * Notes an update that lacks its document. The source looks a document up after the update, so it is missing if it
-   * was deleted by then, which is harmless, or if the source never sends it.
+   * Notes an update of MongoDB that lacks its document, so that the key's row may be stale. If earlier updates have
+   * brought their documents, this is harmless: the source looks a document up after the update, and this one was
+   * deleted by then. Otherwise the source may never send documents, and the user is warned. Once `unknownKeysMax` keys
+   * are listed, the entry "others" stands for the rest.
    */
   #onUnknown(record: SinkRecord, change: Change): void {
     const { documents, unknown = [] } = this.#own;
@@ -192,7 +203,10 @@ export class FollowedTopic {
     this.problems.add("documents", `${cause}, and read the collection again`, record);
   }
 
-  /** Notes that a column's values were converted in a way that may differ from the database's. */
+  /**
+   * Warns that the sink has converted a column's stored values to a new type. The database may have converted its own
+   * values differently, and its log does not say how. An empty table needs no warning.
+   */
   #onGuess(record: SinkRecord, column: string, from: Type, to: Type): void {
     const cause = `the column ${column} went from ${typeText(from)} to ${typeText(to)}`;
     if (this.#hasRows)
@@ -246,15 +260,16 @@ export class FollowedTopic {
     const sink = this.#sink;
     const detect = () => detectSchemaChanges(sink.metadata, this.#own, change, sink.rules, isLate);
     const { warnings, retyped } = detect();
-    // The columns that a topic lacks from its beginning may be those of another one.
-    // Warnings matter only if there are older rows. `columnId` is undefined until the topic's first row was compared.
+    // Warnings matter only if the table has older rows. At the topic's first row (`columnId` is still undefined), they
+    // are also dropped if other topics feed the table, because the columns that this row lacks may belong to these.
     if (this.#hasRows && (this.#own.columnId !== undefined || this.#assignment.isOnlyTopic()))
       for (const warning of warnings) this.problems.add("columns", warning, record);
     const mayRetype = sink.rules.isEvolving && this.#context.settings.get("iceberg.tables.follow-source-enabled");
     for (const { column, type } of retyped) {
       const onGuess = () => this.#onGuess(record, column.name, column.type, type);
       const isRetyped = mayRetype && (await sink.retype(column, type, change, hooks, onGuess));
-      // Numbers that all fit their new type are what they were. Otherwise the database has rounded them.
+      // If every stored number fitted the new numeric type exactly, the database has the same values. In any other case
+      // it may have rounded or converted them differently.
       if (!isRetyped || !isNumber(type)) onGuess();
     }
     return detect().marks;
@@ -295,7 +310,8 @@ export class FollowedTopic {
     // The table takes over the records' key only if no user has chosen another, and no other topic feeds it.
     const isFollowed = this.#own.isKeyFollowed === true && !sink.hasNamedKey && this.#assignment.isOnlyTopic();
     if (names === null) {
-      // A source may lack the key of an update or a deletion, but not that of a new row.
+      // A source may omit the key of an update or a deletion, but not that of an insert ("c") or a snapshot's row
+      // ("r").
       if (isFollowed && /^[cr]$/.test(operationOf(record.value) ?? ""))
         throw new DataError(`the source's table has lost its key (${former?.join(", ")}); give it a primary key`);
       // `#keyShape` lets later keys with the same fields skip this check. With null, the next one is checked again.

@@ -34,7 +34,9 @@ export interface ProblemMarks {
 
 /** The descriptions are stored in every snapshot, so they must be short. */
 const textCharactersMax = 800;
-/** These problems describe the table as it is, and the others something that has happened to it. */
+/**
+ * These problems end when their cause does. The others describe past damage, which stays until the table is emptied.
+ */
 const states: readonly ProblemType[] = ["stopped", "key", "documents"];
 
 export class Problems {
@@ -79,6 +81,7 @@ export class Problems {
     return this.#gaps;
   }
 
+  /** Remembers the fingerprints (short hashes) of the notices about gaps that a resync has repaired in this table. */
   onRepaired(gaps: readonly string[]): void {
     this.#gaps = openGaps([...this.#gaps, ...gaps], this.#context.notices);
   }
@@ -88,8 +91,9 @@ export class Problems {
   }
 
   /**
-   * Notes a problem. Only its first cause is kept, except for the columns, which are all named. `record` tells which
-   * source table a repair has to read.
+   * Notes a problem, whose notice the next `announce` raises. Only the first cause of each type is kept, except for
+   * "columns", where the causes are joined so that every column is named. `record` tells which table of the source a
+   * repair has to read.
    */
   add(problem: ProblemType, cause: string, record: SinkRecord | null): void {
     const former = this.#texts.get(problem);
@@ -104,13 +108,19 @@ export class Problems {
     this.#unannounced.delete(problem);
   }
 
-  /** Ends all problems except that of the key, which stays wrong for the new rows too. */
+  /**
+   * Call this when a truncate has emptied the table. It ends all problems except a wrong key, which would be wrong for
+   * the new rows too.
+   */
   onEmptied(): void {
     for (const problem of [...this.#texts.keys()]) if (problem !== "key") this.remove(problem);
     this.#wasEmptied = true;
   }
 
-  /** Raises the notices of the new problems. Await it before the offsets pass their records. */
+  /**
+   * Raises the notices of the new problems. Await this before committing the offsets of the records that caused them,
+   * or a crash could lose the warning.
+   */
   async announce(): Promise<void> {
     const { logger, notices } = this.#context;
     for (const problem of this.#unannounced) {
@@ -157,7 +167,8 @@ export class Problems {
     const text = `${start}: ${this.#texts.get(problem)}.`;
     const notice = { subject: this.#subjectOf(problem), kind: kinds[problem], text, table };
     if (problem === "key" || problem === "documents") return notice;
-    // Without the setting, the connector in the command is a guess, which the worker may know better.
+    // Without the setting, the command names the connector by its `topic.prefix`, which is a guess. The notice then
+    // also has the topic and the table (`resync`), from which the worker can find the real connector.
     const isGuessed = !this.#context.settings.get("iceberg.tables.source-connector");
     return {
       ...notice,

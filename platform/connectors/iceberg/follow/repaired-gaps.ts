@@ -10,11 +10,17 @@ import type { Notice, NoticeBoard, SinkRecord } from "@blumfeld/connect";
 import { gapsBefore, topicOfGap } from "@blumfeld/service/notices";
 import { resyncIdOf } from "../../base/log-position.ts";
 
-/** Another gap in the same partition changes the text, and so the fingerprint. */
+/**
+ * Hashes a notice. A further gap in the same partition changes the notice's text, so the notice no longer matches the
+ * fingerprint that was stored as repaired.
+ */
 const fingerprintOf = ({ sinceMs, subject, text }: Notice): string =>
   createHash("sha256").update(`${sinceMs} ${subject} ${text}`).digest("base64url").slice(0, 12);
 
-/** The fingerprints of the gaps that a truncate repairs. Call this when it arrives. */
+/**
+ * Returns the fingerprints of the gaps that lie before this truncate, if it begins a resync. The resync sends all rows
+ * again, so the lost records no longer matter. Call this when the truncate arrives.
+ */
 export function gapsRepairedBy(truncate: SinkRecord, board: NoticeBoard | undefined, partitionCount: number): string[] {
   if (board === undefined || resyncIdOf(truncate) === null) return [];
   return gapsBefore(board, truncate.original, partitionCount).map(fingerprintOf);

@@ -1,5 +1,5 @@
-// Notices that a database's table was altered, from the fields of its rows. The log has no ALTER TABLE, and none of the
-// changes that it makes to the rows that exist. So this finds the columns in which the older rows may now be wrong.
+// Notices that a database's table was altered, from the fields of its rows. The change records show neither an ALTER
+// TABLE nor what it does to the existing rows. So this finds the columns in which the older rows may now be wrong.
 import { currentSchema, type Field, recordNameOf, type TableMetadata, type Type, widened } from "@blumfeld/iceberg";
 import { meaningOf } from "../../base/meanings.ts";
 import type { Change } from "../records/change.ts";
@@ -9,7 +9,10 @@ import type { TableRules } from "../records/table-rows.ts";
 
 /** What is stored with the table's offsets, under these names. */
 export interface ShapeMarks {
-  /** Columns with a higher id were added for records that the table's offsets have not passed. */
+  /**
+   * The highest id among the known columns. A column with a higher id was added for records that are not committed yet,
+   * and counts as new when these are read again.
+   */
   readonly columnId?: number | undefined;
   /** Where the rows differ from the table as it is known: `gone`, `unstored`, or the field's type. */
   readonly odd?: Readonly<Record<string, string>> | undefined;
@@ -59,8 +62,8 @@ const isWidening = (have: Type, want: Type): boolean =>
   (widened(have, want) !== have || widened(want, have) !== want);
 
 /**
- * The names that now come after one that they came before in `former`. A column that was dropped and added again shows
- * in this way. Names that `former` lacks are ignored.
+ * Returns the names that have moved toward the end, compared with their order in `former`. From `a, b, c` to `a, c, b`,
+ * that is `b`. A column that was dropped and added again shows in this way. Names that `former` lacks are ignored.
  */
 function movedBack(names: readonly string[], former: readonly string[]): string[] {
   const places = new Map(former.map((name, at) => [name, at]));
@@ -75,12 +78,14 @@ function movedBack(names: readonly string[], former: readonly string[]): string[
 }
 
 /**
- * Compares the fields of a row with the table's columns and with the differences that are known already. With `isLate`,
- * the row may have the fields of the past, so only those that were never seen count. Returns warnings about older rows,
- * the columns that need another type, and the marks to store for the next call. In the marks, `odd` has the differences
- * that were seen already, so that each is reported once: "gone" for a column that the rows lack, "unstored" for a field
- * without a column, or else the field's differing type. `columnId` is the highest id among the known columns, and is
- * undefined at the topic's first row. `isEvolving` says that the sink may add columns.
+ * Compares the fields of a row with the table's columns. Returns warnings about older rows, the columns that need
+ * another type, and the marks to store for the next call. A late row (`isLate`) may be from before an ALTER TABLE, so
+ * only its fields that were never seen count.
+ *
+ * In the marks, `odd` has the differences that were seen already, so that each is reported once: "gone" for a column
+ * that the rows lack, "unstored" for a field without a column, or else the field's differing type. `columnId` is the
+ * highest id among the known columns. It is undefined at the topic's first row, when all columns count as known.
+ * `isEvolving` says that the sink may add columns.
  */
 export function detectSchemaChanges(
   metadata: TableMetadata,
@@ -127,6 +132,8 @@ export function detectSchemaChanges(
     }
     const hasSameType = text === (knownDifference ?? stored);
     if (column === undefined || type === null || isFirst || hasSameType) continue;
+    // The field's type has changed. If the column still holds it, older rows are wrong only if the unit of a time has
+    // changed, which `text` shows in parentheses. Otherwise the column needs another type.
     if (text === stored || isWidening(column.type, type)) {
       const hadUnit = knownDifference?.includes(" (");
       if (hadUnit) warnings.push(`the column ${name} has another type, and older rows have the former unit`);

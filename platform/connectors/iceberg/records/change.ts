@@ -53,6 +53,7 @@ export function valueAt(value: unknown, path: string): unknown {
   return inner;
 }
 
+/** Returns the schema of the rows in Debezium's envelope, which is that of its field `after`. */
 const rowSchemaOf = perSchema(
   (envelope): Schema | null => envelope.fields?.find(({ name }) => name === "after")?.schema ?? null,
 );
@@ -86,7 +87,10 @@ function documentIn(text: string, place: string): unknown {
   }
 }
 
-/** MongoDB's key is `{ id: JSON }`. An id that is a document stays JSON, because a key column cannot be a struct. */
+/**
+ * Converts the key of a MongoDB record, `{ id: JSON }`, to the table's key `{ _id: VALUE }`. An id that is itself a
+ * document stays a JSON string, because a key column cannot be a struct.
+ */
 export function documentKey(key: unknown): SchemaAndValue {
   const text = memberOf(key, "id");
   if (typeof text !== "string") return noKey;
@@ -122,7 +126,8 @@ export function keyedChange(record: SinkRecord, cdcField: string): Change {
   const { keySchema, value, valueSchema: schema } = record;
   const key = { schema: keySchema, value: record.key };
   if (!isEnvelope(value)) {
-    // A transform that unwraps the envelope leaves Debezium's name on the key.
+    // Debezium's key schemas are named `TOPIC.Key`. That name still shows a database's row after a transform has
+    // unwrapped the envelope.
     const kind = keySchema?.name?.endsWith(".Key") ? "row" : "plain";
     if (value === null) return { operation: "delete", kind, key, schema: null, value };
     if (value instanceof DecodedJson) return new DecodedChange(kind, key, value);

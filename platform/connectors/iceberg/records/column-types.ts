@@ -44,12 +44,16 @@ const databaseTypes: Readonly<Record<string, string>> = {
   variableDecimal: "string",
 };
 
+/** Iceberg's decimals have at most 38 digits, so a number with a larger scale is stored as a string. */
 const decimalType = (scale: number): string => (scale > 38 ? "string" : `decimal(38, ${Math.max(0, scale)})`);
 /** A list with the one field, or an empty list if its type is unknown. */
 const fieldsOf = (name: string, type: Type | null, required: boolean): Field[] =>
   type === null ? [] : [{ id: 0, name, required, type }];
 
-/** Null if nothing is inside it: Parquet has no empty structs. */
+/**
+ * Returns a struct, a list or a map of these children. Returns null if a struct has no field, which Parquet cannot
+ * store, or if a list or a map lacks the type of a part.
+ */
 const nested = (kind: string, children: readonly Field[]): Type | null =>
   children.length < (kind === "map" ? 2 : 1) ? null : nestedType(kind, children);
 
@@ -67,9 +71,10 @@ export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type 
   checkDepth(depth);
   // `meaning` says what one of Debezium's logical types stands for, such as a day or a timestamp, and in which unit.
   const meaning = rules.hasDatabaseTypes ? meaningOf(schema) : null;
-  // Format version 2 has no nanoseconds.
+  // Iceberg's format version 2 has no type for nanoseconds, so such a time stays a plain number.
   if (meaning !== null && meaning.unitNanos !== 1n && meaning.kind in databaseTypes)
     return databaseTypes[meaning.kind]!;
+  // A precision of 0 marks a decimal without a fixed size.
   if (schema.parameters?.["connect.decimal.precision"] === "0") return databaseTypes.variableDecimal!;
   if (isLogical(schema)) return plainTypes[schema.name!] ?? decimalType(Number(schema.parameters?.scale ?? 0));
   const child = (name: string, inner: Schema) =>
@@ -101,7 +106,10 @@ function typeOfString(text: string): string {
   return zone === undefined ? "timestamp" : "timestamptz";
 }
 
-/** The narrowest type that holds all strings among the values. */
+/**
+ * Returns the narrowest type that holds all strings among the values. Dates and timestamps together need a timestamp,
+ * and one string that is not a time makes the type a string.
+ */
 function typeOfStrings(values: readonly unknown[]): string {
   const types = new Set(values.flatMap((value) => (typeof value === "string" ? typeOfString(value) : [])));
   return ["string", "timestamptz", "timestamp"].find((type) => types.has(type)) ?? "date";
@@ -145,7 +153,11 @@ export function typeOfValue(
   return nested("struct", Object.keys(value).flatMap(field));
 }
 
-/** One value that has all the fields that any of these has. */
+/**
+ * Merges values into one example from which their common type can be inferred. Objects are merged field by field, so
+ * `{a: 1}` and `{b: 2}` give `{a: 1, b: 2}`. Lists are joined, and of other values the first that is not null stands
+ * for all.
+ */
 function mergedValue(values: readonly unknown[]): unknown {
   const first = values.find((value) => value !== null);
   if (Array.isArray(first)) return values.filter(Array.isArray).flat();

@@ -19,7 +19,10 @@ import { typeOfValue } from "./column-types.ts";
 import { DecodedJson, type JsonCells } from "./decoded-json.ts";
 import { fieldConverter, type RowRules } from "./row-converter.ts";
 
-/** The worker decodes all records of a `put` before the task gets them. This is more than it has by default. */
+/**
+ * The worker decodes all records of a `put` before the task gets them. By default a `put` has fewer than this, so none
+ * is overwritten before it is read.
+ */
 export const decodedRowsMax = 1024;
 /** Each name without a column makes the decoder be compiled again. */
 const otherNamesMax = 32;
@@ -34,7 +37,10 @@ const cellTypes: Readonly<Record<string, ColumnType>> = {
   string: { kind: "text" },
 };
 
-/** The converter reads an integer exactly, and a double column refuses one that it would round. It reads `-0` as 0. */
+/**
+ * Whether the fast path may store this number in a double column. It may not store one above 2^53, which could be an
+ * integer that the usual path refuses to round. Nor may it store `-0`, which the usual path reads as 0.
+ */
 const isPlainDouble = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER && !Object.is(value, -0);
 
 export class JsonRows {
@@ -136,7 +142,8 @@ export class JsonRows {
     const { nameKey } = this.#rules;
     const name = recordNameOf(field);
     const type = (typeof field.type === "string" && cellTypes[field.type]) || anyJson;
-    // In a name that is not plain ASCII, another case is an undeclared field, and the record is parsed.
+    // `nameKey` shows whether case is ignored. The decoder can ignore it only in names of printable ASCII without
+    // quotes and backslashes. Any other name in another case is an unknown field to it, so that the record is parsed.
     return { name, type, ignoresCase: nameKey("A") === nameKey("a") && /^[ !#-[\]-~]*$/.test(name) };
   }
 
@@ -157,7 +164,7 @@ export class JsonRows {
     this.#hasNewField = false;
     try {
       const value = column.type.kind === "json" ? plainFromJson(text) : text;
-      // With such a field, the record may be the envelope of a database's change.
+      // A record with an object in the field `source` may be Debezium's envelope, which only the usual path applies.
       if (this.#isKeyed && typeof value === "object" && name.toLowerCase() === "source") return undefined;
       // A placeholder stands for an unchanged value that the source has not sent, and needs the key's former row.
       if (this.#rules.isPlaceholder?.(value)) return undefined;
@@ -165,7 +172,7 @@ export class JsonRows {
       const converted = convert === undefined ? null : convert(value);
       return this.#hasNewField ? undefined : converted;
     } catch (error) {
-      // The plain way meets it again, and reports it for the right stage.
+      // The usual path meets the same error again, and reports it as the converter's or the sink's.
       if (error instanceof DataError) return undefined;
       throw error;
     }

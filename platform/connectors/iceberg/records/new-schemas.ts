@@ -20,7 +20,10 @@ import {
 import { typeText } from "./retypes.ts";
 import { fits, type TableRules, wantedType } from "./table-rows.ts";
 
-/** Whether a partition spec or a sort order needs the column, which therefore keeps its id. */
+/**
+ * Whether the table is or was partitioned or sorted by this column, or by a field in it. Such a column must keep its
+ * id, so it cannot be retyped or dropped.
+ */
 export function isPinned(metadata: TableMetadata, column: Field): boolean {
   const ids = [column, ...allFields(column.type)].map(({ id }) => id);
   return [...metadata["partition-specs"], ...metadata["sort-orders"]].some(({ fields }) =>
@@ -39,7 +42,11 @@ export function withIdentifiers({ "identifier-field-ids": _, ...schema }: Schema
   return { ...schema, fields, "identifier-field-ids": keyIds };
 }
 
-/** The columns of a new table. A partition column has to exist at once, even if its field is null in this value. */
+/**
+ * Returns the schema of a new table, with the columns that its first value needs. A null in a value without a schema
+ * shows no type, and usually gets no column yet. But a partition column has to exist at once, so its type is guessed: a
+ * timestamp for a transform such as `day`, or else the type that another record shows, or else a string.
+ */
 export function firstSchema(
   data: SchemaAndValue,
   rules: TableRules,

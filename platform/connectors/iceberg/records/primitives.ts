@@ -18,7 +18,9 @@ function decimalOf(value: unknown): Decimal | undefined {
   return text.length <= digitsMax && decimalParts(text, digitsMax) !== null ? Decimal.parse(text) : undefined;
 }
 
-/** The digits of a number at this scale. Undefined if that would round it. */
+/**
+ * Returns a number's digits at this scale, such as 150 for 1.5 at scale 2. Returns undefined if that would round it.
+ */
 function unscaledOf(value: unknown, scale: number): bigint | undefined {
   const decimal = decimalOf(value);
   if (decimal === undefined || decimal.scale === scale) return decimal?.unscaled;
@@ -76,7 +78,8 @@ function timeConverter(type: string, schema: Schema | null): Convert {
       ? count * 1_000_000n + BigInt((value as { nanosOfMs?: number }).nanosOfMs ?? 0)
       : count * givenUnit;
   };
-  // DuckDB reads the ends of a type's range as infinity.
+  // Iceberg has no infinite dates or times. They are stored as the ends of the type's range, which DuckDB reads as
+  // infinity.
   const highest = 2n ** BigInt(bits - 1) - 1n;
   return (value) => {
     const nanos = nanosOf(value);
@@ -93,7 +96,8 @@ function timeConverter(type: string, schema: Schema | null): Convert {
 function stringConverter(schema: Schema | null): Convert {
   const json = schema === null ? plainToJson : jsonWriter(schema, { decimalFormat: "NUMERIC", isNullReplaced: false });
   return (value) => {
-    // UTF-8 has no half of a surrogate pair.
+    // A string with half of a surrogate pair is refused, because UTF-8 cannot store that. The first pattern is only a
+    // quick test for any surrogate.
     if (typeof value === "string") return /[\ud800-\udfff]/.test(value) && /\p{Cs}/u.test(value) ? undefined : value;
     if (typeof value === "number" && schema === null) return javaDoubleText(value);
     if (value instanceof Decimal) return String(value);
@@ -103,7 +107,7 @@ function stringConverter(schema: Schema | null): Convert {
 
 /** Takes bytes, or a string of valid Base64. */
 function bytesOf(value: unknown): Uint8Array | undefined {
-  // A copy, because the value may be a view of a whole fetch.
+  // The bytes are copied, because they may be a view that would keep a whole fetch response in memory.
   if (value instanceof Uint8Array) return Buffer.from(value);
   const bytes = typeof value === "string" ? Buffer.from(value, "base64") : undefined;
   return bytes?.toString("base64") === value ? bytes : undefined;
@@ -153,7 +157,11 @@ export function primitiveConverter(type: string, schema: Schema | null): Convert
   };
 }
 
-/** Whether a schema has changed a field to a string or from one. The column would then mix two kinds of values. */
+/**
+ * Whether a field is a string while its column holds numbers, booleans or bytes, or the field is anything else while
+ * its column holds strings. Converting it would mix two kinds of values in the column. Decimals never count, because a
+ * string column may be the only one that holds them exactly.
+ */
 export function isOtherKind(type: string, schema: Schema): boolean {
   if (schema.name === logicalNames.decimal || meaningOf(schema)?.kind === "variableDecimal") return false;
   return type === "string"

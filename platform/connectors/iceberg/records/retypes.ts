@@ -45,8 +45,8 @@ function combined(have: Type, want: Type, choose: (have: Type, want: Type) => Ty
 }
 
 /**
- * Widens integers to doubles and dates to timestamps. A string that only looked like a date becomes that string again.
- * Other types stay.
+ * Widens an integer column to a double, and a date column to a timestamp. A date column may also become a string, since
+ * its first values may only have looked like dates. Other types stay.
  */
 function wider(have: Type, want: Type): Type {
   if ((have === "int" || have === "long") && (want === "float" || want === "double")) return "double";
@@ -91,7 +91,10 @@ function isoText(ms: number): string {
   return date.toISOString();
 }
 
-/** A timestamp in ISO 8601 without a zone. It has microseconds only if they are needed. */
+/**
+ * Writes microseconds since 1970 in ISO 8601 without a zone. Date knows only milliseconds, so the `rest` (0 to 999,
+ * also before 1970) is appended as three more digits unless it is 0.
+ */
 function timestampText(micros: bigint): string {
   const rest = ((micros % 1000n) + 1000n) % 1000n;
   const digits = rest === 0n ? "" : String(rest).padStart(3, "0");
@@ -136,7 +139,11 @@ function plainOf(type: Type, stored: unknown): unknown {
   }
 }
 
-/** Returns the function that converts a stored value for another column: exactly, or to undefined. */
+/**
+ * Returns the function that converts a stored value of the type `from` for another column. Its result is undefined if
+ * that would lose anything. The value is wrapped in a record with one field, so that the converter for records can do
+ * the work.
+ */
 export function storedConverter(from: Type, { required, type }: Field): (stored: unknown) => unknown {
   const onUnknown = (path: string): never => {
     throw new DataError(`the field ${path} would be lost`);

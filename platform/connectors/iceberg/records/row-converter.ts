@@ -14,7 +14,7 @@ import {
 import { isOtherKind, primitiveConverter } from "./primitives.ts";
 
 export interface RowRules {
-  /** Names are equal if this makes the same of them. */
+  /** Normalizes a name for comparison, for example to lower case. */
   readonly nameKey: (name: string) => string;
   /** Whether the table follows the records' schemas. Otherwise a user has chosen its types. */
   readonly isEvolving: boolean;
@@ -24,7 +24,7 @@ export interface RowRules {
   readonly keepsEmptyLists?: boolean | undefined;
   /** Called for a field that has a value and no column. */
   onUnknown(path: string, value: unknown): void;
-  /** Whether a value of the top level stands for that of the former row. */
+  /** Whether a top-level value is the placeholder that a source sends for a value that has not changed. */
   readonly isPlaceholder?: ((value: unknown) => boolean) | undefined;
 }
 

@@ -61,14 +61,14 @@ export function fits(column: Field, { schema, value }: SchemaAndValue, rules: Ro
   }
 }
 
-/** Like `perSchema`, also for values without a schema. */
+/** Returns a function that calls `prepare` once for each schema and caches the result, also for no schema (null). */
 function prepared<Prepared>(prepare: (schema: Schema | null) => Prepared): (schema: Schema | null) => Prepared {
   const known = perSchema(prepare);
   const without = prepare(null);
   return (schema) => (schema === null ? without : known(schema));
 }
 
-/** The key of an unwrapped document of MongoDB has the field `id`, and the document has `_id`. */
+/** Whether a key has only the field `id`, as the keys of MongoDB's records do. The document calls that field `_id`. */
 export const isDocumentKey = (key: unknown): key is { readonly id: unknown } =>
   isFields(key) && Object.keys(key).join() === "id";
 
@@ -162,6 +162,7 @@ export class TableRows {
   }
 }
 
+/** Returns the row. Throws a DataError if one of these key columns has no value in it. */
 function withKey(row: Row, columns: readonly Column[]): Row {
   for (const { name, read } of columns) {
     const value = read(row);

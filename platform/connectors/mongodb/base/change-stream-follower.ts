@@ -207,6 +207,8 @@ export class ChangeStreamFollower implements SourceTask {
     const session = this.#client.startSession({ causalConsistency: false });
     const run = (request: Document) =>
       this.#client.db(db || "admin").command(request, { session, raw: true, readPreference: "primary" });
+    // An aggregation of a whole database or deployment names the collection 1, and its cursor belongs to
+    // `$cmd.aggregate`.
     const collection = coll || "$cmd.aggregate";
     try {
       let reply = await run({ aggregate: coll || 1, ...command, cursor: { batchSize: 0 } });
@@ -271,7 +273,8 @@ export class ChangeStreamFollower implements SourceTask {
 
   /** Yields the records for the existing documents of all collections that the plan wants. */
   async *#copy(token: string): AsyncGenerator<SourceRecord[]> {
-    // The copy has every write before the token, and none that an election can undo.
+    // The documents are read as of this time or later, and as a majority of the replica set has them. So the copy has
+    // every write before the token, and none that an election can undo.
     const { operationTime } = await this.#client.db("admin").command({ ping: 1 });
     // Each document waits for the next one, because the plan has to know which one is the last.
     let held: { readonly document: RawBson; readonly namespace: Namespace } | null = null;
@@ -313,7 +316,8 @@ export class ChangeStreamFollower implements SourceTask {
         }
         this.#token = eventToken;
       }
-      // A stream that resumed in the middle of an event would lack its first parts.
+      // The token stays while an event has arrived only in part, because a stream that resumed there would lack the
+      // first parts.
       if (fragments.length === 0) this.#token = token ?? this.#token;
       // The position of a quiet collection must move too, or it falls out of the oplog.
       if (performance.now() - offsetSentMs >= (plan.heartbeatMs || idleOffsetMs)) {

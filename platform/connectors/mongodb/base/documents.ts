@@ -20,7 +20,10 @@ function plainValueOf(json: Json): unknown {
   return isJsonObject(json) ? Object.fromEntries([...json].map(([name, value]) => [name, plainValueOf(value)])) : json;
 }
 
-/** Converts parsed Extended JSON to a value for the driver. An integer gets 32 bits if it fits, and otherwise 64. */
+/**
+ * Converts parsed Extended JSON to a value for the driver. An integer gets 32 bits if it fits (`number | 0` leaves it
+ * unchanged), and otherwise 64.
+ */
 function fromTree(json: Json): unknown {
   if (json instanceof JsonNumber) {
     const number = Number(json.text);

@@ -81,11 +81,14 @@ export class RawBson {
   get int64(): bigint {
     return this.#bytes.readBigInt64LE(this.#at);
   }
-  /** A string lies between its length and a zero byte, which the length counts. */
+  /** Reads a string. It follows a length of four bytes, and ends with a zero byte, which that length includes. */
   get text(): string {
     return this.#bytes.toString("utf8", this.#at + 4, this.#at + 3 + this.int32);
   }
-  /** The data of a binary value, without its length and its subtype. */
+  /**
+   * Returns the data of a binary value. It follows the length (four bytes) and the subtype (one), and in the old
+   * subtype a second length.
+   */
   get binary(): Buffer {
     const { bytes } = this;
     return bytes.subarray(bytes[4] === oldBinarySubtype ? 9 : 5);
@@ -207,7 +210,8 @@ export class RawBson {
 }
 
 /**
- * The strict mode never tags a double, the extended mode always does, and the others tag only NaN and the infinities.
+ * Writes a double, bare or as `{"$numberDouble": "1.5"}`. The strict mode never uses that tag, the extended mode always
+ * does, and the others use it only for NaN and the infinities.
  */
 function doubleJson(value: number, { mode }: JsonStyle): string {
   const isOrdinary = Number.isFinite(value);

@@ -11,6 +11,7 @@ type Path = readonly string[];
  * the database and the collection.
  */
 export function excludedPaths(list: string, { coll, db }: Namespace): Path[] {
+  // In Java's patterns, `\Q…\E` quotes literal text. So `a*b` becomes `\Qa\E.*\Qb\E`, and `(?i)` ignores case.
   const fits = (pattern: string, name: string): boolean =>
     javaRegExp(`(?i)\\Q${pattern.replace(/\*+/g, "\\E.*\\Q")}\\E`, { isWhole: true }).test(name);
   const entries = list.split(",").map((entry) => entry.trim().split("."));

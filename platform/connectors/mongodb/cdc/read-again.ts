@@ -21,7 +21,7 @@ export interface ResyncParts {
 
 const pauseMsMin = 5;
 const pauseMsMax = 500;
-/** A write gets its time a moment before queries can wait for it. */
+/** An extra wait, because the server gives a write its time a moment before queries can wait for that write. */
 const settleMs = 100;
 /** The errors of a query whose collection is dropped or renamed meanwhile. */
 const goneCodes = new Set([26, 175]);

@@ -96,7 +96,7 @@ export class MongodbReader implements ChangeReader {
     let failure: { readonly error: unknown } | undefined;
     const stop = (): void => {
       resyncs.detach();
-      // The end of the run closes it again, and reports an error.
+      // An error can be ignored here, because the `finally` below closes the follower again and reports it.
       follower.close().catch(() => {});
     };
     const fail = (error: unknown): void => {

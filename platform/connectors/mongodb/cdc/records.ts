@@ -112,6 +112,7 @@ export class DocumentRecords {
     const { excluded, keySchema, topic, valueSchema } = this.#format(namespace);
     // `excluded` has the paths of `field.exclude.list`, which are removed from each document in the event.
     const event = op === "r" ? undefined : withoutPaths(raw, excluded.flatMap(pathsInEvent));
+    // A document of a snapshot has no place in the oplog, which the `ord` -1 says.
     const { i: ord, t: seconds } = event?.get("clusterTime")?.timestamp ?? { t: 0, i: -1 };
     const sourceFields = {
       collection: namespace.coll,

@@ -80,7 +80,7 @@ interface Documents {
   readonly value: Doc;
 }
 
-/** Returns the key unless it is empty, because an empty one is the same for all records. */
+/** Returns the key. Throws if it is empty, because all records with an empty key would write the same document. */
 function nonEmptyKey(key: Doc): Doc {
   if (key.size === 0)
     throw new DataError("the record has no field of its key, so it would replace another record's document");
@@ -167,7 +167,10 @@ const leavesOf = (document: Doc, prefix = ""): [string, unknown][] =>
 type KeyFinder = (value: Doc) => Doc;
 
 const idKey: KeyFinder = (value) => byId(providedId(value, "the document"));
-/** A business key is given in `_id`, but its fields are matched with the stored document's own fields, one by one. */
+/**
+ * The id strategy has put the business key into `_id`, such as `{_id: {sku: 7}}`. The stored document is found by these
+ * fields themselves, here by `{sku: 7}`.
+ */
 const businessKey: KeyFinder = (value) => nonEmptyKey(new Map(leavesOf(subdocument(value, "_id"))));
 
 /** Returns the write that replaces the stored document that `findKey` identifies. That document keeps its `_id`. */
@@ -238,8 +241,9 @@ const eventFormats: Readonly<Record<string, EventFormat>> = {
 };
 
 /**
- * Returns the writes that repeat an event's `updateDescription`: first the cuts of arrays, then the fields that were
- * set or removed. None of them inserts a document that is missing.
+ * Returns the writes that apply an event's `updateDescription`: first they shorten the truncated arrays (a `$push` of
+ * nothing with `$slice`), and then they set and remove fields. They are not upserts, so a missing document stays
+ * missing.
  */
 function partialUpdates(key: Doc, description: Doc): Write[] {
   const cuts = ((description.get("truncatedArrays") ?? []) as Doc[]).map((cut) => ({

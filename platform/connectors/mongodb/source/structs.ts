@@ -75,7 +75,10 @@ export function inferSchema(all: readonly RawBson[], path = ""): Schema {
   return arrayOf(inferSchema(items, path), { ...optional, name: path });
 }
 
-/** The schema gets the largest scale of the values. It is a string if one of them is NaN or infinite. */
+/**
+ * Infers a decimal schema with the largest scale of the values. If one is NaN or infinite, and so has no digit, the
+ * schema is a string instead.
+ */
 function inferDecimal(values: readonly RawBson[]): Schema {
   const texts = values.map((value) => String(new Decimal128(value.bytes)));
   if (!texts.every((digits) => /\d/.test(digits))) return maybeText;
