@@ -35,7 +35,8 @@ export function logRangesOf(log: PartitionLog, from: number, to: number, bytesMa
       const longest = read(to);
       if (longest.kind !== "slice") break;
       const endOffset: number = log.endOffsetOf(longest);
-      // A slice that ends before `to` may end within a batch.
+      // A slice that was cut short by `rangeBytesMax` may end within a batch, so it is read again up to its last whole
+      // one.
       const slice = endOffset < to ? read(endOffset) : longest;
       if (slice.kind !== "slice") break;
       const nextOffset = endOfBatches(log, firstOffset, endOffset);

@@ -33,6 +33,7 @@ export class PartitionUploads implements BucketUploads {
     return this.ranges.offeredEnd;
   }
 
+  /** Counts the bytes of an appended batch for the next `onWritten`, unless it is a transaction marker. */
   onAppend(batch: Buffer): void {
     if (!batchIsControl(batch, 0)) this.newBytes += batch.length;
   }
@@ -46,7 +47,8 @@ export class PartitionUploads implements BucketUploads {
     const { log } = this.partition;
     if (log === null || log.writtenEndOffset <= this.ranges.takenEnd) return;
     const bytes = this.newBytes;
-    // On a slow disk some of these bytes are not written yet, and must not pass for markers then.
+    // On a slow disk, some of the counted bytes are not written yet. One byte is then kept for the next call, so that
+    // it does not report 0, which would mean only markers.
     this.newBytes = log.writtenEndOffset < log.logEndOffset ? Math.min(bytes, 1) : 0;
     this.onNewRecords(this, bytes);
   }

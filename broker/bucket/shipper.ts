@@ -68,10 +68,12 @@ export class Shipper {
     ranges.forget(slowestEnd, uploads.askedMs);
     const pointers = ranges.pointersFrom(offset, bytesMax);
     if (pointers.length > 0) return pointers;
-    // Producers wait for a follower that is in sync, so it does not wait for a second upload.
+    // A follower that is in sync gets the records directly. Producers wait for it, so it must not wait for a second
+    // upload.
     if (partition.isr.includes(followerId)) return ranges.directEnd(offset);
     const plan = this.catchUp(uploads, followerId, offset, bytesMax);
-    // Only a batch advances a follower, so it would never reach the end of offsets that were compacted away.
+    // If compaction has removed all batches up to `plan`, the follower would get nothing and never advance. It may then
+    // fetch directly up to the end of what is offered.
     const isStuck = typeof plan === "number" && plan > offset && isGap(partition.leaderLog, offset, plan);
     return isStuck ? ranges.offeredEnd : plan;
   }

@@ -25,7 +25,8 @@ export function fill(layout: Layout): void {
   for (const target of targets) {
     const cause = { rule: "size" as const, reason: `broker ${target.nodeId} has less than half of its share` };
     for (const source of layout.eligibleBrokers.toSorted((a, b) => count.excess(b) - count.excess(a))) {
-      // The rest is left to the measures, which then still have room to choose.
+      // The target is left a quarter of the tolerance below its share of replicas, so that the later leveling by load
+      // and size still has room to add some.
       const wanted = Math.min(count.excess(source), -count.excess(target) - count.tolerance / 4);
       if (wanted < 1) break;
       const movable = [...source.hosted].filter((partition) => mayCopy(layout, partition, source, target));

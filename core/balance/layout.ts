@@ -212,7 +212,7 @@ export class Layout {
     const directories = brokers.map(
       (broker, at) => broker.directories.find((one) => one.state.path === state.paths[at]) ?? null,
     );
-    // Integers add up to the same sum in any order.
+    // The rates are rounded, because sums of integers stay exact however often moves add and subtract them.
     const written = Math.round(state.bytesInPerSecond);
     const amounts = [written, state.sizeBytes, 1, written + Math.round(state.bytesOutPerSecond), 1];
     const partition = { state, index, amounts, brokers, directories, cause: null };
@@ -275,8 +275,8 @@ export const percentUsed = ({ totalBytes, usedBytes }: Volume, moreBytes = 0): n
 export const isDemoted = ({ state }: Broker): boolean => state?.isDemoted === true;
 
 /**
- * The id of a broker whose replica is out of sync and stays there in the plan. Without a leader, it is the first
- * replica's.
+ * Returns the id of a broker whose replica is out of sync and is not moved away by the plan, or undefined if there is
+ * none. If the partition has no leader, its first replica counts as out of sync.
  */
 export function outOfSyncReplicaOf({ brokers, state: { isr, leader, replicas } }: PlacedPartition): number | undefined {
   if (leader < 0) return replicas[0];

@@ -134,8 +134,9 @@ export class LoadLeveler {
   }
 
   /**
-   * False if every partition has exactly one replica in each of the two brokers' racks, so that none can move between
-   * them. This only saves the search where racks of different sizes keep brokers uneven.
+   * Whether it is worth searching for a replica to move between two brokers. It is not if they are in different racks
+   * that each have as many replicas as there are partitions. Each partition then has one replica in either rack, and a
+   * move would put two into one. This only saves time where racks of different sizes keep brokers uneven.
    */
   private mayCrossRacks({ rack: from }: Broker, { rack: to }: Broker): boolean {
     if (this.isOfLeaders || from === to) return true;
@@ -160,13 +161,16 @@ export class LoadLeveler {
     const { layout, scale } = this;
     const high = scale.excess(source);
     const low = scale.excess(target);
-    // The amount to move is about what brings the nearer broker to its share, and at most half of their difference.
+    // If one broker is above its share and the other below, this moves what brings the nearer one to its share, and a
+    // little more. In any case it moves at most half of their difference: with +30 and -10 about 10, and with +30 and
+    // +10 also 10.
     const wanted = high > 0 && low < 0 ? Math.min(high, -low) + scale.tolerance / 4 : Number.POSITIVE_INFINITY;
     let remaining = Math.min(wanted, (high - low) / 2);
     let isChanged = false;
     for (const partition of this.candidates(source, target, remaining, high - low)) {
       const value = partition.amounts[scale.index]!;
-      // The first partition may be larger than what remains, or nothing could move where all of them are large.
+      // Only the first partition may be larger than what remains. Without that exception, nothing could move if all
+      // partitions were large.
       const overshoots = isChanged && value > remaining;
       if (overshoots || !this.keepsEarlier(partition, source, target)) continue;
       const at = partition.brokers.indexOf(source);
@@ -193,11 +197,13 @@ export class LoadLeveler {
     for (const partition of source.hosted) {
       if (!this.mayMove(partition, source, target)) continue;
       const value = partition.amounts[this.scale.index]!;
-      // A partition that is larger than wanted overshoots, and gains the less the closer it is to the whole gap.
+      // A partition up to the wanted amount gains all of its value. A larger one overshoots, so its gain falls in a
+      // straight line, to 0 for one as large as the whole gap, which would only swap the two brokers' roles.
       const gain = value <= wanted ? value : (wanted * (gap - value)) / (gap - wanted);
       const score = gain / (this.moveCost + this.byteCost * partition.state.sizeBytes);
       if (value > gapPartMax * gap || score < efficiencyMin || !this.keepsEarlier(partition, source, target)) continue;
-      // A replica that is copied anyway goes elsewhere for nothing.
+      // A replica that this plan has only just put on the source is preferred. It has to be copied anyway, so sending
+      // it elsewhere costs no further bytes.
       found.push({ partition, score: this.copiedTo.get(partition) === source ? 2 * score : score });
     }
     if (found.length === 0) return [];

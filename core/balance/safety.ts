@@ -94,8 +94,8 @@ export class Safety {
 
   /**
    * Describes an outage that is too large to repair without an operator, because copying would fill the other brokers:
-   * more than a third of the brokers are fenced, or a whole rack is. A rack of one broker counts only if there are few
-   * racks. Null if there is no such outage.
+   * more than a third of the brokers are fenced, or a whole rack is. A rack with a single broker counts only if the
+   * cluster has at most `racksNeeded` racks, so that partitions depend on it. Null if there is no such outage.
    */
   private outage(): string | null {
     // The layout lists only registered brokers, so each has a state.
@@ -273,7 +273,7 @@ export class Safety {
       if (directory === null) continue;
       const distance = layout.distance(partition, at, broker);
       const isFull = percentUsed(directory.volume, partition.state.sizeBytes) > layout.options.diskPercentMax;
-      // The only replica of a partition leads, wherever it is.
+      // A partition's only replica has to lead, so it also avoids a demoted broker, which should not lead.
       const isAvoided =
         partition.state.avoided.includes(broker.nodeId) || (partition.brokers.length === 1 && isDemoted(broker));
       // With the weights 4, 2 and 1, each criterion outweighs all later ones together.

@@ -45,7 +45,8 @@ export class Observer {
   /** Reads the brokers, their directories and all partitions. `drains` has the operators' drains by broker id. */
   async clusterState(tuning: Tuning, drains: ReadonlyMap<string, Drain>): Promise<ClusterState> {
     const admin = this.#admin;
-    // A reassignment that begins or ends while the topics are read is in one of the two lists.
+    // The reassignments are listed both before and after the topics are read, so that one which begins or ends
+    // meanwhile is not missed.
     const ongoing = await admin.listReassignments();
     const topics = new Map<string, Draft[]>();
     for await (const page of admin.describeAllTopics())
@@ -172,8 +173,9 @@ function directoriesOf(described: readonly LogDirDescription[], drain: Drain | u
 }
 
 /**
- * Adds as fenced the brokers that may be registered although the list lacks them: Kafka before 4.0 lists no fenced
- * brokers, and a broker with a replica in sync has registered since the list was made.
+ * Returns the listed brokers together with those that partitions name and that may be registered all the same. These
+ * are added as fenced, so that their replicas are not taken for lost at once. There are two cases: Kafka before 4.0
+ * lists no fenced brokers, and a broker with a replica in sync must be registered, even if the list does not show it.
  */
 function withUnlisted(nodes: readonly NodeDescription[], partitions: readonly Draft[]): NodeDescription[] {
   const ids = new Set<number>();

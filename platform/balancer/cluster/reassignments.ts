@@ -46,7 +46,7 @@ export class Reassignments {
       if (one.error !== null && one.error.code !== remembered) refused.set(partitionName(one), one.error);
     const wanted = moves.filter((move) => !refused.has(partitionName(move)));
     const altered = await this.#admin.alterReassignments(wanted, { keepsReplicationFactor, signal }).catch((error) => {
-      // Kafka before 4.1 cannot make that check.
+      // Kafka before 4.1 does not have the option `keepsReplicationFactor`, so the request is sent again without it.
       if (!(error instanceof KafkaError) || error.code !== "UNSUPPORTED_VERSION") throw error;
       return this.#admin.alterReassignments(wanted, { signal });
     });
@@ -95,7 +95,8 @@ export class Reassignments {
     const results = await this.#admin.alterReassignments(cancelled, { signal });
     const refused = results.find(({ error }) => error !== null && error.code !== "NO_REASSIGNMENT_IN_PROGRESS");
     if (refused !== undefined) throw refused.error;
-    // Naming its present directory ends a replica's move to another. A cordoned one refuses, and the move completes.
+    // A replica's move to another directory is cancelled by asking to move it to its present one. If that is cordoned,
+    // the broker refuses, and the move completes.
     const copies = await this.copies(moves.filter(({ directories }) => directories.length > 0));
     const back = [...copies.values()].flatMap((own) =>
       own.filter((copy) => !copy.isFuture && own.some((other) => other.isFuture && other.brokerId === copy.brokerId)),

@@ -125,7 +125,8 @@ function ratesOf(id: number, { bytesPerSecond, moves }: WantedThrottles): Map<st
  * rate is right already, or if an operator has set it.
  */
 function rateChange(name: string, entry: ConfigEntry | undefined, wanted: number | undefined): ConfigChange | null {
-  // The balancer writes its rates so that their last five digits are `rateMark`. Any other rate is an operator's.
+  // The balancer replaces the last five digits of its rates by `rateMark`, so 10485760 becomes 10474747. Any other rate
+  // is an operator's.
   const isOwn = entry?.source === "dynamic-broker" && Number(entry.value) % rateStep === rateMark;
   if (entry !== undefined && !isOwn) return null;
   if (wanted === undefined) return isOwn ? { name, operation: "delete" } : null;

@@ -53,7 +53,10 @@ export class BalancerLoop {
    */
   #planInputs = "";
   #settled: Deviations | null = null;
-  /** A failed move is forgotten after the cooldowns are applied, so only the next plan stops avoiding its target. */
+  /**
+   * Whether a cooldown ended or a failed move was forgotten during the last plan. The latter happens too late to affect
+   * that plan, so the next one must search in full too.
+   */
   #hadFewerRestraints = false;
   #configVersion = -1;
   #planAtMs = 0;
@@ -150,7 +153,8 @@ export class BalancerLoop {
     else if (moves.some(({ rule }) => isSafetyRule(rule))) {
       // Only the moves for safety are kept. A drain begins with handovers, which move leaderships and copy nothing.
       const urgent = evensOut ? planMoves(clusterState, { ...tuning, evensOut: false }).moves : moves;
-      // A handover is tried once. If its election fails, the move that follows takes the leadership away.
+      // A handover is tried only once, which shows in a recent move with the same reason. If its election has failed,
+      // the drain's ordinary move takes the leadership away.
       const isNew = (move: Move): boolean => this.#mover.recent.get(partitionName(move))?.move.reason !== move.reason;
       const handovers = planHandovers(clusterState).filter(isNew);
       this.#waiting = handovers.length > 0 ? handovers : urgent;

@@ -27,7 +27,8 @@ export class Cooldowns {
     const { clock, state, write } = this.#parts;
     const last = this.#last ?? clusterState;
     const sinceMs = clock.wallMs();
-    // A new broker needs its share of the partitions that have just moved, too.
+    // When a broker joins, the cooldowns after the balancer's own moves end early, so that it can get its share of
+    // these partitions too.
     const hasJoined = undrainedBrokersOf(clusterState).some((id) => !undrainedBrokersOf(last).includes(id));
     const records: StateRecord[] = [];
     for (const [name, cooldown] of state.rest)

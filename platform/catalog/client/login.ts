@@ -49,7 +49,7 @@ export class CatalogLogin {
   async #askForToken(credential: string): Promise<string> {
     const { audience, resource, scope = "catalog", uri = "" } = this.#properties;
     const url = this.#properties["oauth2-server-uri"] || `${uri.replace(/\/+$/, "")}/v1/oauth/tokens`;
-    // The pattern matches every string.
+    // This splits at the first colon, if there is one. The pattern matches every string.
     const [, client_id, client_secret] = /^(?:([^:]*):)?(.*)$/s.exec(credential)!;
     const form = Object.entries({
       grant_type: "client_credentials",
@@ -69,7 +69,8 @@ export class CatalogLogin {
     });
     const { access_token: token } = (response.json() ?? {}) as { readonly access_token?: unknown };
     if (response.ok && typeof token === "string") return token;
-    // 429 means too many requests, and the statuses from 500 on are failures of the server. Both may pass.
+    // 429 means too many requests, and the statuses from 500 on are failures of the server. Both may be temporary, and
+    // LakeUnavailable is retried.
     const Failure = response.status >= 429 ? LakeUnavailable : TableProblem;
     throw new Failure(
       `${new URL(url).origin} gave no token (status ${response.status}); check credential, scope and oauth2-server-uri`,

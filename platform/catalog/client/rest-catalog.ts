@@ -1,6 +1,6 @@
 // Calls an Iceberg REST catalog. It repeats no request whose outcome is unknown: only the caller can find out what
-// became of a commit. The list of statuses that `#call` takes has those that are returned as `body.error` and not
-// thrown.
+// became of a commit. The list of HTTP statuses in a `#call`, such as `[404]`, names the errors that the caller
+// expects. They are returned as `body.error` instead of being thrown.
 import { assert, RecentMap, withoutUrlSecrets } from "@blumfeld/core/base";
 import { parseExact, writeExact } from "@blumfeld/core/json";
 import { callHttp, HttpFailure, type HttpFetch, type HttpResponse } from "@blumfeld/host/http";
@@ -95,7 +95,8 @@ export class RestCatalog {
   /** Creates the table and its namespaces. It is no error if they exist. */
   async create(name: string, table: NewTable): Promise<void> {
     const levels = name.split(".");
-    // A user who may not create namespaces may still create tables in those that exist.
+    // 403 is accepted besides 409 (exists already), because a user who may not create namespaces may still create
+    // tables in existing ones.
     await this.createNamespace(levels.slice(0, -1), [403, 409]);
     await this.#call(
       "POST",
@@ -204,7 +205,7 @@ export class RestCatalog {
   /**
    * Sends a request, and returns its parsed response. If the login has expired, it is renewed and the request is sent
    * once more. An error with one of the `expected` statuses is returned, but only if a catalog has sent it and not a
-   * proxy. Other errors are thrown: as LakeUnavailable if they may pass, and otherwise as TableProblem.
+   * proxy. Other errors are thrown: as LakeUnavailable if they may be temporary, and otherwise as TableProblem.
    */
   async #call(
     method: string,

@@ -89,8 +89,8 @@ export class TableResponses {
     if (end < 0) return null;
     const bytes = body.subarray(start, end);
     if (known === null) return { name, start, bytes, entries: parseExact(`[${bytes}]`) as unknown[] };
-    // The new entries come from a string of their own, because their strings may keep all of it in memory. The 0 stands
-    // for the known ones, so that the comma is checked too.
+    // The new entries are parsed from a short string of their own, because V8 lets a substring keep its whole source in
+    // memory. That text begins with a comma, so a 0 is put before it in place of the known entries, and dropped again.
     const added = (parseExact(`[0${body.toString("utf8", knownEnd, end)}]`) as unknown[]).slice(1);
     return { name, start, bytes, entries: known.entries.concat(added) };
   }

@@ -25,7 +25,10 @@ export interface CatalogParts extends Pick<ServiceContext, "audit" | "rights" | 
 /** All but GET run on the elected instance, one after another. */
 export type Route = readonly [HttpMethod, path: string, handle: (call: Call, parts: CatalogParts) => Promise<unknown>];
 
-/** Below the services' shared limit, because the parser that keeps every digit is ten times slower than JSON.parse. */
+/**
+ * The most objects in a request's body. It is lower than in other services, because the parser that keeps every digit
+ * is ten times slower than JSON.parse.
+ */
 const objectCountMax = 100_000;
 
 /** Splits a namespace as the REST API writes it, with the unit separator between its levels. */
@@ -40,10 +43,12 @@ export class Call {
     this.#rights = rights;
   }
 
+  /** The namespace in the path `/v1/namespaces/NAMESPACE/…`. */
   get namespace(): Name {
     return levelsIn(this.#pathPart(3));
   }
 
+  /** The table in the path `/v1/namespaces/NAMESPACE/tables/TABLE`, with the levels of its namespace. */
   get table(): Name {
     return checkedName([...this.namespace, this.#pathPart(5)]);
   }

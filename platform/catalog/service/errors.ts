@@ -19,6 +19,7 @@ const codes = {
 } as const;
 const types = new Map<number, string>(Object.entries(codes).map(([type, code]) => [code, type]));
 
+/** Makes the error of this type. Its HTTP status is the first three digits of the type's code: 404 for 40401. */
 export const refusal = (type: keyof typeof codes, message: string): HttpError =>
   new HttpError(Number(String(codes[type]).slice(0, 3)), message, { code: codes[type] });
 

@@ -36,7 +36,8 @@ export class FileAccess {
     // A served folder has a made-up bucket, the constant `servedBucket`, and its clients always get a key. For a real
     // bucket, they have to ask for one.
     if (!isAsked && bucket !== servedBucket) return {};
-    // An administrator may have chosen a location around those of other tables.
+    // A key opens everything below the table's location. So there is none if an administrator has chosen a location
+    // that contains other tables.
     const holdsOthers = state
       .names("table")
       .some(
@@ -80,11 +81,12 @@ export class FileAccess {
     // folder.
     if (!isBelow(location, key.location) || /[\\\p{Cc}]/u.test(location))
       throw denied(`The key opens only the files of the table ${name}.`);
-    // The catalog believes these files, for example about the table's location.
+    // The catalog trusts what metadata files say, such as the table's location, so clients must not write them.
     if (operation === "write" && /\.metadata\.json(\.gz)?[/.]*$/i.test(location))
       throw denied("Only the catalog writes the metadata files of a table.");
     if (operation === "write" && !key.mayWrite) throw denied(`The key only reads the table ${name}.`);
-    // A table that is being created has no entry yet. One that was renamed has other permissions now.
+    // A key that may write also works without an entry, because a table that is being created has none yet. It stops
+    // working if its location belongs to another name, as after a rename, which has other permissions.
     const isPresent = state.has("table", key.table) && state.get("table", key.table).location === key.location;
     const isOfAnotherTable = (): boolean =>
       state.names("table").some((other) => state.get("table", other).location === key.location);

@@ -42,7 +42,7 @@ async function tableResponse(
 const recordOf = (name: Name, { location, metadata }: MetadataFile) =>
   stateRecord("table", name, { location: metadata.location, "metadata-location": location });
 
-/** Throws unless the table's namespace exists, and has no table with this name. */
+/** Throws a 404 if the table's namespace does not exist, and a 409 if it has a table with this name. */
 function requireUnusedName(state: CatalogState, name: Name): void {
   state.get("namespace", name.slice(0, -1));
   if (state.has("table", name)) throw refusal("AlreadyExists", `Table already exists: ${dottedName(name)}`);
@@ -80,6 +80,7 @@ async function storeTable(
   return tableResponse(call, parts, name, file);
 }
 
+/** Returns a random UUID with hyphens, as Iceberg writes it. `randomUuid` gives Kafka's form, which is base64. */
 const newUuid = ({ random }: CatalogParts): string =>
   hyphenated(Buffer.from(randomUuid(random), "base64url").toString("hex"));
 

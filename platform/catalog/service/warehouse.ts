@@ -145,6 +145,7 @@ export class Warehouse {
       if (!kept.has(file) && isBelow(file, after.location)) await this.files.remove(file);
   }
 
+  /** Removes all files below a table's location. */
   async purge(location: string): Promise<void> {
     for await (const file of this.files.list(location, "")) await this.files.remove(file);
   }

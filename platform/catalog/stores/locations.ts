@@ -24,7 +24,10 @@ export function isBelow(location: string, folder: string): boolean {
   return !location.split(/[/\\]/).includes("..") && plain(location).startsWith(plain(folder).replace(/\/?$/, "/"));
 }
 
-/** How to reach the bucket of a location, by the properties of Iceberg's S3FileIO. Null keys: the properties have none. */
+/**
+ * How to reach the bucket of a location, by the properties of Iceberg's S3FileIO. `credentials` is null if the
+ * properties have no keys.
+ */
 export function bucketPlaceOf(location: string, properties: Properties): S3Place & { readonly region: string } {
   const {
     "s3.access-key-id": accessKeyId,
@@ -44,7 +47,10 @@ export function bucketPlaceOf(location: string, properties: Properties): S3Place
   };
 }
 
-/** The keys in the environment. `instead`: the settings that could have them. */
+/**
+ * Returns the AWS keys from the environment variables. Throws if there are none, with an error that names the settings
+ * in `instead` as the other way to give them.
+ */
 export function environmentKeys(instead: string) {
   const {
     AWS_ACCESS_KEY_ID: accessKeyId,

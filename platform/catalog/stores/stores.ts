@@ -105,7 +105,8 @@ export class Stores {
    */
   #objectsOf(location: string, properties: Properties): S3Objects {
     const place = bucketPlaceOf(location, properties);
-    // Without keys, the S3 library asks an address of the machine's cloud for them. It may do that only on request.
+    // With null for the keys, the S3 library asks the cloud's metadata service for them. That is allowed only if
+    // `client.credentials-provider` is set. Otherwise they must be in the environment.
     const instead =
       "s3.access-key-id and s3.secret-access-key, or client.credentials-provider=DefaultCredentialsProvider";
     const credentials =

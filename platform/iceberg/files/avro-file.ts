@@ -14,7 +14,10 @@ export const list = (id: number, items: unknown) => ({ type: "array", items, "el
 
 const codecs = new RecentMap<string, AvroCodec>(16);
 
-/** Compiles an Avro schema, or takes its codec from the cache. */
+/**
+ * Compiles an Avro schema, or takes its codec from the cache. Logical types are ignored, so that dates and decimals
+ * stay the numbers and bytes that are stored.
+ */
 function codecOf(schema: string): AvroCodec {
   const codec = codecs.get(schema) ?? parseAvro(schema, [], { isNew: false }).codec({ logicalTypes: false });
   codecs.set(schema, codec);
@@ -30,7 +33,7 @@ export async function encodeAvro(
 ): Promise<Buffer> {
   const text = JSON.stringify(schema);
   const codec = codecOf(text);
-  // A few entries are smaller than the schema in the header, which is never compressed.
+  // Compressing is not worth it for a few entries, which are smaller than the schema in the uncompressed header.
   const file = new ContainerWriter(text, values.length > 100 ? "deflate" : "null", location, properties);
   const pieces: Uint8Array[] = [];
   for (const value of values) {

@@ -29,7 +29,7 @@ const inflater = (name: "gzip" | "zstd") => (input: Uint8Array, outputBytesMax: 
   throw new TableProblem(`a page of a Parquet file cannot be read: ${bytes}`);
 };
 const compressors: Compressors = { GZIP: inflater("gzip"), ZSTD: inflater("zstd") };
-/** The library's own decoder drops a byte order mark. */
+/** This decoder keeps a byte order mark at the start of a string, which the Parquet library's own would drop. */
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const parsers = { stringFromBytes: (bytes: Uint8Array) => decoder.decode(bytes) };
 
@@ -88,7 +88,10 @@ function valueReader(type: Type, node: SchemaTree): Reader {
   return (stored) => ((stored as Members)[group.element.name] as unknown[]).map(item);
 }
 
-/** Whether an element is stored in a way that Iceberg's specification does not have, as in imported files. */
+/**
+ * Whether a column is stored in a way that Iceberg's specification does not have, as in imported files: as an INT96
+ * timestamp, without a field id, in milliseconds or nanoseconds, or as an unsigned integer of 32 or 64 bits.
+ */
 const isForeign = ({ converted_type, field_id, logical_type, num_children, type }: SchemaTree["element"]): boolean =>
   type === "INT96" ||
   (!num_children && field_id === undefined) ||

@@ -49,8 +49,8 @@ export interface ContentFile extends Partition {
 }
 
 /**
- * One file in a manifest. A null stands for the value of the snapshot that adds the manifest, so a repeated commit can
- * use the manifest again.
+ * One file in a manifest. A null snapshot id or sequence number stands for that of the snapshot which adds the
+ * manifest. So a commit that is tried again can reuse the manifest.
  */
 export interface Entry {
   readonly status: number;
@@ -118,12 +118,13 @@ function avroType(type: string, name: string): unknown {
   return types[kindOf(type)] ?? type;
 }
 
+/** Converts a partition value for Avro, which stores a decimal's digits in a fixed number of bytes. */
 const avroValue = (type: string, value: unknown): unknown =>
   value !== null && kindOf(type) === "decimal"
     ? bytesOfInteger(value as bigint, decimalBytes(parametersOf(type)[0]!))
     : value;
 
-/** Escapes the characters that Avro does not allow in a name. */
+/** Escapes the characters that Avro does not allow in a name: `a.b` becomes `a_x2Eb`, and `1st` becomes `_1st`. */
 const avroName = (name: string): string =>
   name.replace(/\W/g, (unit) => `_x${unit.charCodeAt(0).toString(16).toUpperCase()}`).replace(/^\d/, "_$&");
 

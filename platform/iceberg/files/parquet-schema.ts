@@ -38,6 +38,7 @@ const physicals: Readonly<Record<string, Physical>> = {
 /** How Parquet stores a primitive type of Iceberg. */
 function physicalOf(type: string): Physical {
   if (Object.hasOwn(physicals, type)) return physicals[type]!;
+  // What remains is `decimal(PRECISION, SCALE)` or `fixed[LENGTH]`. For the latter, `precision` holds the length.
   const [precision = 0, scale = 0] = parametersOf(type);
   if (kindOf(type) === "fixed") return { type: "FIXED_LEN_BYTE_ARRAY", type_length: precision };
   if (kindOf(type) !== "decimal") throw new TableProblem(`columns of type ${type} cannot be written`);

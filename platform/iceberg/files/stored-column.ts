@@ -11,10 +11,16 @@ import { TableProblem } from "../format/index.ts";
 type Codec = ColumnMetaData["codec"];
 type PageHeader = ReturnType<typeof parquetHeader>;
 
-/** Writers name BIT_PACKED for levels that a column does not have. */
+/**
+ * The encodings that this class reads. BIT_PACKED is accepted because writers list it for levels that a column does not
+ * have.
+ */
 const knownEncodings = new Set(["PLAIN", "PLAIN_DICTIONARY", "RLE_DICTIONARY", "RLE", "BIT_PACKED"]);
 const lengthBytes = 4;
-/** The bytes begin with these two, at which all booleans point. */
+/**
+ * Every column's buffer begins with these two bytes. Parquet packs booleans into bits, so they have no bytes of their
+ * own, and a row points at position 0 for false and 1 for true.
+ */
 const booleanBytes = [0, 1];
 
 const viewOf = ({ buffer, byteLength, byteOffset }: Uint8Array) => new DataView(buffer, byteOffset, byteLength);
@@ -46,14 +52,20 @@ export class StoredColumn {
     this.#path = path;
   }
 
-  /** Takes over the memory of a column that is no longer read. V8 would free it only after many more files. */
+  /**
+   * Reuses the buffers of a column that is no longer read. Otherwise they would pile up for many files before V8 frees
+   * them.
+   */
   inherit(former: StoredColumn): void {
     this.starts = former.starts;
     this.#bytes = former.#bytes;
     this.view = former.view;
   }
 
-  /** Where the value ends that begins at `start`. */
+  /**
+   * Returns where the value that begins at `start` ends. Without a fixed `width`, its length is in the four bytes
+   * before it.
+   */
   endOf(start: number): number {
     return start + (this.width || this.view.getInt32(start - lengthBytes, true));
   }
@@ -183,7 +195,8 @@ export class StoredColumn {
         starts[row] = at + lengthBytes;
         at += lengthBytes + view.getUint32(at, true);
       }
-    // Behind the page lie the bytes of an earlier row group.
+    // The buffer is reused, so reading beyond the page would not fail by itself, but return an earlier row group's
+    // bytes.
     if (at > this.#used) throw this.#damaged("has a page that ends before its last value");
   }
 

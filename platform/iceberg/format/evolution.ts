@@ -27,17 +27,19 @@ export function widened(have: string, want: string): string {
 }
 
 export interface EvolutionRules {
-  /** Names are equal if this makes the same of them. */
+  /** Normalizes a name for comparison, for example to lower case. */
   readonly nameKey: (name: string) => string;
   /** Whether the wanted type is only a guess from one value. The fields that it has then stay required. */
   readonly isInferred: boolean;
 }
 
 /**
- * Adds the columns that `wanted` has, widens types, and makes optional what it lacks. Other differences stay: a value
- * that does not fit is refused when it is written. Null if nothing changes. The ids in `wanted` mean nothing. Otherwise
- * it returns the table's next schema. With `isInferred`, `wanted` is only a guess from one value, so the required
- * columns that it has stay required.
+ * Returns the table's next schema, which can also hold rows of the type `wanted`, or null if nothing has to change. It
+ * adds the columns that only `wanted` has, widens types, and makes the columns optional that `wanted` lacks or has as
+ * optional. Other differences stay, so a value that does not fit is refused when it is written.
+ *
+ * Fields are matched by name, and the ids in `wanted` mean nothing. With `isInferred`, `wanted` is only a guess from
+ * one value and calls every field optional, so that alone makes no column optional.
  */
 export function evolvedSchema(
   metadata: TableMetadata,

@@ -144,7 +144,8 @@ export function historyOf(
   const { snapshots } = metadata;
   const unvisited = new Map<SnapshotId, Snapshot>();
   let unreadCount = snapshots.length;
-  // Each snapshot is found only once, so damaged metadata cannot make a cycle.
+  // `take` reads the list backwards into `unvisited` until it meets the id. It hands out each snapshot only once, so
+  // damaged metadata cannot make a cycle.
   const take = (id: SnapshotId): Snapshot | undefined => {
     while (!unvisited.has(id) && unreadCount > 0) {
       unreadCount--;
@@ -196,7 +197,10 @@ export function totalsOf(metadata: TableMetadata, branch = "main") {
   };
 }
 
-/** With a writer's name, the table property and the member of a snapshot's summary that have its offsets. */
+/**
+ * This prefix and a writer's name form the key of its offsets, both in the table's properties and in a snapshot's
+ * summary.
+ */
 export const offsetsPrefix = "blumfeld.offsets.";
 
 /** Like `offsetsPrefix`, for what else a writer has to remember of the records up to its offsets. */

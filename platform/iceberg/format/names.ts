@@ -4,7 +4,10 @@ import { allFields, childrenOf, type Field, kindOf, nestedType, type Type } from
 
 const docPrefix = "In the records, this field has the name ";
 
-/** The name that a column's field has in the records. It is the column's own, unless that was taken. */
+/**
+ * Returns the name that a column's field has in the records. That is the column's own name, unless it was renamed to
+ * avoid a collision, as from `userID` to `userID_2`. Its `doc` then has the original.
+ */
 export const recordNameOf = ({ doc, name }: Field): string =>
   doc?.startsWith(docPrefix) ? doc.slice(docPrefix.length) : name;
 

@@ -16,7 +16,7 @@ const sourceKinds = new Map([
   ["bucket", [...truncatable, ...timestamps, "date", "time", "uuid", "fixed"]],
 ]);
 
-/** Rounds towards negative infinity, to a multiple of `unit`. */
+/** Rounds down to a multiple of `unit`, also below zero: -1 becomes -10 for the unit 10. */
 const roundedDown = (value: bigint, unit: bigint): bigint => value - (((value % unit) + unit) % unit);
 const unitsIn = (micros: unknown, unit: bigint): number => Number(roundedDown(micros as bigint, unit) / unit);
 
@@ -48,7 +48,8 @@ export function transformOf(transform: string, type: string): (value: unknown) =
         return (year - 1970) * 12 + month - 1;
       };
   }
-  // Integers wrap at their lowest values, as they do in the readers.
+  // What remains is `truncate`. Rounding the lowest integers down overflows, and wraps around as it does in the
+  // readers.
   if (type === "int") return (value) => (Math.floor((value as number) / width) * width) | 0;
   if (type === "long") return (value) => BigInt.asIntN(64, roundedDown(value as bigint, BigInt(width)));
   return (value) => (typeof value === "bigint" ? roundedDown(value, BigInt(width)) : truncated(value as string, width));

@@ -58,7 +58,7 @@ export const kindOf = (type: Type): string => (typeof type === "string" ? type.r
 /** The precision and the scale of a decimal, or the length of a `fixed`. */
 export const parametersOf = (type: string): number[] => (type.match(/\d+/g) ?? []).map(Number);
 
-/** The fewest bytes that hold all decimals of this precision. */
+/** The fewest bytes that hold all decimals of this precision: log2(10) bits for each digit, and one for the sign. */
 export const decimalBytes = (precision: number): number => Math.ceil((precision * Math.log2(10) + 1) / 8);
 
 /** A struct's fields, a list's element, or a map's key and value. */

@@ -56,6 +56,7 @@ type Step<Given> = (table: TableMetadata, update: Given, added: Added) => Partia
 /** The highest id among the items, or `least` if none is higher. */
 const highestId = <Item>(items: readonly Item[], idOf: (item: Item) => number, least: number): number =>
   items.reduce((highest, item) => Math.max(highest, idOf(item)), least);
+/** In an update, the id -1 means the schema, spec or sort order that this commit has added last. */
 const orAdded = (id: number, added: number): number => (id === -1 ? added : id);
 /** The items that are not about the snapshot that the second argument names. */
 const without = <Item extends StatisticsFile>(items: readonly Item[], { "snapshot-id": id }: StatisticsFile): Item[] =>
@@ -152,7 +153,8 @@ const steps: { readonly [Action in keyof Actions]: Step<UpdateOf<Action>> } = {
       refs: filtered(table.refs, (_, ref) => stays(ref)),
       statistics: table.statistics.filter(stays),
       "partition-statistics": table["partition-statistics"].filter(stays),
-      // With a gap in the log, a query for a time in the gap would get an older snapshot.
+      // The log is cut after the last removed entry. If it had a gap, a time travel query for a time in that gap would
+      // wrongly get an older snapshot.
       "snapshot-log": log.slice(log.findLastIndex((entry) => !stays(entry)) + 1),
     };
   },
@@ -213,7 +215,8 @@ export function applyUpdates(base: TableMetadata, updates: readonly Update[], no
   const head = refOf(table, "main")?.["snapshot-id"];
   const log = table["snapshot-log"];
   const isMoved = head !== undefined && head !== log.at(-1)?.["snapshot-id"];
-  // A new head counts from when it was made, and an older one, as after a rollback, from now.
+  // The log says since when each snapshot was the head. For a new snapshot that is its own timestamp. For an older one
+  // that becomes the head again, as in a rollback, it is now.
   const newHead = isMoved && snapshotOf(base, head) === undefined ? snapshotOf(table, head) : undefined;
   const madeMs = newHead?.["timestamp-ms"] ?? nowMs;
   // Readers refuse a table whose times go back.

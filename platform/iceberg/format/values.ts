@@ -46,8 +46,8 @@ export function storedValueReader(type: string): (stored: unknown) => unknown {
 
 /**
  * A string that is equal for equal values, also after a type was widened. It serves as the key of a map, for a row's
- * key or its partition. Each value follows its length, so that different lists cannot run together into the same
- * string.
+ * key or its partition. Each value is preceded by its length, so `["ab", "c"]` gives `2:ab1:c` and cannot be confused
+ * with `["a", "bc"]`. A null gives `-`.
  */
 export function identityOf(values: readonly unknown[]): string {
   let identity = "";
@@ -72,8 +72,8 @@ export function truncated<Value extends string | Uint8Array>(value: Value, lengt
 }
 
 /**
- * A value of at most `length` code points or bytes that is not below `value`. Null if there is none. It is the short
- * upper bound of a column in a manifest.
+ * Shortens a column's upper bound for a manifest: returns a value of at most `length` code points or bytes that is not
+ * below `value`. With the length 2, "abc" becomes "ac". Returns null if there is no such value.
  */
 export function roundedUp(value: string | Uint8Array, length: number): string | Uint8Array | null {
   const start = truncated(value, length);

@@ -18,7 +18,10 @@ import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 
 const expiredAtOnceMax = 1000;
-/** A writer gives up files that it could not commit within a third of this. */
+/**
+ * A file that no snapshot has counts as an orphan at this age. A writer gives up uncommitted files after a third of
+ * that time, so none is still needed.
+ */
 const orphanAgeMs = 3 * dayMs;
 
 export const snapshotAgeMsMax = (properties: Properties): number =>
@@ -26,6 +29,7 @@ export const snapshotAgeMsMax = (properties: Properties): number =>
 
 /** Every commit reads and writes all snapshots, so only a limit on their number bounds its work. */
 export const snapshotsMaxProperty = "blumfeld.snapshots-max";
+/** The most snapshots that the table keeps. Without the property, there is no limit. */
 export const snapshotsMax = (properties: Properties): number =>
   numberProperty(properties, snapshotsMaxProperty, Number.MAX_SAFE_INTEGER);
 
@@ -44,7 +48,10 @@ export function mayExpire({ metadata: { properties }, use }: TableView, isAsked 
   return isAsked || hasRules || snapshotsMaxProperty in { ...properties, ...use.properties } || isOwnTable(properties);
 }
 
-/** Our tables from before `expiryProperty` are known by their first commit, and by a property that all of them got. */
+/**
+ * Whether Blumfeld has created the table. Older releases did not set `expiryProperty`, so this goes by two other signs:
+ * a writer of ours has made the first commit, and the table has a property that all of ours get.
+ */
 export const isOwnTable = (properties: Properties): boolean =>
   beganWithWriter(properties) && properties["write.metadata.delete-after-commit.enabled"] === "true";
 
@@ -141,7 +148,8 @@ export async function expireSnapshots(table: Table, signal: AbortSignal): Promis
   const { snapshots } = view.metadata;
   const ids = new Set(snapshots.map((one) => one["snapshot-id"]));
   const newest = Math.max(...expired.map(sequenceOf));
-  // A later snapshot of ours has only its parent's files and new ones. So thousands of them need not be read.
+  // To find the files that are still needed, a snapshot need not be read if we wrote it after the expired ones and its
+  // parent is kept. It has only its parent's files and new ones. That saves reading thousands of them.
   const addsOnlyNew = (one: Snapshot): boolean =>
     sequenceOf(one) > newest && ids.has(one["parent-snapshot-id"] ?? -1) && one.summary?.["engine-name"] === engineName;
   const kept = snapshots.filter((one) => !addsOnlyNew(one));
@@ -152,7 +160,8 @@ export async function expireSnapshots(table: Table, signal: AbortSignal): Promis
 /** Removes the old files of this writer that no snapshot has, such as those of a killed task. */
 export async function removeOrphans(table: Table, signal: AbortSignal): Promise<void> {
   const beforeMs = table.view.ports.clock.wallMs() - orphanAgeMs;
-  // This waits for its turn among the commits. A slow `load` could replace the writer's view with an older one.
+  // An empty update loads the table in turn with the commits. A plain `load` could be slow, and then replace the
+  // writer's view with an older one.
   const view = await table.update(() => null);
   const nameOf = (location: string): string => location.slice(location.lastIndexOf("/") + 1);
   const { snapshots } = view.metadata;

@@ -4,7 +4,9 @@ import { type LiveFile, type LiveFiles, partitionKey } from "../table/live-files
 
 const filesMin = 10;
 const filesMax = 1000;
-/** A merge puts each row into a file with this many times the rows, so no row is written often. */
+/**
+ * A merged file must have at least this many times the rows of its largest input, so that no row is rewritten often.
+ */
 const growthMin = 8;
 const deletedShareMax = 0.2;
 /** Bounds the time for which a merge holds up the index of keys, and the footer that its file has in memory. */
@@ -21,7 +23,7 @@ export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (fil
   const rowsOf = (file: LiveFile): number =>
     live.ownDeletes(file).reduce((rest, one) => rest - one.record_count, file.record_count);
   const hasManyDeletes = (file: LiveFile): boolean => rowsOf(file) <= file.record_count * (1 - deletedShareMax);
-  /** The longest start of the list that fits into one file and is worth a merge. */
+  /** Returns the most files from the front of the list that fit into one file together, and are worth a merge. */
   const groupIn = (
     files: readonly LiveFile[],
     isWorth: (count: number, rows: number, last: LiveFile) => boolean,

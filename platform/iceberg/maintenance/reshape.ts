@@ -23,10 +23,15 @@ export interface Reshaping {
   convert(row: Row): Row | undefined;
 }
 
-/** The writer takes no records while this many rows are copied, which is a matter of minutes. */
+/**
+ * The largest table that is reshaped. The writer takes no records meanwhile, and copying this many rows takes minutes.
+ */
 export const reshapedRowsMax = 20_000_000;
 
-/** A table has one schema for all its branches, and only the files of one are written again. */
+/**
+ * Whether `main` is the writer's branch and the table's only one. A reshape needs that, because it changes the schema
+ * of all branches but rewrites the files of just one.
+ */
 const hasOnlyMain = ({ metadata, use }: TableView): boolean =>
   use.branch === "main" && Object.entries(metadata.refs).every(([name, { type }]) => name === "main" || type === "tag");
 

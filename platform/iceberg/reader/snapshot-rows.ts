@@ -125,7 +125,7 @@ export class SnapshotRows {
 
   /** Reads the columns with these ids from a file, and yields each row's values as one string. */
   async *#readKeys(file: LiveFile, ids: readonly number[]): AsyncGenerator<{ start: number; keys: string[] }> {
-    // A column still counts for older deletes when it has been dropped.
+    // Equality deletes may name a column that has since been dropped, so the earlier schemas are searched too.
     const schemas = [this.schema, ...this.#table.metadata.schemas.toReversed()];
     const type = schemas.map((schema) => selected(schema, ids)).find((one) => columnsOf(one).length === ids.length);
     if (type === undefined || ids.length === 0)

@@ -41,7 +41,8 @@ async function metadataAt(store: Store, location: string): Promise<TableMetadata
   try {
     return readMetadata(parseMetadataFile(location, await store.read(location)));
   } catch (error) {
-    // A store has no error of its own for a missing file, so a listing has to tell whether it exists.
+    // A store has no special error for a missing file. So the file's name is listed, and the error is thrown if that
+    // finds anything.
     const cut = location.lastIndexOf("/");
     for await (const _ of store.list(location.slice(0, cut), location.slice(cut + 1))) throw error;
     return null;

@@ -7,6 +7,7 @@ import { type ByColumn, type ContentFile, contents, type Entry, type Partition }
 import type { StructType } from "../format/index.ts";
 import { identityOf } from "../format/values.ts";
 
+/** The field id that Iceberg reserves for `file_path` in position delete files. That of `pos` is one lower. */
 const pathId = 2_147_483_546;
 export const positionDeleteSchema: StructType = {
   type: "struct",
@@ -134,8 +135,8 @@ export class LiveFiles {
   }
 
   /**
-   * One index of all files. A caller that goes through all files asks about each, so it replaces the manifests' indexes
-   * from then on.
+   * Returns one index of all files. It is built at the first call, and then replaces the manifests' separate indexes,
+   * because a caller that lists all files usually looks each of them up too.
    */
   get #whole(): FileIndex {
     if (this.#parts.length !== 1) this.#parts = [new FileIndex(this.#parts.flatMap(({ all }) => all))];

@@ -51,7 +51,10 @@ function readOffsets(text = "{}"): [string, number][] {
 
 const commitsPrefix = "blumfeld.commits.";
 
-/** Whether the table's first snapshot was that of a writer of ours. */
+/**
+ * Whether a writer of ours has made the table's first snapshot. A writer's property `commits` is `FIRST-LAST`, the
+ * sequence numbers of its first and last commit, and then begins with `1-`.
+ */
 export const beganWithWriter = (properties: Properties): boolean =>
   Object.entries(properties).some(([name, value]) => name.startsWith(commitsPrefix) && value.startsWith("1-"));
 
@@ -102,9 +105,10 @@ export function progressOf(metadata: TableMetadata, branch: string, writer: stri
     const [first = 0, last = 0] = commitsOf(metadata, branch, writer) ?? [];
     const oldest = history.at(-1);
     const isHistoryWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
-    // If the remaining history begins at or after the last commit, that commit has merely expired, and the properties
-    // are right. Otherwise a rollback has undone it. One to before the first commit leaves no offsets, and one to
-    // between the two leaves them unknown, unless the whole history is there to show that it has none.
+    // No snapshot in the history has the offsets. If the history begins at or after the last commit, that commit has
+    // merely expired, and the properties are right. Otherwise a rollback has undone it. After a rollback to before the
+    // first commit, the writer has no offsets. After one to between the two, they are unknown, unless the history is
+    // complete and so proves that there are none.
     if (sequenceOf(oldest) >= last) {
       text = properties[names.offsets];
       marks = properties[names.marks];

@@ -145,9 +145,9 @@ function operationOf({ deletes, files, isRewrite, removed }: Change): string {
 }
 
 /**
- * A snapshot's summary: its operation, what it adds and removes, and the totals. A rewrite inherits the writers'
- * offsets. A rewrite is a compaction or a change of column types, which adds no rows. With the offsets go the marks,
- * the further state that writers commit with them.
+ * Returns a snapshot's summary: its operation, what it adds and removes, and the totals. A rewrite, which is a
+ * compaction or a change of column types, adds no rows. So it copies from its parent the writers' offsets and marks
+ * (the further state that they commit).
  */
 function summaryOf(parent: Snapshot | undefined, change: Change): Properties {
   const { deletes, files, isRewrite, removed, summary } = change;

@@ -38,7 +38,10 @@ export class Table {
   readonly #use: TableUse;
   readonly #ports: TablePorts;
   readonly #cache: ManifestCache = new Map();
-  /** Rows and maintenance take turns, so that frequent commits cannot starve a merge. */
+  /**
+   * The end of the queue of commits. The writer's and those of maintenance run one at a time, so that frequent commits
+   * cannot starve a merge.
+   */
   #lastCommit: Promise<unknown> = Promise.resolve();
   /** The last search for an expired ancestor. The ancestors of a snapshot never change. */
   #expiredSearch: { readonly from: SnapshotId; readonly expired: Snapshot } | null = null;

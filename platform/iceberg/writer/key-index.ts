@@ -1,4 +1,5 @@
-// Where the row of each key is in a table. It is only a cache: the key columns of the table's files have the same.
+// An index from each key of a table to its row. It is only a cache, and can be rebuilt from the key columns of the
+// table's files.
 //
 // An upsert needs it to delete the key's former row, which Iceberg names by its file and position. The index gives each
 // data file a number, and a place is that number and a position packed into one. `#indexed`, stored under `aboutKey`,
@@ -124,11 +125,13 @@ export class KeyIndex {
     const isFirstUnknown = (snapshot: Snapshot): boolean => parentIdOf(snapshot) === known?.snapshotId;
     const history = historyOf(view.metadata, view.use.branch, isFirstUnknown);
     const since = history.some(isFirstUnknown) ? history : [];
-    // After a rollback, deleted rows are back in files that the index knows.
+    // `since` is empty if the index's snapshot is not an ancestor of the head, as after a rollback. Deleted rows may
+    // then be back in files that the index knows, so adding the new files would not be enough.
     const isRebuilt = since.length === 0;
     const indexed = isRebuilt ? { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false } : known;
     assert(indexed !== null, "only an index with a snapshot has later snapshots");
-    // Rewrites only move rows, so after them a key's former places need not be looked up.
+    // If all new snapshots are rewrites, which only move rows, each key still has one row. Its entry can then be
+    // overwritten without being read.
     const areKeysUnique =
       !isRebuilt && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
     await this.#change(indexed, headId, async () => {
@@ -213,7 +216,7 @@ export class KeyIndex {
     return places;
   }
 
-  /** Stores the places of a key's rows. Without any, it deletes the key. */
+  /** Stores the places of a key's rows, each as a double of eight bytes. Without any, it deletes the key. */
   #set(key: Buffer, places: readonly RowPlace[]): void {
     const value = Buffer.allocUnsafe(8 * places.length);
     for (const [at, place] of places.entries()) value.writeDoubleLE(place, 8 * at);

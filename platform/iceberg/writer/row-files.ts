@@ -193,7 +193,8 @@ export class RowFiles {
     const { number, writer } = file;
     for (const [at, key] of keys.entries()) this.onWritten(key, placeOf(number, writer.rowCount + at));
     for (const group of groups) await writer.writeGroup(group);
-    // A partition with few rows would hold a large group's memory, and `heldBytes` would not show it.
+    // A written group is reused only in a table without partitions. Otherwise a partition with few rows could get a
+    // large group's memory, which `heldBytes` would not show.
     if (groups.length > 0 && this.#sourcePlaces.length === 0) this.#spare = new WeakRef(groups[0]!);
     await writer.write(rows);
     await writer.flush();

@@ -115,7 +115,10 @@ export class TableWriter {
     );
   }
 
-  /** A row may have `unchanged` values only if `hasFormer` says so. */
+  /**
+   * Adds a row, which in a table with keys replaces its key's former row. It may have `unchanged` in place of values
+   * that are to come from that row, but only if `hasFormer` says that there is one.
+   */
   add(row: Row): void {
     this.hasChanges = true;
     if (this.#keyed === null) this.#files.add(row);
@@ -181,14 +184,18 @@ export class TableWriter {
     this.#use(await this.table.evolve(plan));
   }
 
-  /** Takes the schema, the partition spec and the store's keys that were loaded last, unless rows are waiting. */
+  /**
+   * Switches to the table as it was loaded last: its schema, its partition spec and the credentials for its files. It
+   * does nothing while rows wait, because these were made for the former schema.
+   */
   renew(): void {
     if (!this.hasChanges) this.#use(this.table.view);
   }
 
   /**
-   * Finishes the files of the rows so far, and returns them as a batch for `commit`. A caller that passes `marks` can
-   * write the rows again, so its batch is also refused if the table has lost one of its columns.
+   * Finishes the files of the rows so far, and returns them as a batch for `commit`. Only a caller that can write the
+   * rows again passes `marks`. Its batch also lists its columns, so that `commit` refuses it if the table has lost one
+   * of them meanwhile.
    */
   async seal(ranges: readonly OffsetRange[], newestRecordMs: number, marks?: Marks): Promise<Batch> {
     const files = await this.#finishFiles();
@@ -245,7 +252,10 @@ export class TableWriter {
     return true;
   }
 
-  /** Whether the ranges begin where the table ends. This alone fences a writer that was replaced. */
+  /**
+   * Whether the table has exactly the offsets that the ranges expect. This check alone fences a writer that was
+   * replaced: once its successor has committed, the offsets differ.
+   */
   continues(offsets: ReadonlyMap<string, number>, ranges: readonly OffsetRange[]): boolean {
     return ranges.every(({ expected, input }) => (offsets.get(input) ?? null) === expected);
   }

@@ -10,7 +10,8 @@ import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Pr
 import type { BackupStore } from "../stores/store.ts";
 
 /**
- * A topic from its first copy until it is deleted, or loses records. The same name may have several of these in turn.
+ * One lifetime of a topic: from its first copy until the source deletes it or loses records of it. A topic that is then
+ * copied again gets a new entry with the same name and a new `number`.
  */
 export interface BackupTopic {
   readonly number: number;
@@ -54,7 +55,10 @@ export interface FileHeader {
   readonly atMs: number;
   /** Whether the files up to this one have everything that the source had when its ends were last read. */
   readonly isCheckpoint: boolean;
-  /** The first checkpoint that a restore can take whole. Transactions need one more than other records. */
+  /**
+   * The time from which this generation can be restored. That is its first checkpoint, or the second if the first has
+   * transactions.
+   */
   readonly firstCheckpointMs: number | null;
   readonly lastCheckpointMs: number | null;
   /** When the last checkpoint began to read the ends. The files have everything that was written before. */

@@ -177,7 +177,8 @@ export class Backup {
   async runOnce(onProgress: (status: BackupStatus) => void = () => {}): Promise<void> {
     const { clock, timeoutMs, timers } = this.#source;
     this.#isOnce = true;
-    // Nobody knows when it will run again, so it cannot be reported as late. Its notices are the caller's to show.
+    // A single run writes no status to the cluster, which would soon report it as not running. The caller shows its
+    // notices.
     this.#state = null;
     try {
       let completeCount = 0;
@@ -205,6 +206,7 @@ export class Backup {
     this.#stopping.abort();
   }
 
+  /** Whether a restore could take all that is copied. After transactions, that needs one more checkpoint. */
   get #isSettled(): boolean {
     return this.#writers.every(({ isSettled }) => isSettled);
   }
@@ -254,6 +256,7 @@ export class Backup {
     if (await isBlumfeld(source)) this.#state = new StateWriter(source);
   }
 
+  /** Starts a new full copy under the next number. It has no first checkpoint yet, and so cannot be restored. */
   #beginGeneration(): void {
     const generation = Math.max(0, ...this.#firstCheckpoints.keys()) + 1;
     this.#firstCheckpoints.set(generation, null);

@@ -157,8 +157,8 @@ export async function newestHeader(
 }
 
 /**
- * Deletes a generation. It is marked as expired first, or a restore could take what an interrupted removal has left for
- * a whole generation.
+ * Deletes a generation. It is marked as expired first, so that if the removal is interrupted, no restore mistakes the
+ * remaining files for a complete generation.
  */
 export async function removeGeneration(store: BackupStore, generation: number): Promise<void> {
   const folder = folderOf(generation);

@@ -124,7 +124,8 @@ export class GenerationWriter implements CopySink {
     const { cursors } = this;
     const beganMs = clock.wallMs();
     let reached: Cursor[] = [];
-    // The producers that stay in one transaction while the ends are read help a restore to cut between transactions.
+    // A producer is steady if it stays in one transaction while the ends are read. It has then written no marker
+    // meanwhile, which helps a restore to tell its transactions apart. `true` reads the log start offsets too.
     const steadyProducers = await steadyProducersDuring(source, async () => {
       reached = await this.copier.readEnds(cursors, true);
     });
@@ -157,7 +158,8 @@ export class GenerationWriter implements CopySink {
       if (hasTransactions) this.#owedCheckpoints = 2;
       this.#pieces.push(...batches);
       this.#bytes += bytes;
-      // A file that cannot be stored ends the process, and the next one continues at the stored files.
+      // The cursor can move before the file is stored. If storing fails for good, the process ends, and the next one
+      // continues from the files that exist.
       cursor.endOffset = endOffset;
       cursor.lastBatch = lastBatch;
     }
@@ -348,8 +350,8 @@ export class GenerationWriter implements CopySink {
   }
 
   /**
-   * Returns the groups whose offsets have changed, and the deleted ones without positions. One that could not be read
-   * is not taken for deleted.
+   * Returns the groups whose offsets have changed. A deleted group is returned with no positions, which is how a header
+   * records a deletion. A group that could not be read does not count as deleted.
    */
   #changedGroups({ groupFailures, groups }: Survey): Group[] {
     const stored = this.contents.groups;

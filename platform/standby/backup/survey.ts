@@ -36,7 +36,7 @@ export interface Survey {
  * problem is a warning in the backup's status. Null stands for settings or ACLs that may not be read.
  */
 export async function surveyOf(source: Cluster, selection: Selection, copiesAcls: boolean): Promise<Survey> {
-  // The groups come first: their offsets must not be ahead of the records.
+  // The groups are read before the records are copied, so that no saved offset is ahead of the saved records.
   const { failures, groups } = await readGroups(source, (topic) => isSelected(selection, topic));
   await source.refresh();
   const topics = new Map<ClusterTopic, CopiedSettings | null>();

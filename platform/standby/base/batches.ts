@@ -45,7 +45,8 @@ export function contradicts(copied: Fingerprint, found: Fingerprint | null, mayB
   if (found === null) return false;
   const [, copiedEnd, , , copiedCount, copiedChecksum] = copied;
   const [foundBase, , , , foundCount, foundChecksum] = found;
-  // A log that was truncated and written again has no gaps. So compaction has removed this batch.
+  // The log has no batch at the copied offsets. Truncating and writing again leaves no such gap, so compaction has
+  // removed the batch.
   if (foundBase >= copiedEnd) return false;
   // Compaction keeps the first four fields of a batch: its offsets, its producer and its sequence number.
   if (copied.slice(0, 4).some((field, index) => field !== found[index])) return true;
@@ -53,7 +54,10 @@ export function contradicts(copied: Fingerprint, found: Fingerprint | null, mayB
   return copiedChecksum !== foundChecksum && copiedChecksum >= 0 && foundChecksum >= 0;
 }
 
-/** An empty batch that moves a log's end to `endOffset`. */
+/**
+ * Returns a batch without records at the offset `endOffset - 1`. Appending it moves a copy's end over offsets that have
+ * no records.
+ */
 export function fillerBatch(endOffset: number): Buffer {
   return new RecordBatchBuilder().build({ baseOffset: endOffset - 1, lastOffsetDelta: 0 });
 }

@@ -61,7 +61,9 @@ export function errorWithCode(code: number, what: string, detail?: string | null
   return new KafkaError({ code: name, message: `${what}: ${detail || message} (${name})`, retriable });
 }
 
-/** The special timestamps of ListOffsets. The isolation level tells the last stable offset from the high watermark. */
+/**
+ * The special timestamps of ListOffsets. -1 gives the high watermark, or with `read_committed` the last stable offset.
+ */
 const offsetSpecs = { start: -2, end: -1, stable: -1 } as const;
 const fetchBytesMax = 4 * mebibyte;
 /** The last version of Fetch that names topics. It is used for a cluster whose topics have no ids. */

@@ -30,10 +30,7 @@ export interface ReadGroups {
 
 const commitVersions = { versionMin: 8, versionMax: 9 };
 
-/**
- * Sinks commit this and the topic's id, to notice a topic that was created again. A copied offset gets the id of the
- * copy.
- */
+/** Sinks commit this prefix and the topic's id as an offset's metadata, to notice a topic that was created again. */
 const topicIdMetadata = "topic-id=";
 
 /**

@@ -43,6 +43,7 @@ export class Cursor implements TopicPartition {
     this.partition = partition;
   }
 
+  /** How many of the offsets that the source still has are not copied yet. */
   get behindCount(): number {
     return Math.max(0, this.sourceEnd - Math.max(this.endOffset, this.sourceStart));
   }

@@ -206,8 +206,9 @@ export async function makeWritable(
 }
 
 /**
- * Waits until each leader refuses copies, which shows that it knows of the promotion. Producers that start right
- * afterwards are then not refused.
+ * Waits until each leader refuses copies, which shows that it knows that the topic is writable. Producers that start
+ * right afterwards are then not refused. The usual outcomes are reversed here: FENCED_STATE_EPOCH is the success, and
+ * an accepted append becomes a retriable error.
  */
 async function waitUntilWritable(target: Cluster, appends: readonly Append[]): Promise<void> {
   await target.retryUntilDone(appends, async (left) => {
@@ -220,10 +221,13 @@ async function waitUntilWritable(target: Cluster, appends: readonly Append[]): P
   });
 }
 
-/** Asks the leaders to abort their open transactions, until no log's end changes any more. */
+/**
+ * Asks the leaders to abort the open transactions in these partitions, and repeats that until the logs' ends stay the
+ * same.
+ */
 async function abortOpenTransactions(target: Cluster, appends: readonly Append[]): Promise<void> {
-  // A leader aborts only if it is told the log's end. If that has changed, markers were written, or an election has
-  // undone some.
+  // A leader aborts only if the request names the log's present end. If the response has another end, abort markers
+  // were written or an election has removed some, so that partition is asked again.
   let ends = await appendAll(target, appends);
   while (ends.size > 0) {
     const asked = [...ends].map(([append, endOffset]) => ({ ...append, endOffset, abortsTransactions: true }));
@@ -233,9 +237,8 @@ async function abortOpenTransactions(target: Cluster, appends: readonly Append[]
 }
 
 /**
- * Asks the controller to make the topics writable, with leader epochs above all that clients may know from either
- * cluster. Returns the errors by topic. Clients ignore metadata with a lower epoch than they have seen, so they could
- * not use the topics otherwise.
+ * Asks the controller to make the topics writable, and returns the errors by topic. Their leader epochs are raised
+ * above those of both clusters, because a client that moves over ignores metadata with a lower epoch than it has seen.
  */
 export async function promote(
   target: Cluster,

@@ -43,9 +43,15 @@ const partitionBytesMax = 4 * mebibyte;
 /** Enough for the last batch of most partitions. A larger one is read when its partition is the first of a request. */
 const comparedBytesMax = 16 * 1024;
 const convertedBytesMax = 256 * mebibyte;
-/** A leader that has been replaced, but does not know it yet, also has fewer records. It does not last this long. */
+/**
+ * How long the source may have fewer records than the copy before they count as lost. A replaced leader that does not
+ * know it yet also reports fewer, but only for a short time.
+ */
 const shorterMsMax = 30_000;
-/** Other servers for Kafka's protocol draw producer ids at random. Those never meet the ids that are counted from 0. */
+/**
+ * Kafka counts producer ids up from 0, but some other servers draw them at random. An id above this bound is such a
+ * random one, with which no counted id will collide.
+ */
 const countedProducerIdMax = 2 ** 48;
 
 export class LogCopier {
@@ -213,7 +219,8 @@ export class LogCopier {
         }
       }
       await this.#append(slices);
-      // The first partition gets a batch if the source has any. Without one, it waits for the next round.
+      // Partitions that got no batch go to the front of the queue. The exception is the first of the request, which
+      // gets a batch whenever the source has one, so asking again now would not help.
       queue.unshift(...unserved.filter((cursor) => cursor !== taken[0]));
       queue.push(...this.#prepareFetches(served.filter(({ agreedEpoch }) => agreedEpoch !== null)));
     }

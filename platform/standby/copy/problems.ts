@@ -37,10 +37,12 @@ export const gapProblem = (cursor: Cursor): Problem => ({
 });
 
 /**
- * Returns a problem if the copy of a compacted topic may have missed tombstones, and so keeps deleted keys. That is so
- * if a partition has been behind for longer than `delete.retention.ms`. A delay of up to `transientMsMax` counts only
- * if the copier has seen records missing through compaction, which it notes in `compactedSinceMs`. This resets that
- * field, so the caller must not drop the result. Call it before and after copying.
+ * Returns a problem if the copy of a compacted topic may have missed tombstones, and so keeps deleted keys. The source
+ * removes a tombstone after `delete.retention.ms`, so that can happen if a partition has been behind for longer.
+ *
+ * So that a very short retention causes no false alarms, a delay of up to `transientMsMax` counts only if the copier
+ * has really found records missing, which it notes in `compactedSinceMs`. This function resets that field, so the
+ * caller must not drop the result. Call it before and after copying.
  */
 export function takeTombstoneProblem(
   cursors: readonly Cursor[],

@@ -16,7 +16,7 @@ export interface Moment {
   readonly checkpointsMs: readonly number[];
 }
 
-/** How far a record's timestamp may be before its writing, and clocks may differ. */
+/** The allowance for clocks that differ, and for the time between a record's timestamp and its writing. */
 const slackMs = 60_000;
 /**
  * How far a cut may be moved back to find one between two transactions. It bounds the parts that are kept in memory.
@@ -94,7 +94,7 @@ export class MomentScan {
       part.lastMs = Math.max(part.lastMs, maxTimestamp);
       return;
     }
-    // What begins long after the moment is of no transaction that had ended by then.
+    // A part that begins long after the moment cannot belong to a transaction that had ended by then, so it is ignored.
     if (checkpointIndex > lastCheckpoint && partition.markerMs > atMs + slackMs) return;
     partition.open.set(producerId, {
       producerId,

@@ -54,9 +54,13 @@ export async function chooseMoment(
 }
 
 /**
- * Finds the moment for a restore of deleted topics: the last time at which all named topics existed, or null if they
- * still do. Each pattern is judged by the newest generation that knows a topic for it. A topic's `goneMs` is when the
- * backup found it deleted or truncated, and is null while it exists. Hints for the user are added to `remarks`.
+ * Chooses the moment of a restore for which the user has named topics but no time. Returns null, which means the latest
+ * state, if each pattern matches a topic that still exists. A pattern whose topics are all gone asks for the time just
+ * before the newest of them went, and the earliest of these times is returned.
+ *
+ * Each pattern is judged by the newest generation that has a topic for it. A topic's `goneMs` is when the backup found
+ * it deleted or truncated, and is null while it exists. A topic that was created again is listed twice under one name:
+ * once as gone, and once as live. Hints for the user are added to `remarks`.
  */
 async function lastTimeOf(
   store: BackupStore,
@@ -68,18 +72,21 @@ async function lastTimeOf(
   let left = patterns;
   for (const { generation, lastSequence } of generations.toReversed()) {
     if (left.length === 0) break;
+    // Damaged files are ignored here. The plan of the restore reports those that it needs.
     const contents = await contentsAt(store, generation, lastSequence, () => {});
     const isLatest = generation === generations.at(-1)?.generation;
     const topics = [...contents.topics.values()];
     for (const pattern of left) {
       const named = topics.filter(({ name }) => matchesAny([pattern], name));
+      // Topics are listed in the order in which the backup found them, so this is the newest of those that are gone.
       const gone = named.findLast(({ goneMs }) => goneMs !== null);
       const isLive = named.some(({ goneMs }) => goneMs === null);
       if (named.length === 0) continue;
-      // The topic is restored as of the millisecond before it was found gone.
+      // No match is live, so `gone` exists. It is restored as of the millisecond before it was found gone.
       if (!isLive) goneTimes.push((gone?.goneMs ?? 0) - 1);
       // Later generations do not know the topic, so it is known to exist only until the end of this one.
       else if (!isLatest) goneTimes.push(contents.header?.atMs ?? 0);
+      // The pattern has a live topic and a gone one. The live one is restored, and a hint says how to get the other.
       else if (gone?.goneMs)
         remarks.push(
           `An earlier topic ${gone.name} was deleted or truncated. To restore that one, add --at ${timeText(gone.goneMs - 1)}.`,

@@ -72,6 +72,10 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     (request.topics.length === 0 || matchesAny(request.topics, name)) && !matchesAny(request.excluded ?? [], name);
   const history = await readHistory(store, generation, { atMs, isChosen: request.atMs !== null }, isWanted, onDamage);
   const { checkpoints, checkpointIndex } = history;
+  /**
+   * Returns the cluster's state at the checkpoint with this index. It is empty for -1, and that of the last file for an
+   * index beyond the last checkpoint.
+   */
   const contentsOf = (at: number): Promise<Contents> =>
     at < 0
       ? Promise.resolve(new Contents())
@@ -272,13 +276,16 @@ function plannedTopic(
  * input.
  */
 function lastCheckpointBefore({ commit, firstCheckpoint }: TransactionPart, checkpointCount: number): number {
-  // The marker in the group's partition may be written just before a checkpoint, and the others just after it.
+  // A transaction's offsets are not committed before its first record, which gives the first bound. They are committed
+  // together with its markers, but the marker in the group's partition may be written just before a checkpoint and the
+  // others just after it. So the second bound lies two checkpoints before this part's marker.
   return Math.max(firstCheckpoint - 1, (commit?.checkpointIndex ?? checkpointCount) - 2);
 }
 
 /** Returns the groups with their offsets in the restored topics, and none beyond the restored records. */
 function restorableGroups(contents: Contents, topics: readonly PlannedTopic[]): Group[] {
-  // Offsets under the same name may be those of an earlier topic.
+  // Groups name topics only by name. So only topics that were live in `contents` count, or the offsets could be those
+  // of an earlier topic with the same name.
   const known = new Map(
     topics.filter(({ number }) => contents.topics.get(number)?.goneMs === null).map((topic) => [topic.name, topic]),
   );

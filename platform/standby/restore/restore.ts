@@ -265,7 +265,8 @@ async function createTopics(target: Cluster, targets: readonly RestoreTarget[]):
       replicationFactor: replicasFor(one.topic.replicationFactor),
       configs: { ...wantedSettings(one).own, [followsSetting]: one.follows },
     }));
-  // The client repeats a request whose response was lost. Another topic of that name would refuse the copies.
+  // TOPIC_ALREADY_EXISTS is ignored, because the client repeats a request whose response was lost. If the topic really
+  // is somebody else's, it will refuse the copies.
   const created = topics.length === 0 ? [] : await target.admin.createTopics(topics);
   throwFirst(created.filter(({ error }) => error?.code !== "TOPIC_ALREADY_EXISTS"));
   // Empty appends are repeated until every partition has a leader that accepts them.
@@ -404,8 +405,8 @@ function takePieces(chunks: readonly ReadChunk[], logs: ReadonlyMap<string, Rest
 }
 
 /**
- * Packs pieces into requests. Two pieces of one partition are together too large for a request, so none has a partition
- * twice.
+ * Packs pieces into requests. A request must not have a partition twice, and none does: a partition's batches are split
+ * only where they do not fit into one request.
  */
 const requestsOf = (pieces: readonly Piece[]): Piece[][] =>
   runsOf(pieces, ({ views }) => sum(views, ({ sizeBytes }) => sizeBytes));

@@ -84,9 +84,10 @@ function cutOfEpoch(parts: readonly TransactionPart[], isSteady: IsSteady): Tran
   const settledCount = parts.findLastIndex(({ commit }) => commit?.isSettled === true) + 1;
   // With transactions v2 a marker raises the epoch, so these parts are all of one transaction.
   const isOneTransaction = parts.some(({ commit, epoch }) => commit !== null && commit.epoch > epoch);
-  // A record that is later than its own marker shows that the producer's clock is ahead.
+  // Records have the producer's time, and markers the broker's. A record that is later than its own marker shows that
+  // the producer's clock is ahead, so that the two cannot be compared.
   const trustsClock = parts.every((part) => part.lastMs <= markerMs(part));
-  // For each due part, the latest checkpoint among its marker and the earlier ones.
+  // Entry N is the latest checkpoint that has the marker of any of the parts 0 to N.
   const latestCheckpoints: number[] = [];
   for (const { commit } of parts.slice(0, dueCount))
     latestCheckpoints.push(Math.max(commit?.checkpointIndex ?? 0, latestCheckpoints.at(-1) ?? 0));

@@ -149,6 +149,7 @@ async function checkPromotion(
   names: readonly string[],
   sourceEpochMax: number,
 ): Promise<Finding[]> {
+  // With `true`, the controller only validates the change.
   const results = [...(await promote(target, names, sourceEpochMax, true))].map(([name, error]) =>
     problem("promotion", `The standby would refuse to promote ${name}: ${error.message}`, error.nextStep ?? null),
   );

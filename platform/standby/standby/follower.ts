@@ -55,7 +55,10 @@ export interface FollowedTopic {
 const settlingAttemptsMax = 30;
 const settlingPauseMs = 100;
 
-/** The subjects of the notices that end when a topic is copied again. */
+/**
+ * Whether a notice is about the copy of this topic, and so ends when the topic is copied again. Such subjects are
+ * `tombstones:TOPIC`, `diverged:TOPIC-PARTITION` and `gap:TOPIC-PARTITION`.
+ */
 const isAboutCopyOf = (subject: string, topic: string): boolean =>
   subject === `tombstones:${topic}` || /^(?:diverged|gap):(.*)-\d+$/.exec(subject)?.[1] === topic;
 

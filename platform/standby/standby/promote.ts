@@ -1,13 +1,16 @@
 // Makes a standby's topics writable.
 //
-// Planned: the source is made read-only, or must be quiet; the topics go from "cluster" to "promoting", which fences
-// the running standby; the last records, offsets and ACLs are copied; the topics become writable. A failure before that
-// last step undoes the others. Forced: only the fence and the last step. An interrupted promotion can be run again.
+// A planned promotion has four steps. First the source is made read-only, or has to be quiet. Then the standby's topics
+// go from the phase "cluster", in which the running standby copies, to "promoting", in which only this command may.
+// Then the last records, offsets and ACLs are copied, and at last the topics become writable. A failure before the last
+// step undoes the others. A forced promotion takes only the second and the last step. An interrupted one can be run
+// again.
 //
-// These phases are values of the topic setting `blumfeld.follows`, which keeps a topic read-only and names the log that
-// it follows. Brokers take copied batches only from a sender that names the present value. `appendAll` with `appendsOf`
-// sends no batches: it waits until each leader knows that value, and returns the logs' ends. `target` is the standby.
-// To *freeze* the source is to make its topics read-only with the same setting.
+// The phase is part of the topic setting `blumfeld.follows`, which keeps a topic read-only and names the log that it
+// follows. Brokers take copied batches only from a sender that names the present value, so changing it *fences* the
+// running standby. `appendAll(target, appendsOf(topics))` sends an empty copy request to each partition. That waits
+// until every leader knows the value, and returns the logs' ends. `target` is the standby. To *freeze* the source is to
+// make its topics read-only with the same setting.
 import { counted, sleep, sum } from "@blumfeld/core/base";
 import {
   type Cluster,
@@ -87,7 +90,7 @@ export async function canFreeze(source: Cluster, names: readonly string[], targe
   return results.every(({ error }) => error === null) && (await mayAlter(source));
 }
 
-/** Whether the user has Alter on the cluster. Only such a user can ask a read-only topic for its committed end. */
+/** Whether the user has Alter on the cluster. A switch needs that to ask the read-only source where its logs end. */
 async function mayAlter({ admin }: Cluster): Promise<boolean> {
   // Kafka reports the permitted operations as a bit for each operation code, and that of Alter is 7.
   const alterBit = 1 << 7;
@@ -213,7 +216,8 @@ async function finishPromotion(
   const promotions = new Map<string, Promotion>();
   for (const { followed, id, name, partitionCount } of topics) {
     const earlier = state.tables.promotion.get(name);
-    // An interrupted promotion may have written abort markers, which the source does not have.
+    // A promotion that is run again keeps the ends that its first attempt has stored. The present ones may include
+    // abort markers of that attempt, which the source does not have.
     const isResumed = followed.phase === "promoting" && earlier?.topicId === id;
     const listed = (offsets: ReadonlyMap<string, number>): number[] =>
       Array.from({ length: partitionCount }, (_, partition) => offsets.get(keyOf({ topic: name, partition })) ?? 0);
@@ -242,7 +246,8 @@ async function forgetPromoted(state: StateWriter, topics: readonly StandbyTopic[
   const status = (await state.read()).tables.standby.get(sourceId);
   if (status === undefined) return;
   const left = status.topics.filter(({ name }) => !topics.some((topic) => topic.name === name));
-  // The status lists only the topics that are furthest behind, so there may be more than it names.
+  // The status lists only the topics that are furthest behind, so the number of those that remain is an estimate: the
+  // former count minus the promoted ones, but at least those that are still listed.
   const areAllPromoted = left.length === 0 && status.topics.length === status.topicCount;
   const topicCount = areAllPromoted ? 0 : Math.max(left.length, status.topicCount - topics.length);
   const behindCount = sum(left, (topic) => topic.behindCount);

@@ -161,7 +161,7 @@ export async function reverse(
     await keep(topic);
     const old = target.topics.get(topic.name);
     const error = old && (await target.admin.deleteTopics([{ id: old.id }]))[0]?.error;
-    // The client repeats a request whose response was lost.
+    // The topic may be gone already, because the client repeats a request whose response was lost.
     if (error && error.code !== "UNKNOWN_TOPIC_ID") throw error;
   }
   const following = topics
@@ -196,6 +196,8 @@ async function followAll(parts: FollowerParts, topics: readonly ReversedTopic[])
     await follower.settleTopics();
     await sleep(target.timers, 50);
   }
-  // Without this, the standby would take the offsets that the source has deleted long ago for a loss.
+  // Only the process that has created a copy knows that it is new. If the standby began the copying later, it would
+  // report the offsets that the source deleted long ago as a loss. So this copies for a second, including the log start
+  // offsets.
   await follower.copy(1_000, true);
 }

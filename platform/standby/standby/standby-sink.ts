@@ -64,7 +64,8 @@ export class StandbySink implements CopySink {
         cursor.sourceStart > 0 &&
         this.#toldStarts.get(cursor) !== this.#startText(cursor, cursor.sourceStart),
     );
-    // The copy's end must not pass a deleted offset before the gap has been reported.
+    // The start is limited to the copy's end. Moving it further would skip deleted offsets before their loss is
+    // reported.
     const appends = due.map((cursor) => ({
       ...this.#appendOf(cursor),
       logStartOffset: Math.min(cursor.sourceStart, cursor.endOffset),
@@ -100,6 +101,9 @@ export class StandbySink implements CopySink {
     return `${logStartOffset} in epoch ${this.#target.leaderOf(cursor).leaderEpoch}`;
   }
 
+  /**
+   * Returns an append without batches for the cursor's partition. It names the end that the copy is believed to have.
+   */
   #appendOf(cursor: Cursor) {
     const { endOffset, partition, topic } = cursor;
     return { cursor, topic, partition, endOffset, follows: this.#followsOf(cursor) };
@@ -157,7 +161,8 @@ export async function lastBatches<Item extends TopicPartition & { readonly endOf
       if (batch !== undefined) results.set(item, fingerprintOf(batch));
       else if (position !== positions[0]) {
         queue.push(item);
-        // Producers with large batches usually write to many partitions.
+        // The batch was cut off. Other partitions probably have large batches too, so all get twice the room from now
+        // on.
         if (fetched.records.length > 0) bytesMax = Math.max(bytesMax, Math.min(2 * position.bytesMax, mebibyte));
       }
     }

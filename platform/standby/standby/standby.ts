@@ -50,7 +50,9 @@ const reportedTopicsMax = 200;
 const reportedProblemsMax = 100;
 
 export class Standby {
-  /** Resolves when the standby has been closed. Rejects at an error that no cluster explains. */
+  /**
+   * Resolves when the standby has been closed. Rejects at an error that does not come from a cluster, which is a bug.
+   */
   readonly ended: Promise<void>;
   readonly #source: Cluster;
   readonly #target: Cluster;
@@ -201,7 +203,8 @@ export class Standby {
           this.#problems.set(name, [{ subject: `failing:${name}`, kind: "doubtful", text }]);
         await sleep(timers, groupsPauseMs, signal);
       }
-      // In a large cluster the requests about topics and groups take long, and must not keep the brokers busy.
+      // In a large cluster the requests about topics and groups take long, and must not keep the brokers busy. That
+      // does not apply to the copying of records, or after a failure.
       const tookMs = name === "records" || failingSinceMs !== null ? 0 : clock.monotonicMs() - beganMs;
       // So the pause is four times as long as the step took, but at least the usual pause and at most ten of them.
       await sleep(timers, Math.max(pauseMs, Math.min(4 * tookMs, 10 * pauseMs)), signal);
@@ -285,7 +288,8 @@ export class Standby {
       this.#committed.clear();
       this.#recommittedMs = nowMs;
     }
-    // A topic that is copied again has another id, and has lost its offsets.
+    // The compared string includes the copy's id. A topic that is copied again has lost its offsets, and its new id
+    // makes them count as changed.
     const textOf = ({ positions }: Group): string =>
       positions
         .map(({ offset, partition, topic }) => `${this.#target.topics.get(topic)?.id} ${partition} ${offset}`)

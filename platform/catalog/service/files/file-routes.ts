@@ -21,6 +21,10 @@ const listedMax = 1_000;
 const partsMax = 10_000;
 /** Files never change, so clients that compare this time may keep what they have read. */
 const modified = new Date(0);
+/**
+ * Makes up an ETag from a file's size and location. The suffix `-1` is that of a multipart upload, whose ETag is not a
+ * hash of the content.
+ */
 const etagOf = (location: string, size: number): string =>
   `"${createHash("md5").update(`${size} ${location}`).digest("hex")}-1"`;
 const notSupported = (what: string): S3Error =>
@@ -166,7 +170,8 @@ class Files {
     if (numbers.length === 0 || numbers.some((number, at) => number <= (numbers[at - 1] ?? 0)))
       throw new S3Error(400, "InvalidPartOrder", "The parts must be listed in ascending order.");
     const parts: { location: string; size: number }[] = [];
-    // A repeated request finds no parts, and must not replace the file that the first one has made.
+    // All parts are checked before anything is written. A repeated request finds none, and must not replace the file
+    // that the first one has made.
     for (const part of numbers.map((number) => partLocation(location, query, number))) {
       const size = await this.#warehouse.sizeOf(part);
       if (size === null) throw new S3Error(400, "InvalidPart", "A part of the upload does not exist.");

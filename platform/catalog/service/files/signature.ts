@@ -51,7 +51,7 @@ function canonicalRequest({ headers, method, path, query }: SignedRequest, signe
     .split("/")
     .map((part) => encoded(decodeURIComponent(part)))
     .join("/");
-  // The zero byte sorts before every character, so the parameters are ordered by name first.
+  // A zero byte stands in for `=` during the sort. It sorts before every character, so the name `a` comes before `a-b`.
   const parameters = [...query].map(([name, value]) => `${encoded(name)}\0${encoded(value)}`).sort();
   const headerValue = (name: string): string => String(headers[name] ?? "").trim();
   const lines = signedNames.split(";").map((name) => `${name}:${headerValue(name).replace(/\s+/g, " ")}\n`);
