@@ -25,7 +25,10 @@ const digitZero = 0x30;
 const digitNine = 0x39;
 const letterF = 0x66;
 const letterT = 0x74;
-/** A string keeps the text of its record in memory. Up to this length, that costs less than a copy does. */
+/**
+ * A substring keeps the whole text of its record in memory. Strings are therefore copied (`ownText`) from records that
+ * are longer than this. For shorter ones, copying costs more than it saves.
+ */
 const sharedLengthMax = 512;
 const isNumberStart = (code: number): boolean => code === minus || (code >= digitZero && code <= digitNine);
 
@@ -80,7 +83,7 @@ function readerOf(type: SqlType): Read {
   }
 }
 
-/** Any JSON value as a STRING. */
+/** Converts any JSON value to a STRING. An array is written like `[1, a]`, and an object as JSON. */
 function asText(json: Json): string {
   if (typeof json === "string") return json;
   if (isJsonArray(json)) return `[${json.map(asText).join(", ")}]`;
@@ -103,7 +106,9 @@ function shortNumber({ at: end, text }: JsonCursor, start: number, scale: number
   let shift = scale;
   for (let at = isNegative ? start + 1 : start; at < end; at++) {
     const code = text.charCodeAt(at);
+    // In a valid number, only the `e` or `E` of an exponent comes after the digits in ASCII.
     if (code > digitNine) return Number.NaN;
+    // Each digit after the point lowers the power of ten by one.
     if (code === point) shift -= end - at - 1;
     else digits = digits * 10 + code - digitZero;
   }

@@ -47,7 +47,8 @@ function collect(
 /** Implements HISTOGRAM. The state is the map of each string to its count, and a count that reaches 0 is removed. */
 function histogram({ context, result }: AggregateCall): Aggregator {
   const isFull = new Error(`HISTOGRAM did not count a value, because the group has ${histogramKeysMax} others`);
-  // The formats cannot store a null key.
+  // This adds `by` to the count of a value. Null is counted as the string 'null', because no format can store a null
+  // key.
   const change = (map: MapValue, value: Value, by: number): MapValue => {
     const { keys, values } = map;
     const index = keys.indexOf(value ?? "null");
@@ -76,7 +77,10 @@ function histogram({ context, result }: AggregateCall): Aggregator {
 
 type Counted = readonly (readonly [value: Value, count: number])[];
 
-/** Implements ATTR. The state counts each distinct value, so that a row can be retracted. */
+/**
+ * Implements ATTR, which gives the value that all rows of a group share, or null if they differ. The state counts each
+ * distinct value, so that a row can be retracted.
+ */
 function attribute({ result }: AggregateCall): Aggregator {
   const isSame = sameOf(result);
   const change = (counted: Counted, value: Value, by: number): Counted => {

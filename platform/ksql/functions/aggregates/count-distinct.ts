@@ -1,5 +1,7 @@
-// COUNT_DISTINCT, by HyperLogLog. The state is stored after every row, so it is kept short: while few registers are
-// set, it lists them as `register * 32 + rank` in rising order. Later it has all ranks, six to an INT.
+// COUNT_DISTINCT, by HyperLogLog. Each value's hash chooses a register and gives a small rank, and a register
+// keeps the highest rank that it has seen. The state (a "sketch") is stored after every row, so it is kept short. While
+// few registers are set, it is "sparse": it lists them as `register * 32 + rank`, in rising order. Later it is "dense":
+// it has the ranks of all registers, in five bits each and six to an INT. Its length tells the two forms apart.
 import { murmur2 } from "@blumfeld/core/protocol";
 import { keyOf } from "@blumfeld/sql/values";
 import { arrayType, bigintType, intType, type SqlType } from "../../base/types.ts";
@@ -23,6 +25,7 @@ function raise(dense: number[], register: number, rank: number): number[] {
   return dense;
 }
 
+/** Converts sparse entries to the dense form. An entry has its register above its lowest five bits, the rank. */
 const denseOf = (entries: Sketch): number[] =>
   entries.reduce((dense, entry) => raise(dense, entry >> 5, entry & 31), new Array<number>(denseLength).fill(0));
 
@@ -67,6 +70,7 @@ function estimate(sketch: Sketch): number {
   const entries = entriesOf(sketch);
   const empty = registerCount - entries.length;
   const sum = entries.reduce((total, entry) => total + 1 / (1 << (entry & 31)), empty);
+  // The constants here and below are those of the HyperLogLog paper. The first two correct the estimate's bias.
   const raw = ((0.7213 / (1 + 1.079 / registerCount)) * registerCount ** 2) / sum;
   return Math.round(raw <= 2.5 * registerCount && empty > 0 ? registerCount * Math.log(registerCount / empty) : raw);
 }
@@ -80,7 +84,8 @@ function countDistinct(type: SqlType): Aggregator {
     add(state, args) {
       if (args[0] === null) return state;
       const hash = murmur2(Buffer.from(String(key(args[0]!))));
-      // The hash's first bits choose the register. The rank is the position of the first 1 among the others.
+      // The hash's first bits choose the register. The rank is the position of the first 1 among the others. The bit
+      // that is set after them limits the rank if they are all 0.
       const rank = Math.clz32((hash << registerBits) | (1 << (registerBits - 1))) + 1;
       return withRank(state as Sketch, hash >>> (32 - registerBits), rank);
     },

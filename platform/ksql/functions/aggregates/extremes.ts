@@ -29,7 +29,7 @@ function extreme(type: SqlType, sign: number): Aggregator {
 
 /**
  * Implements TOPK and TOPKDISTINCT. The state is the result: the `k` greatest entries so far, the greatest first. With
- * further columns, an entry is a row whose first value is compared.
+ * further columns, as in `TOPK(PRICE, NAME, 3)`, an entry is a row of which the first value is compared.
  */
 function topK({ literals, result, types }: AggregateCall, isDistinct: boolean): Aggregator {
   const k = literals.k as number;
@@ -45,6 +45,7 @@ function topK({ literals, result, types }: AggregateCall, isDistinct: boolean): 
     accumulatorType: result,
     create: () => [],
     add(state, args) {
+      // Once there are `k` entries, a value that is not greater than the last one changes nothing.
       const last = (state as Row)[k - 1];
       if (args[0] === null || (last !== undefined && order(args[0]!, sortValue(last)) <= 0)) return state;
       return merge(state, [hasOthers ? [...args] : args[0]!]);

@@ -68,6 +68,7 @@ function sumAggregator(type: SqlType, isOfLists: boolean): Aggregator {
 const stateType = (fields: Record<string, SqlType>): SqlType =>
   structType(Object.entries(fields).map(([name, type]) => ({ name, type })));
 
+/** Implements AVG. The state is the sum and the count, so that a row can be taken back. */
 function average(type: SqlType): Aggregator {
   const add = adderOf(type);
   return reversible<readonly [sum: Whole, count: number]>({
@@ -95,11 +96,13 @@ function variance(type: SqlType, finish: (variance: number) => number): Aggregat
     type: stateType({ SUM: type, COUNT: bigintType, M2: doubleType }),
     empty: [0, 0, 0],
     change([total, rows, m2], args, sign) {
+      // M2 changes by the squared distance, divided by the product of the numbers of rows before and after the change.
       const pairs = rows * (rows + sign);
       const step = pairs === 0 ? 0 : distance(args[0] as Whole, total, rows) ** 2 / pairs;
       return [add(total, args[0] as Whole, sign), rows + sign, rows + sign < 2 ? 0 : Math.max(0, m2 + sign * step)];
     },
     merge([total, rows, m2], [otherTotal, otherRows, otherM2]) {
+      // M2 of the whole is that of both parts, plus a term for the gap between their means.
       const gap = rows === 0 || otherRows === 0 ? 0 : Number(total) / rows - Number(otherTotal) / otherRows;
       const between = gap === 0 ? 0 : (rows * otherRows * gap * gap) / (rows + otherRows);
       return [add(total, otherTotal, 1), rows + otherRows, m2 + otherM2 + between];
@@ -108,6 +111,7 @@ function variance(type: SqlType, finish: (variance: number) => number): Aggregat
   });
 }
 
+/** Implements CORRELATION, Pearson's coefficient. The state has the sums of x, y, x², y² and xy, and the count. */
 const correlation = reversible<readonly number[]>({
   type: stateType({
     X_SUM: doubleType,
@@ -131,6 +135,7 @@ const correlation = reversible<readonly number[]>({
   },
 });
 
+/** Declares an overload for each of INT, BIGINT and DOUBLE, all of which return a DOUBLE. */
 const ofNumbers = (make: (type: SqlType) => Aggregator) =>
   plainNumbers.map((type) => aggregating({ value: type }, doubleType, () => make(type)));
 

@@ -50,6 +50,8 @@ function singleByOffset(call: AggregateCall, isLatest: boolean): Aggregator {
     retract: null,
     merge(one, other) {
       if (isEmpty(one) || isEmpty(other)) return isEmpty(one) ? other : one;
+      // The first member of a state is its sequence number. LATEST_BY_OFFSET keeps the later of the two, and
+      // EARLIEST_BY_OFFSET the earlier.
       const isOtherLater = (one as Stamped)[0] < (other as Stamped)[0];
       return isOtherLater === isLatest ? other : one;
     },
@@ -78,6 +80,7 @@ function listByOffset(call: AggregateCall, isLatest: boolean): Aggregator {
   };
 }
 
+/** Declares EARLIEST_BY_OFFSET or LATEST_BY_OFFSET, each with an overload for one value and one for `n` values. */
 const byOffset = (name: string, which: string, isLatest: boolean) =>
   aggregate(
     name,

@@ -28,7 +28,7 @@ import { decoderOf, readToEnd, resolveStartOffsets } from "./topic-records.ts";
 
 type Rows = AsyncIterable<readonly Row[]>;
 
-/** `DistributedTable` gives the table's rows, not those of its store. */
+/** `DistributedTable` has turned stored rows into the table's rows already, so this leaves them as they are. */
 const passThroughTable: StoredTable = { store: "", isPartitionedByHash: false, valuesOf: () => (row) => row };
 
 export class PullQueries {
@@ -79,16 +79,19 @@ export class PullQueries {
 
   /**
    * Reads a page of a local partition for another server's pull query. Returns null if this server does not have the
-   * partition, or has another version of the table.
+   * partition. It also does if the table has another number of columns here than there (`columnCount`), which happens
+   * while only one of the servers has applied a CREATE OR REPLACE that adds columns.
    */
   async readFor(user: User, queryId: string, columnCount: number, read: SentRead): Promise<SentPage | null> {
     const running = this.#queries.runners.get(queryId)?.running;
     if (running?.table == null) return null;
     const { inputs, sink, sources } = running.query;
+    // The table is the query's sink. The query of a SOURCE TABLE has no sink, and keeps the table that it reads.
     const source = inputs.sources.get(sink ?? sources[0]!)!;
     await this.#parts.permissions.require(user, "read", [source.topic]);
     if (source.columns.length !== columnCount) return null;
     const wire = peerCodecOf(source);
+    // The null stands for the registry, which is not needed, because the query's own store decodes the rows.
     const page = await readPartition(running, source, this.report.runWith(null), wire.decodeRead(read));
     return page && wire.encodePage(page);
   }
@@ -108,7 +111,10 @@ export class PullQueries {
     };
   }
 
-  /** Counts a query as running while its rows are iterated over. So one whose rows are never read takes no place. */
+  /**
+   * Counts a query against the limits while its rows are iterated over. A query whose rows are never read is thus never
+   * counted, and needs no cleaning up.
+   */
   async *#counted(rows: Rows, rights: UserRights): Rows {
     const leave = this.#admit(rights);
     try {
@@ -121,7 +127,7 @@ export class PullQueries {
   /** Reads a table from the stores of the query that maintains it, on whichever servers they are. */
   #readTable(user: User, plan: PullPlan, request: QueryRequest, pace: Pace): Promise<PulledRows> {
     const { source } = plan;
-    // A table gets another query only together with a new definition.
+    // The query's id is cached by the table's definition, which is a new object whenever the table gets another query.
     if (!this.#queryIds.has(source))
       this.#queryIds.set(source, this.#history.catalog.definingQueryOf(source.name)?.id ?? "");
     const queryId = this.#queryIds.get(source)!;
