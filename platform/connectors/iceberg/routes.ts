@@ -1,6 +1,6 @@
 // Chooses the tables of a record.
 import { DataError, javaRegExp, type SinkRecord } from "@blumfeld/connect";
-import { valueAt } from "./records/change.ts";
+import { isEnvelope, valueAt } from "./records/change.ts";
 import { isKeyed, isTableName, tableOption } from "./settings.ts";
 import type { Context } from "./table-sink.ts";
 
@@ -19,12 +19,15 @@ export function router({
   const patterns = tables.map((table) => javaRegExp(tableOption(config, table, "route-regex"), { isWhole: true }));
   // A tombstone has no value, so it can be routed only by its key. That is needed only in tables with keys, and only if
   // nothing else deletes the row. If records name their operation, a record for the deletion has come before the
-  // tombstone. They do so with `cdc-field`, and in Debezium's envelopes, which a route field in `source.` implies.
+  // tombstone. They do so with `cdc-field`, and in Debezium's envelopes, which a route field in `source.` or `after.` implies.
   const needsTombstones =
-    isKeyed(settings) && !settings.get("iceberg.tables.cdc-field") && !field.startsWith("source.");
+    isKeyed(settings) && !settings.get("iceberg.tables.cdc-field") && !/^(source|after)\./.test(field);
+  const isRoutedByRow = isKeyed(settings) && field.startsWith("after.");
   return ({ key, value }) => {
     if (value === null && !needsTombstones) return [];
-    const route = valueAt(value ?? key, field);
+    // The envelope of a deletion has its row in `before`.
+    const isDeletion = isKeyed(settings) && isEnvelope(value) && value.op === "d";
+    const route = valueAt(value ?? key, isDeletion ? field.replace(/^after\./, "before.") : field);
     // A value without the field matches none of the configured tables' patterns, and is skipped like any other that
     // matches none. Below, a missing field is an error in two cases: with dynamic routing, which has no other way to
     // name a table, and in a tombstone's key, where skipping would leave a row undeleted.
@@ -35,7 +38,21 @@ export function router({
       );
     if (tables.length > 0) return tables.filter((_, at) => patterns[at]!.test(String(route)));
     const name = String(route).toLowerCase();
-    if (isTableName(name)) return [name];
-    throw new DataError(`the field ${field} does not name a table; it must be NAMESPACE.TABLE`);
+    if (!isTableName(name)) throw new DataError(`the field ${field} does not name a table; it must be NAMESPACE.TABLE`);
+    if (isRoutedByRow) requireSameTable(value, field, name);
+    return [name];
   };
+}
+
+/**
+ * Refuses an update that moves its row to another table, or that does not show where the row was. With dynamic routing
+ * a task does not know all tables, so it could not remove the row from its old one.
+ */
+function requireSameTable(value: unknown, field: string, table: string): void {
+  if (!isEnvelope(value) || value.op !== "u") return;
+  const oldField = field.replace(/^after\./, "before.");
+  if (String(valueAt(value, oldField)).toLowerCase() === table) return;
+  throw new DataError(
+    `${oldField} does not name the table ${table}, so the row may be left in another; list the tables in iceberg.tables, or give the source's table REPLICA IDENTITY FULL if its rows never move`,
+  );
 }

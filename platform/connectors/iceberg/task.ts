@@ -28,6 +28,7 @@ import { LogOrder, type PositionedRecord } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
 import { type DecodedJson, parsedValue } from "./records/decoded-json.ts";
 import { router } from "./routes.ts";
+import { rowRemovals } from "./row-removals.ts";
 import { isKeyed } from "./settings.ts";
 import { type Context, TableSink, type TaskHooks } from "./table-sink.ts";
 import { type Input, TargetTable } from "./target-table.ts";
@@ -42,6 +43,7 @@ export class IcebergSinkTask implements SinkTask {
   readonly #context: Context;
   readonly #lake: Lake;
   readonly #route: (record: SinkRecord) => readonly string[];
+  readonly #removalOf: (record: SinkRecord) => SinkRecord | null;
   readonly #changeOf: (record: SinkRecord) => Change | null;
   readonly #targets = new Map<string, TargetTable>();
   /** The table that gets each value whole, if there is just one. */
@@ -69,6 +71,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#context = context;
     this.#lake = lake;
     this.#route = router(context);
+    this.#removalOf = rowRemovals(context);
     this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
     this.#order = isKeyed(settings) ? new LogOrder(context) : null;
     for (const name of settings.get("iceberg.tables"))
@@ -288,10 +291,10 @@ export class IcebergSinkTask implements SinkTask {
         const input = this.#inputOf(record.original);
         // `advance` has given each input with records a position.
         if (record.original.offset < input.position!) continue;
-        for (const name of this.#tablesOf(record)) {
+        for (const [name, change] of this.#changesOf(positioned, input)) {
           const target = this.#targets.get(name) ?? (await this.#addTarget(name));
           try {
-            const work = this.#apply(target, input, positioned, hooksOf(target));
+            const work = this.#apply(target, input, change, hooksOf(target));
             if (work !== null) await work;
           } catch (error) {
             this.#onApplyError(target, input, positioned, error);
@@ -316,6 +319,17 @@ export class IcebergSinkTask implements SinkTask {
       .flatMap(({ sink }) => sink.writer ?? [])
       .sort((one, other) => one.heldBytes - other.heldBytes);
     while (sum(writers, (writer) => writer.heldBytes) > heldBytesMax) await writers.pop()?.write(0);
+  }
+
+  /** The name of each table that a record changes, with the record or with the deletion of a row that it has moved. */
+  #changesOf(positioned: PositionedRecord, input: Input): (readonly [string, PositionedRecord])[] {
+    const names = this.#tablesOf(positioned.record);
+    const changes = names.map((name) => [name, positioned] as const);
+    const removal = this.#removalOf(positioned.record);
+    if (removal === null) return changes;
+    for (const [name, target] of this.#targets)
+      if (!names.includes(name) && target.follows(input)) changes.push([name, { ...positioned, record: removal }]);
+    return changes;
   }
 
   /** The names of a record's tables. A record that cannot be routed is refused, and has none. */

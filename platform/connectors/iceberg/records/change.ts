@@ -78,6 +78,12 @@ function operationAt(value: unknown, path: string): Change["operation"] {
   throw new DataError(`the field ${path} has no operation; it must be I, U, D or T, or Debezium's c, r, u, d or t`);
 }
 
+/** Whether the field at `path` names a deletion or a truncate. */
+export function namesRemoval(value: unknown, path: string): boolean {
+  const operation = operations.get(String(valueAt(value, path)).toLowerCase());
+  return operation === "delete" || operation === "truncate";
+}
+
 /** Parses a document in MongoDB's JSON into plain values. `place` says in the error where the text came from. */
 function documentIn(text: string, place: string): unknown {
   try {
