@@ -120,7 +120,7 @@ function converted(value: RawBson, schema: Schema, style: JsonStyle, path: strin
   }
   if (value.type === BSONType.array) return schema.type === "array" ? value.map(item) : undefined;
   if (value.type === BSONType.bool) return schema.type === "boolean" ? value.bytes[0] === 1 : undefined;
-  if (value.type === BSONType.binData) return schema.type === "bytes" ? value.bytes.subarray(5) : undefined;
+  if (value.type === BSONType.binData) return schema.type === "bytes" ? value.binary : undefined;
   if (value.type !== BSONType.object) return numberOf(digitsOf(value), schema);
   if (schema.type === "map") return new Map(value.map((inner, name) => [name, item(inner)] as const));
   const members = new Map(value.map((inner, name) => [name, inner] as const));
