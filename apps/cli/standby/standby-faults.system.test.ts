@@ -181,3 +181,23 @@ test("a restore names the deleted topics that it omits, and the moment that seve
     "when the first of them was deleted",
   );
 });
+
+test("a pattern of deleted topics restores the one that went last, and names the others", slow, async () => {
+  const [east, west] = await twoClusters();
+  await using admin = new Admin({ bootstrapServers: east });
+  const place = newFolder();
+  const backUp = () => blum("backup", "start", place, "--once", "-b", east);
+  for (const name of ["log-a", "log-b"]) {
+    await admin.createTopic({ name, partitions: 1 });
+    await backUp();
+  }
+  await admin.deleteTopic("log-b");
+  await backUp();
+  await using producer = new Producer({ bootstrapServers: east });
+  await producer.send({ topic: "log-a", value: "late" });
+  await backUp();
+  await admin.deleteTopic("log-a");
+  await backUp();
+  expect(await blum("restore", place, "--topics", "log-*", "--yes", "-b", west)).toContain("An earlier topic log-b");
+  expect(await blum("consume", "log-a", "--exit", "-b", west)).toContain("late");
+});

@@ -56,7 +56,7 @@ export async function chooseMoment(
 /**
  * Chooses the moment of a restore for which the user has named topics but no time. Returns null, which means the latest
  * state, if each pattern matches a topic that still exists. A pattern whose topics are all gone asks for the time just
- * before the newest of them went, and the earliest of these times is returned.
+ * before the last of them went, and the earliest of these times is returned.
  *
  * Each pattern is judged by the newest generation that has a topic for it. A topic's `goneMs` is when the backup found
  * it deleted or truncated, and is null while it exists. A topic that was created again is listed twice under one name:
@@ -78,18 +78,22 @@ async function lastTimeOf(
     const topics = [...contents.topics.values()];
     for (const pattern of left) {
       const named = topics.filter(({ name }) => matchesAny([pattern], name));
-      // Topics are listed in the order in which the backup found them, so this is the newest of those that are gone.
-      const gone = named.findLast(({ goneMs }) => goneMs !== null);
-      const isLive = named.some(({ goneMs }) => goneMs === null);
       if (named.length === 0) continue;
-      // No match is live, so `gone` exists. It is restored as of the millisecond before it was found gone.
-      if (!isLive) goneTimes.push((gone?.goneMs ?? 0) - 1);
+      const gone = named
+        .flatMap(({ goneMs, name }) => (goneMs === null ? [] : [{ name, goneMs }]))
+        .sort((one, other) => one.goneMs - other.goneMs);
+      const isLive = gone.length < named.length;
+      // If all matches are gone, the one that went last is restored as of the millisecond before. The others that went at
+      // the same time come with it.
+      const lastGoneMs = isLive ? Number.POSITIVE_INFINITY : (gone.at(-1)?.goneMs ?? 0);
+      if (!isLive) goneTimes.push(lastGoneMs - 1);
       // Later generations do not know the topic, so it is known to exist only until the end of this one.
       else if (!isLatest) goneTimes.push(contents.header?.atMs ?? 0);
-      // The pattern has a live topic and a gone one. The live one is restored, and a hint says how to get the other.
-      else if (gone?.goneMs)
+      // Matches that were gone by then are not restored, so a hint says how to get each name's newest one.
+      const omitted = gone.filter(({ goneMs }) => goneMs < lastGoneMs);
+      for (const [name, goneMs] of new Map(omitted.map((topic) => [topic.name, topic.goneMs])))
         remarks.push(
-          `An earlier topic ${gone.name} was deleted or truncated. To restore that one, add --at ${timeText(gone.goneMs - 1)}.`,
+          `An earlier topic ${name} was deleted or truncated. To restore that one, add --at ${timeText(goneMs - 1)}.`,
         );
     }
     const names = topics.map(({ name }) => name);
