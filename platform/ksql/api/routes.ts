@@ -116,6 +116,15 @@ function requestIn(parameters: URLSearchParams): unknown {
   }
 }
 
+/** The ids under which the command that a path names may be stored. The first is the path's own. */
+function storedIdsOf(type: string, name: string, action: string): string[] {
+  // A stored id may have the name in backquotes, as in stream/`ORDERS`/create, and the path need not.
+  const ids = [`${type}/${name}/${action}`, `${type}/\`${name}\`/${action}`];
+  // ALTER SYSTEM responds with the id cluster/NAME/alter, but its command is stored under another.
+  if (type === "cluster" && action === "alter") ids.push(`alter-system/${name}/alter`);
+  return ids;
+}
+
 function declareStatusRoutes(http: Http, backend: Backend): void {
   const { clusterId, serviceId } = backend;
   const identity = { scope: { path: [], clusters: { "kafka-cluster": clusterId, "ksql-cluster": serviceId } }, id: "" };
@@ -138,9 +147,8 @@ function declareStatusRoutes(http: Http, backend: Backend): void {
   });
   http.route("GET", "/status/:type/:name/:action", async ({ params: { action, name, type }, user }) => {
     const statuses = await backend.as(user).commandStatuses();
-    // A stored id may have the name in backquotes, as in stream/`ORDERS`/create, and the path need not.
-    const ids = [name, `\`${name}\``].map((each) => `${type.toLowerCase()}/${each}/${action.toLowerCase()}`);
-    const found = statuses.get(ids[0]!) ?? statuses.get(ids[1]!);
+    const ids = storedIdsOf(type.toLowerCase(), name, action.toLowerCase());
+    const found = ids.map((id) => statuses.get(id)).find((status) => status !== undefined);
     if (found === undefined) throw apiError("notFound", `There is no command ${ids[0]}. GET /status lists them.`);
     return { status: "SUCCESS", message: found.statement, queryId: found.queryId };
   });

@@ -410,6 +410,16 @@ test("users see, read and change only what they may, and a query stops with its 
   await cluster.add(reading);
   await ana.execute(order(2, "Linz", 1));
   await untilRows(ana, "SELECT * FROM totals;", ['["Linz",6]']);
+
+  const { commandId } = await root.entity("currentStatus", "ALTER SYSTEM 'auto.offset.reset'='earliest';");
+  expect(commandId).toBe("cluster/auto.offset.reset/alter");
+  for (const eitherId of [commandId, "alter-system/auto.offset.reset/alter"]) {
+    const response = await fetch(`${url}/status/${eitherId}`, { headers: { authorization: basicOf("admin") } });
+    expect(await response.json(), eitherId).toMatchObject({
+      status: "SUCCESS",
+      message: expect.stringContaining("ALTER SYSTEM"),
+    });
+  }
 });
 
 test("a query whose unread records were deleted has a notice, through a restart and until it is dismissed", async () => {
