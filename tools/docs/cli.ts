@@ -75,8 +75,8 @@ created orders
 - \`blum completion bash|zsh|fish\` prints a script that completes commands and options in your shell.
 - A setting in milliseconds or bytes also takes a unit, with \`--set\` and \`-X\`: \`retention.ms=7d\`,
   \`segment.bytes=1GiB\`. So do \`--throttle\`, \`--running-ms\`, \`--older-ms\` and \`--query-timeout\`. Durations are
-  integers with \`ms\`, \`s\`, \`m\`, \`h\`, \`d\` or \`w\`, as in \`1h30m\`. \`KB\` to \`TB\` are powers of 1000, \`KiB\` to
-  \`TiB\` of 1024. Files and Kafka's own tools take plain numbers, as Kafka does.
+  integers with \`ms\`, \`s\`, \`m\`, \`h\`, \`d\` or \`w\`, as in \`1h30m\`. \`KB\` to \`TB\` are powers of 1000, and \`KiB\` to
+  \`TiB\` are powers of 1024. Files and Kafka's own tools take plain numbers, as Kafka does.
 
 ## Commands
 
@@ -86,8 +86,9 @@ ${commandTable.map(({ name, summary }) => `| [\`blum ${name}\`](cli/${name}.md) 
 
 ## Kafka's own tools
 
-Scripts that call Apache Kafka's tools keep working with \`blum\` before the name, with or without \`.sh\`: the same
-options, the same output, at any Kafka cluster, in a tenth of a second. \`--help\` shows each tool's options.
+Scripts that call Apache Kafka's tools keep working with \`blum\` before the name, with or without \`.sh\`. The tools
+take the same options, print the same output, work with any Kafka cluster, and start in a tenth of a second. \`--help\`
+shows each tool's options.
 
 | tool | what it does |
 | --- | --- |

@@ -71,7 +71,7 @@ export function configurationDocument(): string {
   return `${opening}
 ## Of nodes
 
-Those with *cluster-wide* or *per-broker* change while a node runs; the others need a restart.
+You can change the settings that are marked *cluster-wide* or *per-broker* while a node runs. The others need a restart.
 
 ${table(brokerDefinitions, "changes", updateModeOf, same)}
 
@@ -84,28 +84,35 @@ listeners=INTERNAL://0.0.0.0:9092,EXTERNAL://0.0.0.0:9094
 advertised.listeners=INTERNAL://node-1.example:9092,EXTERNAL://auto:9094
 \`\`\`
 
-So one listener serves clients that reach the node by several addresses: the loopback, a network, a tunnel. Other nodes are told the machine's name, or the
-address in \`listeners\` where that is one. A client hears the address that it dialled for all nodes on the same machine, and for nodes elsewhere what those
-registered: how it would dial them cannot be known. The port is the one written; 0 stands for the bound one.
+One listener can then serve clients that reach the node by different addresses, such as the loopback, a network and a
+tunnel. \`auto\` is replaced as follows:
+
+- Other nodes get the address in \`listeners\` if that is a specific address, and otherwise the machine's name.
+- For all nodes on the machine that a client has dialled, the client gets the address that it dialled.
+- For nodes on other machines, the client gets the addresses that those nodes have registered, because the node cannot
+  know how the client would reach them.
+
+The port is advertised as you write it, except that 0 stands for the port to which the listener is bound.
 
 ### Bounds of one listener
 
-\`listener.name.NAME.max.connections\` and \`listener.name.NAME.max.connection.creation.rate\` bound one listener beside all others. Clients never fill the slots of
-the listener that brokers use among themselves, where it is not the only one.
+\`listener.name.NAME.max.connections\` and \`listener.name.NAME.max.connection.creation.rate\` limit one listener, in addition to
+the limits of the whole node. If a node has several listeners, connections to the others never use up the connections
+that are allowed on the listener between brokers.
 
 ## Of topics
 
-A topic that does not set one takes the brokers'.
+If a topic does not have one of these settings, the brokers' setting in the same row applies.
 
-${table(topicDefinitions, "brokers' form", synonyms, same)}
+${table(topicDefinitions, "brokers' setting", synonyms, same)}
 
 ## Of groups
 
-A group that does not set one takes the brokers' setting with \`group.\` before the name.
+If a group does not have one of these settings, the brokers' setting applies, which has \`group.\` before the name.
 
 ${table(
   groupDefinitions,
-  "brokers' form",
+  "brokers' setting",
   (name) => (Object.hasOwn(brokerDefinitions, `group.${name}`) ? `\`group.${name}\`` : ""),
   (name) => (Object.hasOwn(brokerDefinitions, `group.${name}`) ? `group.${name}` : name),
 )}

@@ -11,10 +11,10 @@ const opening = `# Functions of ksqlDB
 
 Use this page to look up a built-in function of ksqlDB.
 
-Generated from the table of the built-in functions by \`npm run codegen\`. \`SHOW FUNCTIONS\` and \`DESCRIBE FUNCTION\` print
-the same. You can [add your own](user-functions.md).
+\`npm run codegen\` generates this page from the table of the built-in functions. \`SHOW FUNCTIONS\` and \`DESCRIBE FUNCTION\` print
+the same descriptions. You can [add your own functions](user-functions.md).
 
-- A function returns null if an argument is null, unless its line says otherwise.
+- A function returns null if an argument is null, unless its description says otherwise.
 - A function that fails for a row returns null, and the error goes to the processing log. So
   \`IFNULL(PARSE_DATE(s, 'yyyy-MM-dd'), d)\` replaces invalid dates too.
 - If no variant takes the arguments as they are, numbers are widened (INTEGER, BIGINT, DECIMAL, DOUBLE), and strings
@@ -22,7 +22,8 @@ the same. You can [add your own](user-functions.md).
 - \`T\`, \`U\`, \`S\`, \`K\` and \`V\` stand for any type, the same one throughout a call. \`[…]\` is optional, and \`...\` repeats.
 - Regular expressions have Java's syntax, and patterns of times are those of Java's DateTimeFormatter, in English.
   The letter \`z\` writes an offset such as \`GMT+8\` for the zones that Node has no abbreviation for.
-- Aggregates that do not say "works on tables" cannot take a row back, and so only aggregate streams.
+- An aggregate function can aggregate a table only if its description says "works on tables". The others cannot remove
+  an updated or deleted row from their result, so they aggregate only streams.
 
 | what is bounded, for one row | limit |
 | --- | --- |

@@ -14,8 +14,8 @@ of the products that they replace, so existing properties files work unchanged. 
 it alone, for any Kafka cluster.
 
 The option \`--set name=value\` overrides an environment variable, which overrides the file. \`blum start\` takes \`--set NAME.setting=value\`.
-Values may have placeholders, such as \`\${file:/run/secrets/login:password}\`, whose providers \`config.providers\` declares. The settings of the Kafka clients that a
-service uses (\`bootstrap.servers\`, \`security.protocol\`, \`sasl.…\`, \`ssl.…\`) have the prefix that the service's section names.
+Values may have placeholders, such as \`\${file:/run/secrets/login:password}\`, if \`config.providers\` declares their providers. The settings of the Kafka clients that a
+service uses (\`bootstrap.servers\`, \`security.protocol\`, \`sasl.…\`, \`ssl.…\`) may need a prefix, which the service's section below gives.
 `;
 
 const versions = "Each address serves HTTP/1.1 and HTTP/2 ([how, and with which limits](design/service.md#http2)).";
@@ -35,12 +35,13 @@ export async function servicesDocument(): Promise<string> {
   const sections = [`${opening}\n## HTTP, of every service\n\n${versions}\n\n${table(httpSettings)}`];
   for (const row of serviceTable) {
     const { clusterPrefix, environmentPrefix, port, settings, title } = await row.load();
-    const prefix =
-      clusterPrefix === ""
-        ? "Its Kafka clients' settings have no prefix"
-        : `Its Kafka clients' settings begin with \`${clusterPrefix}\``;
-    const names = `${prefix}, its environment variables with \`${environmentPrefix}\`. It listens on port ${port}.`;
-    sections.push(`## ${title}\n\n\`blum ${row.name} start\`. ${names}\n\n${table(settings)}`);
+    const clientSettings = clusterPrefix === "" ? "have no prefix" : `begin with \`${clusterPrefix}\``;
+    const sentences = [
+      `Start this service with \`blum ${row.name} start\`. It listens on port ${port} by default.`,
+      `The settings of its Kafka clients ${clientSettings}.`,
+      `The names of its environment variables begin with \`${environmentPrefix}\`.`,
+    ];
+    sections.push(`## ${title}\n\n${sentences.join("\n")}\n\n${table(settings)}`);
   }
   return `${sections.join("\n\n")}\n`;
 }

@@ -8,8 +8,8 @@ const opening = `# Functions of SQL
 
 Use this page to look up a built-in function of SQL.
 
-Generated from the tables of the built-in functions by \`npm run codegen\`. Names and results are those of Apache Flink 2.3. Where a function takes a pattern for
-dates, it is one of Java's: \`yyyy-MM-dd HH:mm:ss\`. Regular expressions have Java's syntax too. A function returns null if an argument is null, unless its line says
+\`npm run codegen\` generates this page from the tables of the built-in functions. Names and results are those of Apache Flink 2.3. Where a function takes a pattern for
+dates, the pattern has Java's syntax, as in \`yyyy-MM-dd HH:mm:ss\`. Regular expressions have Java's syntax too. A function returns null if an argument is null, unless its description says
 otherwise.
 `;
 
