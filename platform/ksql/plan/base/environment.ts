@@ -32,8 +32,9 @@ export interface QueryRun {
   /** What the query's topics accept. A record beyond these limits fails before it changes any state. Default: none. */
   readonly limits?: TopicLimits | undefined;
   /**
-   * Call this before a batch of records, and its result after each of them. That returns a promise if the query has to
-   * let the requests of others run first, because one record can take a third of a second.
+   * Begins a turn on the server's thread, and returns a function `pauseIfDue` to call after each record, because one
+   * record can take a third of a second. `pauseIfDue` returns a promise if the query has to let the requests of others
+   * run first. Begin a turn before each batch of records, and after each such pause.
    */
   pace?(): () => Promise<void> | null;
   now(): number;

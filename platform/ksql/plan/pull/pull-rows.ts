@@ -78,15 +78,15 @@ async function* mapWithPauses<Item>(
 ) {
   for await (const batch of batches) {
     let rows: Row[] = [];
-    let pace = run.pace?.();
+    let pauseIfDue = run.pace?.();
     for (const item of batch) {
       for (const row of rowsOf(item)) rows.push(row);
-      const pause = pace?.() ?? null;
+      const pause = pauseIfDue?.() ?? null;
       if (pause === null) continue;
       await pause;
       yield rows;
       rows = [];
-      pace = run.pace?.();
+      pauseIfDue = run.pace?.();
     }
     yield rows;
   }

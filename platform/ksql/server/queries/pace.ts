@@ -1,4 +1,12 @@
 // Lets pull and push queries share the server's thread with the requests of other users.
+//
+// A *turn* is the time for which a query computes without a pause. The query begins one before each batch of records,
+// and after each pause. What follows a record depends on how long the turn has lasted by then:
+//
+//   less than `turnMsMax`      The query continues.
+//   less than `slowTurnMsMin`  The query pauses until the event loop has run the other requests that are waiting.
+//   longer                     The turn is *slow*. The query sleeps for at least as long as the turn took, or fails if
+//                              its consecutive slow turns exceed the user's CPU budget.
 import { sleep } from "@blumfeld/core/base";
 import { HttpError, type UserRights } from "@blumfeld/service";
 import type { QueryRun } from "../../plan/index.ts";
@@ -7,6 +15,7 @@ import type { Context } from "../base/server-settings.ts";
 export type Pace = NonNullable<QueryRun["pace"]>;
 
 type Server = Pick<Context, "clock" | "timers" | "settings">;
+type PacedUser = Pick<UserRights, "name" | "isAdministrator">;
 
 /** How long a query computes before other requests get their turn. */
 const turnMsMax = 50;
@@ -19,44 +28,62 @@ const slowTurnMsMin = 150;
  */
 const pausesEndMs = new WeakMap<Server, number>();
 
-/**
- * Returns the function by which one query shares the thread. The query calls it before a batch of records, which begins
- * a "turn", and calls its result after each record. That gives null while the turn is shorter than `turnMsMax`, and
- * then a promise to wait for. After a slow turn the pause is at least as long as the turn, and the query fails if its
- * slow turns in a row exceed the user's CPU budget.
- */
-export function paceOf(server: Server, user: Pick<UserRights, "name" | "isAdministrator">): Pace {
-  const { clock, settings, timers } = server;
-  let slowMs = 0;
-  const pauseAfterTurn = async (nowMs: number, tookMs: number): Promise<void> => {
-    if (tookMs < slowTurnMsMin) {
-      slowMs = 0;
-      return new Promise((resolve) => timers.nextTurn(resolve));
-    }
-    slowMs += tookMs;
-    const budgetMs = settings.get("blumfeld.budget.cpu.ms");
-    if (slowMs > budgetMs && !user.isAdministrator)
+/** Returns the `pace` of one query's run. Each call of it begins a turn. */
+export function paceOf(server: Server, user: PacedUser): Pace {
+  const turns = new QueryTurns(server, user);
+  return () => {
+    const beganMs = turns.begin();
+    return () => turns.pauseIfDue(beganMs);
+  };
+}
+
+class QueryTurns {
+  readonly #server: Server;
+  readonly #user: PacedUser;
+  /** The total length of the query's consecutive slow turns. */
+  #slowStreakMs = 0;
+  /** Whether the current turn was found to be slow at its latest record. */
+  #isTurnSlow = false;
+
+  constructor(server: Server, user: PacedUser) {
+    this.#server = server;
+    this.#user = user;
+  }
+
+  /** Begins a turn, and returns the time. The streak of slow turns ends unless the previous turn was slow. */
+  begin(): number {
+    if (!this.#isTurnSlow) this.#slowStreakMs = 0;
+    this.#isTurnSlow = false;
+    return this.#server.clock.monotonicMs();
+  }
+
+  /** Call this after each record. Returns the pause that the query has to await, or null if its turn continues. */
+  pauseIfDue(beganMs: number): Promise<void> | null {
+    const { clock, timers } = this.#server;
+    const turnMs = clock.monotonicMs() - beganMs;
+    this.#isTurnSlow = turnMs >= slowTurnMsMin;
+    if (this.#isTurnSlow) return this.#sleepAfterSlowTurn(beganMs, turnMs);
+    return turnMs < turnMsMax ? null : new Promise((resolve) => timers.nextTurn(resolve));
+  }
+
+  async #sleepAfterSlowTurn(beganMs: number, turnMs: number): Promise<void> {
+    const server = this.#server;
+    this.#slowStreakMs += turnMs;
+    this.#checkBudget();
+    // Each slow turn books twice its length on a timeline that all queries of the server share: once for itself, and
+    // once for the other requests. The query sleeps until its booking ends.
+    const bookingEndMs = Math.max(pausesEndMs.get(server) ?? 0, beganMs) + 2 * turnMs;
+    pausesEndMs.set(server, bookingEndMs);
+    await sleep(server.timers, bookingEndMs - (beganMs + turnMs));
+  }
+
+  #checkBudget(): void {
+    const { isAdministrator, name } = this.#user;
+    const budgetMs = this.#server.settings.get("blumfeld.budget.cpu.ms");
+    if (this.#slowStreakMs > budgetMs && !isAdministrator)
       throw new HttpError(
         429,
-        `The query has computed for ${Math.round(slowMs)} ms on expensive records, and blumfeld.budget.cpu.ms allows User:${user.name} ${budgetMs}. Simplify its expressions, or ask an administrator to raise the limit.`,
+        `The query has computed for ${Math.round(this.#slowStreakMs)} ms on expensive records, and blumfeld.budget.cpu.ms allows User:${name} ${budgetMs}. Simplify its expressions, or ask an administrator to raise the limit.`,
       );
-    // Each slow turn books twice its length on a timeline that all queries of the server share: once for itself, and
-    // once for the other requests. The query sleeps until its booking ends, so slow turns get at most half of the
-    // thread.
-    const endMs = Math.max(pausesEndMs.get(server) ?? 0, nowMs - tookMs) + 2 * tookMs;
-    pausesEndMs.set(server, endMs);
-    await sleep(timers, endMs - nowMs);
-  };
-  let wasLastTurnOver = false;
-  return () => {
-    const beganMs = clock.monotonicMs();
-    // The last batch has ended within its turn, so the records were cheap again.
-    if (!wasLastTurnOver) slowMs = 0;
-    wasLastTurnOver = false;
-    return () => {
-      const nowMs = clock.monotonicMs();
-      wasLastTurnOver = nowMs - beganMs >= turnMsMax;
-      return wasLastTurnOver ? pauseAfterTurn(nowMs, nowMs - beganMs) : null;
-    };
-  };
+  }
 }
