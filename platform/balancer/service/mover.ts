@@ -7,7 +7,7 @@
 //              changed, the target does not respond or the cluster refuses, the move has ended.
 //   running    `follow` asks `verdictOn` each time. A move that is done gets its leader elected, and one that has failed
 //              or is no longer wanted is cancelled. Then it has ended, as has one that has vanished or that an operator
-//              has replaced.
+//              has replaced by a reassignment of their own (the verdict `overtaken`).
 //   ended      Its throttles are removed. Then one write replaces its record by an entry in the history, and begins the
 //              partition's cooldown if it needs one.
 import {
@@ -95,8 +95,12 @@ export class Mover {
     this.#bytesPerSecond = bytesPerSecond;
     for (const [name, { atMs }] of this.recent) if (nowMs - atMs > memoryMs) this.recent.delete(name);
     const isSweep = nowMs - this.#sweptAtMs > memoryMs;
-    const lately = [...this.#parts.state.finished.values(), ...[...this.recent.values()].map(({ move }) => move)];
-    await this.#throttle(this.running, isSweep ? partitions : lately, this.#active);
+    const recentMoves = [...this.#parts.state.finished.values(), ...[...this.recent.values()].map(({ move }) => move)];
+    await this.#syncThrottles({
+      keepFor: this.running,
+      removeFrom: isSweep ? partitions : recentMoves,
+      brokerIds: this.#active,
+    });
     if (isSweep) this.#sweptAtMs = nowMs;
   }
 
@@ -114,7 +118,10 @@ export class Mover {
     }));
     if (recordedMoves.length === 0) return;
     await write(recordedMoves.map((move) => stateRecord("move", partitionName(move), move)));
-    const unresponsive = await this.#throttle(this.running, [], this.#brokersOf(recordedMoves));
+    const unresponsive = await this.#syncThrottles({
+      keepFor: this.running,
+      brokerIds: this.#brokersOf(recordedMoves),
+    });
     const throttled = recordedMoves.filter((move) => !targetsOf(move).some((id) => unresponsive.includes(id)));
     const ready = await this.#unchanged(throttled);
     const refused = await this.#reassignments.start(ready, { keepsReplicationFactor: true, signal });
@@ -190,24 +197,30 @@ export class Mover {
     const { clock, logger, onFinished, state, write } = this.#parts;
     const moves = ended.map(({ move }) => move);
     const names = new Set(moves.map(partitionName));
-    const others = this.running.filter((move) => !names.has(partitionName(move)));
-    await this.#throttle(others, moves, this.#brokersOf(moves));
+    const stillRunning = this.running.filter((move) => !names.has(partitionName(move)));
+    await this.#syncThrottles({ keepFor: stillRunning, removeFrom: moves, brokerIds: this.#brokersOf(moves) });
     // Ended moves are numbered in sequence. Their keys are these numbers modulo `finishedCountMax`, so each new entry
     // of the history replaces the oldest.
-    const first = (state.history[0]?.number ?? -1) + 1;
+    const firstNumber = (state.history[0]?.number ?? -1) + 1;
     const endedMs = clock.wallMs();
     const records: StateRecord[] = [];
     const finished: FinishedMove[] = [];
     for (const [at, { isRefused, move, verdict }] of ended.entries()) {
       const name = partitionName(move);
       const { downBrokers: _, ...description } = move;
-      const outcome = { ...description, number: first + at, endedMs, failure: "why" in verdict ? verdict.why : null };
-      // A partition gets a cooldown, the record `rest`, if an operator has reassigned it, or if a move for balance is
-      // done, has vanished or was refused. The end of a move that protects data does not start one by itself.
-      const isOperators = verdict.kind === "overtaken";
+      const outcome = {
+        ...description,
+        number: firstNumber + at,
+        endedMs,
+        failure: "why" in verdict ? verdict.why : null,
+      };
+      // A partition gets a cooldown if an operator has reassigned it, or if a move for balance is done, has vanished or
+      // was refused. The end of a move that protects data does not start one by itself.
+      const isPlacedByOperator = verdict.kind === "overtaken";
       const isFinal = isRefused || verdict.kind === "done" || verdict.kind === "vanished";
-      const needsCooldown = isOperators || (!isSafetyRule(move.rule) && isFinal);
-      if (needsCooldown) records.push(stateRecord("rest", name, { sinceMs: endedMs, isOperators }));
+      const needsCooldown = isPlacedByOperator || (!isSafetyRule(move.rule) && isFinal);
+      // In the balancer's topic, a cooldown is a record of the kind `rest`.
+      if (needsCooldown) records.push(stateRecord("rest", name, { sinceMs: endedMs, isOperators: isPlacedByOperator }));
       records.push(
         stateRecord("finished", outcome.number % finishedCountMax, outcome),
         stateRecord("move", name, null),
@@ -250,16 +263,17 @@ export class Mover {
   }
 
   /**
-   * Sets the throttles that the `running` moves need, and removes the others from these brokers and from the topics of
-   * `others`. Resolves with the brokers that have not responded.
+   * Sets the throttles that the moves in `keepFor` need, and removes all other throttles from these brokers and from
+   * the topics in `removeFrom`. Resolves with the brokers that have not responded.
    */
-  #throttle(
-    running: readonly Move[],
-    others: readonly { topic: string }[],
-    brokerIds: Iterable<number>,
-  ): Promise<number[]> {
-    const moves = running.map((move) => ({ ...move, bytesInPerSecond: this.#written.get(partitionName(move)) ?? 0 }));
-    const topics = others.map(({ topic }) => topic);
+  #syncThrottles(wanted: {
+    readonly keepFor: readonly Move[];
+    readonly removeFrom?: readonly { topic: string }[];
+    readonly brokerIds: Iterable<number>;
+  }): Promise<number[]> {
+    const { brokerIds, keepFor, removeFrom = [] } = wanted;
+    const moves = keepFor.map((move) => ({ ...move, bytesInPerSecond: this.#written.get(partitionName(move)) ?? 0 }));
+    const topics = removeFrom.map(({ topic }) => topic);
     return this.#throttles.apply(
       { moves, bytesPerSecond: this.#bytesPerSecond, brokerIds, topics },
       this.#parts.signal,

@@ -42,7 +42,7 @@ const standInFor = (name: string): string => `the entries of ${name}`;
  * already parsed entries are put back into `metadata` afterwards. Returns null, so that the caller parses the whole
  * response, if there are no lists or if one was found somewhere other than in `metadata`.
  */
-function parsedAround(body: Buffer, lists: readonly FoundList[]): object | null {
+function parseReusingLists(body: Buffer, lists: readonly FoundList[]): object | null {
   if (lists.length === 0) return null;
   let text = "";
   let from = 0;
@@ -71,7 +71,8 @@ export class TableResponses {
   parse(body: Buffer): unknown {
     const lists = growingLists.flatMap((name) => this.#find(body, name) ?? []);
     lists.sort((one, other) => one.start - other.start);
-    const parsed = parsedAround(body, lists);
+    const parsed = parseReusingLists(body, lists);
+    // The response has none of the lists, or not in the place where a table's metadata has them.
     if (parsed === null) return parseExact(body.toString());
     this.#known = new Map(lists.map((list) => [list.name, list]));
     return parsed;

@@ -77,8 +77,8 @@ export class Call {
     if (operation === "read") {
       const cached = await this.visibility();
       if (cached.seesTable(table)) return;
-      // The argument 0 bypasses the cache, in case the permission was granted a moment ago.
-      const fresh = await this.visibility(0);
+      // The permission may have been granted a moment ago.
+      const fresh = await this.freshVisibility();
       if (fresh.seesTable(table)) return;
     }
     await this.#rights.require(this.request.user, { operation, type: "table", name: dottedName(table) });
@@ -91,6 +91,12 @@ export class Call {
 
   requireAdministrator(what: string): Promise<void> {
     return this.#rights.requireAdministrator(this.request.user, what);
+  }
+
+  /** Like `visibility`, but reads the user's permissions again instead of using the cached ones. */
+  freshVisibility() {
+    const ageMsMax = 0;
+    return this.visibility(ageMsMax);
   }
 
   /**

@@ -1,8 +1,7 @@
 // The routes of Iceberg's REST API for namespaces, which group tables. A name is a list of levels, such as `["shop",
 // "eu"]`. Permissions exist only on tables, so one on a namespace means one on `NAMESPACE.*`, and the `require…`
 // methods of a call reject if the user lacks it. `call.announce` tells the audit log what is about to change.
-// `call.visibility(0)` reads the user's permissions afresh, bypassing their cache. `write` stores records in the
-// catalog's topic, where a null value deletes the entry.
+// `write` stores records in the catalog's topic, where a null value deletes the entry.
 import { isStringMap, type Properties } from "@blumfeld/iceberg/format";
 import { type Call, type CatalogParts, levelsIn, type Route } from "./call.ts";
 import { refusal } from "./errors.ts";
@@ -19,9 +18,10 @@ function checkedProperties(properties: Properties): Properties {
  * Returns a namespace with its properties. Rejects unless it exists, and the user may read or write something in it.
  */
 export async function visibleNamespace(call: Call, { state }: CatalogParts, namespace: Name) {
-  const { seesNamespace } = await call.visibility(0);
+  const { seesNamespace } = await call.freshVisibility();
   // For a user who has no permission in the namespace, this check produces the usual refusal.
   if (!seesNamespace(namespace)) await call.require("read", [...namespace, "*"]);
+  // `get` throws a 404 if the namespace does not exist.
   return { namespace, ...state.get("namespace", namespace) };
 }
 
@@ -29,7 +29,7 @@ export async function visibleNamespace(call: Call, { state }: CatalogParts, name
 async function list(call: Call, parts: CatalogParts) {
   const given = call.request.query.get("parent");
   const parent = given ? (await visibleNamespace(call, parts, levelsIn(given))).namespace : [];
-  return { namespaces: parts.state.children("namespace", parent).filter((await call.visibility(0)).seesNamespace) };
+  return { namespaces: parts.state.children("namespace", parent).filter((await call.freshVisibility()).seesNamespace) };
 }
 
 /**
@@ -41,7 +41,7 @@ async function create(call: Call, { state, write }: CatalogParts) {
   const namespace = checkedName(body.namespace);
   call.announce("create", "namespace", namespace);
   const properties = checkedProperties(body.properties ?? {});
-  const { mayInside } = await call.visibility(0);
+  const { mayInside } = await call.freshVisibility();
   // If the user may write nothing inside the namespace, the check for all its tables produces the usual refusal.
   if (!mayInside("write", namespace)) await call.requireAllIn("write", namespace);
   if (state.has("namespace", namespace))

@@ -210,6 +210,7 @@ function numberAt(index: number, { iteration, range }: Hints, random: () => numb
   }
   const { start, restart = Number.POSITIVE_INFINITY, initial = start } = iteration;
   const { step = restart < start ? -1 : 1 } = iteration;
+  // The user's schema may have `start` as a string. Subtraction converts it to a number, but `+` would concatenate.
   return Number(start) + ((initial - start + index * step) % (restart - start));
 }
 

@@ -24,7 +24,7 @@ export interface Input {
   position: number | null;
 }
 
-/** With more, the metadata that each commit reads and writes has several megabytes. */
+/** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
 const snapshotsQuietMax = 8000;
 
 export class TargetTable {
@@ -37,7 +37,7 @@ export class TargetTable {
   isTouched = false;
   /** A batch whose commit has not succeeded yet. */
   batch: Batch | null = null;
-  /** No uncommitted file is older. */
+  /** No uncommitted file was begun before this time. */
   #beganMs = 0;
   #committedMs = 0;
   #hasRaisedSnapshotNotice = false;
@@ -59,9 +59,9 @@ export class TargetTable {
     let followed = this.#followed.get(topic);
     if (followed !== undefined) return followed;
     const prefix = name.replace(/\d+$/, "");
-    const own = new Set(inputs().map((one) => one.name));
+    const inputNames = new Set(inputs().map((one) => one.name));
     // Offsets for partitions of this topic that this task does not read show that another task writes the table too.
-    const isShared = [...this.offsets.keys()].some((one) => one.startsWith(prefix) && !own.has(one));
+    const isShared = [...this.offsets.keys()].some((one) => one.startsWith(prefix) && !inputNames.has(one));
     const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((one) => one === topic);
     const marks = Object.hasOwn(this.#marks, topic) ? this.#marks[topic]! : {};
     followed = new FollowedTopic(this.#context, this.sink, topic, marks, { partitionCount, isShared, isOnlyTopic });
@@ -154,16 +154,20 @@ export class TargetTable {
   }
 
   /**
-   * Commits the sealed batch. Without one, it only checks that the table has the expected offsets. Resolves with false
-   * if the task has to begin again at the table's offsets.
+   * Commits the batch of finished files that `seal` has made. Without one, it only checks that the table has the
+   * expected offsets. Resolves with false if the task has to begin again at the table's offsets.
    */
   async commit(inputs: readonly Input[], nowMs: number): Promise<boolean> {
     const { batch, sink } = this;
     if (batch === null) {
       await sink.load();
-      // Somebody has rolled the table back to before its columns were rewritten.
+      // Somebody has rolled the table back to before its columns were rewritten, so the current schema cannot read its
+      // files. Beginning again restores the former schema.
       if (sink.writer?.table.view.isBeforeReshape) return false;
-      if (sink.writer?.continues(this.#progress().offsets, this.#offsetRanges(inputs)) === false) return false;
+      // The table's offsets differ from those that this task expects after a rollback or another task's commit.
+      const hasOtherOffsets =
+        sink.writer !== null && !sink.writer.continues(this.#progress().offsets, this.#offsetRanges(inputs));
+      if (hasOtherOffsets) return false;
     } else {
       // Maintenance deletes uncommitted files as orphans after three days. To stay well clear of that, a batch that was
       // begun more than a day ago is given up.

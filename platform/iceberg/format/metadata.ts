@@ -103,6 +103,8 @@ export function readMetadata(json: unknown): TableMetadata {
   const metadata: TableMetadata = { ...blankMetadata, ...given };
   // The nulls were removed above, and the default is -1.
   const current = metadata["current-snapshot-id"]!;
+  // The parser returns a large integer as a bigint. An id that is an unsafe number was therefore written with a
+  // fraction or an exponent, and may have lost digits.
   if (typeof current === "number" && !Number.isSafeInteger(current))
     throw new TableProblem(
       `the snapshot id ${current} is not written as an integer; use the file as its writer left it`,

@@ -15,35 +15,39 @@ const rowsMax = 5_000_000;
 /**
  * Chooses the groups of files for one round of merges. In each partition, it makes one group of the smallest files if
  * there are enough of them, and one of the files with many deleted rows. Files that may have equality deletes, which
- * name rows by value, are skipped. A merge of small files must multiply the rows of its largest file by `growthMin`, so
- * that no row is rewritten often.
+ * name rows by value, are skipped. Small files are merged only if together they have at least `growthMin` times as many
+ * rows as the largest of them, so that no row is rewritten often.
  */
 export function mergePlan(live: LiveFiles, targetBytes: number, isReadable: (file: LiveFile) => boolean): LiveFile[][] {
-  // A file's rows that are not deleted. Each record of one of its own delete files deletes one.
-  const rowsOf = (file: LiveFile): number =>
-    live.ownDeletes(file).reduce((rest, one) => rest - one.record_count, file.record_count);
-  const hasManyDeletes = (file: LiveFile): boolean => rowsOf(file) <= file.record_count * (1 - deletedShareMax);
+  // Counts a file's rows that are not deleted. `ownDeletes` are the delete files that refer to this file alone, and
+  // they have one record for each deleted row.
+  const liveRowsOf = (file: LiveFile): number =>
+    live.ownDeletes(file).reduce((rows, deletes) => rows - deletes.record_count, file.record_count);
+  const hasManyDeletes = (file: LiveFile): boolean => liveRowsOf(file) <= file.record_count * (1 - deletedShareMax);
   /** Returns the most files from the front of the list that fit into one file together, and are worth a merge. */
   const groupIn = (
     files: readonly LiveFile[],
-    isWorth: (count: number, rows: number, last: LiveFile) => boolean,
+    isWorthMerging: (count: number, rows: number, last: LiveFile) => boolean,
   ): LiveFile[] => {
     let bytes = 0;
     let rows = 0;
-    let best = 0;
+    let bestCount = 0;
     for (const [at, file] of files.slice(0, filesMax).entries()) {
       bytes += file.file_size_in_bytes;
-      rows += rowsOf(file);
+      rows += liveRowsOf(file);
       if (at > 0 && (bytes > targetBytes || rows > rowsMax)) break;
-      if (isWorth(at + 1, rows, file)) best = at + 1;
+      if (isWorthMerging(at + 1, rows, file)) bestCount = at + 1;
     }
     // Rows stay in the order of their arrival, which keeps the bounds of row groups narrow.
-    return files.slice(0, best).sort((one, other) => one.sequence - other.sequence);
+    return files.slice(0, bestCount).sort((one, other) => one.sequence - other.sequence);
   };
   const candidates = [...live.data.values()].filter((file) => isReadable(file) && !live.mayHaveEqualityDeletes(file));
   const groups = [...groupBy(candidates, partitionKey).values()].flatMap((files) => {
-    files.sort((one, other) => rowsOf(one) - rowsOf(other));
-    const small = groupIn(files, (count, rows, largest) => count >= filesMin && rows >= growthMin * rowsOf(largest));
+    files.sort((one, other) => liveRowsOf(one) - liveRowsOf(other));
+    const small = groupIn(
+      files,
+      (count, rows, largest) => count >= filesMin && rows >= growthMin * liveRowsOf(largest),
+    );
     const withManyDeletes = groupIn(files.slice(small.length).filter(hasManyDeletes), () => true);
     return [small, withManyDeletes].filter((group) => group.length > 0);
   });

@@ -87,10 +87,29 @@ export function decidesProgress(snapshot: Snapshot, metadata: TableMetadata, bra
 }
 
 /**
+ * Tells what has become of a writer's commits if none of them is in a branch's history. `oldest` is the oldest known
+ * snapshot of that history, and `commits` has the sequence numbers of the writer's first and last commit.
+ */
+function fateOfCommits(
+  oldest: Snapshot | undefined,
+  commits: readonly number[] | null,
+): "expired" | "undone" | "unknown" {
+  const [firstCommit = 0, lastCommit = 0] = commits ?? [];
+  // The known history begins at or after the last commit, so that commit has merely expired.
+  if (sequenceOf(oldest) >= lastCommit) return "expired";
+  // Otherwise a rollback has undone the last commit. If the history reaches back to the first commit, or to the table's
+  // beginning, any commit that was not undone would be in it.
+  const isHistoryComplete = (oldest?.["parent-snapshot-id"] ?? null) === null;
+  if (sequenceOf(oldest) <= firstCommit || isHistoryComplete) return "undone";
+  // The expired part of the history may have had commits that still count.
+  return "unknown";
+}
+
+/**
  * Finds the writer's offsets in the newest snapshot of the branch that has them or, if that has expired, in the table's
- * properties. `expired` is an ancestor that the metadata no longer has, from `expiredAncestor`. The properties have the
- * offsets of the last commit, so they count only if no rollback can have undone it. Throws a TableProblem if the table
- * was rolled back to a point whose offsets can no longer be found.
+ * properties. `expired` is an ancestor that the current metadata no longer lists, and that `expiredAncestor` has read
+ * from an earlier metadata file. Throws a TableProblem if the table was rolled back to a point whose offsets can no
+ * longer be found.
  */
 export function progressOf(metadata: TableMetadata, branch: string, writer: string, expired?: Snapshot): Progress {
   const { properties } = metadata;
@@ -101,21 +120,16 @@ export function progressOf(metadata: TableMetadata, branch: string, writer: stri
   let text = summary?.[offsetsPrefix + writer];
   let marks = summary?.[marksPrefix + writer];
   if (text === undefined) {
-    // The sequence numbers of the writer's first and last commit tell an expiry from a rollback.
-    const [first = 0, last = 0] = commitsOf(metadata, branch, writer) ?? [];
-    const oldest = history.at(-1);
-    const isHistoryWhole = (oldest?.["parent-snapshot-id"] ?? null) === null && sequenceOf(oldest) <= last;
-    // No snapshot in the history has the offsets. If the history begins at or after the last commit, that commit has
-    // merely expired, and the properties are right. Otherwise a rollback has undone it. After a rollback to before the
-    // first commit, the writer has no offsets. After one to between the two, they are unknown, unless the history is
-    // complete and so proves that there are none.
-    if (sequenceOf(oldest) >= last) {
-      text = properties[names.offsets];
-      marks = properties[names.marks];
-    } else if (sequenceOf(oldest) > first && !isHistoryWhole)
+    const fate = fateOfCommits(history.at(-1), commitsOf(metadata, branch, writer));
+    if (fate === "unknown")
       throw new TableProblem(
         `the table was rolled back to a snapshot whose offsets of ${writer} have expired; roll it forward, or correct the table property ${names.offsets} and remove ${names.commits}`,
       );
+    // The properties have the offsets of the last commit, so they count only if no rollback has undone it.
+    if (fate === "expired") {
+      text = properties[names.offsets];
+      marks = properties[names.marks];
+    }
   }
   const starts = new Map(readOffsets(properties[names.starts]));
   return { starts, offsets: new Map([...starts, ...readOffsets(text)]), marks: JSON.parse(marks ?? "{}") };

@@ -119,11 +119,11 @@ export function arithmetic(
 
 /** Compiles `+` on strings. As in ksqlDB, a null is written as `null`. That is hardly ever meant, so it is reported. */
 function concatenation([first, second]: readonly Compute[], context: RowContext, at: Place): Compute {
-  const ofNull = rowError("an operand of + is null, and has become the word null; use CONCAT or IFNULL", at);
+  const nullError = rowError("an operand of + is null, and has become the word null; use CONCAT or IFNULL", at);
   return (row) => {
     const left = first!(row);
     const right = second!(row);
-    if (left === null || right === null) context.report(ofNull);
+    if (left === null || right === null) context.report(nullError);
     const text = `${left}${right}`;
     checkLength(text.length);
     return text;
@@ -140,16 +140,16 @@ const nullOperand = (operator: string, at: Place) =>
 function compileBinary(operator: string, kernel: Kernel, args: readonly Compute[], at: Place): Compute {
   // The three errors below are made once, because making one for each failing row would be slow.
   const [first, second] = args as [Compute, Compute];
-  const ofNull = nullOperand(operator, at);
-  const ofZero = rowError("division by zero", at);
-  const ofRounding = rowError("the quotient would need rounding; CAST an operand to DOUBLE", at);
+  const nullError = nullOperand(operator, at);
+  const divisionByZeroError = rowError("division by zero", at);
+  const roundingError = rowError("the quotient would need rounding; CAST an operand to DOUBLE", at);
   return (row) => {
     const left = first(row);
     const right = second(row);
-    if (left === null || right === null) throw ofNull;
+    if (left === null || right === null) throw nullError;
     const result = kernel(left as never, right as never);
     // A BIGINT or a DECIMAL is held as a bigint only if it is large, so zero is always the number 0.
-    if (result === null) throw right === 0 ? ofZero : ofRounding;
+    if (result === null) throw right === 0 ? divisionByZeroError : roundingError;
     return result;
   };
 }
@@ -166,10 +166,10 @@ export function signed(operator: "+" | "-", operand: TypedExpression, at: Place)
   const negate = negations[operand.type.kind];
   if (negate === undefined) throw refusal(`the sign ${operator} needs a number, not ${typeText(operand.type)}`, at);
   return operation(operator, [operand], operand.type, at, ([compute]) => {
-    const ofNull = nullOperand(operator, at);
+    const nullError = nullOperand(operator, at);
     return (row) => {
       const value = compute!(row);
-      if (value === null) throw ofNull;
+      if (value === null) throw nullError;
       return operator === "-" ? negate(value as never) : value;
     };
   });

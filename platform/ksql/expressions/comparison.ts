@@ -165,11 +165,11 @@ export function like({ args, at, escape: escaping }: ExpressionOf<"like">, typin
   const typed = args.map((arg) => expectType(typing.type(arg), stringType, "an operand of LIKE", arg.at));
   return operation("LIKE", typed, booleanType, at, ([computeText, computePattern]) => {
     const matcher = rememberLast((pattern) => matcherOf(pattern, escaping));
-    const ofNull = rowError("an operand of LIKE is null; test it with IS NOT NULL first", at);
+    const nullError = rowError("an operand of LIKE is null; test it with IS NOT NULL first", at);
     const matches: Compute = (row) => {
       const text = computeText!(row);
       const pattern = computePattern!(row);
-      if (text === null || pattern === null) throw ofNull;
+      if (text === null || pattern === null) throw nullError;
       return matcher(pattern as string)(text as string);
     };
     return withErrorPlace(matches, "LIKE", at);

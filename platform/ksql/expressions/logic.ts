@@ -18,12 +18,12 @@ export function andOr({ args, at, kind }: Expression, typing: Typing): TypedExpr
   const deciding = kind === "or";
   const conditions = args.map((arg) => condition(arg, word, typing));
   return operation(word, conditions, booleanType, at, (computes) => {
-    const ofNull = nullCondition(word, at);
+    const nullError = nullCondition(word, at);
     return (row) => {
       for (let index = 0; index < computes.length; index++) {
         const value = computes[index]!(row);
         if (value === deciding) return deciding;
-        if (value === null) throw ofNull;
+        if (value === null) throw nullError;
       }
       return !deciding;
     };
@@ -32,10 +32,10 @@ export function andOr({ args, at, kind }: Expression, typing: Typing): TypedExpr
 
 export function negation({ args, at }: Expression, typing: Typing): TypedExpression {
   return operation("NOT", [condition(args[0]!, "NOT", typing)], booleanType, at, ([compute]) => {
-    const ofNull = nullCondition("NOT", at);
+    const nullError = nullCondition("NOT", at);
     return (row) => {
       const value = compute!(row);
-      if (value === null) throw ofNull;
+      if (value === null) throw nullError;
       return !value;
     };
   });
@@ -57,12 +57,12 @@ export function searchedCase({ args, at }: Expression, typing: Typing): TypedExp
     throw refusal(`the results of CASE are ${types}; CAST them to one type`, args[typed.indexOf(other)]!.at);
   }
   return operation("CASE", typed, type, at, (computes): Compute => {
-    const ofNull = nullCondition("WHEN", at);
+    const nullError = nullCondition("WHEN", at);
     return (row) => {
       let index = 0;
       for (; index + 1 < computes.length; index += 2) {
         const isChosen = computes[index]!(row);
-        if (isChosen === null) throw ofNull;
+        if (isChosen === null) throw nullError;
         if (isChosen) return computes[index + 1]!(row);
       }
       return index < computes.length ? computes[index]!(row) : null;

@@ -19,7 +19,7 @@ const noIndexes = Buffer.alloc(0);
  * In the registry's wire format, a Protobuf payload begins with a list of indexes that says which message of the .proto
  * file it is. These bytes are that prefix for the file's first message.
  */
-export const firstMessage = writeIndexes([0]);
+export const firstMessagePrefix = writeIndexes([0]);
 
 /**
  * Returns the function that turns the bytes after a schema id into a row. It decodes them with the writer's schema
@@ -44,7 +44,7 @@ function payloadReader(format: Format, fields: readonly Field[], written: Parsed
 /**
  * Returns the codec of PROTOBUF_NOSR, which is plain Protobuf without a registry. It reuses Connect's mapping, whose
  * payloads begin with a prefix that says which message of the .proto file they are. Here that is always the first one,
- * so the prefix (`firstMessage`) is cut off after encoding, and put in front before decoding.
+ * so the prefix (`firstMessagePrefix`) is cut off after encoding, and put in front before decoding.
  */
 export function protobufCodec(format: Format, fields: readonly Field[]): RowCodec {
   const own = ownSchema(format, fields);
@@ -52,8 +52,8 @@ export function protobufCodec(format: Format, fields: readonly Field[]): RowCode
   const encode = own.encoder(parsed);
   const read = payloadReader(format, fields, parsed);
   return {
-    serialize: (row) => encode(row).subarray(firstMessage.length),
-    deserialize: (bytes) => read(Buffer.concat([firstMessage, bytes])),
+    serialize: (row) => encode(row).subarray(firstMessagePrefix.length),
+    deserialize: (bytes) => read(Buffer.concat([firstMessagePrefix, bytes])),
   };
 }
 

@@ -29,10 +29,11 @@ export function internalTopicsOf(
     .topology(run)
     .describe()
     .subtopologies.flatMap((each) => each.nodes);
-  const own = [...query.inputs.sources.values()].map(({ topic }) => topic);
+  // `inputs.sources` has the definition of the sink too.
+  const sourceAndSinkTopics = [...query.inputs.sources.values()].map(({ topic }) => topic);
   const names = nodes.flatMap(({ stores, topics }) => [
     ...stores.map((store) => `${store}-changelog`),
-    ...topics.filter((topic) => !own.includes(topic)),
+    ...topics.filter((topic) => !sourceAndSinkTopics.includes(topic)),
   ]);
   return [...new Set(names)];
 }

@@ -48,9 +48,9 @@ export async function changeOf(old: ActiveCommand, environment: StatementEnviron
  */
 function withoutDerivedOptions(statement: Statement): Statement {
   if (statement.kind !== "createSource" && statement.kind !== "createAs") return statement;
-  const ofTopic = ["PARTITIONS", "REPLICAS", "RETENTION_MS", "CLEANUP_POLICY"];
+  const topicOptions = ["PARTITIONS", "REPLICAS", "RETENTION_MS", "CLEANUP_POLICY"];
   const options = new Map([...statement.options].map(([name, option]) => [name.toUpperCase(), option]));
-  for (const name of ofTopic) options.delete(name);
+  for (const name of topicOptions) options.delete(name);
   if (statement.kind === "createAs") return { ...statement, options };
   const columns = statement.columns.filter(({ part }) => !options.has(`${part.toUpperCase()}_SCHEMA_ID`));
   return { ...statement, options, columns };

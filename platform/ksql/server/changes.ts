@@ -71,8 +71,10 @@ export class Changes {
       queryBudget(context, "persistent").check(await context.rights.of(user), own.length);
     }
     const groupId = applicationIdOf(serviceId, query.id);
-    // A refusal advises an ACL for the group id without the query's number, because the next attempt may get another.
-    await permissions.requireGroup(user, groupId, groupId.replace(/\d+$/, ""));
+    // If the permission is missing, the error suggests an ACL for the group id without the query's number, because the
+    // next attempt may get another number.
+    const aclPrefix = groupId.replace(/\d+$/, "");
+    await permissions.requireGroup(user, groupId, aclPrefix);
     // The query will run as this user after the request has ended. This rejects if the server cannot arrange that.
     await context.owners.of(user);
   }

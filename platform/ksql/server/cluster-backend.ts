@@ -122,6 +122,7 @@ export class ClusterBackend implements Backend {
         const { catalog, sourceOwners } = log.history;
         const definingQuery = catalog.definingQueryOf(source);
         const owner = definingQuery === undefined ? sourceOwners.get(source) : definingQuery.owner?.name;
+        // On a server without logins, sources have no owner and every user's name is null, so everybody owns them.
         return (owner ?? null) === user.name;
       },
       check: (change, catalog) => changes.checkAhead(user, change, catalog),

@@ -66,7 +66,7 @@ export async function serveStatements(
  * topics at once, because there may be no other server left to do it later.
  */
 async function closePushes(pushes: PushQueries, cleaner: Cleaner): Promise<void> {
-  const hasApplications = cleaner.pushing.size > 0;
+  const hasApplications = cleaner.runningPushIds.size > 0;
   await pushes.close();
   if (hasApplications) await cleaner.sweep();
 }

@@ -73,7 +73,8 @@ async function ownFacts({ parts, pushes, queries }: Server, user: User, ids: rea
  * Asks all servers for their facts. Returns pairs of `host:port` and the facts, which are null if that server does not
  * respond.
  */
-async function allFacts(server: Server, user: User, ids: readonly string[]) {
+async function allFacts(server: Server, user: User, asked: { readonly persistentQueryIds: readonly string[] }) {
+  const ids = asked.persistentQueryIds;
   const [own, others] = await Promise.all([
     ownFacts(server, user, ids),
     server.peers.askAll<ServerFacts>("facts", user, { ids }),
@@ -87,11 +88,7 @@ export async function queryFacts(
   user: User,
   queries: readonly PersistentQuery[],
 ): Promise<Map<string, QueryFacts>> {
-  const servers = await allFacts(
-    server,
-    user,
-    queries.map(({ id }) => id),
-  );
+  const servers = await allFacts(server, user, { persistentQueryIds: queries.map(({ id }) => id) });
   const factsOf = async (query: PersistentQuery): Promise<QueryFacts> => {
     const { id } = query;
     const folder = server.queries.runners.get(id)?.folder;
@@ -118,9 +115,9 @@ export async function queryFacts(
 
 /** Lists the user's push queries on all servers, each with its server's address. */
 export async function pushFacts(server: Server, user: User): Promise<PushFacts[]> {
-  return (await allFacts(server, user, [])).flatMap(
-    ([host, facts]) => facts?.pushes.map((push) => ({ ...push, host })) ?? [],
-  );
+  // A server always reports the user's push queries, so no persistent query has to be asked about.
+  const servers = await allFacts(server, user, { persistentQueryIds: [] });
+  return servers.flatMap(([host, facts]) => facts?.pushes.map((push) => ({ ...push, host })) ?? []);
 }
 
 /** Ends a push query on this server or, failing that, on another. Resolves with whether any server had it. */
@@ -143,7 +140,7 @@ export async function clusterStatus(server: Server, user: User): Promise<object>
     ),
     hostStoreLags: { stateStoreLags: {}, updateTimeMs: nowMs },
   });
-  const servers = await allFacts(server, user, [...server.queries.runners.keys()]);
+  const servers = await allFacts(server, user, { persistentQueryIds: [...server.queries.runners.keys()] });
   return Object.fromEntries(servers.map(([host, facts]) => [host, statusOf(facts)]));
 }
 

@@ -15,7 +15,7 @@ import { mappingOf } from "../formats/mappings.ts";
 import { ownSchema } from "../formats/own-schema.ts";
 import { neededRegistry } from "../formats/registered-schemas.ts";
 import { parseScaled, scalarReader } from "../formats/scalar-text.ts";
-import { firstMessage } from "../formats/schema-codecs.ts";
+import { firstMessagePrefix } from "../formats/schema-codecs.ts";
 import { bufferOf } from "../functions/values/bytes.ts";
 
 export interface PlainCodec {
@@ -58,8 +58,8 @@ function codecOf(format: Format, fields: readonly Field[], subject: string, regi
   const parsed = mappingOf(format).format.parse(ownSchema(format, fields).text, []);
   const { decode, encode } = schemaCodec(format, parsed);
   return {
-    encode: (json) => encode(json).subarray(firstMessage.length),
-    decode: (bytes) => decode(Buffer.concat([firstMessage, bytes])),
+    encode: (json) => encode(json).subarray(firstMessagePrefix.length),
+    decode: (bytes) => decode(Buffer.concat([firstMessagePrefix, bytes])),
   };
 }
 

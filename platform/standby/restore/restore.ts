@@ -94,10 +94,10 @@ export interface InterruptedRestore {
  * Finds the restores that have begun and not ended, by the names of their topics. Each such topic's `blumfeld.follows`
  * tells the time that is restored, and the generation and last file of the backup that the plan was made from.
  */
-export async function interruptedRestores(target: Cluster): Promise<Map<string, InterruptedRestore>> {
-  await target.refresh();
+export async function interruptedRestores(cluster: Cluster): Promise<Map<string, InterruptedRestore>> {
+  await cluster.refresh();
   const restores = new Map<string, InterruptedRestore>();
-  for (const [name, described] of await describeSettings(target, [...target.topics.keys()])) {
+  for (const [name, described] of await describeSettings(cluster, [...cluster.topics.keys()])) {
     const follows = "follows" in described ? described.follows : "";
     const [, generation, lastSequence, atMs] = /^backup:.*:(\d+):(\d+):(\d+)$/.exec(follows) ?? [];
     if (atMs !== undefined)
@@ -114,17 +114,17 @@ export async function interruptedRestores(target: Cluster): Promise<Map<string, 
  * unless the same restore has begun it: nothing is ever overwritten.
  */
 export async function restoreTargets(
-  target: Cluster,
+  cluster: Cluster,
   plan: RestorePlan,
   nameOf: (name: string) => string,
 ): Promise<RestoreTarget[]> {
-  await target.refresh();
-  await requireBlumfeld(target);
+  await cluster.refresh();
+  await requireBlumfeld(cluster);
   const existing = await describeSettings(
-    target,
-    plan.topics.map(({ name }) => nameOf(name)).filter((name) => target.topics.has(name)),
+    cluster,
+    plan.topics.map(({ name }) => nameOf(name)).filter((name) => cluster.topics.has(name)),
   );
-  const ageMs = target.clock.wallMs() - plan.atMs;
+  const ageMs = cluster.clock.wallMs() - plan.atMs;
   const taken: string[] = [];
   const targets = plan.topics.map((topic): RestoreTarget => {
     const name = nameOf(topic.name);
@@ -167,12 +167,12 @@ function extendedRetentionMs({ settings }: PlannedTopic, ageMs: number): number 
  */
 export async function restore(
   store: BackupStore,
-  target: Cluster,
+  cluster: Cluster,
   plan: RestorePlan,
   targets: readonly RestoreTarget[],
   options: RestoreOptions,
 ): Promise<Problem[]> {
-  const state = new StateWriter(target);
+  const state = new StateWriter(cluster);
   const names = targets.map(({ name }) => name);
   const subject = `unfinished:${names[0]}:${plan.atMs}`;
   try {
@@ -183,7 +183,7 @@ export async function restore(
       text: `The restore of ${someNames(names)} has not finished, so consumers see only a part of the records.`,
       repair: "if that command has ended, run it again",
     });
-    const problems = await restoreData(store, target, plan, targets, options);
+    const problems = await restoreData(store, cluster, plan, targets, options);
     for (const problem of problems)
       await state.raise(restoreOwner, {
         ...problem,
@@ -193,7 +193,7 @@ export async function restore(
     // The topics have all records now. The notice is withdrawn before they become writable: after that the command
     // cannot be run again, so a crash in between would leave the notice forever.
     await state.withdraw(restoreOwner, (one) => one === subject);
-    await makeWritable(target, targets, plan.leaderEpochMax);
+    await makeWritable(cluster, targets, plan.leaderEpochMax);
     return problems;
   } finally {
     await state.close();
@@ -203,34 +203,34 @@ export async function restore(
 /** Restores ACLs, topics, records and groups, in this order. Each log continues where it ends. Returns the problems. */
 async function restoreData(
   store: BackupStore,
-  target: Cluster,
+  cluster: Cluster,
   plan: RestorePlan,
   targets: readonly RestoreTarget[],
   options: RestoreOptions,
 ): Promise<Problem[]> {
   // Records must not be readable before the ACLs that protect them are there.
-  const problems = [...plan.problems, ...(await restoreAcls(target, plan))];
-  await createTopics(target, targets);
+  const problems = [...plan.problems, ...(await restoreAcls(cluster, plan))];
+  await createTopics(cluster, targets);
   const logs = new Map<string, RestoredLog>();
   const byName = new Map(targets.map((one) => [one.name, one.topic]));
-  for (const [append, sentOffset] of await appendAll(target, appendsOf(targets))) {
+  for (const [append, sentOffset] of await appendAll(cluster, appendsOf(targets))) {
     const topic = byName.get(append.topic);
     const planned = topic?.partitions[append.partition];
     if (topic !== undefined && planned !== undefined)
       logs.set(partitionKey(topic.number, append.partition), { ...append, ...planned, sentOffset });
   }
-  const damages = await copyRecords(store, target, plan, logs, options);
+  const damages = await copyRecords(store, cluster, plan, logs, options);
   if (damages.length > 0) problems.push(damageProblem(damages));
-  await finishLogs(target, [...logs.values()]);
+  await finishLogs(cluster, [...logs.values()]);
   // New producers must not get the ids of those that wrote the restored records.
-  await raiseProducerIds(target, 0, plan.producerIdMax);
-  return [...problems, ...(await restoreGroups(target, plan, targets))];
+  await raiseProducerIds(cluster, 0, plan.producerIdMax);
+  return [...problems, ...(await restoreGroups(cluster, plan, targets))];
 }
 
 /** Creates the ACLs that the cluster lacks. Returns a problem if it has no authorizer. */
-async function restoreAcls(target: Cluster, { acls }: RestorePlan): Promise<Problem[]> {
+async function restoreAcls(cluster: Cluster, { acls }: RestorePlan): Promise<Problem[]> {
   if (acls.length === 0) return [];
-  const present = await describeAcls(target);
+  const present = await describeAcls(cluster);
   if (present === null)
     return [
       {
@@ -241,7 +241,7 @@ async function restoreAcls(target: Cluster, { acls }: RestorePlan): Promise<Prob
     ];
   const keys = new Set(present.map(aclKey));
   const missing = acls.filter((acl) => !keys.has(aclKey(acl)));
-  if (missing.length > 0) throwFirst(await target.admin.createAcls(denialsFirst(missing)));
+  if (missing.length > 0) throwFirst(await cluster.admin.createAcls(denialsFirst(missing)));
   return [];
 }
 
@@ -255,8 +255,8 @@ function wantedSettings({ retentionMs, topic: { settings } }: RestoreTarget): Co
 }
 
 /** Creates the topics that do not exist yet as read-only ones, waits for their leaders, and adjusts their settings. */
-async function createTopics(target: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
-  const replicasFor = await replicaCounter(target);
+async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
+  const replicasFor = await replicaCounter(cluster);
   const topics = targets
     .filter(({ state }) => state === "new")
     .map((one) => ({
@@ -267,22 +267,22 @@ async function createTopics(target: Cluster, targets: readonly RestoreTarget[]):
     }));
   // TOPIC_ALREADY_EXISTS is ignored, because the client repeats a request whose response was lost. If the topic really
   // is somebody else's, it will refuse the copies.
-  const created = topics.length === 0 ? [] : await target.admin.createTopics(topics);
+  const created = topics.length === 0 ? [] : await cluster.admin.createTopics(topics);
   throwFirst(created.filter(({ error }) => error?.code !== "TOPIC_ALREADY_EXISTS"));
   // Empty appends are repeated until every partition has a leader that accepts them.
-  await appendAll(target, appendsOf(targets));
-  await adjustSettings(target, targets);
+  await appendAll(cluster, appendsOf(targets));
+  await adjustSettings(cluster, targets);
 }
 
 /**
  * Sets what differs from the source's topics because the brokers have other defaults. A broker that is asked may not
  * know a new topic yet, so this asks again for those.
  */
-async function adjustSettings(target: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
+async function adjustSettings(cluster: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
   let left = targets;
   while (left.length > 0) {
     const names = left.map(({ name }) => name);
-    const described = await describeSettings(target, names);
+    const described = await describeSettings(cluster, names);
     const alterations = left.flatMap((one) => {
       const found = described.get(one.name);
       if (found === undefined) return [];
@@ -293,9 +293,9 @@ async function adjustSettings(target: Cluster, targets: readonly RestoreTarget[]
       throw found;
     });
     const changed = alterations.filter(({ changes }) => changes.length > 0);
-    if (changed.length > 0) throwFirst(await target.admin.alterConfigs(changed));
+    if (changed.length > 0) throwFirst(await cluster.admin.alterConfigs(changed));
     left = left.filter(({ name }) => !alterations.some((alteration) => alteration.name === name));
-    if (left.length > 0) await sleep(target.timers, pauseMs);
+    if (left.length > 0) await sleep(cluster.timers, pauseMs);
   }
 }
 
@@ -305,7 +305,7 @@ async function adjustSettings(target: Cluster, targets: readonly RestoreTarget[]
  */
 async function copyRecords(
   store: BackupStore,
-  target: Cluster,
+  cluster: Cluster,
   { files, generation, topics }: RestorePlan,
   logs: ReadonlyMap<string, RestoredLog>,
   { acceptsLoss, onProgress }: RestoreOptions,
@@ -336,7 +336,7 @@ async function copyRecords(
         if (wanted.some(({ batches }) => batches === null))
           onDamage(new DamagedFile(store, file.header, "has damaged records"));
         for (const pieces of requestsOf(takePieces(wanted, logs))) {
-          sending = send(target, pieces, sending);
+          sending = send(cluster, pieces, sending);
           // Its failure is thrown when the next request waits for it.
           sending.catch(() => {});
         }
@@ -442,18 +442,18 @@ function viewsOf(batches: Buffer): RecordBatchView[] {
  * it overtakes the one before it, or after an error. So once `earlier` is done, this asks where the logs end, and sends
  * what they still lack until they have everything.
  */
-async function send(target: Cluster, pieces: readonly Piece[], earlier: Promise<void>): Promise<void> {
-  const results = await appendCopies(target, pieces);
+async function send(cluster: Cluster, pieces: readonly Piece[], earlier: Promise<void>): Promise<void> {
+  const results = await appendCopies(cluster, pieces);
   await earlier;
   let left = pieces.filter((piece) => results.get(piece) !== piece.nextOffset);
   while (left.length > 0) {
     // An append without batches asks where the log really ends.
     const ends = await appendAll(
-      target,
+      cluster,
       left.map((piece) => ({ topic: piece.topic, partition: piece.partition, follows: piece.follows, piece })),
     );
     left = [...ends].flatMap(([{ piece }, endOffset]) => remainderOf(piece, endOffset) ?? []);
-    const again = await appendAll(target, left);
+    const again = await appendAll(cluster, left);
     left = left.filter((piece) => again.get(piece) !== piece.nextOffset);
   }
 }
@@ -477,7 +477,7 @@ function remainderOf(piece: Piece, endOffset: number): Piece | null {
  * Moves each log's end and start to those of the source, also where it had no records. An empty filler batch stands for
  * the offsets after the last restored record.
  */
-async function finishLogs(target: Cluster, logs: readonly RestoredLog[]): Promise<void> {
+async function finishLogs(cluster: Cluster, logs: readonly RestoredLog[]): Promise<void> {
   const appends = logs.map(({ endOffset, follows, partition, sentOffset, startOffset, topic }) => ({
     topic,
     partition,
@@ -486,7 +486,7 @@ async function finishLogs(target: Cluster, logs: readonly RestoredLog[]): Promis
     batches: sentOffset < endOffset ? [fillerBatch(endOffset)] : [],
     logStartOffset: startOffset,
   }));
-  await appendAll(target, appends);
+  await appendAll(cluster, appends);
 }
 
 /**
@@ -494,7 +494,7 @@ async function finishLogs(target: Cluster, logs: readonly RestoredLog[]): Promis
  * committed.
  */
 async function restoreGroups(
-  target: Cluster,
+  cluster: Cluster,
   { groups }: RestorePlan,
   targets: readonly RestoreTarget[],
 ): Promise<Problem[]> {
@@ -507,7 +507,7 @@ async function restoreGroups(
       topic: byFormerName.get(position.topic)?.name ?? position.topic,
     })),
   }));
-  const failures = await commitGroups(target, renamed, (topic) => follows.get(topic) ?? "", target.timeoutMs);
+  const failures = await commitGroups(cluster, renamed, (topic) => follows.get(topic) ?? "", cluster.timeoutMs);
   const lacking = renamed
     .filter(({ id }) => failures.has(id))
     .flatMap(({ id, positions }) =>

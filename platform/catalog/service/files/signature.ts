@@ -5,18 +5,21 @@ import { S3Error } from "./s3-error.ts";
 
 type SignedRequest = Pick<HttpRequest, "method" | "path" | "query" | "headers">;
 
-/** As at Amazon. It limits for how long somebody who has seen a request can repeat it. */
+/** Amazon S3 has the same limit. It bounds for how long somebody who has seen a request can repeat it. */
 const skewMsMax = 15 * 60_000;
-const form =
+const authorizationPattern =
   /^AWS4-HMAC-SHA256 Credential=([\w-]+)\/(\d{8}\/[\w-]*\/s3\/aws4_request), ?SignedHeaders=([\w;-]+), ?Signature=([\da-f]{64})$/;
 
 const encoded = (text: string): string =>
   encodeURIComponent(text).replace(/[!'()*]/g, (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`);
 
+const hmac = (key: Buffer, text: string): Buffer => createHmac("sha256", key).update(text).digest();
+
 /** Returns the id of the key that has signed the request. Throws an S3Error if the signature is missing or wrong. */
 export function signingKeyId(request: SignedRequest, nowMs: number, secretOf: (id: string) => string): string {
   const { headers } = request;
-  const [, id, scope = "", signedNames = "", signature = ""] = form.exec(headers.authorization ?? "") ?? [];
+  const [, id, scope = "", signedNames = "", signature = ""] =
+    authorizationPattern.exec(headers.authorization ?? "") ?? [];
   if (id === undefined)
     throw new S3Error(
       403,
@@ -33,13 +36,9 @@ export function signingKeyId(request: SignedRequest, nowMs: number, secretOf: (i
       "The request's time differs from the catalog's by more than 15 minutes.",
     );
   const hash = createHash("sha256").update(canonicalRequest(request, signedNames)).digest("hex");
-  const parts = [...scope.split("/"), `AWS4-HMAC-SHA256\n${time}\n${scope}\n${hash}`];
-  // Each part is signed with the result of the one before. The scope derives the signing key, and the last is the
-  // request.
-  const expected = parts.reduce<Buffer>(
-    (key, part) => createHmac("sha256", key).update(part).digest(),
-    Buffer.from(`AWS4${secretOf(id)}`),
-  );
+  // The signing key is derived from the secret by signing each part of the scope with the result of the part before.
+  const signingKey = scope.split("/").reduce<Buffer>(hmac, Buffer.from(`AWS4${secretOf(id)}`));
+  const expected = hmac(signingKey, `AWS4-HMAC-SHA256\n${time}\n${scope}\n${hash}`);
   if (timingSafeEqual(expected, Buffer.from(signature, "hex"))) return id;
   throw new S3Error(403, "SignatureDoesNotMatch", "The request's signature is wrong.");
 }

@@ -104,8 +104,9 @@ async function openCollection(client: MongoClient, { settings }: Context, id: Ta
     rowsEstimate: (await collection.estimatedDocumentCount()) || null,
     read: (request) => read(collection, types, skipped, request),
     isReadAgain: (offset) => isReadAgain(id, offset),
-    // Notes the server's present time. The result tells whether a connector with a given offset has read all changes up
-    // to then. An offset has the time as `sec` and `ord`, and `initsync` during the snapshot.
+    // Notes the server's present time. Returns a function that takes a connector's offset, and tells whether the
+    // connector has read all changes up to that time. An offset has its time as `sec` and `ord`, and has `initsync`
+    // during the snapshot.
     async mark() {
       const end: Timestamp = (await client.db("admin").command({ ping: 1 })).operationTime;
       // The changes of a transaction share their time, so only a later one shows that all are read. An idle server

@@ -1,7 +1,8 @@
 // Reads the changes of MongoDB for the task of Debezium's connector: the snapshot, then the change stream.
 //
 // `resyncs` reads a collection again when its topic has come to differ from it. `watch` finds such differences, as
-// after a drop or a rename. The follower runs the snapshot and the change stream as its *plan* says.
+// after a drop or a rename. A `ChangeStreamFollower` reads the snapshot and the change stream from MongoDB. Its
+// `FollowPlan` has the options for that, and the callbacks that turn documents and events into records.
 import type { Position, SourceRecord, SourceTaskContext, TaskReport } from "@blumfeld/connect";
 import type { MongoClient } from "mongodb";
 import { NamePatterns } from "../../cdc/choice/patterns.ts";
@@ -183,10 +184,12 @@ export class MongodbReader implements ChangeReader {
         heartbeatRecord(records.names, { partition: records.partition, offset: offsetOf(token) }, Date.now()),
       copyPipeline: (each) => (this.#isCaptured(each) && isInSnapshot(`${each.db}.${each.coll}`) ? [] : null),
       copied(document, namespace, token, next) {
-        // `next` is null for the snapshot's last document. Only its offset lacks `initsync`, which ends the snapshot.
-        const mark = next === null ? "last" : "true";
+        const isLast = next === null;
+        // These are Debezium's values for the field `source.snapshot` of a record.
+        const snapshotField = isLast ? "last" : "true";
+        // An offset with `initsync` means that the snapshot is unfinished, so the last document gets one without it.
         copyOffset ??= { ...offsetOf(token), initsync: true };
-        return [records.record("r", document, namespace, next === null ? offsetOf(token) : copyOffset, mark)];
+        return [records.record("r", document, namespace, isLast ? offsetOf(token) : copyOffset, snapshotField)];
       },
       changed: this.#eventHandler(watch),
     };

@@ -83,7 +83,9 @@ interface Documents {
 /** Returns the key. Throws if it is empty, because all records with an empty key would write the same document. */
 function nonEmptyKey(key: Doc): Doc {
   if (key.size === 0)
-    throw new DataError("the record has no field of its key, so it would replace another record's document");
+    throw new DataError(
+      "the record has none of the fields that identify its document, so it would replace another record's document",
+    );
   return key;
 }
 

@@ -63,13 +63,13 @@ export async function createConnector(
     return warning(`The connector ${name} exists already.`);
   const plugins = await callConnect<readonly { class: string; type: string }[]>(call, "GET", "/connector-plugins");
   const given = config["connector.class"];
-  const ofOtherType = plugins!.find(
+  const wrongTypePlugin = plugins!.find(
     (plugin) => classAliasesOf(plugin.class).includes(given!) && plugin.type.toUpperCase() !== type,
   );
-  if (ofOtherType !== undefined)
+  if (wrongTypePlugin !== undefined)
     throw apiError(
       "badStatement",
-      `${given} is a ${ofOtherType.type} connector. Write CREATE ${ofOtherType.type.toUpperCase()} CONNECTOR.`,
+      `${given} is a ${wrongTypePlugin.type} connector. Write CREATE ${wrongTypePlugin.type.toUpperCase()} CONNECTOR.`,
     );
   return { "@type": "connector_info", info: await callConnect(call, "POST", "/connectors", { name, config }) };
 }

@@ -52,15 +52,19 @@ export async function show(
       };
     case "CONNECTOR PLUGINS":
       return listPlugins(call);
-    default:
-      return listConnectors(listed === "CONNECTORS" ? null : listed.split(" ")[0]!.toLowerCase(), call);
+    case "CONNECTORS":
+      return listConnectors(null, call);
+    case "SOURCE CONNECTORS":
+      return listConnectors("source", call);
+    case "SINK CONNECTORS":
+      return listConnectors("sink", call);
   }
 }
 
 /** Returns the entity of SHOW PROPERTIES: the server's settings, overridden by those of the session. */
 async function listProperties({ properties: own }: Session, { access }: ApiCall): Promise<object> {
-  const ofServer = await access.properties();
-  const all = new Map(ofServer.map(({ isPerQuery, name, value }) => [name, { value, isPerQuery }]));
+  const serverProperties = await access.properties();
+  const all = new Map(serverProperties.map(({ isPerQuery, name, value }) => [name, { value, isPerQuery }]));
   for (const [name, value] of Object.entries(own)) all.set(name, { value, isPerQuery: true });
   return {
     "@type": "properties",
@@ -72,7 +76,7 @@ async function listProperties({ properties: own }: Session, { access }: ApiCall)
       level: isPerQuery ? "QUERY" : "SERVER",
     })),
     overwrittenProperties: Object.keys(own),
-    defaultProperties: ofServer
+    defaultProperties: serverProperties
       .filter(({ isDefault, name }) => isDefault && !Object.hasOwn(own, name))
       .map(({ name }) => name),
   };

@@ -86,8 +86,17 @@ export async function explainStatement(statement: Statement, session: Session, c
   // If the owner of a query repeats its statement, that changes nothing and gives no command to explain. So the
   // statement is prepared as if another user had sent it.
   const owns = () => false;
-  const ofChange = { ...environment, catalog, draft, defaults, properties, queryNumber: 0, visibleSources, owns };
-  const command = isQuery ? (await prepareChange(statement, ofChange)).command : null;
+  const changeEnvironment = {
+    ...environment,
+    catalog,
+    draft,
+    defaults,
+    properties,
+    queryNumber: 0,
+    visibleSources,
+    owns,
+  };
+  const command = isQuery ? (await prepareChange(statement, changeEnvironment)).command : null;
   if (command?.query === undefined)
     throw refusal("This statement starts no query, so there is nothing to explain.", statement.at);
   return persistentDescription(catalog.with(command).queries.get(command.query.id)!, null, call);

@@ -54,11 +54,11 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
     checkWindows(first, right, join.at);
     const written = pairsOf(join, new NameResolver(sources.slice(0, index + 2)), environment);
     // If ON compares the whole key of a side, the equalities are put into the order of that key's columns, so that the
-    // side can keep its key. `ofRight` is null if ON does not compare the right side's key.
-    const ofRight = inKeyOrder(written, sourceKey(right), "right");
-    const pairs = ofRight ?? inKeyOrder(written, leftKey, "left") ?? written;
+    // side can keep its key. `inRightKeyOrder` is null if ON does not compare the right side's key.
+    const inRightKeyOrder = inKeyOrder(written, sourceKey(right), "right");
+    const pairs = inRightKeyOrder ?? inKeyOrder(written, leftKey, "left") ?? written;
     const isLeftKeyed = pairs.length === leftKey.length && pairs.every(({ left }, at) => isAmong(leftKey[at]!, left));
-    const isKeyed = { left: isLeftKeyed, right: ofRight !== null };
+    const isKeyed = { left: isLeftKeyed, right: inRightKeyOrder !== null };
     const sides = sidesOf(join, first, right, isKeyed, index === 0);
     if (first.source.window !== null && !(isKeyed.left && isKeyed.right))
       throw refusal("Windowed sources can be joined only by their keys. Compare the key columns in ON.", join.on.at);
@@ -76,11 +76,11 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
 function checkWindows(left: QuerySource, right: QuerySource, at: Place): void {
   const kindOf = (window: KeyWindow | null) =>
     window === null ? "no windows" : window.type === "SESSION" ? "sessions" : "time windows";
-  const ofLeft = kindOf(left.source.window);
-  const ofRight = kindOf(right.source.window);
-  if (ofLeft !== ofRight)
+  const leftWindows = kindOf(left.source.window);
+  const rightWindows = kindOf(right.source.window);
+  if (leftWindows !== rightWindows)
     throw refusal(
-      `The keys of ${left.alias} have ${ofLeft}, and those of ${right.alias} have ${ofRight}, so they never match. Join sources with the same kind of windows.`,
+      `The keys of ${left.alias} have ${leftWindows}, and those of ${right.alias} have ${rightWindows}, so they never match. Join sources with the same kind of windows.`,
       at,
     );
 }

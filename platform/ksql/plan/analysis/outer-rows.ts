@@ -24,7 +24,7 @@ export function joinsThatOmit(expressions: readonly Expression[], joins: readonl
  * empty unless the join uses the key that the left rows have already (`isKeyed.left`), because a key that is computed
  * from a null column is null, and matches nothing anyway.
  */
-export function unmatchableRows(joins: readonly CheckedJoin[]): number[][] {
+export function earlierJoinsThatOmit(joins: readonly CheckedJoin[]): number[][] {
   return joins.map(({ isKeyed, pairs }, index) => {
     const compared = isKeyed.left ? pairs.map(({ left }) => left) : [];
     return joinsThatOmit(compared, joins.slice(0, index));

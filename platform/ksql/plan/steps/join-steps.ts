@@ -12,7 +12,7 @@ import type { Expression } from "../../syntax/tree.ts";
 import type { Analysis } from "../analysis/analyze.ts";
 import type { CheckedJoin } from "../analysis/joins.ts";
 import type { QuerySource } from "../analysis/names.ts";
-import { joinsThatOmit, unmatchableRows } from "../analysis/outer-rows.ts";
+import { earlierJoinsThatOmit, joinsThatOmit } from "../analysis/outer-rows.ts";
 import {
   hasExtensions,
   needExtensions,
@@ -150,7 +150,7 @@ function outerRowsOf(
 ): OuterRows[] {
   if (!hasExtensions(environment)) return joins.map(() => ({ dropsUnmatched: false, mark: null, unmatchable: [] }));
   // For each join, these are the indexes of the earlier outer joins whose rows without a partner it must not match.
-  const earlier = unmatchableRows(joins);
+  const earlier = earlierJoinsThatOmit(joins);
   // These are the indexes of the joins that drop such rows: for the sake of a later join, and then also of GROUP BY.
   const dropping = joins.flatMap(({ kind }, index) => (kind === "INNER" || kind === "RIGHT" ? earlier[index]! : []));
   const dropped = new Set([...dropping, ...joinsThatOmit(groupKey, joins)]);
@@ -328,12 +328,12 @@ function joinerOf(plan: JoinPlan, left: Shape, right: Shape): (left: Row | null,
   const nullsOf = ({ slots }: Shape): Row => slots.map(() => null);
   const noLeft = nullsOf(left);
   const noRight = nullsOf(right);
-  return (ofLeft, found) => {
-    const ofRight = marksAt.length > 0 && marksAt.some((at) => ofLeft?.[at] === true) ? null : found;
-    const isUnmatched = ofLeft === null || ofRight === null;
+  return (leftRow, found) => {
+    const rightRow = marksAt.length > 0 && marksAt.some((at) => leftRow?.[at] === true) ? null : found;
+    const isUnmatched = leftRow === null || rightRow === null;
     if (isUnmatched && dropsUnmatched) return null;
-    const row = (ofLeft ?? noLeft).slice();
-    for (const value of ofRight ?? noRight) row.push(value);
+    const row = (leftRow ?? noLeft).slice();
+    for (const value of rightRow ?? noRight) row.push(value);
     if (mark !== null) row.push(isUnmatched);
     return row;
   };
@@ -350,14 +350,14 @@ const serdesOf = ({ key, slots, valueFormat }: Shape, { run }: Build) =>
 function joinStream(plan: JoinPlan, left: StreamRelation, right: Relation, build: Build): RowStream {
   const { kind, within } = plan.join;
   const joiner = joinerOf(plan, left, right);
-  const ofLeft = serdesOf(left, build);
-  const ofRight = serdesOf(right, build);
+  const leftSerdes = serdesOf(left, build);
+  const rightSerdes = serdesOf(right, build);
   const name = `${plan.prefix}Join`;
   // Streams drops the records without a value.
   const stream = left.build(build) as KStream<Key, Row>;
   if (right.type === "TABLE") {
     const table = right.build(build);
-    const options = { ...ofLeft, name };
+    const options = { ...leftSerdes, name };
     return kind === "INNER" ? stream.join(table, joiner, options) : stream.leftJoin(table, joiner, options);
   }
   const other = right.build(build) as typeof stream;
@@ -368,10 +368,10 @@ function joinStream(plan: JoinPlan, left: StreamRelation, right: Relation, build
     graceMs === null ? JoinWindows.of(beforeMs) : JoinWindows.ofTimeDifferenceAndGrace(beforeMs, graceMs)
   ).after(afterMs);
   if (kind === "RIGHT") {
-    const exchanged = { key: ofLeft.key, value: ofRight.value, otherValue: ofLeft.value, name };
+    const exchanged = { key: leftSerdes.key, value: rightSerdes.value, otherValue: leftSerdes.value, name };
     return other.leftJoin(stream, (own, partner) => joiner(partner, own), windows, exchanged);
   }
-  const options = { ...ofLeft, otherValue: ofRight.value, name };
+  const options = { ...leftSerdes, otherValue: rightSerdes.value, name };
   if (kind === "INNER") return stream.join(other, joiner, windows, options);
   return kind === "LEFT"
     ? stream.leftJoin(other, joiner, windows, options)

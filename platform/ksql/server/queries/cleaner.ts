@@ -10,7 +10,7 @@ const intervalMs = 60_000;
 
 export class Cleaner {
   /** The application ids of the push queries that run on this server. */
-  readonly pushing = new Set<string>();
+  readonly runningPushIds = new Set<string>();
   readonly #parts: ServerParts;
   readonly #log: CommandLog;
   #interrupt = new AbortController();
@@ -86,7 +86,7 @@ export class Cleaner {
     /** Returns the id of the ended application to which a group, a topic or a subject belongs, or null. */
     const ownerOf = (name: string): string | null => {
       const pushId = pushApplicationIn(serviceId, name);
-      if (pushId !== null) return this.pushing.has(pushId) ? null : pushId;
+      if (pushId !== null) return this.runningPushIds.has(pushId) ? null : pushId;
       if (ended.has(name)) return name;
       // An internal name is `<application id>-<rest>`, and an id may contain hyphens. The longest id that fits wins.
       const prefixes = [...name.matchAll(/-/g)].map(({ index }) => name.slice(0, index));

@@ -108,14 +108,14 @@ export class InputWatch {
     const { startOffsets = [], topics } = this.#options;
     const admin = await this.#options.admin();
     const described = await this.#describe();
-    const places = described
+    const sourcePartitions = described
       .filter(({ name }) => topics.includes(name))
       .flatMap(({ id, name: topic, partitions }) => {
         const common = { topic, topicId: idText(id), partitionCount: partitions.length };
         return partitions.map(({ partition }) => ({ ...common, partition }));
       });
     const firsts = await admin.listOffsets(
-      places.map(({ partition, topic }) => ({ topic, partition, spec: "earliest" })),
+      sourcePartitions.map(({ partition, topic }) => ({ topic, partition, spec: "earliest" })),
     );
     const firstOf = new Map(firsts.map((first) => [nameOf(first), first.offset]));
     const committed = await this.#committedOffsets();
@@ -123,14 +123,14 @@ export class InputWatch {
     const unmarked = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
     const offsetOf = new Map([...unmarked, ...committed].map((one) => [nameOf(one), one.offset]));
     const recreated = await this.#ledger.open(
-      places.map((place) => ({
+      sourcePartitions.map((place) => ({
         ...place,
         firstOffset: firstOf.get(nameOf(place))!,
         offset: offsetOf.get(nameOf(place)) ?? null,
       })),
     );
     await this.#deleteOffsets(committed.filter((one) => recreated.some((other) => nameOf(other) === nameOf(one))));
-    for (const topic of described) await this.#compareWithMark(topic);
+    for (const topic of described) await this.#compareWithLastStart(topic);
     this.#described = described;
   }
 
@@ -196,36 +196,41 @@ export class InputWatch {
   }
 
   /**
-   * Compares a topic's id and number of partitions with its "mark", which is what was stored about it at the query's
-   * last start, and stores the new ones. Raises a notice for the user if the sink was created again, or if the number
-   * of partitions has changed in a source on whose partitioning the query's state depends (`isCounted`).
+   * Compares a topic's id and number of partitions with those that were stored at the query's last start, and stores
+   * the new ones. Raises a notice for the user if the sink was created again, or if a source has another number of
+   * partitions and the query depends on that number.
    */
-  async #compareWithMark({ id, name: topic, partitions }: TopicDescription): Promise<void> {
+  async #compareWithLastStart({ id, name: topic, partitions }: TopicDescription): Promise<void> {
     const { folder, hasState = false, keyedTopics = [], repair, sinkTopic, store, topics } = this.#options;
-    const isKeyed = keyedTopics.includes(topic);
-    const isCounted = isKeyed || (hasState && topics.includes(topic));
-    if (!isCounted && topic !== sinkTopic) return;
-    const board = store.boardOf(folder);
+    // A query can depend on the number in two ways. Its internal topics may have been created with that number, which
+    // any rebuild corrects. Or it may expect each key in one partition. New partitions spread a key's old and new
+    // records over two, so that rebuild must also repartition the records.
+    const mustFitInternalTopics = hasState && topics.includes(topic);
+    const reliesOnKeyPlacement = keyedTopics.includes(topic);
+    const dependsOnPartitionCount = mustFitInternalTopics || reliesOnKeyPlacement;
+    if (!dependsOnPartitionCount && topic !== sinkTopic) return;
+    const notices = store.boardOf(folder);
+    // Marks are the entries in which the ledger stores its position in each partition. One more mark, whose name no
+    // partition can have, holds the id and the number of partitions of the whole topic.
     const marks = store.marksOf(folder);
-    // The positions in partitions are stored in the same place, under names that cannot clash with this one. A mark has
-    // the fields of such a position, of which only the topic's id and its number of partitions matter here.
     const name = `${topic}:shape`;
-    const now = { topicId: idText(id), partitionCount: partitions.length, start: 0, offset: 0, empty: null };
+    const unusedPosition = { start: 0, offset: 0, empty: null };
+    const now = { topicId: idText(id), partitionCount: partitions.length, ...unusedPosition };
     const before = marks.get(name);
     if (before?.topicId === now.topicId && before.partitionCount === now.partitionCount) return;
     if (before !== null && topic === sinkTopic && before.topicId !== now.topicId) {
       const text = `Results are missing: the topic ${topic} was deleted and created again, so it lacks what the query had written before.`;
-      await board.raise({ subject: `sink:${topic}`, kind: "missing", text, repair });
+      await notices.raise({ subject: `sink:${topic}`, kind: "missing", text, repair });
     }
-    if (before !== null && isCounted && before.partitionCount !== now.partitionCount) {
+    if (before !== null && dependsOnPartitionCount && before.partitionCount !== now.partitionCount) {
       const text =
         `Results are missing: the topic ${topic} had ${before.partitionCount} partitions, and now has ${now.partitionCount}. ` +
         "The query's state has the former number, so the query cannot continue until it is rebuilt.";
-      await board.raise({
+      await notices.raise({
         subject: `keys:${topic}`,
         kind: "missing",
         text,
-        repair: repair && (isKeyed ? `${repair} ${repartitionFlag}` : repair),
+        repair: repair && (reliesOnKeyPlacement ? `${repair} ${repartitionFlag}` : repair),
       });
     }
     marks.set(new Map([[name, now]]));

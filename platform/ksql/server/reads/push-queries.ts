@@ -184,17 +184,17 @@ export class PushQueries {
     const onRecord = plan.onRecords(run, (row, isTombstone) => void rows.push({ row, isTombstone }));
     async function* results(): Rows {
       for await (const records of batches) {
-        // `pace` returns a promise when the query has had the thread long enough, and null until then. The rows so far
-        // are sent at each such pause, and when there are many.
-        let pace = run.pace();
+        // `pauseIfDue` returns a promise when the query has had the thread long enough, and null until then. The rows
+        // so far are sent at each such pause, and when there are many.
+        let pauseIfDue = run.pace();
         for (const record of records) {
           onRecord(record);
-          const pause = pace();
+          const pause = pauseIfDue();
           if (pause === null && rows.length < 1000) continue;
           await pause;
           if (rows.length > 0) yield rows.splice(0);
           // The time that a slow client takes is not the query's.
-          pace = run.pace();
+          pauseIfDue = run.pace();
         }
         if (rows.length > 0) yield rows.splice(0);
       }
@@ -210,8 +210,9 @@ export class PushQueries {
     const { applications, context, permissions, processingLog, serviceId, stateFolder } = this.#parts;
     const { sources } = plan;
     const applicationId = pushApplicationIdOf(serviceId, user.name, id, context.clock.wallMs());
-    // The last argument is the prefix that all of this user's push queries share, for which a refusal advises an ACL.
-    await permissions.requireGroup(user, applicationId, applicationId.slice(0, applicationId.lastIndexOf(id)));
+    // All push queries of this user share this prefix. If the permission is missing, the error suggests an ACL for it.
+    const aclPrefix = applicationId.slice(0, applicationId.lastIndexOf(id));
+    await permissions.requireGroup(user, applicationId, aclPrefix);
     const queue = new RowQueue<PushedRow>({
       countMax: behindMax,
       onFull: (isFull) => (isFull ? application.pause() : application.resume()),
@@ -225,7 +226,7 @@ export class PushQueries {
       sources,
       startOffsets: await startOffsetsOf(await user.admin(), sources, settings),
       report: new QueryReport(context, processingLog, id),
-      // A push query has no notices in which lost input could be reported, so it ends, and its client gets the error.
+      // A persistent query reports lost input in a stored warning. A push query stores none, so it ends with an error.
       onGap: ({ offset, partition, topic }) =>
         Promise.reject(
           new Error(
@@ -237,7 +238,8 @@ export class PushQueries {
     const remove = async () => {
       queue.fail(signal.reason);
       await application.close({ timeoutMs: closeMsMax });
-      this.#cleaner.pushing.delete(applicationId);
+      // The cleaner deletes the internal topics of every push query that is not in this set.
+      this.#cleaner.runningPushIds.delete(applicationId);
       this.#cleaner.wake();
       await stateFolder.remove(id);
     };
@@ -251,7 +253,7 @@ export class PushQueries {
     if (signal.aborted) end();
     signal.throwIfAborted();
     onAbort(signal, end);
-    this.#cleaner.pushing.add(applicationId);
+    this.#cleaner.runningPushIds.add(applicationId);
     runToEnd(application).catch((error: unknown) => queue.fail(queryFailure(error)));
     return queue;
   }

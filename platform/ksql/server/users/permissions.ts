@@ -136,7 +136,7 @@ export class Permissions {
 
   /**
    * Rejects unless the user may use a query's consumer group. Without this check, the statement would be accepted, and
-   * its query would fail afterwards. The refusal advises an ACL for `prefix`.
+   * its query would fail afterwards. The error suggests an ACL for all names that begin with `prefix`.
    */
   async requireGroup(user: User, groupId: string, prefix: string): Promise<void> {
     if (user.name === null) return;

@@ -14,8 +14,8 @@ import { offsetResetOf } from "../../plan/index.ts";
 /** Another statement or program has created the topic since it was looked up. */
 export class TopicAppeared extends Error {}
 
-const knownRetryMs = 50;
-const knownRetriesMax = 100;
+const visibleRetryMs = 50;
+const visibleRetriesMax = 100;
 
 export class UserCluster implements Cluster {
   readonly registry: RegistryClient | null;
@@ -42,7 +42,10 @@ export class UserCluster implements Cluster {
     return { partitions: partitions.length, replicas: partitions[0]!.replicas.length, retentionMs };
   }
 
-  /** Creates a topic as the user, and waits until it is visible. Rejects with TopicAppeared if it exists already. */
+  /**
+   * Creates a topic as the user. Rejects with TopicAppeared if it exists already. It then waits a few seconds at most
+   * for the topic to become visible, and resolves even if it has not, because the topic was created all the same.
+   */
   async createTopic({ cleanupPolicy, name, partitions, replicas, retentionMs }: NewTopic): Promise<void> {
     const admin = await this.#user.admin();
     const configs = {
@@ -60,10 +63,10 @@ export class UserCluster implements Cluster {
         ? refusal(`The topic ${name} cannot be created: ${error.message}`)
         : error;
     // The next statement may ask a broker that has not heard of the topic yet.
-    for (let retries = 0; retries < knownRetriesMax; retries++) {
+    for (let retries = 0; retries < visibleRetriesMax; retries++) {
       const isKnown = await topicExists(admin, name);
       if (isKnown) return;
-      await sleep(systemTimers, knownRetryMs);
+      await sleep(systemTimers, visibleRetryMs);
     }
   }
 
