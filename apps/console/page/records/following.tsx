@@ -57,7 +57,8 @@ export function useFollower(isOn: boolean, reader: RecordReader): Following {
   };
 }
 
-export function FollowBar({ follower }: { follower: Following }) {
+/** `isFailureHandled`: the page deals with the follower's failure by itself, so it is not shown. */
+export function FollowBar({ follower, isFailureHandled }: { follower: Following; isFailureHandled: boolean }) {
   const { state } = follower;
   const isHeld = state?.isHeld ?? false;
   return (
@@ -67,7 +68,7 @@ export function FollowBar({ follower }: { follower: Following }) {
         {isHeld ? "Resume" : "Pause"} <kbd>space</kbd>
       </button>
       <span>
-        {state?.failure ? (
+        {state?.failure && !isFailureHandled ? (
           <span class="bad">{state.failure.message}. Trying again.</span>
         ) : isHeld ? (
           <strong role="status">Held{(state?.newer ?? 0) > 0 && `, ${count(state?.newer ?? 0)} newer`}</strong>

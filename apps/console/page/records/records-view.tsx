@@ -155,7 +155,7 @@ export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsVi
         <Notice level="warn">{topic} was deleted and created again. These are the records of the new topic.</Notice>
       )}
       {error !== null && <Notice level="bad">{error}</Notice>}
-      {isFollowing && <FollowBar follower={follower} />}
+      {isFollowing && <FollowBar follower={follower} isFailureHandled={isRefused} />}
       <div class={open === null ? "" : "beside"}>
         <div class="list">
           {!isFollowing && (search.from || search.at || search.offset || reader.isResumed) && (
@@ -170,7 +170,7 @@ export function RecordsView({ topic, topicId, isCompacted, canWrite }: RecordsVi
             onEnd={isFollowing ? undefined : () => void reader.more()}
             endKey={state.isReading}
           />
-          <Troubles state={state} retry={() => void reader.more()} />
+          {!isRefused && <Troubles state={state} retry={() => void reader.more()} />}
           <UnsearchedNotice unsearched={follower.state?.unsearched ?? state.unsearched} />
           {!isFollowing && (
             <ListEnd reader={reader} state={state} topic={topic} canWrite={canWrite} days={daysOf(rows, zone)} />
