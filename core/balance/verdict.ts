@@ -29,7 +29,10 @@ export interface MoveContext {
 
 export type Verdict =
   | { readonly kind: "running" | "done" }
-  /** "overtaken": an operator has reassigned the partition. "failed" is cancelled too, and avoids its target afterwards. */
+  /**
+   * A move is "overtaken" if an operator has reassigned the partition. A "failed" move is cancelled too, and later
+   * moves avoid its target.
+   */
   | { readonly kind: "vanished" | "overtaken" | "cancelled" | "failed"; readonly why: string };
 
 /**
@@ -60,7 +63,8 @@ export function verdictOn(move: Move, state: MoveState, context: MoveContext): V
       kind: "failed",
       why: `broker ${targetsOf(move)[0]} has copied nothing for ${stallMsMax / 60_000} minutes`,
     };
-  // Replacing a replica is pointless once its broker has returned, unless half of it is copied already.
+  // Replacing a replica is pointless once its broker has returned, unless half of it is copied already. A broker has
+  // returned if it was down when the move began (`downBrokers`) and is active now.
   const isBack = removedBy(move).every((id) => context.downBrokers.includes(id) && context.activeBrokers.has(id));
   if (move.rule === "replace" && isBack && state.copiedBytes < move.bytes / 2)
     return { kind: "cancelled", why: `broker ${removedBy(move)[0]} is back` };

@@ -8,7 +8,10 @@ import type { Drain, Tuning } from "../state/index.ts";
 import { brokerCall, targetOf } from "./reassignments.ts";
 import { type Measured, Traffic } from "./traffic.ts";
 
-/** The state of a partition while it is put together from several responses. */
+/**
+ * A *draft* is the state of a partition while it is put together from several responses. Its `freedom` says which of
+ * the planner's rules may move the partition. With "moving" none may, because a move is in progress.
+ */
 type Draft = { -readonly [Key in keyof PartitionState]: PartitionState[Key] } & Measured & {
     paths: (string | null)[];
   };
@@ -42,7 +45,10 @@ export class Observer {
     return nodes.length === this.#brokerIds.size && nodes.every(({ nodeId }) => this.#brokerIds.has(nodeId));
   }
 
-  /** Reads the brokers, their directories and all partitions. `drains` has the operators' drains by broker id. */
+  /**
+   * Reads the brokers, their directories and all partitions. `drains` has the operators' drains by broker id. Each
+   * partition is first a mutable `Draft`, which the later responses complete.
+   */
   async clusterState(tuning: Tuning, drains: ReadonlyMap<string, Drain>): Promise<ClusterState> {
     const admin = this.#admin;
     // The reassignments are listed both before and after the topics are read, so that one which begins or ends
@@ -63,11 +69,13 @@ export class Observer {
     const nowMs = this.#clock.monotonicMs();
     for (const directory of directories) addReplicas(topics, directory);
     await this.#traffic.measure(partitions, nowMs, tuning.loadWindowMs);
+    // The reads are counted for `hasRates`, because a rate is the difference between two of them.
     this.#readCount++;
     const all = withUnlisted(nodes, partitions);
     this.#brokerIds = new Set(all.map(({ nodeId }) => nodeId));
     const fenced = all.filter(({ isFenced }) => isFenced === true);
     this.#fencedSinceMs = new Map(fenced.map(({ nodeId }) => [nodeId, this.#fencedSinceMs.get(nodeId) ?? nowMs]));
+    // On a machine with one broker for each CPU core, these brokers share their core with a controller.
     const withController = await this.#controllersAmongCores(nodes);
     const directoriesByBroker = groupBy(directories, ({ brokerId }) => brokerId);
     const demoted = await this.#demotedAmong(directories);
@@ -144,8 +152,9 @@ function draftsOf({ id, name: topic, partitions }: TopicDescription, tuning: Tun
 }
 
 /**
- * Notes in the drafts what one log directory says about their replicas: the path, the size, and whether they move. A
- * replica that is copied between directories counts for the new one. The leader's size is preferred to the followers'.
+ * Adds what one log directory reports to the unfinished partition states in `topics`: each replica's path and size. A
+ * replica that is being copied between directories (`isFuture`) gets the new path, and its partition is marked as
+ * "moving", so that the planner leaves it alone. The leader's size is preferred to the followers'.
  */
 function addReplicas(topics: ReadonlyMap<string, Draft[]>, { brokerId, path, replicas }: LogDirDescription): void {
   for (const { isFuture, partition, sizeBytes, topic } of replicas) {

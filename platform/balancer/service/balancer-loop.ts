@@ -170,6 +170,7 @@ export class BalancerLoop {
     for (const { directories, nodeId } of brokers) {
       // A broker that reports log directories is running again.
       if (state.drain.get(String(nodeId))?.isRemoved !== true || directories.length === 0 || signal.aborted) continue;
+      // The path null stands for all of the broker's directories, and `false` lifts their cordon.
       await setCordon(admin, nodeId, null, false);
       await write([stateRecord("drain", nodeId, null)]);
     }

@@ -1,4 +1,5 @@
-// Tables in a folder. No reader looks for a file before a commit names it, so files are written in their place.
+// Tables in a folder. No reader looks for a file before a commit names it, so a file can be written under its final
+// name. The disk's `…Later` methods are its asynchronous ones.
 import { posix } from "node:path";
 import { assert, type Disk } from "@blumfeld/core/base";
 import type { Store } from "@blumfeld/iceberg/format";
@@ -59,6 +60,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
       const path = pathOf(location);
       if (disk.status(path)?.isDirectory === false) await disk.removeLater(path);
     },
+    /** Yields the files in and below the entries that have the prefix. `listDirectoryLater` reads asynchronously. */
     async *list(folder, prefix) {
       const path = pathOf(folder);
       const entries = disk.status(path) === null ? [] : await disk.listDirectoryLater(path);

@@ -38,13 +38,14 @@ export class TableKey {
   }
 
   /**
-   * The ids of the key columns. They come from the first of these that has any: the configuration, the identifier
-   * fields, `former`, and the fields of the record's key. `former` has the fields that the records' key has had until
-   * now.
+   * Returns the ids of the key columns. They come from the first of these that has any: the configuration, the
+   * identifier fields, `former`, and the fields of the record's key. `former` has the fields that the records' key has
+   * had until now. It takes precedence over this record's key, because the table's rows were written under it.
    */
   idsIn(schema: Schema, change: Change, former: readonly string[] = []): readonly number[] {
     if (!this.isNamed && schema["identifier-field-ids"]?.length) return schema["identifier-field-ids"];
     const names = [this.named, former, this.#fieldsOfKey(schema, change)].find((some) => some.length > 0);
+    // If `columnOf` finds no column, `columnNamed` throws the error that lists the table's columns.
     if (names !== undefined)
       return names.map((name) => (this.columnOf(schema, name) ?? columnNamed(schema, name, "key")).id);
     throw new TableProblem(

@@ -20,6 +20,7 @@ export function tableRules(table: string, { logger, settings }: Context): TableR
     isAllOptional: settings.get("iceberg.tables.schema-force-optional"),
     hasDatabaseTypes: settings.get("iceberg.tables.database-types-enabled"),
     hasIsoTimes: hasJsonTypes,
+    // An empty list is stored as a list of strings. That is a guess, and only schema evolution can correct it later.
     keepsEmptyLists: hasJsonTypes && isEvolving,
     isPlaceholder: isKeyed(settings) ? placeholderTest(settings.get("unavailable.value.placeholder")) : undefined,
     onUnknown(field) {

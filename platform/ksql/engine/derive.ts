@@ -129,8 +129,9 @@ async function derivationOf(
 }
 
 /**
- * Returns the change that starts a query with this id, and creates its sink's topic and schemas. If a query with the id
- * runs already, the new one replaces it, and continues with its offsets and state.
+ * Builds a `Change`, and starts nothing itself. When the change is applied, it creates the sink's topic and schemas,
+ * and starts a query with this id. If a query with the id runs already, the new one replaces it, and continues with its
+ * offsets and state.
  */
 async function startChange(
   derivation: Derivation,

@@ -1,5 +1,6 @@
-// Gives the members of ARRAY[…], MAP(…) and IN (…) one type. The first member that is not NULL leads. Literals, also
-// those in constructors, can be converted further than other expressions.
+// Gives the members of ARRAY[…], MAP(…) and IN (…) one type. It starts from the type of the first member that is not
+// NULL, and widens that for each further one. Literals, also those in constructors, can be converted to more types than
+// other expressions.
 import { decimalParts } from "@blumfeld/core/java";
 import type { TypedExpression } from "@blumfeld/sql/expressions";
 import type { Field } from "../base/columns.ts";
@@ -63,8 +64,10 @@ function mergeStructs(leading: StructType, next: StructType, unite: (type: SqlTy
 }
 
 /**
- * Returns the type that a string would have as a number: INT for '1', BIGINT for '3000000000', DECIMAL(2, 1) for '1.5',
- * and DOUBLE if it needs more digits than a DECIMAL has. Returns null if it is not a number.
+ * Returns the type that a string would have as a number: INT for '1', BIGINT for '3000000000', and DECIMAL(2, 1) for
+ * '1.5'. It is DOUBLE if an exponent makes the number need more digits than a DECIMAL can have, as in '1e-1000'.
+ * Returns null if the string is not a number, and also if its length or its exponent's magnitude exceeds
+ * `decimalDigitsMax`.
  */
 function numberTypeOf(text: string): SqlType | null {
   const parts = text.length > decimalDigitsMax ? null : decimalParts(text, decimalDigitsMax);
@@ -74,6 +77,7 @@ function numberTypeOf(text: string): SqlType | null {
     if (BigInt.asIntN(64, value) === value) return BigInt.asIntN(32, value) === value ? intType : bigintType;
   }
   const scale = parts.fractionLength - parts.exponent;
+  // `digits` counts the digits before the decimal point, whereas `parts.digits` is the string of all written digits.
   const digits = Math.max(1, parts.digits.replace(/^0+/, "").length - scale);
   const precision = digits + Math.max(0, scale);
   return precision > decimalDigitsMax ? doubleType : decimalType(precision, Math.max(0, scale));

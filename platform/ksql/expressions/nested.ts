@@ -65,6 +65,7 @@ export function subscript({ args, at }: Expression, typing: Typing): TypedExpres
   const { type } = base;
   if (type.kind === "ARRAY") {
     expectType(index, intType, "the index of an ARRAY", args[1]!.at);
+    // `strictly` makes the result null if the array or the index is null.
     return operation("[]", [base, index], type.element, at, (computes) => strictly(elementAt, computes));
   }
   if (type.kind !== "MAP") throw refusal(`[…] needs an ARRAY or a MAP, not ${typeText(type)}`, at);

@@ -34,6 +34,7 @@ import { sourceStep, sourceStore } from "./steps/source-step.ts";
 export interface RunnablePlan {
   readonly description: Description;
   readonly table: StoredTable | null;
+  /** The topics that the query does not repartition, although it needs all records of a key in one partition. */
   readonly placements: readonly Placement[];
   topology(run: QueryRun): Topology;
 }
@@ -62,6 +63,7 @@ export function planPersistent(
   partitions: PartitionCounts,
   environment: PlanEnvironment,
 ): PersistentPlan {
+  // The argument `true` says that the query is persistent.
   const analysis = analyze(query, environment, true);
   checkPersistent(query, analysis);
   const keyIndexes = keyIndexesOf(analysis);
@@ -69,6 +71,7 @@ export function planPersistent(
   if (valueIndexes.length === 0)
     throw refusal("The query selects only its key. Select a value too: AS_VALUE(k) copies a key column.", query.at);
   const steps = querySteps(analysis, valueIndexes, partitions, environment);
+  // `results` are the selected value expressions, and `relation.slots` are the columns that they can read.
   const { relation, results } = steps;
   const typed = typeColumns(results, relation.slots, environment);
   const nameAt = (index: number) => analysis.select[index]!.name;
@@ -90,6 +93,7 @@ export function planPersistent(
     topology(run) {
       const build = { builder: builderFor(environment), run };
       // A table's rows are kept in a store for pull queries, unless the query aggregates and so has a store already.
+      // The store's format must keep old rows readable after CREATE OR REPLACE has added columns at the end.
       const stored = () =>
         internalSerdes(relation.key, formatForAppendedColumns(relation.valueFormat), valueColumns(columns), run);
       const records =
@@ -100,6 +104,8 @@ export function planPersistent(
               .mapValues(project(run), steps.aggregate === null ? { ...stored(), store: projectionStore } : {})
               .toStream();
       const results = withSinkTime(records as RowStream, sink, run, environment);
+      // Here `results` are the output records. `withinLimits` throws for one that the topic would refuse, because it is
+      // too old or lacks a required key. Only a stream's records can lack a key.
       withinLimits(results, relation.type === "STREAM", run).to(topic, sinkSerdes(sink, run, topic) as never);
       return build.builder.build();
     },

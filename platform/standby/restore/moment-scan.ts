@@ -1,8 +1,8 @@
 // Reads the batches around a moment, and finds where each partition ends then, and what its transactions have written.
 //
 // The *moment* is the point in time that is restored. A *checkpoint* is a file with which the backup had caught up with
-// its source. All up to the last checkpoint before the moment is restored, and the batches of the next one are judged
-// by their timestamps. A *part* is what one transaction has written to one partition.
+// its source. Everything up to the last checkpoint before the moment is restored, and the batches of the next one are
+// judged by their timestamps. A *part* is what one transaction has written to one partition.
 import { batchOriginalProducerId, type RecordBatchView } from "@blumfeld/core/model";
 import { markerOf } from "../base/index.ts";
 import type { TransactionPart } from "./transaction-cut.ts";
@@ -38,7 +38,7 @@ export class MomentScan {
   readonly #moment: Moment;
   readonly #partitions = new Map<string, ScannedPartition>();
   readonly #committed: TransactionPart[] = [];
-  /** Of the parts long before the moment, only each producer's latest. */
+  /** Each producer's latest part among those that were committed long before the moment. */
   readonly #settled = new Map<number, TransactionPart>();
   readonly #settledBeforeMs: number;
 
@@ -108,16 +108,17 @@ export class MomentScan {
   }
 
   /**
-   * Moves the offset up to which a partition is restored behind this batch, if it and all batches before it are known
-   * to have been written before the moment. After a batch whose timestamp does not show that, the partition is in
-   * doubt, and its end stays. Only a transaction marker can lift the doubt, because its time is set by the broker.
+   * Extends the restored range of a partition to include this batch, if it and all earlier batches are known to have
+   * been written before the moment. Once a batch's timestamp does not show that, the partition is in doubt, and the
+   * range stops growing. Only a transaction marker can lift the doubt, because its time is set by the broker.
    */
   #moveEnd(partition: ScannedPartition, { maxTimestamp, nextOffset }: RecordBatchView, isMarker: boolean): void {
     const { atMs, checkpointsMs, checkpointIndex } = this.#moment;
     // A timestamp from long before the last checkpoint is the time of an event, and says nothing about its writing.
     const earliestMs = (checkpointsMs[checkpointIndex] ?? Number.NEGATIVE_INFINITY) - slackMs;
     partition.isInDoubt ||= maxTimestamp > atMs || maxTimestamp < earliestMs;
-    // A marker before the moment proves that everything before it is too.
+    // A marker that was written before the moment proves that all earlier batches were too. `read` has set `markerMs`
+    // to the highest marker time so far, so the doubt stays if this or an earlier marker is after the moment.
     if (isMarker && partition.markerMs <= atMs) partition.isInDoubt = false;
     if (!partition.isInDoubt) partition.endOffset = nextOffset;
   }

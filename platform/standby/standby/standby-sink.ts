@@ -17,8 +17,8 @@ export class StandbySink implements CopySink {
   readonly #target: Cluster;
   readonly #followsOf: (cursor: Cursor) => string;
   /**
-   * The log start offset that each partition's leader has been told. A new leader may not have learnt it from the old
-   * one.
+   * The log start offset that each partition's leader has been told, with the leader's epoch, as in "120 in epoch 3".
+   * The epoch is included because a new leader may not have learnt the offset from the old one.
    */
   readonly #toldStarts = new WeakMap<Cursor, string>();
 
@@ -53,8 +53,9 @@ export class StandbySink implements CopySink {
   }
 
   /**
-   * Moves the copies' log start offsets up to the source's, which deletes what the source has deleted. Appends of
-   * records do that too, so this is for idle partitions. `#toldStarts` has what each present leader was told already.
+   * Raises the copies' log start offsets to the source's, which deletes what the source has deleted. Appends of records
+   * do that too, so this is for idle partitions. A copy is skipped if its present leader has been told the offset
+   * already: `#startText` joins the offset and the leader's epoch into the string that `#toldStarts` remembers.
    */
   async followStarts(cursors: readonly Cursor[]): Promise<void> {
     const due = cursors.filter(
@@ -64,13 +65,14 @@ export class StandbySink implements CopySink {
         cursor.sourceStart > 0 &&
         this.#toldStarts.get(cursor) !== this.#startText(cursor, cursor.sourceStart),
     );
-    // The start is limited to the copy's end. Moving it further would skip deleted offsets before their loss is
-    // reported.
+    // The source may have deleted records that were never copied. The copy's start is not raised beyond its end,
+    // because the copy would then jump over that gap before the loss is reported.
     const appends = due.map((cursor) => ({
       ...this.#appendOf(cursor),
       logStartOffset: Math.min(cursor.sourceStart, cursor.endOffset),
     }));
     for (const [{ cursor, logStartOffset }, result] of await appendCopies(this.#target, appends)) {
+      // `result` is the end offset that the leader reports, or a KafkaError.
       if (result === cursor.endOffset) this.#toldStarts.set(cursor, this.#startText(cursor, logStartOffset));
       else this.#forgetEnd(cursor, result);
     }

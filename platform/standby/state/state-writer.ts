@@ -9,7 +9,7 @@ import { StoredState } from "./stored-state.ts";
 
 /** Small segments let compaction keep the topic small, although a status is written every few seconds. */
 const configs = { "cleanup.policy": "compact", "segment.bytes": "1048576", "max.message.bytes": "1048576" };
-/** More would only repeat that something is very wrong. One further notice stands for the rest. */
+/** An owner's limit of notices. More would only repeat that something is very wrong, so one stands for the rest. */
 const noticesMax = 200;
 
 export class StateWriter extends StoredState {
@@ -47,6 +47,7 @@ export class StateWriter extends StoredState {
       !this.tables.notice.has(noticeName(owner, given.subject)) && this.noticesOf(owner).length >= noticesMax;
     // A partition has diverged if the source has lost copied records. Its notice is what keeps it stopped after a
     // restart, so that one is always stored.
+    // The notice that stands for the rest has the graver kind, "missing", because any of them may report lost data.
     const problem: Problem =
       isTooMany && !given.subject.startsWith("diverged:")
         ? { subject: "more", kind: "missing", text: "There are further notices, which are only in the process's log." }

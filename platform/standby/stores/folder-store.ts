@@ -1,4 +1,5 @@
-// A backup in a folder. A file gets its name when it is on the device, so a crash leaves no torn one.
+// A backup in a folder. A file is written under a temporary name, synced, and only then renamed, so a crash leaves no
+// partly written one. The disk's `…Later` methods are its asynchronous ones.
 import { posix } from "node:path";
 import { type Disk, DiskError, type DiskLock } from "@blumfeld/core/base";
 import { CopyFailure } from "../base/failure.ts";
@@ -34,7 +35,7 @@ export class FolderStore implements BackupStore {
 
   /**
    * Writes and syncs the file under a temporary name, and then renames it. Returns false, and writes nothing, if the
-   * name is taken. The disk's `…Later` methods are its asynchronous ones.
+   * name is taken.
    */
   create(name: string, pieces: readonly Buffer[]): Promise<boolean> {
     return this.#run(async (disk) => {
@@ -104,6 +105,7 @@ export class FolderStore implements BackupStore {
     await this.#disk.syncDirectoryLater(posix.dirname(path));
   }
 
+  /** Returns the sorted names of a folder's subfolders or files. `listDirectoryLater` reads them asynchronously. */
   #list(path: string, wantsFolders: boolean): Promise<string[]> {
     return this.#run(async (disk) => {
       const entries = disk.status(path) === null ? [] : await disk.listDirectoryLater(path);

@@ -118,8 +118,8 @@ export const cdcSettings = definePluginSettings({
 });
 
 /**
- * Returns the connection string, and the setting that it comes from. The older `mongodb.hosts` counts only without
- * `mongodb.connection.string`, and loses the name of its replica set.
+ * Returns the connection string, and the setting that it comes from. The older `mongodb.hosts` is used only if
+ * `mongodb.connection.string` is empty. Its replica set's name is dropped: `rs0/a:27017` becomes `mongodb://a:27017`.
  */
 export function cdcUri(config: Readonly<Record<string, string>>): [setting: string, uri: string] {
   const uri = config["mongodb.connection.string"]?.trim();

@@ -51,7 +51,10 @@ const plainSchemas: Readonly<Record<number, Schema>> = {
   [BSONType.timestamp]: timestamp(optional),
 };
 
-/** The digits of a number of any type. Undefined for other values. */
+/**
+ * Returns a number of any BSON type as a string. A date or a timestamp gives its milliseconds since the epoch, and any
+ * other value gives undefined.
+ */
 function digitsOf(value: RawBson): string | undefined {
   if (value.type === BSONType.double) return String(value.bytes.readDoubleLE());
   if (value.type === BSONType.decimal) return String(new Decimal128(value.bytes));

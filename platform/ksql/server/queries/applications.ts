@@ -113,7 +113,7 @@ export class Applications {
   }
 }
 
-/** Starts an application. Rejects with the error that stops it, and resolves if it is closed. */
+/** Starts an application. Rejects with the error that stops it, and resolves as soon as it begins to close. */
 export function runToEnd(application: KafkaStreams): Promise<void> {
   return new Promise((resolve, reject) => {
     application.onStateChange((state) => {

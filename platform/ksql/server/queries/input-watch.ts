@@ -119,7 +119,8 @@ export class InputWatch {
     );
     const firstOf = new Map(firsts.map((first) => [nameOf(first), first.offset]));
     const committed = await this.#committedOffsets();
-    // The position is the committed offset. The query's original start counts only where the ledger has no position.
+    // The ledger is told the group's committed offset in each partition. If the group has none, it is told the offset
+    // at which the query first began, but only if it has no *mark* there, which is a position stored by an earlier run.
     const unmarked = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
     const offsetOf = new Map([...unmarked, ...committed].map((one) => [nameOf(one), one.offset]));
     const recreated = await this.#ledger.open(
@@ -130,6 +131,7 @@ export class InputWatch {
       })),
     );
     await this.#deleteOffsets(committed.filter((one) => recreated.some((other) => nameOf(other) === nameOf(one))));
+    // A second check compares each whole topic with the previous run, to find a recreated sink or added partitions.
     for (const topic of described) await this.#compareWithLastStart(topic);
     this.#described = described;
   }
@@ -196,9 +198,9 @@ export class InputWatch {
   }
 
   /**
-   * Compares a topic's id and number of partitions with those that were stored at the query's last start, and stores
-   * the new ones. Raises a notice for the user if the sink was created again, or if a source has another number of
-   * partitions and the query depends on that number.
+   * Compares a topic's id and number of partitions with those that were stored when the query was last started, and
+   * stores the new ones. Raises a notice for the user if the sink was created again, or if a source has another number
+   * of partitions and the query depends on that number.
    */
   async #compareWithLastStart({ id, name: topic, partitions }: TopicDescription): Promise<void> {
     const { folder, hasState = false, keyedTopics = [], repair, sinkTopic, store, topics } = this.#options;

@@ -52,7 +52,11 @@ export class StateFolder {
       if (isDirectory && !folders.has(name)) await this.remove(name);
   }
 
-  /** Releases the lock. A temporary folder is deleted, and so is its parent if no other server has a folder in it. */
+  /**
+   * Releases the lock. A temporary folder is deleted, and so is its parent if no other server has a folder in it. The
+   * parent is deleted last, because it contains the lock file. `removeLater` is the disk's asynchronous removal: the
+   * folder is gone when its promise resolves.
+   */
   async close(): Promise<void> {
     if (this.#isTemporary) await this.#disk.removeLater(this.#path);
     const isLast = this.#isTemporary && !this.#disk.listDirectory(this.#root).some(({ isDirectory }) => isDirectory);
