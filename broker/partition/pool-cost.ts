@@ -2,7 +2,7 @@
 // hand-over takes several times as long as the write itself, so with many partitions the pool is worse than most stalls.
 import { mebibyte } from "@blumfeld/core/base";
 
-/** Measured with `bench produce-partitions` and `bench produce-64k` on a slow directory. The bytes have to be copied. */
+/** Estimates for a Xeon at 2.0 GHz: the hand-over of one write, and the copy that its bytes need. */
 const writeMs = 0.03;
 const mebibyteMs = 0.5;
 const windowMs = 1_000;
