@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { balanceSuite } from "./balance/balance-suite.ts";
 import { brokerMeasures } from "./broker-measures.ts";
 import { busyDiskMeasure } from "./busy-disk-measure.ts";
-import { capacityMeasure } from "./capacity-measure.ts";
+import { capacityRows } from "./capacity-measure.ts";
 import { clusterFigures, measureCluster } from "./cluster-measures.ts";
 import { controllerFigures, idleFigures, measureController, measureIdle } from "./controller-measures.ts";
 import {
@@ -143,16 +143,16 @@ function clusterSuite(options: Options): Suite {
     failoverMeasure(command),
     followersMeasure(command, isQuick),
     productionMeasure(command, isQuick),
-    capacityMeasure(command, isQuick),
     busyDiskMeasure(command, isQuick),
   ];
-  const names = measures.map(({ name }) => name);
+  const names = [...measures.map(({ name }) => name), "capacity"];
   return {
     names,
     sets: { cluster: names },
     async *run(chosen) {
       for (const measure of measures)
         if (chosen.includes(measure.name)) yield comparedRows(measure, subjectsOf(options), rounds, measure.run);
+      if (chosen.includes("capacity")) yield capacityRows(subjectsOf(options), options);
     },
   };
 }

@@ -27,7 +27,8 @@ test("the warm-up lasts until the compilers of every JVM were quiet for a pass",
   expect(await passCount({}, (pass, pid) => (pid === 1 && pass < 7 ? 0.125 : 0.0625))).toBe(8);
 });
 
-test("a JVM that goes on compiling gets a minute, or one pass in a quick run", async () => {
+test("a JVM that goes on compiling gets a minute, the plan's own limit, or one pass in a quick run", async () => {
   expect(await passCount({}, () => 0.5)).toBe(60);
+  expect(await passCount({ secondsMax: 360 }, () => 0.5)).toBe(360);
   expect(await passCount({ isQuick: true }, () => 0.5)).toBe(1);
 });

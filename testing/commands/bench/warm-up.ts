@@ -25,6 +25,8 @@ export type WarmUpPlan = {
   readonly isQuick: boolean;
   /** For a load so light that V8 compiles for long too, which cannot be seen from outside. Both sides get it. */
   readonly secondsMin?: number;
+  /** For JVMs that share the cores with several others, and so compile for longer than a minute. */
+  readonly secondsMax?: number;
 };
 
 /** What the rule reads. A test has its own. */
@@ -38,7 +40,7 @@ const systemGauges: Gauges = { nowSeconds: () => performance.now() / 1000, cpuSe
 
 /** Repeats `pass`, a load like the measured one, until each of the processes is warm or the time is up. */
 export async function warmUp(
-  { isQuick, pids, secondsMin = warmUpSecondsMin }: WarmUpPlan,
+  { isQuick, pids, secondsMax = warmUpSecondsMax, secondsMin = warmUpSecondsMin }: WarmUpPlan,
   pass: () => Promise<unknown>,
   gauges = systemGauges,
 ): Promise<void> {
@@ -51,6 +53,6 @@ export async function warmUp(
       ({ all, compilers }, at) => compilers - before[at]!.compilers <= compilerShareMax * (all - before[at]!.all),
     );
     const seconds = gauges.nowSeconds() - startedSeconds;
-    if (isQuick || (seconds >= secondsMin && (isWarm || seconds >= warmUpSecondsMax))) return;
+    if (isQuick || (seconds >= secondsMin && (isWarm || seconds >= secondsMax))) return;
   }
 }

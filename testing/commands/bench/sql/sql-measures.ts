@@ -1,5 +1,5 @@
 // npm run check -- bench sql: runs the queries of the nexmark benchmark on a Kafka topic, with Blumfeld's SQL gateway
-// and with Apache Flink. Each query gets a new process, which warms up on a shorter topic before the timed run. The
+// and with Apache Flink. Each query gets a new process, which warms up on a shorter topic before the timed rounds. The
 // memory is the peak over all runs.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,12 +7,13 @@ import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import { type Figure, judge, judgeTogether, type Row } from "../measure.ts";
 import { peakResidentMegabytes } from "../process-figures.ts";
+import { comparedRows } from "../rounds.ts";
 import { type SubjectName, startSubject } from "../subject.ts";
 import { warmUp, workSeconds } from "../warm-up.ts";
 import { type Engine, startBlumfeld, startFlink } from "./engines.ts";
 import { type EventTopic, writeEvents } from "./events.ts";
 import { firstRowFigures, measureFirstRow } from "./first-row-measure.ts";
-import { type NexmarkQuery, queries, statementsOf } from "./nexmark.ts";
+import { type NexmarkQuery, type NexmarkRun, queries, statementsOf } from "./nexmark.ts";
 
 const firstRowName = "first-row";
 export const sqlNames: readonly string[] = [firstRowName, ...queries.map(({ name }) => name)];
@@ -65,67 +66,79 @@ export async function sqlRows(options: SqlBenchOptions): Promise<Row[]> {
   }
 }
 
+/** An engine that has warmed up on a query. */
+interface WarmEngine extends AsyncDisposable {
+  /** Runs the query on the timed topic, and returns a value for each of `figures`. */
+  measure(): Promise<number[]>;
+}
+
 /** Measures a query on the engines in turn. If one fails, the rows say so, and the other queries are still measured. */
 async function queryRows(
   query: NexmarkQuery,
   input: Input,
   { isAgainstFlink, parallelism, rounds }: SqlBenchOptions,
 ): Promise<Row[]> {
-  const ours = (folder: string) => startBlumfeld(folder, input.bootstrapServers, parallelism);
-  // A row keeps the values of the other side under `kafka`, whichever program that is. The head of the table names the program.
-  const sides: [string, SubjectName, (folder: string) => Promise<Engine>][] = [["blumfeld", "blumfeld", ours]];
-  if (isAgainstFlink) sides.push(["flink", "kafka", (folder) => startFlink(folder, query)]);
-  const samples = figures.map(() => new Map<SubjectName, number[]>(sides.map(([, column]) => [column, []])));
-  let missing: Pick<Row, "missing"> = {};
-  for (let round = 0; round < rounds; round++)
-    for (const [name, column, start] of sides) {
-      process.stderr.write(`sql ${query.name}: ${name}, round ${round + 1} of ${rounds}: `);
-      try {
-        const values = await measureQuery(query, input, start);
-        for (const [index, value] of values.entries()) samples[index]!.get(column)!.push(value);
-        const [perCpuSecond, perSecond, megabytes] = values.map(Math.round);
-        process.stderr.write(`${perCpuSecond} in a CPU second, ${perSecond} in a second, ${megabytes} MB\n`);
-      } catch (error) {
-        process.stderr.write(`${(error as Error).message}\n`);
-        missing = { missing: `${name} has failed` };
-      }
-    }
-  return figures.map((figure, index) => ({ ...judge(`sql ${query.name}`, figure, samples[index]!), ...missing }));
+  // A row keeps the values of the other side under `kafka`, whichever program that is. The head of the table names it.
+  const subjects: SubjectName[] = isAgainstFlink ? ["blumfeld", "kafka"] : ["blumfeld"];
+  const start = (subject: SubjectName, folder: string): Promise<Engine> =>
+    subject === "blumfeld" ? startBlumfeld(folder, input.bootstrapServers, parallelism) : startFlink(folder, query);
+  const engines = new Map<SubjectName, WarmEngine>();
+  try {
+    return await comparedRows({ name: `sql ${query.name}`, figures }, subjects, rounds, async (subject) => {
+      const engine = engines.get(subject) ?? (await warmEngine(query, input, (folder) => start(subject, folder)));
+      engines.set(subject, engine);
+      const values = await engine.measure();
+      const [perCpuSecond, perSecond, megabytes] = values.map(Math.round);
+      process.stderr.write(`  ${perCpuSecond} in a CPU second, ${perSecond} in a second, ${megabytes} MB\n`);
+      return values;
+    });
+  } finally {
+    for (const engine of engines.values()) await engine[Symbol.asyncDispose]();
+  }
 }
 
-/** Returns a value for each of `figures`. */
-async function measureQuery(
+/** Starts an engine in a folder of its own, and repeats the query on the short topic until the engine is warm. */
+async function warmEngine(
   query: NexmarkQuery,
   { bootstrapServers, isQuick, short, timed }: Input,
   start: (folder: string) => Promise<Engine>,
-): Promise<number[]> {
+): Promise<WarmEngine> {
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-sql-"));
-  try {
-    await using engine = await start(folder);
-    const { countChar, pid, sideInput } = engine;
-    let runCount = 0;
-    const run = async ({ eventCount, name }: EventTopic): Promise<number[]> => {
-      const { declarations, job } = statementsOf(query, {
-        bootstrapServers,
-        topic: name,
-        name: `run${runCount++}`,
-        folder,
-        sideInput,
-        countChar,
-      });
-      for (const statement of declarations) await engine.run(statement);
-      let begun = { cpu: 0, ms: 0 };
-      await engine.run(job, () => {
-        begun = { cpu: workSeconds(pid), ms: performance.now() };
-      });
-      const seconds = (performance.now() - begun.ms) / 1000;
-      return [eventCount / (workSeconds(pid) - begun.cpu), eventCount / seconds, peakResidentMegabytes(pid)];
-    };
-    await warmUp({ pids: [pid], isQuick }, () => run(short));
-    return await run(timed);
-  } finally {
+  let engine: Engine | undefined;
+  const dispose = async (): Promise<void> => {
+    await engine?.[Symbol.asyncDispose]();
     rmSync(folder, { recursive: true, force: true });
+  };
+  try {
+    const started = await start(folder);
+    engine = started;
+    let runCount = 0;
+    const run = (topic: EventTopic): Promise<number[]> =>
+      runQuery(started, query, topic, { bootstrapServers, folder, name: `run${runCount++}` });
+    await warmUp({ pids: [started.pid], isQuick }, () => run(short));
+    return { measure: () => run(timed), [Symbol.asyncDispose]: dispose };
+  } catch (error) {
+    await dispose();
+    throw error;
   }
+}
+
+/** Runs the query once on a topic, and returns a value for each of `figures`. */
+async function runQuery(
+  engine: Engine,
+  query: NexmarkQuery,
+  { eventCount, name: topic }: EventTopic,
+  run: Pick<NexmarkRun, "bootstrapServers" | "folder" | "name">,
+): Promise<number[]> {
+  const { countChar, pid, sideInput } = engine;
+  const { declarations, job } = statementsOf(query, { ...run, topic, sideInput, countChar });
+  for (const statement of declarations) await engine.run(statement);
+  let begun = { cpu: 0, ms: 0 };
+  await engine.run(job, () => {
+    begun = { cpu: workSeconds(pid), ms: performance.now() };
+  });
+  const seconds = (performance.now() - begun.ms) / 1000;
+  return [eventCount / (workSeconds(pid) - begun.cpu), eventCount / seconds, peakResidentMegabytes(pid)];
 }
 
 async function firstRowRows(bootstrap: string, topic: string, rounds: number): Promise<Row[]> {
