@@ -65,7 +65,7 @@ test("ranges end where the log cannot be read, but a bug is not hidden", () => {
 });
 
 function rangesReadBy(read: (how: string) => number, sizeBytes = 10, isRecent = true): LogRange[] {
-  const file = { path: "log", read: () => read("at once"), readLater: async () => read("later") };
+  const file = { path: "log", read: () => read("at once"), readAsync: async () => read("later") };
   const slice = { file, position: 0, sizeBytes, isRecent } as unknown as LogSlice;
   return [{ firstOffset: 0, nextOffset: 1, slice }];
 }

@@ -94,7 +94,7 @@ export async function uploadRanges(
       const count =
         isRecent && sizeBytes < pooledReadBytesMin
           ? file.read(target, slice.position)
-          : await file.readLater(target, slice.position);
+          : await file.readAsync(target, slice.position);
       if (count < sizeBytes) return null;
       places.push({ firstOffset, nextOffset, position, sizeBytes, crc: crc32c(target) });
       position += sizeBytes;

@@ -112,7 +112,7 @@ describe("a window", () => {
     const large = lead();
     const small = lead();
     // Half a mebibyte for each offset, without the cost of a real log of that size.
-    const file = { readLater: async ({ length }: Uint8Array) => length };
+    const file = { readAsync: async ({ length }: Uint8Array) => length };
     const log = {
       writtenEndOffset: 33,
       logEndOffset: 33,

@@ -1,6 +1,6 @@
 // Loads a coordinator's partition into memory, from start to end, in slices: between them the event loop handles other work.
 import { type Clock, type Logger, mebibyte, sleep, type Timers } from "@blumfeld/core/base";
-import { batchRecordsBytesLater, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
+import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import type { Shard, ShardRuntime, TransactionalWriter } from "@blumfeld/core/coordinator";
 import { type Offset, parseControlKey, type RecordBatchView, RecordCursor, wholeSizeAt } from "@blumfeld/core/model";
 import type { Partition } from "../partition/partition.ts";
@@ -39,7 +39,7 @@ export async function loadShard<S extends Shard<Entry, Timer>, Entry, Timer>(
       throw new Error(`${partition.name} does not contain offset ${offset}`);
     if (slice.kind === "empty") break;
     const bytes = Buffer.allocUnsafe(slice.sizeBytes);
-    const count = await slice.file.readLater(bytes, slice.position);
+    const count = await slice.file.readAsync(bytes, slice.position);
     if (runtime.currentState !== "loading") return;
     const next = await load.batches(bytes.subarray(0, count), offset, endOffset);
     if (runtime.currentState !== "loading") return;
@@ -88,7 +88,7 @@ class Load {
     const { cursor, runtime } = this;
     if (batch.codecId === 0) cursor.openBatch(batch.buffer, batch.position);
     else {
-      const records = await batchRecordsBytesLater(batch, { outputBytesMax: loadBatchBytesMax });
+      const records = await batchRecordsBytesAsync(batch, { outputBytesMax: loadBatchBytesMax });
       if (records instanceof DecompressionProblem) throw records;
       cursor.openRecords(batch, records);
     }

@@ -19,7 +19,7 @@ export async function readSlice(
   const slice = log.read(offsetOf(from), { bytesMax, upTo: offsetOf(upTo), minOneBatch: true });
   if (slice.kind !== "slice") return null;
   const bytes = Buffer.allocUnsafe(slice.sizeBytes);
-  return bytes.subarray(0, await slice.file.readLater(bytes, slice.position));
+  return bytes.subarray(0, await slice.file.readAsync(bytes, slice.position));
 }
 
 /**

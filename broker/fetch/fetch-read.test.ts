@@ -5,7 +5,7 @@ import { silentLogger } from "../test-support/broker-fixture.ts";
 import { FetchItem } from "./fetch-item.ts";
 import { type ReadParts, readItems } from "./fetch-read.ts";
 
-/** Makes `readItems` read asynchronously, with the file's method `readLater`. Only records that were written recently are still read synchronously. */
+/** Makes `readItems` read asynchronously, with the file's method `readAsync`. Only records that were written recently are still read synchronously. */
 const readPace = { takeTurnBytes: (bytes: number) => bytes, mayTry: () => false };
 const parts = { readPace, clock: { monotonicMs: () => 0 }, logger: silentLogger } as unknown as ReadParts;
 
@@ -18,7 +18,7 @@ function itemOf(file: object, isRecent = false): FetchItem {
 const broken = new TypeError("not a disk error");
 
 test.each([
-  { what: "an asynchronous read", failing: () => itemOf({ readLater: () => Promise.reject(broken) }) },
+  { what: "an asynchronous read", failing: () => itemOf({ readAsync: () => Promise.reject(broken) }) },
   {
     what: "a synchronous read",
     failing: () =>
@@ -34,7 +34,7 @@ test.each([
 ])("after an error in $what, the other reads are still waited for", async ({ failing }) => {
   let finishRead = (): void => {};
   const slow = itemOf({
-    readLater: (target: Buffer) =>
+    readAsync: (target: Buffer) =>
       new Promise<number>((resolve) => {
         finishRead = () => resolve(target.fill(7).length);
       }),

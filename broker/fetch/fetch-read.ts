@@ -100,7 +100,7 @@ async function readRest(item: FetchItem, part: Buffer, from: number, isQuickSoFa
       at += count;
       isQuick = count === wanted;
     }
-    if (at < part.length) at += await slice.file.readLater(part.subarray(at), slice.position + at);
+    if (at < part.length) at += await slice.file.readAsync(part.subarray(at), slice.position + at);
     finishRead(item, part, at);
   } catch (error) {
     failRead(item, error, logger);

@@ -376,11 +376,11 @@ function coldDisk(): ColdDisk {
     new Proxy(file, {
       get(target, name) {
         const value = Reflect.get(target, name) as unknown;
-        if (name === "readLater")
+        if (name === "readAsync")
           return (buffer: Uint8Array, position: number) => {
             state.laterReads++;
             if (state.isBroken) return Promise.reject(new DiskError("EIO", target.path, "read"));
-            return target.readLater(buffer, position);
+            return target.readAsync(buffer, position);
           };
         if (name === "read")
           return (buffer: Uint8Array, position: number) => {

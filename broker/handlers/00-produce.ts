@@ -277,15 +277,15 @@ class Produce extends WheelTimer {
 
   private decompressAndAppend(part: ProducePartition, partition: Partition, records: Buffer): void {
     const decompressed = this.shared.decompressor.decompressAtOnce(records);
-    if (decompressed === "later") this.decompressLater(part, partition, records);
+    if (decompressed === "later") this.decompressAsync(part, partition, records);
     else this.verifyAndAppend(part, partition, records, decompressed);
   }
 
   /** Decompresses the batch on the thread pool, then continues with it. Copies it first, because the frame's memory is reused before the decompression ends. */
-  private decompressLater(part: ProducePartition, partition: Partition, records: Buffer): void {
+  private decompressAsync(part: ProducePartition, partition: Partition, records: Buffer): void {
     const kept = Buffer.from(records);
     const outputBytesMax = decompressedRecordsBytesMax(partition.leaderLog.config);
-    const decompressing = this.shared.decompressor.decompressLater(kept, outputBytesMax);
+    const decompressing = this.shared.decompressor.decompressAsync(kept, outputBytesMax);
     this.resolveLater(part, partition, decompressing, ErrorCode.UNKNOWN_SERVER_ERROR, (decompressed) => {
       if (decompressed === "too-large") part.refuse(ErrorCode.MESSAGE_TOO_LARGE);
       else this.verifyAndAppend(part, partition, kept, decompressed);

@@ -178,7 +178,7 @@ function find(
   }
   const found =
     timestamp === maxTimestamp
-      ? log.maxTimestampOffsetLater()
+      ? log.maxTimestampOffsetAsync()
       : findTimestamp(parts, partition, Number(timestamp), timeoutMs);
   return found.then(
     (at) => fillFound(answer, at, end),
@@ -214,7 +214,7 @@ async function findTimestamp(
     if (found === timedOut) throw new RemoteStorageError(`remote storage did not respond within ${timeoutMs} ms`);
     if (found !== null) return found;
   }
-  return log.offsetForTimestampLater(timestamp);
+  return log.offsetForTimestampAsync(timestamp);
 }
 
 function problemOf(partition: Partition, currentLeaderEpoch: number, replicaId: number): number {

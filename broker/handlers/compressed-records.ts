@@ -14,7 +14,7 @@ export const decompressTurnMsMax = 10;
  */
 export const handOverMs = 0.03;
 /** How many batches the thread pool decompresses in parallel: each may take `decompressedRecordsBytesMax` bytes, and the pool has other work too. */
-export const decompressLaterCountMax = 2;
+export const decompressAsyncCountMax = 2;
 
 /** The decompressed records. Undefined if they were not decompressed: the log then checks the batch itself, and reports what is wrong with it. */
 export type Decompressed = Buffer | undefined;
@@ -34,7 +34,7 @@ export class BatchDecompressor {
 
   /**
    * Decompresses a small batch synchronously and returns its records. Returns undefined if the batch is not compressed or cannot be decompressed. Returns
-   * "later" if it is too large, or if this round of the event loop has no time left: then call `decompressLater`.
+   * "later" if it is too large, or if this round of the event loop has no time left: then call `decompressAsync`.
    * The next call overwrites the records: see `keep`.
    */
   decompressAtOnce(batch: Buffer): Decompressed | "later" {
@@ -67,12 +67,12 @@ export class BatchDecompressor {
   };
 
   /** Decompresses on the thread pool, a few batches at a time, in order of arrival. `batch` must not change until the promise settles. */
-  async decompressLater(batch: Buffer, outputBytesMax: number): Promise<Decompressed | "too-large"> {
-    if (this.runningCount >= decompressLaterCountMax) await new Promise<void>((go) => this.waiting.push(go));
+  async decompressAsync(batch: Buffer, outputBytesMax: number): Promise<Decompressed | "too-large"> {
+    if (this.runningCount >= decompressAsyncCountMax) await new Promise<void>((go) => this.waiting.push(go));
     else this.runningCount++;
     try {
       const codec = codecById(batchCodecId(batch, 0))!;
-      const records = await codec.decompressLater(batch.subarray(batchHeaderBytes), { outputBytesMax });
+      const records = await codec.decompressAsync(batch.subarray(batchHeaderBytes), { outputBytesMax });
       if (!(records instanceof DecompressionProblem)) return records;
       return records.code === "too-large" ? "too-large" : undefined;
     } finally {

@@ -1,7 +1,7 @@
 // Finds the next record that a group will read, starting at its committed offset. For most batches the header is enough; otherwise one batch is read and
 // decompressed. Recently written headers are read synchronously, everything else on the thread pool.
 import { mebibyte } from "@blumfeld/core/base";
-import { batchRecordsBytesLater, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
+import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import type { LogSlice, PartitionLog } from "@blumfeld/core/log";
 import {
   batchHeaderBytes,
@@ -73,7 +73,7 @@ export async function nextRecord(log: PartitionLog, from: number, end: number): 
 async function readSlice(slice: LogSlice, sizeBytes: number, position: number = slice.position): Promise<Buffer> {
   const bytes = Buffer.allocUnsafe(sizeBytes);
   const isQuick = slice.isRecent && sizeBytes <= headerReadBytes;
-  const count = isQuick ? slice.file.read(bytes, position) : await slice.file.readLater(bytes, position);
+  const count = isQuick ? slice.file.read(bytes, position) : await slice.file.readAsync(bytes, position);
   return bytes.subarray(0, count);
 }
 
@@ -99,7 +99,7 @@ async function byRecords(slice: LogSlice, position: number, size: number, offset
   const cursor = new RecordCursor();
   if (batch.codecId === 0) cursor.openBatch(batch.buffer, 0);
   else {
-    const records = await batchRecordsBytesLater(batch, { outputBytesMax: decompressedBatchBytesMax });
+    const records = await batchRecordsBytesAsync(batch, { outputBytesMax: decompressedBatchBytesMax });
     if (records instanceof DecompressionProblem) return { offset, timestampMs: batch.maxTimestamp };
     cursor.openRecords(batch, records);
   }

@@ -71,13 +71,13 @@ export class Receipts {
       const file = this.disk.open(`${target}.tmp`, "append");
       try {
         file.truncate(0);
-        await file.writeLater([Buffer.from(`${JSON.stringify(content)}\n`)], 0);
-        await file.syncLater();
+        await file.writeAsync([Buffer.from(`${JSON.stringify(content)}\n`)], 0);
+        await file.syncAsync();
       } finally {
         file.close();
       }
       this.disk.rename(`${target}.tmp`, target);
-      await this.disk.syncDirectoryLater(path);
+      await this.disk.syncDirectoryAsync(path);
       return true;
     } catch (error) {
       if (error instanceof DiskError) return false;

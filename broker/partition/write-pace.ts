@@ -99,7 +99,7 @@ export class WritePace {
   }
 
   /** Times a write on the thread pool, unless it has to queue for a thread: its time would not be the disk's. */
-  async timeLater(write: () => Promise<void>): Promise<void> {
+  async timeAsync(write: () => Promise<void>): Promise<void> {
     const start = this.begin();
     const isQueued = this.laterCount++ >= poolThreadCount;
     try {

@@ -35,11 +35,11 @@ function weatherDisk(weather: Weather): Disk {
             weather.beforeWrite("now");
             target.write(chunks, position);
           };
-        if (name === "writeLater" && target.path.endsWith(".log"))
+        if (name === "writeAsync" && target.path.endsWith(".log"))
           return async (chunks: readonly Uint8Array[], position: number) => {
             weather.beforeWrite("later");
             await letTimePass(weather.laterMs, "the disk is slow");
-            await target.writeLater(chunks, position);
+            await target.writeAsync(chunks, position);
           };
         return value.bind(target) as unknown;
       },
@@ -339,7 +339,7 @@ describe("write pace", () => {
     pace.note(500);
     for (let round = 0; round < 20; round++) {
       const ends: (() => void)[] = [];
-      const writes = Array.from({ length: 300 }, () => pace.timeLater(() => new Promise((end) => ends.push(end))));
+      const writes = Array.from({ length: 300 }, () => pace.timeAsync(() => new Promise((end) => ends.push(end))));
       for (const [index, end] of ends.entries()) {
         stall(1);
         end();

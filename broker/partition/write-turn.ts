@@ -135,7 +135,7 @@ export class WriteTurn {
     }
     const pace = this.paceOf(log.directory);
     if (!pace.isSlow || partition.isCommitting) return pace;
-    void this.writeLater(partition, pace);
+    void this.writeAsync(partition, pace);
     return null;
   }
 
@@ -166,8 +166,8 @@ export class WriteTurn {
       return false;
     }
     if (!log.awaitsCommit) return true;
-    // If a flush is running already, `commitLater` flushes again after it, and that flush includes this write.
-    if (!partition.isCommitting) void this.commitLater(partition);
+    // If a flush is running already, `commitAsync` flushes again after it, and that flush includes this write.
+    if (!partition.isCommitting) void this.commitAsync(partition);
     return false;
   }
 
@@ -175,7 +175,7 @@ export class WriteTurn {
    * Flushes the partition's log, for group commit: one flush for all that was written to the log in this round of the event loop. Records that are written
    * during a flush share the next one.
    */
-  private async commitLater(partition: Partition): Promise<void> {
+  private async commitAsync(partition: Partition): Promise<void> {
     partition.isCommitting = true;
     await this.inFlight(partition, async (beginStep) => {
       for (let log = partition.log; log?.awaitsCommit === true; log = partition.log) {
@@ -189,20 +189,20 @@ export class WriteTurn {
 
   private async commit(log: PartitionLog): Promise<void> {
     const { recoveryPoint } = log;
-    await log.commitLater();
+    await log.commitAsync();
     // If the flush has not moved the recovery point, the log was closed or truncated during the flush. The written records will never be flushed, so the flush
     // counts as failed.
     if (log.awaitsCommit && log.recoveryPoint === recoveryPoint) throw new DiskError("EIO", log.path, "commit");
   }
 
-  private async writeLater(partition: Partition, pace: WritePace): Promise<void> {
+  private async writeAsync(partition: Partition, pace: WritePace): Promise<void> {
     partition.isWriting = true;
     await this.inFlight(partition, async (beginStep) => {
       for (let log = partition.log; log !== null && (log.hasPending || log.awaitsCommit); log = partition.log) {
         beginStep();
         log.copyPending();
         pace.count(1, log.pendingBytes);
-        await pace.timeLater(() => log.writePendingLater());
+        await pace.timeAsync(() => log.writePendingAsync());
         if (log.awaitsCommit) await this.commit(log);
         this.finish([partition]);
       }

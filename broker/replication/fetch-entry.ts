@@ -268,7 +268,7 @@ export class FetchEntry {
    */
   private settleTruncation(log: PartitionLog): void {
     this.position.readyAtMs = Number.POSITIVE_INFINITY;
-    void log.flushLater().then(
+    void log.flushAsync().then(
       () => {
         this.delay(0);
         this.onReady();

@@ -69,8 +69,8 @@ export class SetAside {
       const endOffset = await copy(log, offset, file, Math.min(roomBytes, disk.freeBytes(log.directory) / 2));
       const bytes = file.sizeBytes();
       if (bytes === 0) throw new DiskError("ENOSPC", path, "write");
-      await file.syncLater();
-      await disk.syncDirectoryLater(log.directory);
+      await file.syncAsync();
+      await disk.syncDirectoryAsync(log.directory);
       files.push({ path, bytes, writtenMs: wallMs() });
       await this.#removeOldest(files);
       return { path, endOffset };
@@ -115,7 +115,7 @@ export class SetAside {
 
   async #remove(path: string): Promise<void> {
     try {
-      await this.#parts.disk.removeLater(path);
+      await this.#parts.disk.removeAsync(path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.#parts.logger.warn({ path, code: error.code }, `a file cannot be removed: ${error.message}`);
@@ -131,7 +131,7 @@ async function copy(log: PartitionLog, offset: number, file: DiskFile, bytesMax:
     const slice = log.read(next as Offset, { bytesMax: pieceBytes, upTo: log.writtenEndOffset, minOneBatch: true });
     if (slice.kind !== "slice") break;
     const buffer = Buffer.allocUnsafe(slice.sizeBytes);
-    const bytes = buffer.subarray(0, await slice.file.readLater(buffer, slice.position));
+    const bytes = buffer.subarray(0, await slice.file.readAsync(buffer, slice.position));
     let length = 0;
     for (let size = wholeSizeAt(bytes, 0); size > 0; size = wholeSizeAt(bytes, length)) {
       if (position + length + size > bytesMax) break;
@@ -139,7 +139,7 @@ async function copy(log: PartitionLog, offset: number, file: DiskFile, bytesMax:
       length += size;
     }
     if (length === 0) break;
-    await file.writeLater([bytes.subarray(0, length)], position);
+    await file.writeAsync([bytes.subarray(0, length)], position);
     position += length;
   }
   return next;

@@ -1,7 +1,7 @@
 // Reads records from the log of the source partition, so that dead letters can contain copies of them. Does one bounded read at a time, and decompresses
 // compressed batches. A record that is no longer in the log, or cannot be decompressed, is not copied.
 import { mebibyte } from "@blumfeld/core/base";
-import { batchRecordsBytesLater, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
+import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { decompressedRecordsBytesMax, type PartitionLog } from "@blumfeld/core/log";
 import { offsetOf, type RecordBatchView, RecordCursor, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 
@@ -40,7 +40,7 @@ export async function recordCopies(log: PartitionLog, offsets: readonly number[]
   const slice = log.read(offsetOf(from), { bytesMax: copyReadBytesMax, upTo, minOneBatch: true });
   if (slice.kind !== "slice" || slice.sizeBytes === 0) return { records: nothing, through: last };
   const target = Buffer.allocUnsafe(slice.sizeBytes);
-  const bytes = target.subarray(0, await slice.file.readLater(target, slice.position));
+  const bytes = target.subarray(0, await slice.file.readAsync(target, slice.position));
   const wanted = new Set(offsets);
   const records = new Map<number, RecordCopy>();
   let through = from - 1;
@@ -70,7 +70,7 @@ async function takeFrom(
   const cursor = new RecordCursor();
   if (batch.codecId === 0) cursor.openBatch(batch.buffer, batch.position);
   else {
-    const decompressed = await batchRecordsBytesLater(batch, { outputBytesMax });
+    const decompressed = await batchRecordsBytesAsync(batch, { outputBytesMax });
     if (decompressed instanceof DecompressionProblem) return 0;
     decompressedBytes = decompressed.length;
     cursor.openRecords(batch, decompressed);

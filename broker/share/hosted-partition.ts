@@ -114,7 +114,7 @@ export class HostedSharePartition {
     const reset = shares.config.offsetReset(this.key.groupId);
     if (reset.kind === "earliest") return log.logStartOffset;
     if (reset.kind === "latest") return log.highWatermark;
-    const found = await log.offsetForTimestampLater(clock.wallMs() - reset.ms);
+    const found = await log.offsetForTimestampAsync(clock.wallMs() - reset.ms);
     return found === null ? log.highWatermark : Math.min(found.offset, log.highWatermark);
   }
 

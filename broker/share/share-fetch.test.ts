@@ -31,11 +31,11 @@ interface Case {
 const cases: readonly Case[] = [
   { what: "the log is searched", plan: fail },
   { what: "records are read synchronously", isRecent: true, file: { read: fail } },
-  { what: "records are read asynchronously", file: { readLater: async () => fail() } },
+  { what: "records are read asynchronously", file: { readAsync: async () => fail() } },
   { what: "records are acquired", isRecent: true, file: { read: readNow }, timeLocks: fail },
   {
     what: "records are acquired after an asynchronous read",
-    file: { readLater: async (target: Buffer) => readNow(target) },
+    file: { readAsync: async (target: Buffer) => readNow(target) },
     timeLocks: fail,
   },
 ];

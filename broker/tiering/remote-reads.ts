@@ -61,7 +61,7 @@ export class RemoteReads {
     );
     if ("found" in search) return search.found ?? ErrorCode.OFFSET_OUT_OF_RANGE;
     if (search.missing === "failed") return ErrorCode.KAFKA_STORAGE_ERROR;
-    return this.readLater(partition, search.missing);
+    return this.readAsync(partition, search.missing);
   }
 
   /** Returns the records after skipped segments, so that consumers see a gap in the offsets, as after compaction. */
@@ -130,7 +130,7 @@ export class RemoteReads {
     }
   }
 
-  private readLater(partition: Partition, need: RemoteNeed): "later" {
+  private readAsync(partition: Partition, need: RemoteNeed): "later" {
     const { files, onFailure } = this.parts;
     if (files.queue.isFull) return this.wakeLater(partition);
     files.load(need).then(
@@ -230,5 +230,5 @@ function fileOf(path: string, pieces: readonly Buffer[], start: number): LogSlic
     }
     return written;
   };
-  return { path, read, readLater: (target, position) => Promise.resolve(read(target, position)) };
+  return { path, read, readAsync: (target, position) => Promise.resolve(read(target, position)) };
 }

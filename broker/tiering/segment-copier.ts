@@ -158,9 +158,9 @@ export class SegmentCopier {
     if (files === null) throw new Error(`the segment at ${closed.baseOffset} no longer exists`);
     const paced: RemoteSource = {
       sizeBytes: closed.sizeBytes,
-      async readLater(target, position) {
+      async readAsync(target, position) {
         await pace(target.length, signal);
-        return files.log.readLater(target, position);
+        return files.log.readAsync(target, position);
       },
     };
     await storage.put(remoteKey(segment, ".log"), paced, signal);

@@ -22,7 +22,7 @@ import { type BatchOutcome, Joined, type Run, type SendCall } from "./calls.ts";
 export interface SealOptions {
   readonly codec: Codec | null;
   /** Batches of at least this size are compressed on the thread pool. */
-  readonly compressedLaterBytesMin: number;
+  readonly compressedAsyncBytesMin: number;
   readonly compressionLevel: number | undefined;
   readonly isTransactional: boolean;
 }
@@ -121,9 +121,9 @@ export class ProducerBatch {
   }
 
   /** Whether the batch is so large that compressing it on the event loop would block the loop for too long. */
-  shouldPack({ codec, compressedLaterBytesMin }: SealOptions): boolean {
+  shouldPack({ codec, compressedAsyncBytesMin }: SealOptions): boolean {
     if (codec === null || this.#builder === null || this.#compressed !== undefined) return false;
-    return this.uncompressedBytes >= compressedLaterBytesMin;
+    return this.uncompressedBytes >= compressedAsyncBytesMin;
   }
 
   /** Compresses the records on the thread pool, so that `seal` need not compress them on the event loop. Never rejects. */
@@ -131,7 +131,7 @@ export class ProducerBatch {
     this.isClosed = true;
     this.isPacking = true;
     try {
-      this.#compressed = await codec!.compressLater(this.#builder!.recordsBytes, compressionLevel);
+      this.#compressed = await codec!.compressAsync(this.#builder!.recordsBytes, compressionLevel);
     } catch {
       // This attempt on the thread pool has failed. `seal` compresses the records again on the event loop, and reports the error if that fails too.
       this.#compressed = null;

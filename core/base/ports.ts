@@ -84,7 +84,7 @@ export interface Disk {
   /** The directory's entries in no particular order. Throws a DiskError with ENOENT if the directory does not exist. */
   listDirectory(path: string): DirectoryEntry[];
   /** Like `listDirectory`, but runs on the thread pool. */
-  listDirectoryLater(path: string): Promise<DirectoryEntry[]>;
+  listDirectoryAsync(path: string): Promise<DirectoryEntry[]>;
   /** What is at the path: a file or a directory. Null if nothing exists there. */
   status(path: string): FileStatus | null;
   /** Creates the directory and its missing parents. Has no effect if the directory exists. */
@@ -93,14 +93,14 @@ export interface Disk {
   makePrivate?(path: string): void;
   removeFile(path: string): void;
   /** Removes a file, or a directory with its content, on the thread pool. Has no effect if nothing exists at the path. */
-  removeLater(path: string): Promise<void>;
+  removeAsync(path: string): Promise<void>;
   /** Renames a file or directory. Replaces `to` if it is a file. The new name is durable only after `syncDirectory` on both parents. */
   rename(from: string, to: string): void;
   /** Like `rename`, but runs on the thread pool. */
-  renameLater(from: string, to: string): Promise<void>;
+  renameAsync(from: string, to: string): Promise<void>;
   syncDirectory(path: string): void;
   /** Like `syncDirectory`, but runs on the thread pool. */
-  syncDirectoryLater(path: string): Promise<void>;
+  syncDirectoryAsync(path: string): Promise<void>;
   /** Reads the whole file. If it is larger than `bytesMax`, throws a DiskError with EFBIG before allocating memory. */
   readFile(path: string, bytesMax?: number): Buffer;
   /**
@@ -111,7 +111,7 @@ export interface Disk {
   /** Opens a file. "read": the file must exist. "append": read and write, created if missing. "create": read and write, must not exist (EEXIST). */
   open(path: string, mode: "read" | "append" | "create"): DiskFile;
   /** Like `open`, but runs on the thread pool. Creating a file waits for the file system's journal. */
-  openLater(path: string, mode: "read" | "append" | "create"): Promise<DiskFile>;
+  openAsync(path: string, mode: "read" | "append" | "create"): Promise<DiskFile>;
   /** Whether the system is about to make writers wait for the devices. Costs about 0.1 ms. Not every disk can tell. */
   isCongested?(): boolean;
   /** Whether the devices have a long queue, so that a write may wait now and then. Weaker than `isCongested`, at the same cost. */
@@ -151,14 +151,14 @@ export interface DiskFile {
    * Like `read`, but runs on the thread pool, so that a read from the device does not block the event loop. `target` must not be used until the promise
    * settles.
    */
-  readLater(target: Uint8Array, position: number): Promise<number>;
+  readAsync(target: Uint8Array, position: number): Promise<number>;
   /** Writes all `chunks` one after another from `position` on, with one system call if possible. Throws if not everything was written. */
   write(chunks: readonly Uint8Array[], position: number): void;
   /** Like `write`, but runs on the thread pool. The chunks must not change until the promise settles. */
-  writeLater(chunks: readonly Uint8Array[], position: number): Promise<void>;
+  writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void>;
   /** Returns when the data and the size of the file are on the device. */
   sync(): void;
-  syncLater(): Promise<void>;
+  syncAsync(): Promise<void>;
   truncate(sizeBytes: number): void;
   renameTo(path: string): void;
   /**
@@ -170,7 +170,7 @@ export interface DiskFile {
   /** Closes the file. Further calls have no effect. */
   close(): void;
   /** Like `close`, but runs on the thread pool: on FUSE and NFS, closing a written file waits for the server. */
-  closeLater(): Promise<void>;
+  closeAsync(): Promise<void>;
 }
 
 /**
@@ -193,7 +193,7 @@ export interface FileBytes {
    */
   read(target: Uint8Array, at: number): void;
   /** Like `read`, but runs on the thread pool. */
-  readLater(target: Uint8Array, at: number): Promise<void>;
+  readAsync(target: Uint8Array, at: number): Promise<void>;
   /** Call this once, when the bytes have been sent or will never be sent. */
   release(): void;
 }

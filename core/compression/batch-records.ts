@@ -29,12 +29,12 @@ export function batchRecordsBytes(
 }
 
 /** Like batchRecordsBytes, on the thread pool. The batch must not change until the promise settles. */
-export async function batchRecordsBytesLater(
+export async function batchRecordsBytesAsync(
   batch: RecordBatchView,
   options: DecompressionOptions,
 ): Promise<Buffer | DecompressionProblem> {
   const codec = codecById(batch.codecId);
-  return codec === null ? unknownCodec(batch.codecId) : codec.decompressLater(batch.recordsBytes, options);
+  return codec === null ? unknownCodec(batch.codecId) : codec.decompressAsync(batch.recordsBytes, options);
 }
 
 /** Returns all records of `batch`, whichever codec compressed them. */
@@ -65,12 +65,12 @@ export function repackBatch(batch: RecordBatchView, records: Buffer, options: Re
 }
 
 /** Like repackBatch, on the thread pool. The batch and the records must not change until the promise settles. */
-export async function repackBatchLater(
+export async function repackBatchAsync(
   batch: RecordBatchView,
   records: Buffer,
   options: RecompressOptions,
 ): Promise<Buffer> {
-  return assemble(batch, await options.codec.compressLater(records, options.level), options);
+  return assemble(batch, await options.codec.compressAsync(records, options.level), options);
 }
 
 function assemble(batch: RecordBatchView, compressed: Buffer, options: RecompressOptions): Buffer {

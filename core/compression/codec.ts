@@ -56,6 +56,6 @@ export interface Codec {
   compress(bytes: Uint8Array, level?: number): Buffer;
   decompress(bytes: Uint8Array, options: DecompressionOptions): Buffer | DecompressionProblem;
   /** Like `compress` and `decompress`, on the thread pool: for data that would block the event loop for too long. */
-  compressLater(bytes: Uint8Array, level?: number): Promise<Buffer>;
-  decompressLater(bytes: Uint8Array, options: DecompressionOptions): Promise<Buffer | DecompressionProblem>;
+  compressAsync(bytes: Uint8Array, level?: number): Promise<Buffer>;
+  decompressAsync(bytes: Uint8Array, options: DecompressionOptions): Promise<Buffer | DecompressionProblem>;
 }

@@ -24,10 +24,10 @@ const packing: [string, Codec][] = [["gzip", gzip], ["snappy", snappy], ["lz4", 
 
 const reusedOutput = Buffer.alloc(20_000);
 
-/** Decompresses in every way, and checks that all agree. `decompressLater` never uses a stream decoder. */
+/** Decompresses in every way, and checks that all agree. `decompressAsync` never uses a stream decoder. */
 async function both(codec: Codec, bytes: Buffer, outputBytesMax: number): Promise<Buffer | string> {
   const now = codec.decompress(bytes, { outputBytesMax });
-  const later = await codec.decompressLater(bytes, { outputBytesMax });
+  const later = await codec.decompressAsync(bytes, { outputBytesMax });
   const reused = codec.decompress(bytes, { outputBytesMax, reusedOutput });
   if (now instanceof DecompressionProblem) {
     expect((reused as DecompressionProblem).code).toBe(now.code);
@@ -77,7 +77,7 @@ describe.each(packing)("%s", (_name, codec) => {
       fc.asyncProperty(payload, async (bytes) => {
         const compressed = codec.compress(bytes);
         expectBytes(await both(codec, compressed, bytes.length), bytes);
-        expectBytes(await both(codec, await codec.compressLater(bytes), bytes.length), bytes);
+        expectBytes(await both(codec, await codec.compressAsync(bytes), bytes.length), bytes);
         if (bytes.length > 0) expect(await both(codec, compressed, bytes.length - 1)).toBe("too-large");
       }),
       { numRuns: 40 },
@@ -113,7 +113,7 @@ describe.each(packing)("%s", (_name, codec) => {
           const damaged = Buffer.from(compressed);
           for (const [at, byte] of flips) damaged[at] = byte;
           const output = codec.decompress(damaged, { outputBytesMax: 5000 });
-          const later = await codec.decompressLater(damaged, { outputBytesMax: 5000 });
+          const later = await codec.decompressAsync(damaged, { outputBytesMax: 5000 });
           // An input can be both corrupt and too large.
           if (output instanceof DecompressionProblem) expect(later).toBeInstanceOf(DecompressionProblem);
           else expect([output.length <= 5000, output.equals(later as Buffer)]).toEqual([true, true]);
@@ -429,7 +429,7 @@ describe("bombs take no more memory than about twice the bound", () => {
   test.each(bombs)("%s, 512 MiB packed", async (_name, codec, bomb) => {
     const before = process.resourceUsage().maxRSS;
     expect(codec.decompress(bomb, { outputBytesMax })).toMatchObject({ code: "too-large" });
-    expect(await codec.decompressLater(bomb, { outputBytesMax })).toMatchObject({ code: "too-large" });
+    expect(await codec.decompressAsync(bomb, { outputBytesMax })).toMatchObject({ code: "too-large" });
     const grownBytes = (process.resourceUsage().maxRSS - before) * 1024;
     expect(grownBytes).toBeLessThan(2 * outputBytesMax + slackBytes);
   });

@@ -50,13 +50,13 @@ export const gzip: Codec = {
     }
   },
 
-  compressLater(bytes, level = zlib.constants.Z_DEFAULT_COMPRESSION) {
+  compressAsync(bytes, level = zlib.constants.Z_DEFAULT_COMPRESSION) {
     return new Promise((resolve, reject) => {
       zlib.gzip(bytes, { level }, (error, output) => (error === null ? resolve(output) : reject(error)));
     });
   },
 
-  decompressLater(bytes, options) {
+  decompressAsync(bytes, options) {
     if (bytes.length === 0) return Promise.resolve(emptyProblem);
     return new Promise((resolve) => {
       zlib.gunzip(bytes, optionsFor(bytes, options), (error, output) => {

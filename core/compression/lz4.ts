@@ -85,11 +85,11 @@ export const lz4: Codec = {
     }
   },
 
-  async compressLater(bytes) {
+  async compressAsync(bytes) {
     return library().compressFrame(asBuffer(bytes));
   },
 
-  async decompressLater(bytes, options) {
+  async decompressAsync(bytes, options) {
     const input = asBuffer(bytes);
     const frames = plan(input, options);
     if (frames instanceof DecompressionProblem) return frames;

@@ -13,6 +13,6 @@ export const none: Codec = {
   levels: null,
   compress: asBuffer,
   decompress,
-  compressLater: async (bytes) => asBuffer(bytes),
-  decompressLater: async (bytes, options) => decompress(bytes, options),
+  compressAsync: async (bytes) => asBuffer(bytes),
+  decompressAsync: async (bytes, options) => decompress(bytes, options),
 };

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { batchDamage, type LogRecord, RecordBatchBuilder, RecordBatchView } from "../model/index.ts";
 import {
   batchRecordsBytes,
-  batchRecordsBytesLater,
+  batchRecordsBytesAsync,
   type Codec,
   codecByName,
   codecs,
@@ -15,7 +15,7 @@ import {
   type RecompressOptions,
   readBatchRecords,
   repackBatch,
-  repackBatchLater,
+  repackBatchAsync,
 } from "./index.ts";
 import { zstdOn } from "./zstd.ts";
 import { zstdNodeLibrary, zstdPackageLibrary } from "./zstd-library.ts";
@@ -127,15 +127,15 @@ describe.skipIf(missingGolden(recording))("Kafka's compressed batches", () => {
   test("the thread pool gives the same, a wrong max timestamp can be set right, an unknown codec is refused", async () => {
     const golden = batches.find((batch) => batch.compression === "gzip" && batch.records.length > 1)!;
     const batch = new RecordBatchView(Buffer.from(golden.hex, "hex"));
-    const records = (await batchRecordsBytesLater(batch, { outputBytesMax })) as Buffer;
+    const records = (await batchRecordsBytesAsync(batch, { outputBytesMax })) as Buffer;
     const options = { codec: codecByName("snappy")!, maxTimestampMs: 9_999 };
-    const compressed = await repackBatchLater(batch, records, options);
+    const compressed = await repackBatchAsync(batch, records, options);
     expect(compressed.equals(repackBatch(batch, records, options))).toBe(true);
     expect(new RecordBatchView(compressed).maxTimestamp).toBe(9_999);
     expect(goldenRecords(new RecordBatchView(compressed))).toEqual(golden.records);
     batch.buffer[22]! |= 0x07;
     expect(readBatchRecords(batch, { outputBytesMax })).toMatchObject({ code: "unsupported" });
-    expect(await batchRecordsBytesLater(batch, { outputBytesMax })).toMatchObject({ code: "unsupported" });
+    expect(await batchRecordsBytesAsync(batch, { outputBytesMax })).toMatchObject({ code: "unsupported" });
   });
 
   test("every zstd library reads Kafka's zstd", () => {

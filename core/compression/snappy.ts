@@ -72,12 +72,12 @@ export const snappy: Codec = {
     }
   },
 
-  async compressLater(bytes) {
+  async compressAsync(bytes) {
     const { compress } = library();
     return framed(await Promise.all(chunksOf(asBuffer(bytes)).map((chunk) => compress(chunk))));
   },
 
-  async decompressLater(bytes, options) {
+  async decompressAsync(bytes, options) {
     const input = asBuffer(bytes);
     const blocks = plan(input, options);
     if (blocks instanceof DecompressionProblem) return blocks;

@@ -8,9 +8,9 @@ import { type ZstdFrame, zstdFramePrefix } from "./zstd-frame.ts";
 /** `decompress` returns the output of one frame, or null if it is larger than `outputBytesMax`. Throws if the frame is corrupt. */
 export interface ZstdLibrary {
   compress(bytes: Buffer, level: number): Buffer;
-  compressLater(bytes: Buffer, level: number): Promise<Buffer>;
+  compressAsync(bytes: Buffer, level: number): Promise<Buffer>;
   decompress(bytes: Buffer, frame: ZstdFrame, outputBytesMax: number): Buffer | null;
-  decompressLater(bytes: Buffer, frame: ZstdFrame, outputBytesMax: number): Promise<Buffer | null>;
+  decompressAsync(bytes: Buffer, frame: ZstdFrame, outputBytesMax: number): Promise<Buffer | null>;
 }
 
 /** The functions of Node.js 22.15 and later, which the type package for Node.js 20 lacks. */
@@ -50,7 +50,7 @@ function nodeLibrary(node: NodeZstd): ZstdLibrary {
   const bounded = (output: Buffer, outputBytesMax: number) => (output.length <= outputBytesMax ? output : null);
   return {
     compress: (bytes, level) => node.zstdCompressSync(bytes, compressOptions(level)),
-    compressLater: (bytes, level) =>
+    compressAsync: (bytes, level) =>
       new Promise((resolve, reject) => {
         node.zstdCompress(bytes, compressOptions(level), (error, output) =>
           error === null ? resolve(output) : reject(error),
@@ -65,7 +65,7 @@ function nodeLibrary(node: NodeZstd): ZstdLibrary {
         throw error;
       }
     },
-    decompressLater: (bytes, frame, outputBytesMax) =>
+    decompressAsync: (bytes, frame, outputBytesMax) =>
       new Promise((resolve, reject) => {
         const view = bytes.subarray(frame.start, frame.end);
         node.zstdDecompress(view, decompressOptions(frame, outputBytesMax), (error, output) => {
@@ -123,7 +123,7 @@ function packageLibrary(zstd: ZstdPackage): ZstdLibrary {
   const decoder = new zstd.Decoder();
   return {
     compress: (bytes, level) => encoder(level).encodeSync(bytes),
-    compressLater: (bytes, level) => encoder(level).encode(bytes),
+    compressAsync: (bytes, level) => encoder(level).encode(bytes),
     decompress(bytes, frame, outputBytesMax) {
       let known = 0;
       let knownBytes = 0;
@@ -139,7 +139,7 @@ function packageLibrary(zstd: ZstdPackage): ZstdLibrary {
       }
       return null;
     },
-    async decompressLater(bytes, frame, outputBytesMax) {
+    async decompressAsync(bytes, frame, outputBytesMax) {
       let known = 0;
       let knownBytes = 0;
       for (let step = 0; step < measureStepsMax; step++) {

@@ -77,9 +77,9 @@ export function zstdOn(library: () => ZstdLibrary, stream: () => StreamDecoder |
       }
     },
 
-    compressLater: async (bytes, level = levelDefault) => library().compressLater(asBuffer(bytes), level),
+    compressAsync: async (bytes, level = levelDefault) => library().compressAsync(asBuffer(bytes), level),
 
-    async decompressLater(bytes, options) {
+    async decompressAsync(bytes, options) {
       const input = asBuffer(bytes);
       const frames = plan(input, options);
       if (frames instanceof DecompressionProblem) return frames;
@@ -87,7 +87,7 @@ export function zstdOn(library: () => ZstdLibrary, stream: () => StreamDecoder |
         const outputs: Buffer[] = [];
         let left = options.outputBytesMax;
         for (const frame of frames) {
-          const output = await library().decompressLater(input, frame, left);
+          const output = await library().decompressAsync(input, frame, left);
           if (output === null) return tooLarge(options);
           left -= output.length;
           outputs.push(output);

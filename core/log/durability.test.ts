@@ -82,7 +82,7 @@ describe("a log directory that fails", () => {
       log.writePending();
       disk.failNext("sync", /\.log$/, "EIO");
       append(log);
-      const outcome = isLater ? log.writePendingLater() : Promise.resolve().then(() => log.writePending());
+      const outcome = isLater ? log.writePendingAsync() : Promise.resolve().then(() => log.writePending());
       await expect(outcome).rejects.toThrow("EIO");
       expect(failed).toEqual(["/one"]);
       expect(log.isOffline).toBe(true);
@@ -141,11 +141,11 @@ describe("a log directory that fails", () => {
       let isWritten = true;
       for (let batch = 0; batch < 6; batch++) {
         append(log);
-        isWritten = await log.writePendingLaterOrKeep();
+        isWritten = await log.writePendingAsyncOrKeep();
       }
       expect([isWritten, log.logEndOffset, log.isOffline]).toEqual([false, 18, false]);
       disk.bytesMax = Number.POSITIVE_INFINITY;
-      expect([await log.writePendingLaterOrKeep(), log.writtenEndOffset]).toEqual([true, 18]);
+      expect([await log.writePendingAsyncOrKeep(), log.writtenEndOffset]).toEqual([true, 18]);
       expect(servedRecords(log).map(({ offset }) => offset)).toEqual(offsets);
       disk.crash();
       const again = (await open(disk)).log(place(0))!;
@@ -168,7 +168,7 @@ describe("group commit", () => {
     log.writePending();
     expect(log.setHighWatermark(10 as Offset)).toBe(0);
     expect([log.writtenEndOffset, log.awaitsCommit, log.hasPending]).toEqual([0, true, false]);
-    await log.commitLater();
+    await log.commitAsync();
     expect([log.writtenEndOffset, log.awaitsCommit, syncs.length]).toEqual([10, false, 1]);
     expect(log.setHighWatermark(10 as Offset)).toBe(10);
     append(log);
@@ -197,13 +197,13 @@ describe("group commit", () => {
     append(log);
     log.writePending();
     disk.failNext("sync", /\.log$/, "EIO");
-    await expect(log.commitLater()).rejects.toMatchObject({ code: "EIO" } satisfies Partial<DiskError>);
+    await expect(log.commitAsync()).rejects.toMatchObject({ code: "EIO" } satisfies Partial<DiskError>);
     // Restarts only the process, not the machine: the page cache still has the records.
     disk.crash();
     const again = (await open(disk, { isGroupCommit: true })).log(place(0))!;
     append(again);
     again.writePending();
-    await again.commitLater();
+    await again.commitAsync();
     expect(again.writtenEndOffset).toBe(6);
     disk.crash({ writes: "all", names: "all" });
     expect((await open(disk)).log(place(0))!.logEndOffset).toBe(6);
@@ -215,7 +215,7 @@ describe("group commit", () => {
     append(log);
     log.writePending();
     disk.failNext("sync", /\.log$/, "ENOSPC");
-    await expect(log.commitLater()).rejects.toMatchObject({ code: "ENOSPC" } satisfies Partial<DiskError>);
+    await expect(log.commitAsync()).rejects.toMatchObject({ code: "ENOSPC" } satisfies Partial<DiskError>);
     expect([log.isOffline, log.writtenEndOffset]).toEqual([true, 0]);
   });
 });
@@ -300,7 +300,7 @@ describe("while a flush in the background syncs the indexes of closed segments",
     const log = manager.getOrCreate(place(0), { topicId: null });
     for (let batch = 0; batch < 12; batch++) append(log);
     log.writePending();
-    await log.flushLater();
+    await log.flushAsync();
     expect(isDone).toBe(true);
     return [disk, manager];
   }

@@ -27,7 +27,7 @@ export * from "./directories/log-manager.ts";
 export * from "./directories/log-manager-options.ts";
 export * from "./files/checkpoint-files.ts";
 export * from "./files/file-names.ts";
-export { createFileLater, ReplacedFile } from "./files/replaced-file.ts";
+export { createFileAsync, ReplacedFile } from "./files/replaced-file.ts";
 export { createLog, type LoadOptions, type LoadReport, loadLog } from "./log-loader.ts";
 export { PartitionLog } from "./partition-log.ts";
 export { DamagedSegment, readErrorCode } from "./segment/damaged-segment.ts";

@@ -200,12 +200,12 @@ export class LogState {
       if (snapshot >= 0) paths.push(this.renameSnapshotDeleted(this.snapshots.splice(snapshot, 1)[0]!));
     }
     this.noteFolderChange();
-    this.removeLater(paths, segments);
+    this.removeAfterDelay(paths, segments);
   }
 
   /** After file.delete.delay.ms, removes the files and closes their descriptors. The device frees the space of a removed file only when the file is closed. */
-  removeLater(paths: readonly string[], segments: readonly Segment[]): void {
-    this.environment.removeLater(paths, this.config.fileDeleteDelayMs, () => {
+  removeAfterDelay(paths: readonly string[], segments: readonly Segment[]): void {
+    this.environment.removeAfterDelay(paths, this.config.fileDeleteDelayMs, () => {
       for (const segment of segments) segment.release();
     });
   }
@@ -394,7 +394,7 @@ export class LogState {
    * Writes the leader-epoch file like `writeEpochs`, but on the thread pool, and does not sync the folder. Gives up if the log is reshaped or
    * `writeEpochs` is called in the meantime.
    */
-  async writeEpochsLater(): Promise<void> {
+  async writeEpochsAsync(): Promise<void> {
     const entries = this.unsavedEpochs();
     if (entries === null) return;
     if (!this.active.isOnDisk) return this.writeEpochs();
@@ -403,7 +403,7 @@ export class LogState {
     // Before the write has ended, this log may be deleted and another one created at the same path.
     this.epochsFile ??= new ReplacedFile(disk, random.uint32().toString(16));
     const isWanted = (): boolean => this.reshapeCount === reshapeCount;
-    if (!(await this.epochsFile.replaceLater(epochsPath, encodeLeaderEpochs(entries), isWanted))) {
+    if (!(await this.epochsFile.replaceAsync(epochsPath, encodeLeaderEpochs(entries), isWanted))) {
       this.savedEpochs = null;
       return;
     }

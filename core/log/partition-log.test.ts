@@ -372,7 +372,7 @@ describe("a device that fails", () => {
     const open = world.disk.open.bind(world.disk);
     world.disk.open = (path, mode) => {
       const file = open(path, mode);
-      const { write, writeLater } = file;
+      const { write, writeAsync } = file;
       const check = (): void => {
         if (isFailing) throw new DiskError("EIO", path, "write");
       };
@@ -380,10 +380,10 @@ describe("a device that fails", () => {
         check();
         write.call(file, chunks, position);
       };
-      file.writeLater = async (chunks, position) => {
+      file.writeAsync = async (chunks, position) => {
         await Promise.resolve();
         check();
-        return writeLater.call(file, chunks, position);
+        return writeAsync.call(file, chunks, position);
       };
       return file;
     };
@@ -407,14 +407,14 @@ describe("a device that fails", () => {
   test("on the thread pool takes back what was appended meanwhile, too", async () => {
     const { world, log, fail } = failing();
     log.append(plainBatch(1), asClient(world));
-    const first = log.writePendingLater();
+    const first = log.writePendingAsync();
     log.append(plainBatch(2), asClient(world));
-    const second = log.writePendingLater();
+    const second = log.writePendingAsync();
     await first;
     expect(log.writtenEndOffset).toBe(1);
     fail(true);
     log.append(plainBatch(3), asClient(world));
-    const third = log.writePendingLater();
+    const third = log.writePendingAsync();
     await expect(second).rejects.toThrow("EIO");
     await third.catch(() => {});
     expect([log.logEndOffset, log.writtenEndOffset, log.hasPending]).toEqual([1, 1, false]);
@@ -428,7 +428,7 @@ describe("writing on the thread pool", () => {
     const writes: Promise<void>[] = [];
     for (let index = 0; index < 20; index++) {
       log.append(plainBatch(2), asClient(world));
-      writes.push(log.writePendingLater());
+      writes.push(log.writePendingAsync());
       if (index % 3 === 0) await writes.at(-1);
     }
     await Promise.all(writes);
@@ -440,7 +440,7 @@ describe("writing on the thread pool", () => {
     const world = logWorld();
     const log = world.create();
     log.append(plainBatch(1), asClient(world));
-    const later = log.writePendingLater();
+    const later = log.writePendingAsync();
     log.append(plainBatch(1), asClient(world));
     log.writePending();
     expect(log.writtenEndOffset).toBe(2);
@@ -514,7 +514,7 @@ describe("retention", () => {
 
   test("a reader goes on in a segment that was just removed", () => {
     const world = logWorld({ segmentBytes: 200, retentionMs: 10 });
-    Object.assign(world.environment, { removeLater() {} });
+    Object.assign(world.environment, { removeAfterDelay() {} });
     const log = world.create();
     append(world, log, plainBatch(2, 1));
     append(world, log, plainBatch(2, world.nowMs));
@@ -536,13 +536,13 @@ describe("flushing", () => {
     append(world, log, plainBatch(3));
     expect(log.recoveryPoint).toBe(6);
     append(world, log, plainBatch(2));
-    await log.flushLater();
+    await log.flushAsync();
     expect(log.recoveryPoint).toBe(8);
     log.updateConfig({ ...log.config, flushMs: 1000 });
     append(world, log, plainBatch(1));
     expect(log.isFlushDue(world.nowMs + 999)).toBe(false);
     expect(log.isFlushDue(world.nowMs + 1000)).toBe(true);
-    await log.flushLater();
+    await log.flushAsync();
     log.updateConfig({ ...log.config, flushBytes: 2 * plainBatch(1).length });
     append(world, log, plainBatch(1));
     expect(log.isFlushDue(world.nowMs)).toBe(false);

@@ -49,7 +49,7 @@ export class PartitionLog {
     this.state = state;
     this.waitingFloor = state.waitingFloor;
     this.pending = new PendingWrites(state);
-    this.pending.flushLater = (upTo) => this.flushLater(upTo);
+    this.pending.flushAsync = (upTo) => this.flushAsync(upTo);
     this.appender = new LogAppender(state, this.pending);
     this.flusher = new LogFlush(state);
     this.hasBrokerState = isBrokerStateTopic(state.topicPartition.topic);
@@ -133,12 +133,12 @@ export class PartitionLog {
   get pendingBytes(): number {
     return this.pending.sizeBytes;
   }
-  /** Only with group commit: true if records are written but not yet on the device. `commitLater` flushes them. */
+  /** Only with group commit: true if records are written but not yet on the device. `commitAsync` flushes them. */
   get awaitsCommit(): boolean {
     const { writtenEndOffset, recoveryPoint, environment } = this.state;
     return environment.isGroupCommit && recoveryPoint < writtenEndOffset;
   }
-  /** True while a `writePendingLater` is in progress. Truncating or closing the log must wait for it. */
+  /** True while a `writePendingAsync` is in progress. Truncating or closing the log must wait for it. */
   get isWriting(): boolean {
     return this.pending.isInFlight;
   }
@@ -232,27 +232,27 @@ export class PartitionLog {
   }
 
   /**
-   * Like `writePendingLater`, for a caller that cannot take back its appends. Resolves with false if the device is full: all
+   * Like `writePendingAsync`, for a caller that cannot take back its appends. Resolves with false if the device is full: all
    * batches then stay queued for the next call.
    */
-  writePendingLaterOrKeep(): Promise<boolean> {
-    return this.pending.writeLaterOrKeep();
+  writePendingAsyncOrKeep(): Promise<boolean> {
+    return this.pending.writeAsyncOrKeep();
   }
 
   /** Like `writePending`, but on the thread pool. */
-  async writePendingLater(): Promise<void> {
+  async writePendingAsync(): Promise<void> {
     try {
-      await this.pending.writeLater();
+      await this.pending.writeAsync();
     } catch (error) {
       this.appender.recent?.clear();
       throw error;
     }
-    if (this.state.unflushedMessages >= this.state.config.flushMessages) await this.flushLater();
+    if (this.state.unflushedMessages >= this.state.config.flushMessages) await this.flushAsync();
   }
 
   /** Flushes all written records with one sync. If the disk fails, rejects with DiskError, and the log is then offline. */
-  commitLater(): Promise<void> {
-    return this.flushLater();
+  commitAsync(): Promise<void> {
+    return this.flushAsync();
   }
 
   /** Finds the records from `from` on and returns their byte range in a segment's file. Copies nothing. Throws DiskError if a batch header cannot be read. */
@@ -282,7 +282,7 @@ export class PartitionLog {
     return runNow(searchTimestamp(this.state, timestamp));
   }
 
-  offsetForTimestampLater(timestamp: number): Promise<TimestampedOffset | null> {
+  offsetForTimestampAsync(timestamp: number): Promise<TimestampedOffset | null> {
     return runLater(searchTimestamp(this.state, timestamp));
   }
 
@@ -291,7 +291,7 @@ export class PartitionLog {
     return runNow(searchMaxTimestamp(this.state));
   }
 
-  maxTimestampOffsetLater(): Promise<TimestampedOffset | null> {
+  maxTimestampOffsetAsync(): Promise<TimestampedOffset | null> {
     return runLater(searchMaxTimestamp(this.state));
   }
 
@@ -416,7 +416,7 @@ export class PartitionLog {
   }
 
   /** Like `flush`, but on the thread pool. Records appended in the meantime are left to the next flush. */
-  async flushLater(upTo: Offset = this.state.logEndOffset): Promise<void> {
+  async flushAsync(upTo: Offset = this.state.logEndOffset): Promise<void> {
     if (!this.isClosed) await this.flusher.later(upTo, () => this.isClosed);
   }
 
@@ -482,9 +482,9 @@ export class PartitionLog {
    * Like `close`, but syncs the records on the thread pool, and skips files that have not changed since they were opened or flushed. Nothing else may use the
    * log in the meantime. The caller syncs the log directory itself.
    */
-  async closeLater(): Promise<void> {
+  async closeAsync(): Promise<void> {
     const { state } = this;
-    while (this.hasPending) await this.writePendingLater();
+    while (this.hasPending) await this.writePendingAsync();
     if (this.isClosed) return;
     if (!state.isOffline) {
       state.active.trim();

@@ -7,7 +7,7 @@ import type { LogState } from "./log-state.ts";
 import type { PartitionLog } from "./partition-log.ts";
 import { localRetention } from "./retention/log-retention.ts";
 import type { Segment } from "./segment/segment.ts";
-import { checkBatches, readLater } from "./segment/segment-reader.ts";
+import { checkBatches, readAsync } from "./segment/segment-reader.ts";
 
 /** What a log must know about its earlier records, those before its first local offset, which are only in remote storage. */
 export interface EarlierLog {
@@ -116,7 +116,7 @@ export async function checkClosedSegment(log: PartitionLog, { baseOffset }: Clos
     nextOffset = batchLastOffset(head, at) + 1;
     return true;
   });
-  await readLater(reading, () => Promise.resolve());
+  await readAsync(reading, () => Promise.resolve());
   segment.checkEnd(end < writtenBytes ? end : -1, nextOffset);
 }
 

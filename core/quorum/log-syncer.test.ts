@@ -11,13 +11,13 @@ test("only what was written before a sync counts, and a truncation waits for eve
     get hasPending(): boolean {
       return log.writtenEndOffset < log.logEndOffset;
     },
-    async writePendingLaterOrKeep(): Promise<boolean> {
+    async writePendingAsyncOrKeep(): Promise<boolean> {
       const end = log.logEndOffset;
       await step();
       log.writtenEndOffset = end;
       return true;
     },
-    flushLater: step,
+    flushAsync: step,
   };
   const unexpected = (): never => expect.unreachable();
   const timers = { after: unexpected, atTurnEnd: unexpected, nextTurn: unexpected };

@@ -105,13 +105,13 @@ export class LogSyncer {
   private async step(): Promise<void> {
     const { log, parts, waiting } = this;
     // The write would otherwise sync the truncated segment itself, on the event loop.
-    if (log.isTruncationUnsynced) await log.flushLater();
-    if (!(await log.writePendingLaterOrKeep())) return this.waitForRoom();
+    if (log.isTruncationUnsynced) await log.flushAsync();
+    if (!(await log.writePendingAsyncOrKeep())) return this.waitForRoom();
     this.isWaitingForRoom = false;
     parts.onWritten();
     if (waiting.length === 0) return;
     const end: number = log.writtenEndOffset;
-    await log.flushLater();
+    await log.flushAsync();
     this.syncedEnd = Math.max(this.syncedEnd, end);
     const later = waiting.findIndex(({ endOffset }) => endOffset > end);
     for (const { resolve } of waiting.splice(0, later === -1 ? waiting.length : later)) resolve();

@@ -212,7 +212,7 @@ describe("an append", () => {
   test("is seen by nobody before it is synced, then by listeners before its promise", async () => {
     const node = start(formatted());
     let release = (): void => {};
-    node.log.flushLater = () => new Promise((resolve) => (release = resolve));
+    node.log.flushAsync = () => new Promise((resolve) => (release = resolve));
     const { committed, firstOffset } = node.quorum.append([config("a"), config("b")]);
     expect(firstOffset).toBe(3);
     const order: string[] = [];
@@ -229,7 +229,7 @@ describe("an append", () => {
     const node = start(formatted());
     let syncs = 0;
     let release = (): void => {};
-    node.log.flushLater = () => {
+    node.log.flushAsync = () => {
       syncs++;
       return new Promise((resolve) => (release = resolve));
     };
@@ -248,7 +248,7 @@ describe("an append", () => {
 
   test("that the disk refuses is refused, once and for good", async () => {
     const node = start(formatted());
-    node.log.flushLater = () => Promise.reject(new Error("EIO"));
+    node.log.flushAsync = () => Promise.reject(new Error("EIO"));
     const first = node.quorum.append([config("a")]).committed;
     node.timers.endTurn();
     await expect(first).rejects.toThrow("EIO");

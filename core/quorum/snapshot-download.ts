@@ -1,7 +1,7 @@
 // Downloads a snapshot from the leader in pieces (KIP-630). The file gets its final name only after it is complete, checked and synced. Then the log starts at
 // the snapshot's end, and the listeners replace their state by that of the snapshot.
 import { DiskError, type DiskFile, MalformedMessage, rareBranch } from "../base/index.ts";
-import { createFileLater } from "../log/index.ts";
+import { createFileAsync } from "../log/index.ts";
 import { clusterMetadataTopic, type Offset } from "../model/index.ts";
 import { ApiKey, ErrorCode, type FetchSnapshotResponse } from "../protocol/index.ts";
 import type { SnapshotId } from "./base/metadata-quorum.ts";
@@ -51,7 +51,7 @@ export class SnapshotDownload {
     logger.info({ snapshot: snapshotFileName(this.id) }, "this node fetches a snapshot of the metadata");
     rareBranch("sim-quorum", "a follower fetches a snapshot");
     const create = async (): Promise<void> => {
-      this.file = await createFileLater(disk, this.partPath);
+      this.file = await createFileAsync(disk, this.partPath);
     };
     this.afterFileWork(create, () => this.ask());
   }
@@ -63,8 +63,8 @@ export class SnapshotDownload {
       const { file } = this;
       if (file === null) return;
       this.file = null;
-      await file.closeLater();
-      await disk.removeLater(this.partPath);
+      await file.closeAsync();
+      await disk.removeAsync(this.partPath);
     };
     this.fileWork = this.fileWork.then(remove).catch((error: unknown) => {
       if (!(error instanceof DiskError)) return this.core.fail(error);
@@ -137,7 +137,7 @@ export class SnapshotDownload {
     this.position += bytes.length;
     const isLast = this.position >= Number(answer.size);
     this.afterFileWork(
-      () => file!.writeLater([bytes], position),
+      () => file!.writeAsync([bytes], position),
       () => (isLast ? this.finish() : this.ask()),
     );
   }
@@ -160,7 +160,7 @@ export class SnapshotDownload {
 
   private finish(): void {
     this.afterFileWork(
-      () => this.file!.syncLater(),
+      () => this.file!.syncAsync(),
       () => this.options.whenIdle(() => this.install()),
     );
   }

@@ -6,7 +6,7 @@ import type { MetadataRecordInit } from "../protocol/index.ts";
 import type { CommittedBatch, SnapshotId, SnapshotSource, Voter } from "./base/metadata-quorum.ts";
 import type { QuorumLog } from "./base/quorum-log.ts";
 import { snapshotFileName } from "./base/snapshot-id.ts";
-import { writeSnapshotLater } from "./base/snapshot-writer.ts";
+import { writeSnapshotAsync } from "./base/snapshot-writer.ts";
 
 export interface SnapshotLimits {
   /** metadata.log.max.record.bytes.between.snapshots: a snapshot is due when the log has grown by this many bytes. */
@@ -111,7 +111,7 @@ export class SnapshotKeeper {
     const { disk, log, logger } = this.ports;
     const snapshot = snapshotFileName(id);
     this.removal = this.removal
-      .then(() => disk.removeLater(`${log.path}/${snapshot}`))
+      .then(() => disk.removeAsync(`${log.path}/${snapshot}`))
       .catch((error: unknown) => logger.warn({ snapshot, error: String(error) }, "cannot remove an old snapshot"));
   }
 
@@ -146,7 +146,7 @@ export class SnapshotKeeper {
   private async write(id: SnapshotId, lastContainedMs: number, records: Iterable<MetadataRecordInit>): Promise<void> {
     const { clock, disk, log, timers } = this.ports;
     const head = { id, lastContainedMs, nowMs: clock.wallMs(), quorum: this.quorumBefore(id.endOffset) };
-    const sizeBytes = await writeSnapshotLater(disk, log.path, head, records, async () => {
+    const sizeBytes = await writeSnapshotAsync(disk, log.path, head, records, async () => {
       await new Promise<void>((resolve) => timers.atTurnEnd(resolve));
       return !this.stopped && !this.isSuperseded(id);
     });

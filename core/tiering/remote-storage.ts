@@ -24,16 +24,16 @@ export interface RemoteSource {
   /** All the bytes, if they are in memory. */
   readonly bytes?: Buffer;
   /**
-   * Fills `target` with the source's bytes from `position` on and returns how many bytes there were, like DiskFile.readLater. `target` must not be used until
+   * Fills `target` with the source's bytes from `position` on and returns how many bytes there were, like DiskFile.readAsync. `target` must not be used until
    * the promise settles.
    */
-  readLater(target: Uint8Array, position: number): Promise<number>;
+  readAsync(target: Uint8Array, position: number): Promise<number>;
 }
 
 export function bytesSource(bytes: Buffer): RemoteSource {
-  const readLater = async (target: Uint8Array, position: number) =>
+  const readAsync = async (target: Uint8Array, position: number) =>
     bytes.copy(target, 0, position, position + target.length);
-  return { sizeBytes: bytes.length, bytes, readLater };
+  return { sizeBytes: bytes.length, bytes, readAsync };
 }
 
 /** The storage for the segments' files. If an operation fails, it rejects with RemoteStorageError. */

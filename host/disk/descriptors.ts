@@ -57,7 +57,7 @@ export class Descriptors {
   }
 
   /** Like `close`, but runs on the thread pool. */
-  async closeLater(holder: DescriptorHolder): Promise<void> {
+  async closeAsync(holder: DescriptorHolder): Promise<void> {
     if (this.holders[holder.slot] === holder) await promisify(close)(this.takeAt(holder.slot));
   }
 

@@ -93,10 +93,10 @@ describe("a file disk", () => {
       for (const [index, file] of files.entries()) file.write([Buffer.from(`${index}.`)], file.sizeBytes());
     }
     expect(disk.descriptorCount).toBeLessThanOrEqual(4);
-    await Promise.all(files.map((file) => file.syncLater()));
+    await Promise.all(files.map((file) => file.syncAsync()));
     for (const [index, file] of files.entries()) {
       const target = Buffer.alloc(100);
-      const count = await file.readLater(target, 0);
+      const count = await file.readAsync(target, 0);
       expect(target.toString("latin1", 0, count)).toBe(`${index}.`.repeat(3));
       file.close();
     }
@@ -114,7 +114,7 @@ describe("a file disk", () => {
       disk.removeFile(name);
       expect(disk.status(name)).toBeNull();
     }
-    await disk.removeLater(`${root}/topic`);
+    await disk.removeAsync(`${root}/topic`);
     expect(disk.status(`${root}/topic`)).toBeNull();
     expect(existsSync(`${root}/kept`)).toBe(true);
     if (process.platform !== "linux") return;

@@ -33,7 +33,7 @@ import { directoryIdentity } from "./directory-identity.ts";
 import { isPageCacheBusy, isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
-import { syncDirectory, syncDirectoryLater } from "./sync-directory.ts";
+import { syncDirectory, syncDirectoryAsync } from "./sync-directory.ts";
 import { type OpenMode, SystemFile } from "./system-file.ts";
 import { removeTree, Unlinker } from "./unlink.ts";
 
@@ -44,7 +44,7 @@ export const descriptorCountMaxDefault = 512;
 const smallFileBytes = 4096;
 const smallFile = Buffer.allocUnsafeSlow(smallFileBytes);
 
-const readdirLater = promisify(readdir);
+const readdirAsync = promisify(readdir);
 
 export interface FileDiskOptions {
   /** The most descriptors open at a time. Exceeded only while more operations than this are running. */
@@ -71,9 +71,9 @@ export class FileDisk implements Disk {
     return attempt(path, "list", () => entriesOf(path, readdirSync(path, { withFileTypes: true })));
   }
 
-  async listDirectoryLater(path: string): Promise<DirectoryEntry[]> {
+  async listDirectoryAsync(path: string): Promise<DirectoryEntry[]> {
     try {
-      return entriesOf(path, await readdirLater(path, { withFileTypes: true }));
+      return entriesOf(path, await readdirAsync(path, { withFileTypes: true }));
     } catch (error) {
       throw diskFailure(error, path, "list");
     }
@@ -109,7 +109,7 @@ export class FileDisk implements Disk {
     attempt(path, "remove", () => this.unlinker.file(path));
   }
 
-  async removeLater(path: string): Promise<void> {
+  async removeAsync(path: string): Promise<void> {
     try {
       await removeTree(path);
     } catch (error) {
@@ -121,7 +121,7 @@ export class FileDisk implements Disk {
     attempt(from, "rename", () => this.unlinker.rename(from, to));
   }
 
-  async renameLater(from: string, to: string): Promise<void> {
+  async renameAsync(from: string, to: string): Promise<void> {
     try {
       await promisify(rename)(from, to);
     } catch (error) {
@@ -133,9 +133,9 @@ export class FileDisk implements Disk {
     attempt(path, "sync directory", () => syncDirectory(path));
   }
 
-  async syncDirectoryLater(path: string): Promise<void> {
+  async syncDirectoryAsync(path: string): Promise<void> {
     try {
-      await syncDirectoryLater(path);
+      await syncDirectoryAsync(path);
     } catch (error) {
       throw diskFailure(error, path, "sync directory");
     }
@@ -172,8 +172,8 @@ export class FileDisk implements Disk {
     return new SystemFile(path, mode, this.descriptors);
   }
 
-  openLater(path: string, mode: OpenMode): Promise<DiskFile> {
-    return SystemFile.openLater(path, mode, this.descriptors);
+  openAsync(path: string, mode: OpenMode): Promise<DiskFile> {
+    return SystemFile.openAsync(path, mode, this.descriptors);
   }
 
   isCongested(): boolean {

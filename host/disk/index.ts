@@ -3,4 +3,4 @@ export { awaitLock } from "./await-lock.ts";
 export { brokerDisk, descriptorCountMaxDefault, FileDisk, type FileDiskOptions } from "./file-disk.ts";
 export { MemoryDisk, type MemoryDiskOptions } from "./memory-disk.ts";
 export { realPath } from "./real-path.ts";
-export { syncDirectoryLater } from "./sync-directory.ts";
+export { syncDirectoryAsync } from "./sync-directory.ts";

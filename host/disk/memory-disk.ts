@@ -70,7 +70,7 @@ export class MemoryDisk implements Disk {
     return Array.from(entry.entries, ([name, child]) => ({ name, isDirectory: child instanceof MemoryDirectory }));
   }
 
-  async listDirectoryLater(path: string): Promise<DirectoryEntry[]> {
+  async listDirectoryAsync(path: string): Promise<DirectoryEntry[]> {
     return this.listDirectory(path);
   }
 
@@ -115,7 +115,7 @@ export class MemoryDisk implements Disk {
     directory.entries.delete(name);
   }
 
-  async removeLater(path: string): Promise<void> {
+  async removeAsync(path: string): Promise<void> {
     const status = this.status(path);
     if (status?.isDirectory) this.removeDirectory(path);
     else if (status !== null) this.removeFile(path);
@@ -138,7 +138,7 @@ export class MemoryDisk implements Disk {
     target.directory.entries.set(target.name, entry);
   }
 
-  async renameLater(from: string, to: string): Promise<void> {
+  async renameAsync(from: string, to: string): Promise<void> {
     this.rename(from, to);
   }
 
@@ -146,7 +146,7 @@ export class MemoryDisk implements Disk {
     if (!(this.find(path) instanceof MemoryDirectory)) throw new DiskError("ENOENT", path, "sync directory");
   }
 
-  async syncDirectoryLater(path: string): Promise<void> {
+  async syncDirectoryAsync(path: string): Promise<void> {
     this.syncDirectory(path);
   }
 
@@ -185,7 +185,7 @@ export class MemoryDisk implements Disk {
     return new MemoryFile(this, path, content, true);
   }
 
-  async openLater(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
+  async openAsync(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
     return this.open(path, mode);
   }
 
@@ -291,21 +291,21 @@ class MemoryFile implements DiskFile {
     this.check(false);
     return this.content.read(target, position);
   }
-  async readLater(target: Uint8Array, position: number): Promise<number> {
+  async readAsync(target: Uint8Array, position: number): Promise<number> {
     return this.read(target, position);
   }
   write(chunks: readonly Uint8Array[], position: number): void {
     this.check(true);
     this.disk.writeContent(this.content, this.path, chunks, position);
   }
-  async writeLater(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  async writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> {
     this.write(chunks, position);
   }
   sync(): void {
     this.check(false);
     this.content.durableBytes = this.content.sizeBytes;
   }
-  async syncLater(): Promise<void> {
+  async syncAsync(): Promise<void> {
     this.sync();
   }
   truncate(sizeBytes: number): void {
@@ -319,7 +319,7 @@ class MemoryFile implements DiskFile {
   close(): void {
     this.isClosed = true;
   }
-  async closeLater(): Promise<void> {
+  async closeAsync(): Promise<void> {
     this.close();
   }
 

@@ -33,8 +33,8 @@ export class OpenFile implements DescriptorHolder {
   }
 
   /** Like `open`, but on the thread pool. */
-  static async openLater(path: string, flags: number, descriptors: Descriptors): Promise<OpenFile> {
-    return new OpenFile(await openWithoutAccessTimeLater(path, flags), descriptors);
+  static async openAsync(path: string, flags: number, descriptors: Descriptors): Promise<OpenFile> {
+    return new OpenFile(await openWithoutAccessTimeAsync(path, flags), descriptors);
   }
 
   /** Returns the number of bytes read. It is smaller than the length of `target` only at the end of the file. Throws the system's error. */
@@ -49,7 +49,7 @@ export class OpenFile implements DescriptorHolder {
   }
 
   /** Like `read`, but on the thread pool. Calls `settle` with the system's error, or with null and the number of bytes read. */
-  readLater(target: Uint8Array, position: number, settle: (error: Error | null, count: number) => void): void {
+  readAsync(target: Uint8Array, position: number, settle: (error: Error | null, count: number) => void): void {
     let done = 0;
     const step = (): void => {
       read(this.descriptor, target, done, target.length - done, position + done, (error, count) => {
@@ -80,9 +80,9 @@ export class OpenFile implements DescriptorHolder {
   }
 
   /** Like `close`, but on the thread pool if nobody uses the descriptor now. */
-  async closeLater(): Promise<void> {
+  async closeAsync(): Promise<void> {
     this.isClosing = true;
-    if (this.operationCount === 0 && this.descriptor >= 0) await this.descriptors.closeLater(this);
+    if (this.operationCount === 0 && this.descriptor >= 0) await this.descriptors.closeAsync(this);
   }
 
   /**
@@ -115,12 +115,12 @@ export class OpenFile implements DescriptorHolder {
         }
         checkCount(count, target.length);
       },
-      readLater: (target, at) =>
+      readAsync: (target, at) =>
         new Promise((resolve, reject) => {
           // The file may be closed when nobody uses it any more. The caller may call `release` while the thread pool is still reading, so the read itself also
           // counts as a use of the file.
           this.begin();
-          this.readLater(target, position + at, (error, count) => {
+          this.readAsync(target, position + at, (error, count) => {
             this.end();
             if (error !== null) reject(failed(error));
             else resolve(checkCount(count, target.length));
@@ -148,7 +148,7 @@ function openWithoutAccessTime(path: string, flags: number): number {
   }
 }
 
-async function openWithoutAccessTimeLater(path: string, flags: number): Promise<number> {
+async function openWithoutAccessTimeAsync(path: string, flags: number): Promise<number> {
   try {
     return await promisify(open)(path, flags | (constants.O_NOATIME ?? 0), 0o644);
   } catch (error) {

@@ -59,7 +59,7 @@ test.each([
 ] as const)("where %s answers %s for a directory, files are written and synced", async (system, code) => {
   pretend(system, code, isDirectory);
   disk.syncDirectory(root);
-  await disk.syncDirectoryLater(root);
+  await disk.syncDirectoryAsync(root);
   const path = join(root, "file");
   disk.writeFileAtomic(path, Buffer.from("whole"));
   expect(fs.readFileSync(path, "utf8")).toBe("whole");
@@ -75,7 +75,7 @@ test.each([
   pretend(system, code, isDirectory);
   const failure = expect.objectContaining({ code });
   expect(() => disk.syncDirectory(root)).toThrow(failure);
-  await expect(disk.syncDirectoryLater(root)).rejects.toThrow(failure);
+  await expect(disk.syncDirectoryAsync(root)).rejects.toThrow(failure);
   expect(() => disk.writeFileAtomic(join(root, "file"), Buffer.from("whole"))).toThrow(failure);
 });
 
@@ -83,7 +83,7 @@ test("a missing directory is an error on Windows too", async () => {
   pretend("win32", "EPERM", isDirectory);
   const failure = expect.objectContaining({ code: "ENOENT" });
   expect(() => disk.syncDirectory(join(root, "missing"))).toThrow(failure);
-  await expect(disk.syncDirectoryLater(join(root, "missing"))).rejects.toThrow(failure);
+  await expect(disk.syncDirectoryAsync(join(root, "missing"))).rejects.toThrow(failure);
 });
 
 test("on Windows a file that is open for reading is really synced", async () => {
@@ -92,7 +92,7 @@ test("on Windows a file that is open for reading is really synced", async () => 
   pretend("win32", "EPERM", isReadOnly);
   const file = disk.open(path, "read");
   file.sync();
-  await file.syncLater();
+  await file.syncAsync();
   file.close();
   expect(synced).toEqual([fs.statSync(path).ino, fs.statSync(path).ino]);
   expect(fs.readFileSync(path, "utf8")).toBe("whole");
@@ -107,6 +107,6 @@ test.each([
   pretend(system, code, () => true);
   const file = disk.open(join(root, "file"), mode);
   expect(() => file.sync()).toThrow(expect.objectContaining({ code }));
-  await expect(file.syncLater()).rejects.toThrow(expect.objectContaining({ code }));
+  await expect(file.syncAsync()).rejects.toThrow(expect.objectContaining({ code }));
   file.close();
 });

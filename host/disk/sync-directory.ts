@@ -1,6 +1,6 @@
 // Syncs a directory, so that a new name in it survives a power failure. Every directory sync of the project goes through
 // this file. Where the system cannot sync directories, names are as durable as the file system makes them by itself.
-import { syncPath, syncPathLater } from "./sync-path.ts";
+import { syncPath, syncPathAsync } from "./sync-path.ts";
 
 /** Returns when the names in the directory are on the device. Throws the system's error. */
 export function syncDirectory(path: string): void {
@@ -12,8 +12,8 @@ export function syncDirectory(path: string): void {
 }
 
 /** Like `syncDirectory`, but runs on the thread pool. */
-export function syncDirectoryLater(path: string): Promise<void> {
-  return syncPathLater(path, "r").catch(throwUnlessUnsupported);
+export function syncDirectoryAsync(path: string): Promise<void> {
+  return syncPathAsync(path, "r").catch(throwUnlessUnsupported);
 }
 
 /** What file systems without a sync for directories answer: some network, FUSE and virtual machines' shared folders. */

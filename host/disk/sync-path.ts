@@ -14,7 +14,7 @@ export function syncPath(path: string, flags: Flags): void {
 }
 
 /** Like `syncPath`, but runs on the thread pool. */
-export async function syncPathLater(path: string, flags: Flags): Promise<void> {
+export async function syncPathAsync(path: string, flags: Flags): Promise<void> {
   const descriptor = await promisify(open)(path, flags);
   try {
     await promisify(fsync)(descriptor);

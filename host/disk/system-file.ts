@@ -18,7 +18,7 @@ import type { Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { OpenFile } from "./open-file.ts";
 import { syncDirectory } from "./sync-directory.ts";
-import { syncPath, syncPathLater } from "./sync-path.ts";
+import { syncPath, syncPathAsync } from "./sync-path.ts";
 
 export type OpenMode = "read" | "append" | "create";
 
@@ -54,9 +54,9 @@ export class SystemFile implements DiskFile {
     this.file = opened ?? this.open(flagsOf[mode]);
   }
 
-  static async openLater(path: string, mode: OpenMode, descriptors: Descriptors): Promise<SystemFile> {
+  static async openAsync(path: string, mode: OpenMode, descriptors: Descriptors): Promise<SystemFile> {
     try {
-      return new SystemFile(path, mode, descriptors, await OpenFile.openLater(path, flagsOf[mode], descriptors));
+      return new SystemFile(path, mode, descriptors, await OpenFile.openAsync(path, flagsOf[mode], descriptors));
     } catch (error) {
       throw diskFailure(error, path, "open");
     }
@@ -75,8 +75,8 @@ export class SystemFile implements DiskFile {
     }
   }
 
-  readLater(target: Uint8Array, position: number): Promise<number> {
-    return this.later("read", (file, settle) => file.readLater(target, position, settle));
+  readAsync(target: Uint8Array, position: number): Promise<number> {
+    return this.later("read", (file, settle) => file.readAsync(target, position, settle));
   }
 
   write(chunks: readonly Uint8Array[], position: number): void {
@@ -98,7 +98,7 @@ export class SystemFile implements DiskFile {
     }
   }
 
-  writeLater(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> {
     return this.later<void>("write", ({ descriptor }, settle) => {
       let rest = chunksAfter(chunks, 0);
       let at = position;
@@ -120,10 +120,10 @@ export class SystemFile implements DiskFile {
     this.attempt("sync", this.needsWritableDescriptor() ? () => syncPath(this.path, "r+") : fsyncSync);
   }
 
-  syncLater(): Promise<void> {
+  syncAsync(): Promise<void> {
     return this.later<void>("sync", ({ descriptor }, settle) => {
       const done = (error: Error | null): void => settle(error, undefined);
-      if (this.needsWritableDescriptor()) syncPathLater(this.path, "r+").then(() => done(null), done);
+      if (this.needsWritableDescriptor()) syncPathAsync(this.path, "r+").then(() => done(null), done);
       else fsync(descriptor, done);
     });
   }
@@ -187,10 +187,10 @@ export class SystemFile implements DiskFile {
     this.file.close();
   }
 
-  async closeLater(): Promise<void> {
+  async closeAsync(): Promise<void> {
     this.isClosed = true;
     try {
-      await this.file.closeLater();
+      await this.file.closeAsync();
     } catch (error) {
       throw diskFailure(error, this.path, "close");
     }

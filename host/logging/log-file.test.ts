@@ -18,7 +18,7 @@ function setUp() {
       world.nowMs += world.writeMs;
       world.writes.push(`now ${text}`);
     },
-    writeLater(text, done) {
+    writeAsync(text, done) {
       world.writes.push(`later ${text}`);
       world.ends.push(done);
     },

@@ -16,7 +16,7 @@ export interface LogFileParts {
   readonly isCongested: () => boolean;
   readonly write: (text: string) => void;
   /** Calls `done` when the write has ended, also if it has failed. */
-  readonly writeLater: (text: string, done: () => void) => void;
+  readonly writeAsync: (text: string, done: () => void) => void;
 }
 
 export class LogFile {
@@ -36,7 +36,7 @@ export class LogFile {
     this.queued += line;
     if (this.isClosed || this.queued.length > queuedCharactersMax) this.flush();
     else if (this.isWriting) return;
-    else if (this.isSlow()) this.flushLater();
+    else if (this.isSlow()) this.flushAsync();
     else this.flush();
   }
 
@@ -53,13 +53,13 @@ export class LogFile {
     this.noteWrite(startMs);
   }
 
-  private flushLater(): void {
+  private flushAsync(): void {
     const startMs = this.parts.monotonicMs();
     this.isWriting = true;
-    this.parts.writeLater(this.take(), () => {
+    this.parts.writeAsync(this.take(), () => {
       this.isWriting = false;
       this.noteWrite(startMs);
-      if (this.queued !== "") this.flushLater();
+      if (this.queued !== "") this.flushAsync();
     });
   }
 

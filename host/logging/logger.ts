@@ -92,7 +92,7 @@ function standardError(pino: typeof import("pino").pino): { write(line: string):
     isDiskSlow: () => slowDirectories.size > 0,
     isCongested: isPageCacheBusy,
     write: (text) => void destination.write(text),
-    writeLater: (text, done) => writeFile(2, text, done),
+    writeAsync: (text, done) => writeFile(2, text, done),
   });
   process.once("exit", () => file.close());
   errorFile = file;

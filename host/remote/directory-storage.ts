@@ -28,12 +28,12 @@ export class DirectoryStorage implements RemoteStorage {
       try {
         file.truncate(0);
         await copy(source, file, signal);
-        await file.syncLater();
+        await file.syncAsync();
       } finally {
         file.close();
       }
       this.disk.rename(path + unfinished, path);
-      await this.disk.syncDirectoryLater(folder);
+      await this.disk.syncDirectoryAsync(folder);
       this.mount = this.mountOf(this.place);
     });
   }
@@ -42,7 +42,7 @@ export class DirectoryStorage implements RemoteStorage {
     return this.reported("read", key, async () => {
       const file = this.disk.open(this.path(key), "read");
       try {
-        return await file.readLater(target, position);
+        return await file.readAsync(target, position);
       } finally {
         file.close();
       }
@@ -64,7 +64,7 @@ export class DirectoryStorage implements RemoteStorage {
   async *list(folder: string): ReturnType<RemoteStorage["list"]> {
     const path = this.path(folder.slice(0, -1));
     if (this.disk.status(path) === null) return;
-    for (const { name } of await this.reported("list", folder, () => this.disk.listDirectoryLater(path))) {
+    for (const { name } of await this.reported("list", folder, () => this.disk.listDirectoryAsync(path))) {
       const status = this.disk.status(`${path}/${name}`);
       if (status?.isDirectory === true) yield* this.list(`${folder}${name}/`);
       else if (status !== null) yield { key: folder + name, modifiedMs: status.modifiedMs };
@@ -112,12 +112,12 @@ async function copy(source: RemoteSource, to: DiskFile, signal: AbortSignal | un
   const piece = Buffer.allocUnsafeSlow(Math.min(copyPieceBytes, source.sizeBytes));
   for (let at = 0; at < source.sizeBytes; ) {
     signal?.throwIfAborted();
-    const count = await source.readLater(piece.subarray(0, Math.min(piece.length, source.sizeBytes - at)), at);
+    const count = await source.readAsync(piece.subarray(0, Math.min(piece.length, source.sizeBytes - at)), at);
     if (count === 0)
       throw new RemoteStorageError(
         `the source of the copy to ${to.path} ends at byte ${at} instead of ${source.sizeBytes}`,
       );
-    await to.writeLater([piece.subarray(0, count)], at);
+    await to.writeAsync([piece.subarray(0, count)], at);
     at += count;
   }
 }

@@ -56,7 +56,7 @@ afterAll(() => server.close());
 const bytes = Buffer.from(Array.from({ length: 2_500_000 }, (_, index) => index % 251));
 const source: RemoteSource = {
   sizeBytes: bytes.length,
-  readLater: (target, position) => Promise.resolve(bytes.copy(target, 0, position, position + target.length)),
+  readAsync: (target, position) => Promise.resolve(bytes.copy(target, 0, position, position + target.length)),
 };
 
 async function keepsItsPromises(storage: RemoteStorage): Promise<void> {
@@ -126,7 +126,7 @@ test("bytes that cannot be read fail the upload, once, and nothing else", async 
   requests.length = 0;
   const broken: RemoteSource = {
     sizeBytes: 5_000_000,
-    readLater: (target, position) =>
+    readAsync: (target, position) =>
       position < 2_000_000 ? Promise.resolve(target.length) : Promise.reject(new Error("EIO: the segment")),
   };
   await expect(storage.put("broken.log", broken)).rejects.toThrow("EIO: the segment");

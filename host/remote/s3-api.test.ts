@@ -51,10 +51,10 @@ test.each([true, false])("every writer sends a checksum: from the start %s, or e
     refusedCount++;
     response.writeHead(400).end("<Error><Code>InvalidRequest</Code><Message>Content-MD5 is required</Message></Error>");
   }, isSet);
-  const { readLater, sizeBytes } = bytesSource(Buffer.from("segment"));
+  const { readAsync, sizeBytes } = bytesSource(Buffer.from("segment"));
   await objects.putPart("a", "upload", 1, Buffer.from("part"));
   await objects.put("b", Buffer.from("whole"));
-  await storage.put("c", { readLater, sizeBytes });
+  await storage.put("c", { readAsync, sizeBytes });
   expect(refusedCount).toBe(isSet ? 0 : 2);
 });
 

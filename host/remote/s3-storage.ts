@@ -192,7 +192,7 @@ async function* piecesOf(source: RemoteSource): AsyncGenerator<Buffer> {
   for (let at = 0; at < source.sizeBytes; ) {
     // A new buffer for each piece: the previous one is still being sent while the next is read.
     const piece = Buffer.allocUnsafeSlow(Math.min(sendPieceBytes, source.sizeBytes - at));
-    const count = await source.readLater(piece, at);
+    const count = await source.readAsync(piece, at);
     if (count === 0)
       throw new RemoteStorageError(`the source of the upload ends at byte ${at} instead of ${source.sizeBytes}`);
     at += count;

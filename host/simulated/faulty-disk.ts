@@ -124,7 +124,7 @@ export class FaultyDisk implements Disk {
     return Array.from(node.entries, ([name, child]) => ({ name, isDirectory: child instanceof FaultyDirectory }));
   }
 
-  async listDirectoryLater(path: string): Promise<DirectoryEntry[]> {
+  async listDirectoryAsync(path: string): Promise<DirectoryEntry[]> {
     return this.listDirectory(path);
   }
 
@@ -164,7 +164,7 @@ export class FaultyDisk implements Disk {
     directory.change([name, null]);
   }
 
-  async removeLater(path: string): Promise<void> {
+  async removeAsync(path: string): Promise<void> {
     await this.delay("remove", path);
     const status = this.status(path);
     if (status?.isDirectory) this.removeDirectory(path);
@@ -191,7 +191,7 @@ export class FaultyDisk implements Disk {
     }
   }
 
-  async renameLater(from: string, to: string): Promise<void> {
+  async renameAsync(from: string, to: string): Promise<void> {
     await this.delay("rename", from);
     this.rename(from, to);
   }
@@ -203,7 +203,7 @@ export class FaultyDisk implements Disk {
     node.sync();
   }
 
-  async syncDirectoryLater(path: string): Promise<void> {
+  async syncDirectoryAsync(path: string): Promise<void> {
     await this.delay("sync directory", path);
     this.syncDirectory(path);
   }
@@ -242,7 +242,7 @@ export class FaultyDisk implements Disk {
     return new FaultyFile(this, path, content, true);
   }
 
-  async openLater(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
+  async openAsync(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
     await this.delay("open", path);
     return this.open(path, mode);
   }
@@ -386,7 +386,7 @@ class FaultyFile implements DiskFile {
     this.disk.begin("read", this.path);
     return this.content.read(target, position);
   }
-  async readLater(target: Uint8Array, position: number): Promise<number> {
+  async readAsync(target: Uint8Array, position: number): Promise<number> {
     this.check(false);
     await this.disk.options.later?.("read", this.path);
     this.disk.begin("read", this.path);
@@ -396,7 +396,7 @@ class FaultyFile implements DiskFile {
     this.check(true);
     this.disk.writeContent(this.content, this.path, chunks, position);
   }
-  async writeLater(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  async writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> {
     this.check(true);
     await this.disk.options.later?.("write", this.path);
     this.disk.writeContent(this.content, this.path, chunks, position);
@@ -405,7 +405,7 @@ class FaultyFile implements DiskFile {
     this.check(false);
     this.disk.syncContent(this.content, this.path);
   }
-  async syncLater(): Promise<void> {
+  async syncAsync(): Promise<void> {
     this.check(false);
     await this.disk.options.later?.("sync", this.path);
     this.disk.syncContent(this.content, this.path);
@@ -426,7 +426,7 @@ class FaultyFile implements DiskFile {
   close(): void {
     this.isClosed = true;
   }
-  async closeLater(): Promise<void> {
+  async closeAsync(): Promise<void> {
     this.close();
   }
 

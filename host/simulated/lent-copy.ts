@@ -11,7 +11,7 @@ export function lentCopy(bytes: Buffer): FileBytes {
     position: 0,
     isCached: true,
     read,
-    readLater: async (target, at) => read(target, at),
+    readAsync: async (target, at) => read(target, at),
     release: () => {},
   };
 }

@@ -195,7 +195,7 @@ export class FileSender {
   private bringIntoCache(file: FileBytes): 0 {
     const { scratch } = this.turns;
     const length = Math.min(scratch.length, file.length - this.at);
-    file.readLater(scratch.subarray(0, length), this.at).then(
+    file.readAsync(scratch.subarray(0, length), this.at).then(
       () => {
         if (this.file !== file) return;
         this.cachedTo = this.at + length;

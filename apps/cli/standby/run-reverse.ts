@@ -2,7 +2,7 @@
 import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
-import { syncDirectoryLater } from "@blumfeld/host/disk";
+import { syncDirectoryAsync } from "@blumfeld/host/disk";
 import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
 import {
   type FollowerParts,
@@ -80,7 +80,7 @@ async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic
   } finally {
     await file.close();
   }
-  for (const directory of [folder, dirname(folder)]) await syncDirectoryLater(directory);
+  for (const directory of [folder, dirname(folder)]) await syncDirectoryAsync(directory);
   return { topic: name, path, recordCount };
 }
 

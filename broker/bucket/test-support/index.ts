@@ -42,7 +42,7 @@ export class MemoryBucket implements RemoteStorage {
     this.puts.push(key);
     await this.respond(signal);
     const bytes = Buffer.alloc(source.sizeBytes);
-    await source.readLater(bytes, 0);
+    await source.readAsync(bytes, 0);
     this.objects.set(key, { bytes, modifiedMs: this.time.wallMs() });
   }
 

@@ -58,10 +58,10 @@ export class LogFlush {
         // While files are synced, the segment may be truncated, deleted or compacted. Its offsets may then belong to other records, so the flush begins again.
         const isChanged = (): boolean => state.truncateCount !== truncateCount || !state.segments.includes(segment);
         if (isChanged()) return this.later(upTo, isClosed);
-        await segment.log.syncLater();
+        await segment.log.syncAsync();
         if (isClosed()) return;
         if (isChanged()) return this.later(upTo, isClosed);
-        if (segment !== state.active) await segment.indexes.syncLater();
+        if (segment !== state.active) await segment.indexes.syncAsync();
         if (isClosed()) return;
         if (isChanged()) return this.later(upTo, isClosed);
       }
@@ -86,15 +86,15 @@ export class LogFlush {
     try {
       if (target > state.recoveryPoint) {
         for (const segment of state.unflushedSegments(target)) {
-          await segment.log.syncLater();
-          if (segment !== state.active) await segment.indexes.syncLater();
+          await segment.log.syncAsync();
+          if (segment !== state.active) await segment.indexes.syncAsync();
         }
       }
       this.writeLastFiles();
       for (const segment of state.segments) await segment.indexes.syncAborted();
-      await state.writeEpochsLater();
+      await state.writeEpochsAsync();
       if (state.isFolderDirty && state.segments.some((segment) => segment.isOnDisk)) {
-        await state.environment.disk.syncDirectoryLater(state.folder);
+        await state.environment.disk.syncDirectoryAsync(state.folder);
         state.isFolderDirty = false;
       }
       state.recoveryPoint = Math.max(state.recoveryPoint, target) as Offset;
@@ -131,16 +131,16 @@ export class LogFlush {
   private async syncMetadata(target: Offset, isClosed: () => boolean): Promise<void> {
     const { state } = this;
     const { disk } = state.environment;
-    if (target > state.recoveryPoint) await state.writeEpochsLater();
+    if (target > state.recoveryPoint) await state.writeEpochsAsync();
     if (isClosed() || !state.segments.some((segment) => segment.isOnDisk)) return;
     if (state.isFolderNew) {
-      await disk.syncDirectoryLater(state.directory);
+      await disk.syncDirectoryAsync(state.directory);
       state.isFolderNew = false;
     }
     if (isClosed() || !state.isFolderDirty) return;
     const { folder, folderChangeCount } = state;
     try {
-      await disk.syncDirectoryLater(folder);
+      await disk.syncDirectoryAsync(folder);
     } catch (error) {
       // The folder may have been renamed before the thread pool opened it. `finish` syncs it under its new name.
       if (state.folder !== folder) return;

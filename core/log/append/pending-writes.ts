@@ -175,14 +175,14 @@ export class PendingWrites {
    * Writes the queued batches on the thread pool. Overlapping calls write one after another. The promise settles when everything that was queued at the call is
    * written or has failed.
    */
-  writeLater(): Promise<void> {
+  writeAsync(): Promise<void> {
     return this.takeAndWrite((error) => {
       throw this.fail(error);
     });
   }
 
-  /** Like `writeLater`, but if the device is full, resolves with false and keeps the unwritten batches for a later call. */
-  async writeLaterOrKeep(): Promise<boolean> {
+  /** Like `writeAsync`, but if the device is full, resolves with false and keeps the unwritten batches for a later call. */
+  async writeAsyncOrKeep(): Promise<boolean> {
     let isWritten = true;
     await this.takeAndWrite((error) => {
       if (!(error instanceof DiskError && isFull(error))) throw this.fail(error);
@@ -209,7 +209,7 @@ export class PendingWrites {
           if (!this.isReleased && needsPreparation(this.state, window)) await this.prepareLater(window);
           if (this.isReleased) throw new DiskError("EBADF", this.state.folder, "write");
           if (this.first === window && window.chunks.length > 0)
-            await window.segment.log.writeLater(window.chunks, window.mark.sizeBytes);
+            await window.segment.log.writeAsync(window.chunks, window.mark.sizeBytes);
         }
         // A synchronous write may have written these batches in the meantime.
         if (this.first === window) this.settle(window);
@@ -258,7 +258,7 @@ export class PendingWrites {
     const isPending = (): boolean => this.first === window && !this.isReleased;
     this.secureTruncation();
     try {
-      if (window.rolled !== null) await this.rollFiles.writeLater(window.rolled, isPending);
+      if (window.rolled !== null) await this.rollFiles.writeAsync(window.rolled, isPending);
     } catch (error) {
       // The folder may have been renamed meanwhile. If the disk has failed, `prepare` finds that out too.
       if (!(error instanceof DiskError)) throw error;
@@ -305,7 +305,7 @@ export class PendingWrites {
   }
 
   /** Flushes the log after it has begun a new segment. PartitionLog sets this function. */
-  flushLater: (upTo?: Offset) => Promise<void> = () => Promise.resolve();
+  flushAsync: (upTo?: Offset) => Promise<void> = () => Promise.resolve();
 
   /** Called after a failed write: undoes all appends that are not written, and reports the error. */
   private fail(error: unknown): unknown {

@@ -26,14 +26,14 @@ function filesOf(disk: Disk): Record<string, string> {
 
 /** Calls `work` when this call has been handed to the thread pool, but has not run yet. */
 function beforeCall(disk: Disk, number: number, work: () => void): void {
-  const { openLater, renameLater } = disk;
+  const { openAsync, renameAsync } = disk;
   let count = 0;
   const queue = async (): Promise<void> => {
     await Promise.resolve();
     if (count++ === number) work();
   };
-  disk.openLater = (path, mode) => queue().then(() => openLater.call(disk, path, mode));
-  disk.renameLater = (from, to) => queue().then(() => renameLater.call(disk, from, to));
+  disk.openAsync = (path, mode) => queue().then(() => openAsync.call(disk, path, mode));
+  disk.renameAsync = (from, to) => queue().then(() => renameAsync.call(disk, from, to));
 }
 
 /** The segment and the snapshot are created and renamed, and two indexes are opened. */
@@ -56,7 +56,7 @@ test.each(Object.keys(meanwhile).flatMap((name) => calls.map((call) => [name, ca
       isReached = true;
       meanwhile[name]!(log);
     });
-    await log.writePendingLater();
+    await log.writePendingAsync();
     for (const each of [plain.log, log]) each.flush();
     expect([isReached, filesOf(world.disk)]).toEqual([true, filesOf(plain.world.disk)]);
   },
@@ -69,7 +69,7 @@ test.each(calls)("a topic that is created again before call %i gets nothing of t
     log.release();
     world.create();
   });
-  await expect(log.writePendingLater()).rejects.toMatchObject({ code: "EBADF" });
+  await expect(log.writePendingAsync()).rejects.toMatchObject({ code: "EBADF" });
   const strays = Object.entries(filesOf(world.disk)).filter(([name, bytes]) => bytes !== "" || !name.endsWith("index"));
   expect([strays, log.isOffline, log.hasPending]).toEqual([[], false, false]);
 });

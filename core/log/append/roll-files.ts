@@ -20,7 +20,7 @@ export class RollFiles {
     this.state = state;
   }
 
-  /** Writes whatever `writeLater` has not. Throws DiskError if the disk fails. */
+  /** Writes whatever `writeAsync` has not. Throws DiskError if the disk fails. */
   write({ closed, opened, snapshot, snapshotOffset }: Roll): void {
     closed.trim();
     // Reading the `log` property opens the segment's file, and creates it if it is missing. Even an empty file is useful:
@@ -36,7 +36,7 @@ export class RollFiles {
    * Does the work of `write` on the thread pool, which must still follow. Stops when the log is reshaped, or `isPending`
    * becomes false. Rejects with DiskError if the disk fails.
    */
-  async writeLater({ closed, opened, snapshot, snapshotOffset }: Roll, isPending: () => boolean): Promise<void> {
+  async writeAsync({ closed, opened, snapshot, snapshotOffset }: Roll, isPending: () => boolean): Promise<void> {
     const { state } = this;
     const { environment, reshapeCount } = state;
     const isWanted = (): boolean => state.reshapeCount === reshapeCount && isPending();
@@ -44,14 +44,14 @@ export class RollFiles {
     // Recovery takes a segment for complete if another follows it, so the unused end of a preallocated one goes first.
     closed.trim();
     void closed.log;
-    await opened.createLater(this.newFiles, isWanted);
-    await closed.indexes.writeLater(isWanted);
+    await opened.createAsync(this.newFiles, isWanted);
+    await closed.indexes.writeAsync(isWanted);
     if (snapshotOffset <= state.snapshotFloor) return;
-    const isWritten = await this.newFiles.replaceLater(state.snapshotPath(snapshotOffset), snapshot, isWanted);
+    const isWritten = await this.newFiles.replaceAsync(state.snapshotPath(snapshotOffset), snapshot, isWanted);
     if (isWritten) state.noteSnapshot(snapshotOffset);
   }
 
-  /** Call this before a write on the event loop. No file of `writeLater` gets its name after that. */
+  /** Call this before a write on the event loop. No file of `writeAsync` gets its name after that. */
   overtake(): void {
     this.newFiles?.overtake();
   }

@@ -5,7 +5,7 @@ import { IndexCache } from "./index-cache.ts";
 import { type LogSpace, unlimitedSpace } from "./log-space.ts";
 
 export interface Flushable {
-  flushLater(upTo?: Offset): Promise<void>;
+  flushAsync(upTo?: Offset): Promise<void>;
 }
 
 export interface LogEnvironment {
@@ -24,7 +24,7 @@ export interface LogEnvironment {
    * Removes files (already renamed to `.deleted`) after `delayMs`, because readers may still have them open. `release` is called first, to close the log's own
    * descriptors.
    */
-  removeLater(paths: readonly string[], delayMs: number, release?: () => void): void;
+  removeAfterDelay(paths: readonly string[], delayMs: number, release?: () => void): void;
   /** Called after a roll, which closes a segment and begins the next: the records before `upTo` should reach the device soon. */
   flushSoon(log: Flushable, upTo: Offset): void;
   /**
@@ -56,7 +56,7 @@ export function standaloneEnvironment(
     producerIdExpirationMs: producerIdExpirationMsDefault,
     isGroupCommit: false,
     spaceOf: () => unlimitedSpace,
-    removeLater: (paths, _delayMs, release) => {
+    removeAfterDelay: (paths, _delayMs, release) => {
       release?.();
       for (const path of paths) if (parts.disk.status(path) !== null) parts.disk.removeFile(path);
     },

@@ -107,7 +107,7 @@ export interface ReadOptions {
 /** A byte range of one segment. Because of `bytesMax` it may end within a batch, as in Kafka. */
 export interface LogSlice {
   readonly kind: "slice";
-  readonly file: Pick<DiskFile, "path" | "read" | "readLater" | "lend">;
+  readonly file: Pick<DiskFile, "path" | "read" | "readAsync" | "lend">;
   readonly position: number;
   readonly sizeBytes: number;
   /** The base offset of the slice's first batch. Lower than the requested offset if that offset is inside the batch. */

@@ -49,7 +49,7 @@ export class BatchSource {
     if (left <= 0) return null;
     for (;;) {
       const wanted = Math.min(this.buffer.length, left);
-      const count = await segment.log.readLater(this.buffer.subarray(0, wanted), position);
+      const count = await segment.log.readAsync(this.buffer.subarray(0, wanted), position);
       const first = storedSizeAt(this.buffer, 0, count);
       if (first < 0 || first > Math.min(left, limits.requestBytesMax) || count < wanted)
         throw new UncleanableSegment(`there is no complete batch at byte ${position} of ${segment.log.path}`);

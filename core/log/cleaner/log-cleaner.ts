@@ -194,7 +194,7 @@ export class LogCleaner {
     try {
       // Compaction removes a record because there is a newer one with its key. The newer one must be on the device first, otherwise a power failure could lose
       // both.
-      await log.flushLater(range.firstUncleanableOffset);
+      await log.flushAsync(range.firstUncleanableOffset);
       this.pace = new CleanerPace(clock, timers, () => settings().ioBytesPerSecondMax);
       if (this.isStopping) this.pace.stop();
       const report = await cleanPartition(log.forCleaner, range, {

@@ -2,7 +2,7 @@
 // outdated records, and swaps the new segment in. Compaction takes many rounds of the event loop, with reads and writes on the thread pool, and is aborted if
 // the log is truncated, moved or closed in the meantime. Never touches the active segment, nor records of open transactions.
 import { DiskError } from "../../base/index.ts";
-import { batchRecordsBytes, batchRecordsBytesLater, codecById, DecompressionProblem } from "../../compression/index.ts";
+import { batchRecordsBytes, batchRecordsBytesAsync, codecById, DecompressionProblem } from "../../compression/index.ts";
 import {
   attributeBits,
   batchAt,
@@ -182,7 +182,7 @@ class PartitionCleaner {
         const from = source === chunk ? at : 0;
         // Small batches are decompressed synchronously: a promise for each would cost more than the batch itself.
         const records =
-          this.decompressNow(segment, source, from) ?? (await this.decompressLater(segment, source, from));
+          this.decompressNow(segment, source, from) ?? (await this.decompressAsync(segment, source, from));
         if (!this.mapBatch(source.bytes, from, records, transactions)) return false;
         at += size;
         if (this.options.pace.isSliceOver) await this.giveWay();
@@ -286,7 +286,7 @@ class PartitionCleaner {
         const source = this.source.readable(segment, chunk, at);
         const from = source === chunk ? at : 0;
         const records =
-          this.decompressNow(segment, source, from) ?? (await this.decompressLater(segment, source, from));
+          this.decompressNow(segment, source, from) ?? (await this.decompressAsync(segment, source, from));
         const outcome = filtered(segment, () =>
           filter.filter(source.bytes, from, records.bytes, records.start, records.end),
         );
@@ -295,7 +295,7 @@ class PartitionCleaner {
         if (source !== chunk && outcome.kind === "rewritten")
           outcome.header[batchAt.attributes + 1]! |= chunk.bytes[at + messageAt.attributes]! & attributeBits.codecMask;
         const rewritten = this.putOut(outcome, chunk, at, size);
-        if (rewritten !== null) await this.packLater(rewritten);
+        if (rewritten !== null) await this.packAsync(rewritten);
         at += size;
         if (this.options.pace.isSliceOver) await this.giveWay();
       }
@@ -339,7 +339,7 @@ class PartitionCleaner {
     const bytes = cleaned.sizeBytes - cleaned.writtenBytes;
     // The copy of a large segment could take the whole reserve, and leave nothing for the metadata.
     if (!this.state.space.admits("cleaner", bytes)) throw new DiskError("ENOSPC", this.state.folder, "compact");
-    await cleaned.log.writeLater(chunks, cleaned.writtenBytes);
+    await cleaned.log.writeAsync(chunks, cleaned.writtenBytes);
     cleaned.writtenBytes = cleaned.sizeBytes;
     this.bytesWritten += bytes;
     await this.options.pace.spend(bytes, () => this.checkGoOn());
@@ -349,11 +349,11 @@ class PartitionCleaner {
     const { disk } = this.state.environment;
     const { log } = cleaned;
     cleaned.indexes.write();
-    await log.syncLater();
+    await log.syncAsync();
     for (const path of cleaned.indexes.filePaths()) {
       const file = disk.open(path, "append");
       try {
-        await file.syncLater();
+        await file.syncAsync();
       } finally {
         file.close();
       }
@@ -372,18 +372,18 @@ class PartitionCleaner {
     return decompressed(segment, position + at, batchRecordsBytes(new RecordBatchView(bytes, at), decompressOptions));
   }
 
-  private async decompressLater(
+  private async decompressAsync(
     segment: Segment,
     { bytes, position }: Chunk,
     at: number,
   ): Promise<DecompressedRecords> {
-    const records = await batchRecordsBytesLater(new RecordBatchView(bytes, at), decompressOptions);
+    const records = await batchRecordsBytesAsync(new RecordBatchView(bytes, at), decompressOptions);
     this.options.pace.beginSlice();
     return decompressed(segment, position + at, records);
   }
 
-  private async packLater({ header, records }: RewrittenBatch): Promise<void> {
-    const compressed = await codecById(batchCodecId(header, 0))!.compressLater(records);
+  private async packAsync({ header, records }: RewrittenBatch): Promise<void> {
+    const compressed = await codecById(batchCodecId(header, 0))!.compressAsync(records);
     this.options.pace.beginSlice();
     this.out.assemble(header, compressed);
   }

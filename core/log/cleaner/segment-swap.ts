@@ -68,14 +68,14 @@ async function finishSwap(state: LogState, cleaned: Segment, originals: readonly
   if (state.segments.includes(cleaned) && isThere(state)) cleaned.changeSuffix("");
   await syncFolder(state);
   const isMoved = state.folder !== folder;
-  state.removeLater(isMoved ? paths.map((path) => state.folder + path.slice(folder.length)) : paths, originals);
+  state.removeAfterDelay(isMoved ? paths.map((path) => state.folder + path.slice(folder.length)) : paths, originals);
 }
 
 /** Syncs the folder on the thread pool, so that a slow device does not block the event loop. */
 async function syncFolder(state: LogState): Promise<void> {
   const { folder } = state;
   try {
-    await state.environment.disk.syncDirectoryLater(folder);
+    await state.environment.disk.syncDirectoryAsync(folder);
   } catch (error) {
     // If the folder was renamed while it was being opened, it is synced at its new path. If it was removed, there is nothing to sync.
     if (state.folder !== folder) return syncFolder(state);

@@ -106,20 +106,20 @@ export class LogDirectory {
   /**
    * Writes the recovery points and high watermarks. Unlike `writeCheckpoints`, it waits for the device on the thread pool, so it does not block the event loop.
    */
-  async writeCheckpointsLater(logs: readonly PartitionLog[]): Promise<void> {
+  async writeCheckpointsAsync(logs: readonly PartitionLog[]): Promise<void> {
     const checkpoints = [recoveryPoints(logs), highWatermarks(logs)];
-    for (const checkpoint of checkpoints) await this.writeCheckpointLater(checkpoint);
+    for (const checkpoint of checkpoints) await this.writeCheckpointAsync(checkpoint);
   }
 
   /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
-  writeLogStartOffsetsLater(logs: readonly PartitionLog[]): Promise<void> {
-    const write = (): Promise<void> => this.writeCheckpointLater(logStartOffsets(logs));
+  writeLogStartOffsetsAsync(logs: readonly PartitionLog[]): Promise<void> {
+    const write = (): Promise<void> => this.writeCheckpointAsync(logStartOffsets(logs));
     this.lastStartOffsetsWrite = this.lastStartOffsetsWrite.then(write, write);
     return this.lastStartOffsetsWrite;
   }
 
-  writeHighWatermarksLater(logs: readonly PartitionLog[]): Promise<void> {
-    return this.writeCheckpointLater(highWatermarks(logs));
+  writeHighWatermarksAsync(logs: readonly PartitionLog[]): Promise<void> {
+    return this.writeCheckpointAsync(highWatermarks(logs));
   }
 
   /** Writes cleaner-offset-checkpoint: for each compacted log, the offset below which it is compacted. Throws DiskError if the disk fails. */
@@ -161,7 +161,7 @@ export class LogDirectory {
    * Writes the checkpoint on the thread pool if its content has changed. Does nothing while an earlier write of this checkpoint is in progress: the next call
    * writes what has changed since.
    */
-  private async writeCheckpointLater({ entries, name }: Checkpoint): Promise<void> {
+  private async writeCheckpointAsync({ entries, name }: Checkpoint): Promise<void> {
     if (this.isOffline || this.underWay.has(name)) return;
     const bytes = encodeOffsetCheckpoint(entries);
     const print = printOf(bytes);
@@ -172,8 +172,8 @@ export class LogDirectory {
     this.files.set(name, file);
     const isCurrent = (): boolean => this.underWay.get(name) === write && !this.isOffline;
     try {
-      if (!(await file.replaceLater(this.file(name), bytes, isCurrent))) return;
-      await this.disk.syncDirectoryLater(this.path);
+      if (!(await file.replaceAsync(this.file(name), bytes, isCurrent))) return;
+      await this.disk.syncDirectoryAsync(this.path);
       if (isCurrent()) this.written.set(name, print);
     } finally {
       if (this.underWay.get(name) === write) this.underWay.delete(name);

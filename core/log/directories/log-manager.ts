@@ -94,7 +94,7 @@ export class LogManager {
       },
       isGroupCommit: options.isGroupCommit ?? false,
       spaceOf: (path) => this.spaceOf(path),
-      removeLater: (paths, delayMs, release) => {
+      removeAfterDelay: (paths, delayMs, release) => {
         for (const [index, path] of paths.entries())
           this.removal.add(path, clock.wallMs() + delayMs, index === 0 ? release : undefined);
       },
@@ -281,35 +281,35 @@ export class LogManager {
   /** Flushes, on the thread pool, every log whose flush.ms has passed. */
   flushTick(): void {
     const { nowMs } = this;
-    for (const log of this.byKey.values()) if (log.isFlushDue(nowMs)) void this.track(log.flushLater());
+    for (const log of this.byKey.values()) if (log.isFlushDue(nowMs)) void this.track(log.flushAsync());
   }
 
   /** Writes the leader epochs and checkpoints on the thread pool. If a disk fails, the next tick tries again. */
   checkpointTick(): Promise<void> {
     return this.held(async () => {
-      await this.eachDirectory((directory, logs) => directory.writeCheckpointsLater(logs));
+      await this.eachDirectory((directory, logs) => directory.writeCheckpointsAsync(logs));
       await this.saveLogStartOffsets();
-      await this.writeEpochsLater();
+      await this.writeEpochsAsync();
     });
   }
 
   saveLogStartOffsets(): Promise<void> {
-    return this.held(() => this.eachDirectory((directory, logs) => directory.writeLogStartOffsetsLater(logs)));
+    return this.held(() => this.eachDirectory((directory, logs) => directory.writeLogStartOffsetsAsync(logs)));
   }
 
   highWatermarkTick(): Promise<void> {
-    return this.held(() => this.eachDirectory((directory, logs) => directory.writeHighWatermarksLater(logs)));
+    return this.held(() => this.eachDirectory((directory, logs) => directory.writeHighWatermarksAsync(logs)));
   }
 
   /** Writes one leader-epoch file at a time: after a change of leaders there may be thousands to write, and the thread pool has other work too. */
-  private async writeEpochsLater(): Promise<void> {
+  private async writeEpochsAsync(): Promise<void> {
     const { clock, timers } = this.options;
     const turn = (): Promise<void> => sleep(timers, 0);
     const giveTurn = turnsBetween(clock, epochsSliceMs, turn);
     for (const log of [...this.byKey.values()]) {
       if (this.isClosed) return;
       if (this.log(log.topicPartition) === log)
-        await this.attemptCheckpoint(log.path, () => log.forCleaner.writeEpochsLater());
+        await this.attemptCheckpoint(log.path, () => log.forCleaner.writeEpochsAsync());
       await giveTurn(false);
     }
   }

@@ -39,7 +39,7 @@ function logsOf(manager: LogManager, count: number): PartitionLog[] {
 /** Wraps the disk, and collects in `changes` every change below a partition's folder, but no reads. */
 function recorded(disk: FaultyDisk): { disk: Disk; changes: string[] } {
   const changes: string[] = [];
-  const noted = new Set(["writeFileAtomic", "syncDirectory", "syncDirectoryLater", "rename", "removeFile"]);
+  const noted = new Set(["writeFileAtomic", "syncDirectory", "syncDirectoryAsync", "rename", "removeFile"]);
   const proxy = new Proxy<Disk>(disk, {
     get(target, name: keyof Disk) {
       const method = target[name] as (...parameters: unknown[]) => unknown;
@@ -73,7 +73,7 @@ describe("very many logs", () => {
       await manager.close({ brokerEpoch: epoch });
       // For each partition, a new leader epoch without records changes only two things on the disk, once each: the leader-epoch file is written, and the
       // partition's folder is synced. As in Kafka, the epoch is written although the next start removes it again.
-      const isSync = (change: string): boolean => change.startsWith("syncDirectoryLater");
+      const isSync = (change: string): boolean => change.startsWith("syncDirectoryAsync");
       expect(changes.filter(isSync)).toHaveLength(3);
       expect(changes.filter((change) => !isSync(change)).length).toBeLessThanOrEqual(2 * 3);
       expect(changes.filter((change) => !isSync(change) && !change.includes("leader-epoch-checkpoint"))).toEqual([]);
@@ -134,13 +134,13 @@ describe("very many logs", () => {
     const openFile = disk.open.bind(disk);
     disk.open = (path, mode) => {
       const file = openFile(path, mode);
-      const readLater = file.readLater.bind(file);
-      file.readLater = async (target, position) => {
+      const readAsync = file.readAsync.bind(file);
+      file.readAsync = async (target, position) => {
         underWay.add(path);
         most = Math.max(most, underWay.size);
         await new Promise((resolve) => setImmediate(resolve));
         underWay.delete(path);
-        return readLater(target, position);
+        return readAsync(target, position);
       };
       return file;
     };
@@ -160,7 +160,7 @@ describe("very many logs", () => {
     let most = 0;
     const logs = Array.from({ length: 50 }, (_, index) => ({
       isFolderNew: false,
-      closeLater: async () => {
+      closeAsync: async () => {
         most = Math.max(most, ++underWay);
         await new Promise((resolve) => setImmediate(resolve));
         underWay--;

@@ -67,7 +67,7 @@ export class FoldersAhead {
   }
 
   private async look(folder: string): Promise<readonly DirectoryEntry[]> {
-    const entries = await this.disk.listDirectoryLater(folder);
+    const entries = await this.disk.listDirectoryAsync(folder);
     if (this.source === "device") {
       const small = entries.filter(({ name }) => smallFiles.has(name));
       await Promise.all(small.map(({ name }) => this.warm(`${folder}/${name}`)));
@@ -80,7 +80,7 @@ export class FoldersAhead {
     try {
       const file = this.disk.open(path, "read");
       try {
-        await file.readLater(Buffer.allocUnsafe(1), 0);
+        await file.readAsync(Buffer.allocUnsafe(1), 0);
       } finally {
         file.close();
       }
@@ -96,11 +96,11 @@ export class FoldersAhead {
  */
 export async function closeLogs(disk: Disk, { path }: LogDirectory, logs: readonly PartitionLog[]): Promise<void> {
   if (logs.some((log) => log.isFolderNew)) {
-    await disk.syncDirectoryLater(path);
+    await disk.syncDirectoryAsync(path);
     for (const log of logs) log.onDirectorySynced();
   }
   // If closing one log fails, no further log is closed: the directory then gets no clean-shutdown file, so the next start checks its logs anyway.
-  await inLanes(closingLogsMax, logs, (log) => log.closeLater());
+  await inLanes(closingLogsMax, logs, (log) => log.closeAsync());
 }
 
 /**

@@ -20,7 +20,7 @@ import {
 } from "../files/file-names.ts";
 import { type LoadOptions, LogLoader, type LogOpened } from "../log-loader.ts";
 import type { PartitionLog } from "../partition-log.ts";
-import { readLater, readNow } from "../segment/segment-reader.ts";
+import { readAsync, readNow } from "../segment/segment-reader.ts";
 import { type LogDirectory, LogDirectoryProblem } from "./log-directory.ts";
 import type { LoadProgress, LogManagerOptions } from "./log-manager-options.ts";
 import { FoldersAhead, inLanes, turnsBetween } from "./many-logs.ts";
@@ -197,7 +197,7 @@ export class DirectoryOpening {
     // Several logs are checked at a time, the largest first: a large log that began last would be checked alone at the end.
     unchecked.sort((one, other) => other.loader.uncheckedBytes - one.loader.uncheckedBytes);
     await inLanes(recoveringLogsMax, unchecked, async ({ key, loader }) => {
-      this.finish(key, await readLater(loader.load(), onRead));
+      this.finish(key, await readAsync(loader.load(), onRead));
       progress.loaded++;
       progress.logsToCheck--;
       this.report();

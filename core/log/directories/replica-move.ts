@@ -72,7 +72,7 @@ export class ReplicaMove {
       while (!this.isOver) {
         if (await this.copyStep()) continue;
         // The copy must be on the device before the original is deleted.
-        await this.future.flushLater();
+        await this.future.flushAsync();
         if (this.isOver) break;
         if (this.isCaughtUp) {
           this.parts.swap(this);
@@ -121,12 +121,12 @@ export class ReplicaMove {
     const outcome = current.read(future.logEndOffset, options);
     if (outcome.kind !== "slice") return false;
     const bytes = Buffer.allocUnsafeSlow(outcome.sizeBytes);
-    const count = await outcome.file.readLater(bytes, outcome.position);
+    const count = await outcome.file.readAsync(bytes, outcome.position);
     if (this.isOver || reshapeCount !== stateOf(current).reshapeCount) return true;
     const how = { origin: "replication", leaderEpoch: -1, nowMs: this.parts.clock.wallMs() } as const;
     const appended = future.append(bytes.subarray(0, count), how);
     if (appended.kind === "refused") throw new DiskError("EIO", current.path, `copy (${appended.message})`);
-    await future.writePendingLater();
+    await future.writePendingAsync();
     await this.pace.spend(count);
     if (this.pace.isSliceOver) await this.pace.turn();
     return true;

@@ -28,7 +28,7 @@ export class RollFlushes {
     this.isRunning = true;
     for (const [log, upTo] of this.waiting) {
       this.waiting.delete(log);
-      await this.settled(log.flushLater(upTo));
+      await this.settled(log.flushAsync(upTo));
     }
     this.isRunning = false;
   }

@@ -16,7 +16,7 @@ function setUp(before: (operation: string) => void = () => {}) {
 test("replacements take effect in the order of their calls, also after one has failed", async () => {
   const { disk, file, found } = setUp();
   disk.failNext("sync", /tmp$/, "EIO");
-  const calls = ["a long one", "two", "3"].map((text) => file.replaceLater(path, Buffer.from(text)));
+  const calls = ["a long one", "two", "3"].map((text) => file.replaceAsync(path, Buffer.from(text)));
   expect((await Promise.allSettled(calls)).map(({ status }) => status)).toEqual(["rejected", "fulfilled", "fulfilled"]);
   expect([found(), file.overtake()]).toEqual([["3", 1], false]);
 });
@@ -27,7 +27,7 @@ test.each(["open", "write", "sync", "rename"])("a synchronous write during the %
     expect(file.overtake()).toBe(true);
     disk.writeFileAtomic(path, Buffer.from("newest"));
   });
-  const calls = ["older", "queued"].map((text) => file.replaceLater(path, Buffer.from(text)));
+  const calls = ["older", "queued"].map((text) => file.replaceAsync(path, Buffer.from(text)));
   expect([await Promise.all(calls), found()]).toEqual([
     [false, false],
     ["newest", 1],
@@ -41,6 +41,6 @@ test("a missing folder is an error only while the replacement is wanted", async 
     disk.rename("/data", "/deleted");
     isWanted = false;
   });
-  expect(await file.replaceLater(path, Buffer.from("new"), () => isWanted)).toBe(false);
-  await expect(file.replaceLater(path, Buffer.from("new"))).rejects.toMatchObject({ code: "ENOENT" });
+  expect(await file.replaceAsync(path, Buffer.from("new"), () => isWanted)).toBe(false);
+  await expect(file.replaceAsync(path, Buffer.from("new"))).rejects.toMatchObject({ code: "ENOENT" });
 });

@@ -26,7 +26,7 @@ export class ReplacedFile {
    * Replaces the content after all earlier calls have ended. The caller syncs the folder. Resolves with false if it was
    * overtaken or `isWanted` has become false; the file may then have either content. Rejects with DiskError.
    */
-  replaceLater(path: string, bytes: Uint8Array, isWanted: () => boolean = () => true): Promise<boolean> {
+  replaceAsync(path: string, bytes: Uint8Array, isWanted: () => boolean = () => true): Promise<boolean> {
     const { overtakenCount } = this;
     const isCurrent = (): boolean => this.overtakenCount === overtakenCount && isWanted();
     const replace = (): Promise<boolean> => this.replace(path, bytes, isCurrent).finally(() => this.unfinishedCount--);
@@ -58,9 +58,9 @@ export class ReplacedFile {
       await this.write(temporary, bytes);
       if (isCurrent()) {
         this.renamedPath = temporary;
-        await this.disk.renameLater(temporary, path);
+        await this.disk.renameAsync(temporary, path);
       } else {
-        await this.disk.removeLater(temporary);
+        await this.disk.removeAsync(temporary);
       }
     } catch (error) {
       // `overtake` has removed the temporary file, or the folder is gone.
@@ -72,25 +72,25 @@ export class ReplacedFile {
   }
 
   private async write(path: string, bytes: Uint8Array): Promise<void> {
-    const file = await createFileLater(this.disk, path);
+    const file = await createFileAsync(this.disk, path);
     try {
-      if (bytes.length > 0) await file.writeLater([bytes], 0);
-      if (this.isSynced) await file.syncLater();
+      if (bytes.length > 0) await file.writeAsync([bytes], 0);
+      if (this.isSynced) await file.syncAsync();
     } finally {
-      await file.closeLater();
+      await file.closeAsync();
     }
   }
 }
 
 /** Creates an empty file on the thread pool. Removes one that a failed write or a crash has left. */
-export async function createFileLater(disk: Disk, path: string): Promise<DiskFile> {
+export async function createFileAsync(disk: Disk, path: string): Promise<DiskFile> {
   try {
-    return await disk.openLater(path, "create");
+    return await disk.openAsync(path, "create");
   } catch (error) {
     if (!hasCode(error, "EEXIST")) throw error;
   }
-  await disk.removeLater(path);
-  return disk.openLater(path, "create");
+  await disk.removeAsync(path);
+  return disk.openAsync(path, "create");
 }
 
 function hasCode(error: unknown, code: string): boolean {

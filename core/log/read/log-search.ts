@@ -4,7 +4,7 @@
 import type { DiskFile } from "../../base/index.ts";
 import {
   batchRecordsBytes,
-  batchRecordsBytesLater,
+  batchRecordsBytesAsync,
   DecompressionProblem,
   storedBatch,
 } from "../../compression/index.ts";
@@ -59,10 +59,10 @@ export async function runLater<T>(search: Search<T>): Promise<T> {
     if (step.done === true) return step.value;
     const need: Need = step.value;
     if (need.kind === "read") {
-      await need.file.readLater(need.target, need.position);
+      await need.file.readAsync(need.target, need.position);
       answer = null;
     } else {
-      answer = recordsOf(await batchRecordsBytesLater(need.batch, decompressOptions));
+      answer = recordsOf(await batchRecordsBytesAsync(need.batch, decompressOptions));
     }
   }
 }

@@ -72,7 +72,7 @@ export class DelayedRemoval {
     const { path } = removal;
     removal.release?.();
     try {
-      await this.disk.removeLater(path);
+      await this.disk.removeAsync(path);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       this.logger.warn(

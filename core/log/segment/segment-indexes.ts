@@ -314,13 +314,13 @@ export class SegmentIndexes implements CachedIndex {
    * Writes the new entries of a closed segment on the thread pool, so that `write` finds no file to change. The log must
    * not be truncated meanwhile. Stops when `isWanted` becomes false.
    */
-  async writeLater(isWanted: () => boolean): Promise<void> {
+  async writeAsync(isWanted: () => boolean): Promise<void> {
     const mayGoOn = (): boolean => isWanted() && this.needsWrite && !this.isFileLonger;
-    if (mayGoOn()) await this.writeTableLater(this.offsetTable(), fileSuffix.offsetIndex, mayGoOn);
-    if (mayGoOn()) await this.writeTableLater(this.timeTable(), fileSuffix.timeIndex, mayGoOn);
+    if (mayGoOn()) await this.writeTableAsync(this.offsetTable(), fileSuffix.offsetIndex, mayGoOn);
+    if (mayGoOn()) await this.writeTableAsync(this.timeTable(), fileSuffix.timeIndex, mayGoOn);
     if (!mayGoOn() || unwritten(this.aborted) === 0) return;
     this.isAbortedUnsynced = true;
-    if (await this.writeTableLater(this.abortedTable(), fileSuffix.transactionIndex, mayGoOn))
+    if (await this.writeTableAsync(this.abortedTable(), fileSuffix.transactionIndex, mayGoOn))
       this.hasAbortedFile = true;
   }
 
@@ -339,7 +339,7 @@ export class SegmentIndexes implements CachedIndex {
   }
 
   /** Does the same as `sync`, but waits for the device on the thread pool. */
-  async syncLater(): Promise<void> {
+  async syncAsync(): Promise<void> {
     this.write();
     const wasUnsynced = this.isAbortedUnsynced;
     // `write` makes this true again if the transaction index gets another entry while the files are being synced.
@@ -348,7 +348,7 @@ export class SegmentIndexes implements CachedIndex {
     try {
       // Open all files before the first wait: while the device works, the folder may be renamed and the files deleted.
       for (const path of this.filePaths()) files.push(this.environment.disk.open(path, "append"));
-      await Promise.all(files.map((file) => file.syncLater()));
+      await Promise.all(files.map((file) => file.syncAsync()));
     } catch (error) {
       this.isAbortedUnsynced ||= wasUnsynced;
       throw error;
@@ -364,10 +364,10 @@ export class SegmentIndexes implements CachedIndex {
   async syncAborted(): Promise<void> {
     if (!this.isAbortedUnsynced) return;
     if (!this.hasAbortedFile)
-      return this.environment.disk.syncDirectoryLater(this.prefix.slice(0, this.prefix.lastIndexOf("/")));
+      return this.environment.disk.syncDirectoryAsync(this.prefix.slice(0, this.prefix.lastIndexOf("/")));
     const file = this.environment.disk.open(this.prefix + fileSuffix.transactionIndex + this.suffix, "append");
     try {
-      await file.syncLater();
+      await file.syncAsync();
     } finally {
       file.close();
     }
@@ -484,16 +484,16 @@ export class SegmentIndexes implements CachedIndex {
   }
 
   /** Resolves with whether the file has the table's entries. */
-  private async writeTableLater(table: EntryTable, suffix: string, mayGoOn: () => boolean): Promise<boolean> {
-    const file = await this.environment.disk.openLater(this.prefix + suffix + this.suffix, "append");
+  private async writeTableAsync(table: EntryTable, suffix: string, mayGoOn: () => boolean): Promise<boolean> {
+    const file = await this.environment.disk.openAsync(this.prefix + suffix + this.suffix, "append");
     try {
       const { bytes, count, entryBytes, written } = table;
       // If the log was deleted while the file was opened, the file may be that of a new log.
       if (!mayGoOn() || file.sizeBytes() > count * entryBytes) return false;
       const from = written * entryBytes;
-      if (count > written) await file.writeLater([bytes.subarray(from, count * entryBytes)], from);
+      if (count > written) await file.writeAsync([bytes.subarray(from, count * entryBytes)], from);
     } finally {
-      await file.closeLater();
+      await file.closeAsync();
     }
     if (!mayGoOn()) return false;
     table.written = table.count;

@@ -2,7 +2,7 @@ import { MemoryDisk } from "@blumfeld/host/disk";
 import { batchOf } from "@blumfeld/testing/support/log/fixtures.ts";
 import { describe, expect, test } from "vitest";
 import { seededRandom } from "../../base/index.ts";
-import { checkBatches, type Reading, readLater, readNow } from "./segment-reader.ts";
+import { checkBatches, type Reading, readAsync, readNow } from "./segment-reader.ts";
 
 /** Small and large batches, some longer than the pieces that are read, so that piece boundaries fall in headers, in records and between batches. */
 function manyBatches(seed: number): Buffer[] {
@@ -36,7 +36,7 @@ describe("checkBatches", () => {
     expect(now).toEqual(sizes);
     const later: number[] = [];
     let bytes = 0;
-    await readLater(reading(later), async (count) => {
+    await readAsync(reading(later), async (count) => {
       bytes += count;
     });
     expect(later).toEqual(sizes);

@@ -132,14 +132,14 @@ export function readNow<T>(reading: Reading<T>): T {
  * Runs the generator, with its reads on the thread pool. `onRead` is called after each piece that was read. The generator continues when the promise that
  * `onRead` returns has settled.
  */
-export async function readLater<T>(reading: Reading<T>, onRead: (bytes: number) => Promise<unknown>): Promise<T> {
+export async function readAsync<T>(reading: Reading<T>, onRead: (bytes: number) => Promise<unknown>): Promise<T> {
   let answer = 0;
   let underWay = Promise.resolve(0);
   for (;;) {
     const step = reading.next(answer);
     if (step.done === true) return step.value;
     const before = underWay;
-    underWay = step.value?.file.readLater(step.value.target, step.value.position) ?? Promise.resolve(0);
+    underWay = step.value?.file.readAsync(step.value.target, step.value.position) ?? Promise.resolve(0);
     // The error is handled where the promise is awaited. If the generator ends before that, the error must not become an unhandled rejection.
     underWay.catch(() => {});
     answer = await before;

@@ -119,11 +119,11 @@ export class Segment {
    * Creates the file on the thread pool, so that `log` only has to open it. The file gets its name by a rename: by the
    * time that a thread is free, the folder's path may belong to a new log.
    */
-  async createLater(creator: ReplacedFile, isWanted: () => boolean): Promise<void> {
+  async createAsync(creator: ReplacedFile, isWanted: () => boolean): Promise<void> {
     if (this.isFileMade) return;
     this.creator = creator;
     try {
-      await creator.replaceLater(this.prefix + fileSuffix.log + this.suffix, Buffer.alloc(0), isWanted);
+      await creator.replaceAsync(this.prefix + fileSuffix.log + this.suffix, Buffer.alloc(0), isWanted);
     } finally {
       this.creator = null;
     }

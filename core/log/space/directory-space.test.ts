@@ -117,7 +117,7 @@ describe("the reserve's file", () => {
     expect([reserveFileBytes(), space.isRefusingProducers]).toEqual([mebibyte - releaseBytesMin, true]);
     const file = reserving.open("/data/log", "append");
     file.write([Buffer.alloc(100 * kibibyte, 1)], 0);
-    await file.writeLater([Buffer.alloc(100 * kibibyte, 1)], 100 * kibibyte);
+    await file.writeAsync([Buffer.alloc(100 * kibibyte, 1)], 100 * kibibyte);
     expect(disk.readFile("/data/log").equals(Buffer.alloc(200 * kibibyte, 1))).toBe(true);
     leaveFree(mebibyte);
     await space.tick();

@@ -83,7 +83,7 @@ export class ReserveFile {
   private async append(file: DiskFile, position: number, bytes: number): Promise<boolean> {
     this.shrunkToBytes = null;
     // Zeros would take no space on a file system that compresses.
-    await file.writeLater([this.random.bytes(bytes)], position);
+    await file.writeAsync([this.random.bytes(bytes)], position);
     if (this.shrunkToBytes === null) return true;
     // The write may have ended after the truncation, and left a hole that holds no space.
     file.truncate(Math.min(this.shrunkToBytes, position));

@@ -36,8 +36,8 @@ export class ReservingDisk implements Disk {
     withRoom(this.reserveOf(to), () => this.disk.rename(from, to));
   }
 
-  renameLater(from: string, to: string): Promise<void> {
-    return withRoomLater(this.reserveOf(to), () => this.disk.renameLater(from, to));
+  renameAsync(from: string, to: string): Promise<void> {
+    return withRoomLater(this.reserveOf(to), () => this.disk.renameAsync(from, to));
   }
 
   writeFileAtomic(path: string, bytes: Uint8Array): void {
@@ -51,9 +51,9 @@ export class ReservingDisk implements Disk {
     return new ReservingFile(file, reserve);
   }
 
-  async openLater(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
+  async openAsync(path: string, mode: "read" | "append" | "create"): Promise<DiskFile> {
     const reserve = mode === "read" ? undefined : this.reserveOf(path);
-    const file = await withRoomLater(reserve, () => this.disk.openLater(path, mode));
+    const file = await withRoomLater(reserve, () => this.disk.openAsync(path, mode));
     return reserve === undefined ? file : new ReservingFile(file, reserve);
   }
 
@@ -73,8 +73,8 @@ export class ReservingDisk implements Disk {
   listDirectory(path: string): DirectoryEntry[] {
     return this.disk.listDirectory(path);
   }
-  listDirectoryLater(path: string): Promise<DirectoryEntry[]> {
-    return this.disk.listDirectoryLater(path);
+  listDirectoryAsync(path: string): Promise<DirectoryEntry[]> {
+    return this.disk.listDirectoryAsync(path);
   }
   status(path: string): FileStatus | null {
     return this.disk.status(path);
@@ -85,14 +85,14 @@ export class ReservingDisk implements Disk {
   removeFile(path: string): void {
     this.disk.removeFile(path);
   }
-  removeLater(path: string): Promise<void> {
-    return this.disk.removeLater(path);
+  removeAsync(path: string): Promise<void> {
+    return this.disk.removeAsync(path);
   }
   syncDirectory(path: string): void {
     this.disk.syncDirectory(path);
   }
-  syncDirectoryLater(path: string): Promise<void> {
-    return this.disk.syncDirectoryLater(path);
+  syncDirectoryAsync(path: string): Promise<void> {
+    return this.disk.syncDirectoryAsync(path);
   }
   readFile(path: string, bytesMax?: number): Buffer {
     return this.disk.readFile(path, bytesMax);
@@ -137,8 +137,8 @@ class ReservingFile implements DiskFile {
     }
   }
 
-  writeLater(chunks: readonly Uint8Array[], position: number): Promise<void> {
-    return withRoomLater(this.reserve, () => this.file.writeLater(chunks, position));
+  writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> {
+    return withRoomLater(this.reserve, () => this.file.writeAsync(chunks, position));
   }
 
   /** A file whose bytes are lent to a connection is truncated by making a copy. */
@@ -161,14 +161,14 @@ class ReservingFile implements DiskFile {
   read(target: Uint8Array, position: number): number {
     return this.file.read(target, position);
   }
-  readLater(target: Uint8Array, position: number): Promise<number> {
-    return this.file.readLater(target, position);
+  readAsync(target: Uint8Array, position: number): Promise<number> {
+    return this.file.readAsync(target, position);
   }
   sync(): void {
     this.file.sync();
   }
-  syncLater(): Promise<void> {
-    return this.file.syncLater();
+  syncAsync(): Promise<void> {
+    return this.file.syncAsync();
   }
   lend(position: number, length: number, isCached: boolean): FileBytes | null {
     return this.file.lend?.(position, length, isCached) ?? null;
@@ -176,8 +176,8 @@ class ReservingFile implements DiskFile {
   close(): void {
     this.file.close();
   }
-  closeLater(): Promise<void> {
-    return this.file.closeLater();
+  closeAsync(): Promise<void> {
+    return this.file.closeAsync();
   }
 }
 

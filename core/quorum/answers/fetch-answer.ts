@@ -173,6 +173,6 @@ async function bytesOf(outcome: ReadOutcome): Promise<Buffer> {
   const bytes = Buffer.allocUnsafeSlow(outcome.sizeBytes);
   const count = outcome.isRecent
     ? outcome.file.read(bytes, outcome.position)
-    : await outcome.file.readLater(bytes, outcome.position);
+    : await outcome.file.readAsync(bytes, outcome.position);
   return bytes.subarray(0, count);
 }

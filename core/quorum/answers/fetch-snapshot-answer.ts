@@ -71,7 +71,7 @@ async function answerOf(
     if (position < 0 || position >= size) return refused(ErrorCode.POSITION_OUT_OF_RANGE);
     const length = Math.max(0, Math.min(bytesMax, quorumFetchBytesMax, size - position));
     const bytes = Buffer.allocUnsafeSlow(length);
-    const count = await file.readLater(bytes, position);
+    const count = await file.readAsync(bytes, position);
     return {
       index: 0,
       errorCode: ErrorCode.NONE,

@@ -10,7 +10,7 @@ export type QuorumLog = Pick<
   | "deleteRecordsBefore"
   | "endOffsetForEpoch"
   | "flush"
-  | "flushLater"
+  | "flushAsync"
   | "hasPending"
   | "highWatermark"
   | "isTruncationUnsynced"
@@ -25,6 +25,6 @@ export type QuorumLog = Pick<
   | "truncateFullyAndStartAt"
   | "truncateTo"
   | "writePending"
-  | "writePendingLaterOrKeep"
+  | "writePendingAsyncOrKeep"
   | "writtenEndOffset"
 >;

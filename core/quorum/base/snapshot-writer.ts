@@ -2,7 +2,7 @@
 // control batch (footer). The file gets its final name only after it is complete and synced.
 
 import { assertRising, type Disk, mebibyte } from "../../base/index.ts";
-import { createFileLater } from "../../log/index.ts";
+import { createFileAsync } from "../../log/index.ts";
 import { RecordBatchBuilder } from "../../model/index.ts";
 import {
   type ControlRecordInit,
@@ -119,7 +119,7 @@ export function writeSnapshotNow(
  * Writes a snapshot on the thread pool, and resolves with its size. Asks `mayContinue` between two batches of records; if
  * that says no, leaves no file and resolves with null.
  */
-export async function writeSnapshotLater(
+export async function writeSnapshotAsync(
   disk: Disk,
   folder: string,
   head: SnapshotHead,
@@ -128,23 +128,23 @@ export async function writeSnapshotLater(
 ): Promise<number | null> {
   const path = `${folder}/${snapshotFileName(head.id)}`;
   const partPath = partPathOf(path);
-  const file = await createFileLater(disk, partPath);
+  const file = await createFileAsync(disk, partPath);
   let position = 0;
   let isRenamed = false;
   try {
     for (const piece of snapshotPieces(head, records)) {
       if (position > 0 && !(await mayContinue())) return null;
-      await file.writeLater([piece], position);
+      await file.writeAsync([piece], position);
       position += piece.length;
     }
-    await file.syncLater();
-    await file.closeLater();
-    await disk.renameLater(partPath, path);
+    await file.syncAsync();
+    await file.closeAsync();
+    await disk.renameAsync(partPath, path);
     isRenamed = true;
   } finally {
-    await file.closeLater();
-    if (!isRenamed) await disk.removeLater(partPath);
+    await file.closeAsync();
+    if (!isRenamed) await disk.removeAsync(partPath);
   }
-  await disk.syncDirectoryLater(folder);
+  await disk.syncDirectoryAsync(folder);
   return position;
 }

@@ -35,7 +35,7 @@ export class QuorumStateWriter {
   private async writeQueued(): Promise<void> {
     const bytes = Buffer.from(this.queued!);
     this.queued = null;
-    await this.file.replaceLater(`${this.folder}/${quorumStateName}`, bytes);
-    await this.disk.syncDirectoryLater(this.folder);
+    await this.file.replaceAsync(`${this.folder}/${quorumStateName}`, bytes);
+    await this.disk.syncDirectoryAsync(this.folder);
   }
 }

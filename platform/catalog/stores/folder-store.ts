@@ -21,7 +21,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
     if (disk.status(path) !== null) return;
     await makeFolder(posix.dirname(path));
     disk.makeDirectory(path);
-    await disk.syncDirectoryLater(posix.dirname(path));
+    await disk.syncDirectoryAsync(posix.dirname(path));
   };
   const store: Store = {
     async create(location, draftSuffix = "") {
@@ -31,13 +31,13 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
       let size = 0;
       return {
         async write(pieces) {
-          await file.writeLater(pieces, size);
+          await file.writeAsync(pieces, size);
           for (const piece of pieces) size += piece.length;
         },
         async finish() {
-          await file.syncLater().finally(() => file.close());
-          if (draftSuffix !== "") await disk.renameLater(path + draftSuffix, path);
-          await disk.syncDirectoryLater(posix.dirname(path));
+          await file.syncAsync().finally(() => file.close());
+          if (draftSuffix !== "") await disk.renameAsync(path + draftSuffix, path);
+          await disk.syncDirectoryAsync(posix.dirname(path));
         },
         abort() {
           file.close();
@@ -51,19 +51,19 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
         const { end = file.sizeBytes(), start = 0 } = range ?? {};
         if (end - start > readBytesMax) throw new Error(`${location} has more than ${readBytesMax} bytes in one part`);
         const bytes = Buffer.allocUnsafe(end - start);
-        return bytes.subarray(0, await file.readLater(bytes, start));
+        return bytes.subarray(0, await file.readAsync(bytes, start));
       } finally {
         file.close();
       }
     },
     async remove(location) {
       const path = pathOf(location);
-      if (disk.status(path)?.isDirectory === false) await disk.removeLater(path);
+      if (disk.status(path)?.isDirectory === false) await disk.removeAsync(path);
     },
-    /** Yields the files in and below the entries that have the prefix. `listDirectoryLater` reads asynchronously. */
+    /** Yields the files in and below the entries that have the prefix. `listDirectoryAsync` reads asynchronously. */
     async *list(folder, prefix) {
       const path = pathOf(folder);
-      const entries = disk.status(path) === null ? [] : await disk.listDirectoryLater(path);
+      const entries = disk.status(path) === null ? [] : await disk.listDirectoryAsync(path);
       for (const { isDirectory, name } of entries) {
         if (!name.startsWith(prefix)) continue;
         if (isDirectory) yield* store.list(`${folder}/${name}`, "");

@@ -8,9 +8,9 @@ import { KafkaJSNonRetriableError } from "./errors.ts";
 const decompressedBytesMax = 128 * mebibyte;
 
 const codecOf = (name: CodecName) => (): unknown => ({
-  compress: ({ buffer }: { readonly buffer: Buffer }) => codecByName(name)!.compressLater(buffer),
+  compress: ({ buffer }: { readonly buffer: Buffer }) => codecByName(name)!.compressAsync(buffer),
   async decompress(buffer: Buffer): Promise<Buffer> {
-    const bytes = await codecByName(name)!.decompressLater(buffer, { outputBytesMax: decompressedBytesMax });
+    const bytes = await codecByName(name)!.decompressAsync(buffer, { outputBytesMax: decompressedBytesMax });
     if (bytes instanceof DecompressionProblem) throw new KafkaJSNonRetriableError(bytes.toString());
     return bytes;
   },

@@ -88,7 +88,7 @@ export async function prepareCreateAs(
   if (replaced !== null) return replaceChange(derivation, replaced, environment);
   // A new query may not read a source while that is being rebuilt.
   checkNotRebuilt(derivation.stored.sources, environment);
-  return startChange(derivation, newQueryId(statement, environment), environment);
+  return planQueryStart(derivation, newQueryId(statement, environment), environment);
 }
 
 const newQueryId = ({ name, type }: StatementOf<"createAs">, { queryNumber }: StatementEnvironment): string =>
@@ -129,11 +129,11 @@ async function derivationOf(
 }
 
 /**
- * Builds a `Change`, and starts nothing itself. When the change is applied, it creates the sink's topic and schemas,
+ * Builds the `Change` that, when it is applied, creates the sink's topic and schemas,
  * and starts a query with this id. If a query with the id runs already, the new one replaces it, and continues with its
  * offsets and state.
  */
-async function startChange(
+async function planQueryStart(
   derivation: Derivation,
   queryId: string,
   environment: StatementEnvironment,
@@ -194,7 +194,7 @@ async function replaceChange(derivation: Derivation, old: Source, environment: S
   if (others.length > 0)
     throw refusal(`Other queries insert into ${name}: ${await queryList(others, environment)}. Terminate them first.`);
   if (isRebuilt) return rebuildChange(derivation, definingQuery?.id ?? null, environment);
-  return startChange(derivation, definingQuery?.id ?? newQueryId(statement, environment), environment);
+  return planQueryStart(derivation, definingQuery?.id ?? newQueryId(statement, environment), environment);
 }
 
 /**
@@ -211,7 +211,7 @@ async function rebuildChange(
   const { isStaged, sink, warnings } = await prepareRebuild(options, environment);
   const properties = { ...without(derivation.stored.properties, offsetResetSetting), "auto.offset.reset": "earliest" };
   const queryId = newQueryId(statement, environment);
-  const change = await startChange(
+  const change = await planQueryStart(
     { ...derivation, sink, stored: { ...derivation.stored, properties } },
     queryId,
     environment,

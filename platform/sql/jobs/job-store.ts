@@ -80,7 +80,7 @@ export class JobStore {
     try {
       await copy;
     } catch (error) {
-      await disk.removeLater(folder).catch(() => {});
+      await disk.removeAsync(folder).catch(() => {});
       throw error;
     } finally {
       this.#copies.delete(settled);
@@ -125,7 +125,7 @@ export class JobStore {
   /** Deletes the state, which must be closed. */
   async remove(): Promise<void> {
     if (this.#temporaryFolder !== null) await this.#temporaryFolder.remove();
-    else if (this.#folder !== null) await this.#options.disk.removeLater(this.#folder);
+    else if (this.#folder !== null) await this.#options.disk.removeAsync(this.#folder);
   }
 
   #createTemporaryFolder(): void {

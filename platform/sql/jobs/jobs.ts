@@ -125,7 +125,7 @@ export class Jobs {
         const store = openDiskStore(`${directory}/${id}`, { disk, ...this.#memory, isOnlyCopy: true });
         const { ownership, script } = new Checkpoints(store);
         await store.close();
-        if (script === null) await disk.removeLater(`${directory}/${id}`);
+        if (script === null) await disk.removeAsync(`${directory}/${id}`);
         else found.push({ id, ownership, script: home === undefined ? script : movedHome(script, home) });
       } catch (error) {
         logger.error({ id, err: error }, "the state of a stored job cannot be read: it stays where it is");

@@ -54,7 +54,7 @@ export class TemporaryFolders {
     const { disk, logger } = this.#options;
     const warn = (error: unknown): void =>
       logger.warn({ directory, err: error }, "a folder that a killed process has left could not be removed");
-    const listed = await disk.listDirectoryLater(directory).catch((error: unknown) => {
+    const listed = await disk.listDirectoryAsync(directory).catch((error: unknown) => {
       warn(error);
       return [];
     });
@@ -73,9 +73,9 @@ export class TemporaryFolders {
   async #remove(path: string, lock: DiskLock): Promise<void> {
     const { disk } = this.#options;
     try {
-      await disk.removeLater(path);
+      await disk.removeAsync(path);
       // Without its lock file, no process would find the folder again. So remove this file last.
-      await disk.removeLater(`${path}.lock`);
+      await disk.removeAsync(`${path}.lock`);
     } finally {
       lock.release();
     }

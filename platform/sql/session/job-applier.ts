@@ -179,7 +179,7 @@ export class JobApplier {
     void ended.then(() => stop.abort());
     try {
       while (isLive(job) && !hasOwn(job)) await sleep(timers, 1000, stop.signal);
-      if (hasOwn(job)) await disk?.removeLater(folder.replace(/\/[^/]+$/, ""));
+      if (hasOwn(job)) await disk?.removeAsync(folder.replace(/\/[^/]+$/, ""));
     } catch (error) {
       if (!stop.signal.aborted) logger.warn({ folder, err: error }, "the state of a replaced job could not be removed");
     }

@@ -45,18 +45,18 @@ export class FolderStore implements BackupStore {
       const isFree = disk.status(path) === null;
       if (isFree) {
         const draft = `${this.place}/${draftName}`;
-        await disk.removeLater(draft);
-        const file = await disk.openLater(draft, "create");
+        await disk.removeAsync(draft);
+        const file = await disk.openAsync(draft, "create");
         try {
-          await file.writeLater(pieces, 0);
-          await file.syncLater();
+          await file.writeAsync(pieces, 0);
+          await file.syncAsync();
         } finally {
           file.close();
         }
-        await disk.renameLater(draft, path);
+        await disk.renameAsync(draft, path);
       }
       // The folder is synced also if the file exists, because an earlier attempt may have failed at this step.
-      await disk.syncDirectoryLater(folder);
+      await disk.syncDirectoryAsync(folder);
       return isFree;
     });
   }
@@ -74,7 +74,7 @@ export class FolderStore implements BackupStore {
         const size = Math.min(bytesMax, file.sizeBytes());
         const bytes =
           memory !== undefined && size <= memory.length ? memory.subarray(0, size) : Buffer.allocUnsafe(size);
-        return bytes.subarray(0, await file.readLater(bytes, 0));
+        return bytes.subarray(0, await file.readAsync(bytes, 0));
       } finally {
         file.close();
       }
@@ -90,7 +90,7 @@ export class FolderStore implements BackupStore {
   }
 
   remove(name: string): Promise<void> {
-    return this.#run((disk) => disk.removeLater(`${this.place}/${name}`));
+    return this.#run((disk) => disk.removeAsync(`${this.place}/${name}`));
   }
 
   close(): void {
@@ -102,13 +102,13 @@ export class FolderStore implements BackupStore {
   async #makeFolder(path: string, isPrivate: boolean): Promise<void> {
     this.#disk.makeDirectory(path);
     if (isPrivate) this.#disk.makePrivate?.(path);
-    await this.#disk.syncDirectoryLater(posix.dirname(path));
+    await this.#disk.syncDirectoryAsync(posix.dirname(path));
   }
 
-  /** Returns the sorted names of a folder's subfolders or files. `listDirectoryLater` reads them asynchronously. */
+  /** Returns the sorted names of a folder's subfolders or files. `listDirectoryAsync` reads them asynchronously. */
   #list(path: string, wantsFolders: boolean): Promise<string[]> {
     return this.#run(async (disk) => {
-      const entries = disk.status(path) === null ? [] : await disk.listDirectoryLater(path);
+      const entries = disk.status(path) === null ? [] : await disk.listDirectoryAsync(path);
       return entries
         .filter(({ isDirectory }) => isDirectory === wantsFolders)
         .map(({ name }) => name)

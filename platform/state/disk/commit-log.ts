@@ -62,7 +62,7 @@ export class CommitLog {
   }
 
   sync(): Promise<void> {
-    return this.#file.syncLater();
+    return this.#file.syncAsync();
   }
 
   close(): void {

@@ -178,7 +178,7 @@ export class DiskStore extends PartReader implements StateStore {
     const flushedCommit = this.#hasUnlogged ? manifest.commitNumber : this.#layers.commitNumber;
     if (isOnlyCopy) for (const run of list) run.retain();
     try {
-      const files = [...runs.list, ...oldLogs.map((file) => ({ sync: () => file.syncLater() }))];
+      const files = [...runs.list, ...oldLogs.map((file) => ({ sync: () => file.syncAsync() }))];
       await Promise.all([...files.map((file) => file.sync()), logs.sync()]);
       this.#guard(() => {
         // After a power failure, the manifest must not name files that are gone. So the directory with the names of the new files is synced before the manifest

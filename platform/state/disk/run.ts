@@ -190,7 +190,7 @@ export class Run implements BlockOwner {
 
   async sync(): Promise<void> {
     if (this.#isSynced) return;
-    await this.#file.syncLater();
+    await this.#file.syncAsync();
     this.#isSynced = true;
   }
 

@@ -100,13 +100,13 @@ export class StateDirectory {
     for (const { isDirectory, name } of this.#disk.listDirectory(this.#path)) {
       const path = `${this.#path}/${name}`;
       if (!isDirectory) continue;
-      if (name.endsWith(deletedSuffix)) await this.#disk.removeLater(path);
+      if (name.endsWith(deletedSuffix)) await this.#disk.removeAsync(path);
       if (!taskFolder.test(name) || isUsed(name) || this.lastUsedMs(name)! >= beforeMs) continue;
       // An instance that was paused notes an old time, but has had the task until it wrote the file.
       if ((this.#disk.status(`${path}/${usedFile}`)?.modifiedMs ?? 0) >= beforeMs) continue;
       // Renamed first, because the task may come back while its files are being deleted.
       this.#disk.rename(path, `${path}${deletedSuffix}`);
-      await this.#disk.removeLater(`${path}${deletedSuffix}`);
+      await this.#disk.removeAsync(`${path}${deletedSuffix}`);
     }
   }
 
@@ -116,7 +116,7 @@ export class StateDirectory {
     this.claim();
     try {
       for (const { isDirectory, name } of this.#disk.listDirectory(this.#path))
-        if (isDirectory) await this.#disk.removeLater(`${this.#path}/${name}`);
+        if (isDirectory) await this.#disk.removeAsync(`${this.#path}/${name}`);
     } finally {
       this.close();
     }

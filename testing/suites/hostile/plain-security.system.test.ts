@@ -116,7 +116,7 @@ describe("PushTelemetry bomb (CVE-2026-111073), unknown id: 118 with decompressi
   test.each(["gzip", "zstd"] as const)("a %s bomb", async (name) => {
     const codec = codecByName(name)!;
     // On the event loop, the compression would hold up the broker, which runs in this process.
-    const bomb = await codec.compressLater(Buffer.alloc(400 * 1024 * 1024));
+    const bomb = await codec.compressAsync(Buffer.alloc(400 * 1024 * 1024));
     expect(await push(codec.id, bomb)).toBe(ErrorCode.TELEMETRY_TOO_LARGE);
   });
   test("2 MiB as they are", async () =>

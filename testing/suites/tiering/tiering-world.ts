@@ -130,7 +130,7 @@ class SlowStorage implements RemoteStorage {
   put = (key: string, source: RemoteSource): Promise<void> =>
     this.attempt(async () => {
       const bytes = Buffer.alloc(source.sizeBytes);
-      const count = await source.readLater(bytes, 0);
+      const count = await source.readAsync(bytes, 0);
       if (count < bytes.length) throw new RemoteStorageError("the source is cut");
       this.objects.set(key, bytes);
     });

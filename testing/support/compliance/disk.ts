@@ -51,41 +51,41 @@ export function diskCompliance(name: string, factory: () => DiskUnderTest): void
       expect(names(under.root)).toEqual(["z/"]);
       expect(names(at("z"))).toEqual(["b/", "file"]);
       disk.syncDirectory(at("z"));
-      expect(await disk.listDirectoryLater(at("z"))).toEqual(disk.listDirectory(at("z")));
-      await disk.syncDirectoryLater(at("z"));
-      await disk.removeLater(at("z"));
-      await disk.removeLater(at("z"));
+      expect(await disk.listDirectoryAsync(at("z"))).toEqual(disk.listDirectory(at("z")));
+      await disk.syncDirectoryAsync(at("z"));
+      await disk.removeAsync(at("z"));
+      await disk.removeAsync(at("z"));
       expect(names(under.root)).toEqual([]);
     });
 
     test("a file or a tree is removed on the thread pool too, and nothing where nothing is", async () => {
       disk.makeDirectory(at("tree/deep/er"));
       for (const name of ["tree/deep/file", "tree/file", "file", "other"]) disk.open(at(name), "create").close();
-      await Promise.all([disk.removeLater(at("tree")), disk.removeLater(at("file")), disk.removeLater(at("none"))]);
+      await Promise.all([disk.removeAsync(at("tree")), disk.removeAsync(at("file")), disk.removeAsync(at("none"))]);
       expect(names(under.root)).toEqual(["other"]);
     });
 
     test("a file is created, closed and renamed on the thread pool too", async () => {
       disk.writeFileAtomic(at("target"), text("old and longer"));
-      const file = await disk.openLater(at("file"), "create");
-      await file.writeLater([text("new")], 0);
-      await file.closeLater();
-      await file.closeLater();
+      const file = await disk.openAsync(at("file"), "create");
+      await file.writeAsync([text("new")], 0);
+      await file.closeAsync();
+      await file.closeAsync();
       expect(codeOf(() => file.sizeBytes())).toBe("EBADF");
-      await expect(disk.openLater(at("file"), "create")).rejects.toMatchObject({ name: "DiskError", code: "EEXIST" });
-      await disk.renameLater(at("file"), at("target"));
+      await expect(disk.openAsync(at("file"), "create")).rejects.toMatchObject({ name: "DiskError", code: "EEXIST" });
+      await disk.renameAsync(at("file"), at("target"));
       expect([names(under.root), disk.readFile(at("target")).toString()]).toEqual([["target"], "new"]);
       const missing = { name: "DiskError", code: "ENOENT" };
-      await expect(disk.openLater(at("file"), "read")).rejects.toMatchObject(missing);
-      await expect(disk.renameLater(at("file"), at("target"))).rejects.toMatchObject(missing);
+      await expect(disk.openAsync(at("file"), "read")).rejects.toMatchObject(missing);
+      await expect(disk.renameAsync(at("file"), at("target"))).rejects.toMatchObject(missing);
     });
 
     test("what is not there is refused by the system's code, and has no status", async () => {
       expect(disk.status(at("none"))).toBeNull();
       expect(disk.status(at("none/deeper"))).toBeNull();
       expect(codeOf(() => disk.listDirectory(at("none")))).toBe("ENOENT");
-      await expect(disk.listDirectoryLater(at("none"))).rejects.toMatchObject({ code: "ENOENT" });
-      await expect(disk.syncDirectoryLater(at("none"))).rejects.toMatchObject({ code: "ENOENT" });
+      await expect(disk.listDirectoryAsync(at("none"))).rejects.toMatchObject({ code: "ENOENT" });
+      await expect(disk.syncDirectoryAsync(at("none"))).rejects.toMatchObject({ code: "ENOENT" });
       expect(codeOf(() => disk.readFile(at("none")))).toBe("ENOENT");
       for (const size of [0, 4095, 4096, 4097, 9000]) {
         disk.writeFileAtomic(at("sized"), Buffer.alloc(size, 7));
@@ -124,15 +124,15 @@ export function diskCompliance(name: string, factory: () => DiskUnderTest): void
 
     test("the thread-pool forms do the same", async () => {
       const file = disk.open(at("file"), "create");
-      await file.writeLater([text("abc"), text("def")], 0);
-      await file.writeLater([], 6);
-      await file.syncLater();
+      await file.writeAsync([text("abc"), text("def")], 0);
+      await file.writeAsync([], 6);
+      await file.syncAsync();
       const target = Buffer.alloc(4);
-      expect(await file.readLater(target, 1)).toBe(4);
+      expect(await file.readAsync(target, 1)).toBe(4);
       expect(target.toString()).toBe("bcde");
-      expect(await file.readLater(target, 5)).toBe(1);
-      expect(await file.readLater(target, 6)).toBe(0);
-      const closing = file.readLater(Buffer.alloc(6), 0);
+      expect(await file.readAsync(target, 5)).toBe(1);
+      expect(await file.readAsync(target, 6)).toBe(0);
+      const closing = file.readAsync(Buffer.alloc(6), 0);
       file.close();
       expect(await closing).toBe(6);
     });
@@ -177,7 +177,7 @@ export function diskCompliance(name: string, factory: () => DiskUnderTest): void
         lent.read(target, 7);
         expect(target.equals(expected[index]!.subarray(7)), `lent bytes ${index}`).toBe(true);
         target.fill(0);
-        const reading = lent.readLater(target, 7);
+        const reading = lent.readAsync(target, 7);
         lent.release();
         await reading;
         expect(target.equals(expected[index]!.subarray(7)), `lent bytes ${index}, read on the thread pool`).toBe(true);

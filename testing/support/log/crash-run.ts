@@ -132,7 +132,7 @@ class CrashRun {
     else if (dice < 11) {
       log.roll();
       log.writePending();
-    } else if (dice < 13) await (this.random.below(2) === 0 ? log.flush() : log.flushLater());
+    } else if (dice < 13) await (this.random.below(2) === 0 ? log.flush() : log.flushAsync());
     else if (dice < 15) {
       const before = this.manager!.cleaner.figures.passCount;
       await this.manager!.cleanerTick();
@@ -161,7 +161,7 @@ class CrashRun {
       log.append(builder.build(), { origin: "client", leaderEpoch: 0, nowMs: this.nowMs });
       this.appended += count;
     }
-    if (this.random.below(3) === 0) await log.writePendingLater();
+    if (this.random.below(3) === 0) await log.writePendingAsync();
     else log.writePending();
     log.setHighWatermark(log.writtenEndOffset);
   }

@@ -120,9 +120,9 @@ export class InputWatch {
     const firstOf = new Map(firsts.map((first) => [nameOf(first), first.offset]));
     const committed = await this.#committedOffsets();
     // The ledger is told the group's committed offset in each partition. If the group has none, it is told the offset
-    // at which the query first began, but only if it has no *mark* there, which is a position stored by an earlier run.
-    const unmarked = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
-    const offsetOf = new Map([...unmarked, ...committed].map((one) => [nameOf(one), one.offset]));
+    // at which the query first began, but only if no earlier run has stored a position there.
+    const neverStored = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
+    const offsetOf = new Map([...neverStored, ...committed].map((one) => [nameOf(one), one.offset]));
     const recreated = await this.#ledger.open(
       sourcePartitions.map((place) => ({
         ...place,

@@ -43,7 +43,7 @@ export class StateFolder {
   remove(folder: string): Promise<void> {
     return this.#disk.status(this.pathOf(folder)) === null
       ? Promise.resolve()
-      : this.#disk.removeLater(this.pathOf(folder));
+      : this.#disk.removeAsync(this.pathOf(folder));
   }
 
   /** Deletes what earlier processes have left. Call it before a query starts. */
@@ -54,13 +54,12 @@ export class StateFolder {
 
   /**
    * Releases the lock. A temporary folder is deleted, and so is its parent if no other server has a folder in it. The
-   * parent is deleted last, because it contains the lock file. `removeLater` is the disk's asynchronous removal: the
-   * folder is gone when its promise resolves.
+   * parent is deleted last, because it contains the lock file. The parent is listed while the lock is still held.
    */
   async close(): Promise<void> {
-    if (this.#isTemporary) await this.#disk.removeLater(this.#path);
+    if (this.#isTemporary) await this.#disk.removeAsync(this.#path);
     const isLast = this.#isTemporary && !this.#disk.listDirectory(this.#root).some(({ isDirectory }) => isDirectory);
     this.#lock.release();
-    if (isLast) await this.#disk.removeLater(this.#root);
+    if (isLast) await this.#disk.removeAsync(this.#root);
   }
 }

@@ -212,7 +212,7 @@ test("a sink that changes from lines to Avro completes the file that was growing
 test("a file's name is synced before a checkpoint names it, and again when it becomes visible", async () => {
   const synced: string[][] = [];
   const sync = vi
-    .spyOn(disk, "syncDirectoryLater")
+    .spyOn(disk, "syncDirectoryAsync")
     .mockImplementation(async (path) => void synced.push(readdirSync(path)));
   onTestFinished(() => sync.mockRestore());
   await runSink(asAvro, null, 1);

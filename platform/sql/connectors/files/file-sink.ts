@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { sum } from "@blumfeld/core/base";
-import { syncDirectoryLater } from "@blumfeld/host/disk";
+import { syncDirectoryAsync } from "@blumfeld/host/disk";
 import { SqlError } from "../../errors.ts";
 import { endOfInput, type RowKind } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
@@ -394,7 +394,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   async #syncFolders(): Promise<void> {
     for (const folder of [...this.#changedFolders]) {
       this.#changedFolders.delete(folder);
-      await syncDirectoryLater(folder).catch((error: NodeJS.ErrnoException) => {
+      await syncDirectoryAsync(folder).catch((error: NodeJS.ErrnoException) => {
         // A reader may have moved a finished partition's folder away.
         if (error.code !== "ENOENT") throw error;
       });

@@ -35,7 +35,7 @@ export class SimBucket {
       place: "the simulated bucket",
       put: async (key, source) => {
         const bytes = Buffer.alloc(source.sizeBytes);
-        await source.readLater(bytes, 0);
+        await source.readAsync(bytes, 0);
         await this.request(process, () => {
           everStored.add(key);
           if (!this.goesWrong()) objects.set(key, { bytes, modifiedMs: world.clockOf(process).wallMs() });

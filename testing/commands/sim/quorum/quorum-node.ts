@@ -440,7 +440,7 @@ function plantInLog(log: PartitionLog): void {
   const { ignoresEpochs, neverSyncs } = nodeHooks.faults;
   if (neverSyncs) {
     log.flush = () => {};
-    log.flushLater = async () => {};
+    log.flushAsync = async () => {};
   }
   if (ignoresEpochs) {
     log.endOffsetForEpoch = (epoch) => ({ epoch: epoch as never, endOffset: log.logEndOffset });
