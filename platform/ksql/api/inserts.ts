@@ -112,17 +112,18 @@ export async function insertRows(
     throw apiError("needsHttp2", "/inserts-stream needs HTTP/2. Over HTTP/1.1, send INSERT … VALUES to /ksql.");
   const lines = linesOf(request.body);
   const [head, ...firstRows] = (await lines.next()).value ?? [];
-  const recordFor = await rowEncoderFor(head, call).catch((error: unknown) => {
+  const encodeRow = await rowEncoderFor(head, call).catch((error: unknown) => {
     throw clientErrorOf(error);
   });
   const form = formFor(request, ["lines", "array"]);
   let seq = 0;
   /** Writes rows, and yields their acknowledgements. If one is refused, those before it are still written. */
   async function* acknowledge(rows: readonly Buffer[]) {
-    const results = await Promise.allSettled(rows.map(recordFor));
+    const results = await Promise.allSettled(rows.map(encodeRow));
     const refused = results.find((result) => result.status === "rejected");
+    const acceptedCount = refused === undefined ? results.length : results.indexOf(refused);
     const records = results
-      .slice(0, refused && results.indexOf(refused))
+      .slice(0, acceptedCount)
       .map((result) => (result as PromiseFulfilledResult<EncodedRecord>).value);
     for (const batch of batchesOf(records)) {
       await call.access.produce(batch);
@@ -133,6 +134,7 @@ export async function insertRows(
     }
     if (refused !== undefined) throw refused.reason;
   }
+  /** Yields the acknowledgements of all rows. An error becomes the last one, with the failed row's number (`seq`). */
   async function* acks() {
     try {
       yield* acknowledge(firstRows);
@@ -141,13 +143,14 @@ export async function insertRows(
       yield { ...errorBody(clientErrorOf(error)), status: "error", seq };
     }
   }
+  /** Yields the acknowledgements as lines of JSON, or as one JSON array. */
   async function* body() {
-    let before = "[";
+    let prefix = "[";
     for await (const ack of acks()) {
-      yield form === "lines" ? `${JSON.stringify(ack)}\n` : `${before}${JSON.stringify(ack)}`;
-      before = ",";
+      yield form === "lines" ? `${JSON.stringify(ack)}\n` : `${prefix}${JSON.stringify(ack)}`;
+      prefix = ",";
     }
-    if (form === "array") yield before === "[" ? "[]" : "]";
+    if (form === "array") yield prefix === "[" ? "[]" : "]";
   }
   return answer({ beginsAtOnce: true, headers: { "content-type": contentTypes[form] }, body: body() });
 }

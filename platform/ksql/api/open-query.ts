@@ -32,24 +32,27 @@ export interface OpenPrint {
  * Runs the SET and DEFINE statements of a request, and starts its last statement, which must be a SELECT or a PRINT.
  * The query ends when the request's signal aborts or the server stops, even if nobody has read from it.
  */
-export async function openQuery({ session: first, text }: Script, call: ApiCall): Promise<OpenQuery | OpenPrint> {
+export async function openQuery(
+  { session: requestSession, text }: Script,
+  call: ApiCall,
+): Promise<OpenQuery | OpenPrint> {
   // A look-up that differs from an earlier one only in its key is neither parsed nor planned. It has no LIMIT (null).
-  const prepared = cachedPullPlan(text, first.properties, call.backend.catalog);
-  if (prepared !== undefined)
-    return openPull(prepared, null, text, first, call).catch((error: unknown) =>
+  const cachedPlan = cachedPullPlan(text, requestSession.properties, call.backend.catalog);
+  if (cachedPlan !== undefined)
+    return openPull(cachedPlan, null, text, requestSession, call).catch((error: unknown) =>
       Promise.reject(new StatementError(error, text)),
     );
   const parts = statementsOf(text);
   const last = parts.at(-1);
   if (last === undefined) throw apiError("badRequest", "The request has no statement. Send one SELECT or PRINT.");
-  let session = first;
-  let current = last;
+  let session = requestSession;
+  let partInProgress = last;
   try {
     for (const part of parts.slice(0, -1)) {
-      current = part;
+      partInProgress = part;
       session = withSetting(session, session.parse(part), call);
     }
-    current = last;
+    partInProgress = last;
     const statement = session.parse(last);
     if (statement.kind === "print") return await openPrint(statement, call);
     if (statement.kind !== "query")
@@ -60,7 +63,7 @@ export async function openQuery({ session: first, text }: Script, call: ApiCall)
       throw error;
     });
   } catch (error) {
-    throw new StatementError(error, shownText(`${current.text};`));
+    throw new StatementError(error, shownText(`${partInProgress.text};`));
   }
 }
 

@@ -35,7 +35,10 @@ export function cachedPullPlan(script: string, properties: Properties, catalog: 
   return shape === null ? undefined : plansByCatalog.get(catalog)?.get(shape.id)?.(shape.key);
 }
 
-/** Keeps a plan for scripts like this one, whose only statement is `query`, if it is a look-up of one key. */
+/**
+ * If `query`, the only statement of `script`, looks up one key, caches its plan for all scripts that differ only in
+ * that key.
+ */
 export function cachePullPlan(
   script: string,
   properties: Properties,

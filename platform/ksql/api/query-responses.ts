@@ -121,11 +121,11 @@ export async function queryAnswer(
       beginsAtOnce: true,
     });
   const headers = { "content-type": contentTypes[form] };
-  const hasElements = form === "elements" || form === "protobuf";
-  const writer = hasElements ? elementWriter(query, form) : plainWriter(query, form);
-  const isPushedElements = hasElements && query.kind === "push";
+  const usesElementWriter = form === "elements" || form === "protobuf";
+  const writer = usesElementWriter ? elementWriter(query, form) : plainWriter(query, form);
+  const isPushWithElements = usesElementWriter && query.kind === "push";
   // Clients of these forms expect exactly one line in each chunk that they receive, so lines must not be joined.
-  const isLineByLine = isPushedElements || (form === "lines" && httpVersion === "2.0");
+  const isLineByLine = isPushWithElements || (form === "lines" && httpVersion === "2.0");
   // The result of a look-up of one key is complete already.
   if (!(Symbol.asyncIterator in query.batches)) {
     const [rows] = query.batches;
@@ -133,25 +133,26 @@ export async function queryAnswer(
     return answer({ headers, body: isLineByLine ? oneByOne(all) : all.join("") });
   }
   const pieces = piecesOf(query, writer);
-  const first = [writer.head];
+  const readAhead = [writer.head];
   let isComplete = false;
-  let length = 0;
-  while (query.kind !== "push" && !isComplete && length < wholeLengthMax) {
+  let readAheadLength = 0;
+  while (query.kind !== "push" && !isComplete && readAheadLength < wholeLengthMax) {
     const next = await pieces.next().catch((error: unknown) => {
       throw new StatementError(error, statement);
     });
     isComplete = next.done === true;
     for (const piece of next.value ?? []) {
-      first.push(piece);
-      length += piece.length;
+      readAhead.push(piece);
+      readAheadLength += piece.length;
     }
   }
-  if (isComplete && !isLineByLine) return answer({ headers, body: first.join("") });
-  const joined = (list: readonly string[]) => (isLineByLine ? list : [list.join("")]).filter((piece) => piece !== "");
+  if (isComplete && !isLineByLine) return answer({ headers, body: readAhead.join("") });
+  const toChunks = (list: readonly string[]) => (isLineByLine ? list : [list.join("")]).filter((piece) => piece !== "");
+  /** Yields the text that was read ahead, and then the rest. The status has been sent, so an error ends the body. */
   async function* body() {
     try {
-      yield* joined(first);
-      for await (const list of isPushedElements ? withKeepAlive(pieces, timers) : pieces) yield* joined(list);
+      yield* toChunks(readAhead);
+      for await (const list of isPushWithElements ? withKeepAlive(pieces, timers) : pieces) yield* toChunks(list);
     } catch (error) {
       yield writer.failure(error);
     } finally {

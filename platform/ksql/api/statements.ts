@@ -41,9 +41,9 @@ export async function runStatements(script: Script, call: ApiCall) {
       throw new StatementError(error, statementText, entities);
     }
   }
-  const changes = ({ statement }: Step) =>
+  const changesSomething = ({ statement }: Step) =>
     isChange(statement) || ["createConnector", "dropConnector", "alterSystem"].includes(statement.kind);
-  return answer({ body: entities, isAudited: steps.some(changes) });
+  return answer({ body: entities, isAudited: steps.some(changesSomething) });
 }
 
 /**

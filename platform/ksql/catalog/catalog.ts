@@ -76,19 +76,19 @@ export class Catalog implements Contents {
   }
 
   /**
-   * Returns the catalog after a command. The command has been checked already, so nothing is refused here. Each member
-   * of a command is optional, and makes one change. A new query gets its own copy of the definitions that it uses
-   * (`inputs`), so later commands do not affect it. In a rebuild, a new query catches up beside the old one from
-   * "begin" on, and takes its place at "swap". `skips` has the failed records that users have told a query to skip.
+   * Returns the catalog after a command, which has been checked already. Each member of a command is optional, and
+   * makes one change. A new query gets its own copy of the definitions that it uses (`inputs`), so later commands do
+   * not affect it.
    */
   with(command: Command): Catalog {
     const { dropSource, pause = [], query, resume = [], source, statement, terminate = [] } = command;
     const sources = new Map(this.sources);
     const queries = new Map(this.queries);
     const { rebuild, skip } = command;
-    const defined = source && sourceOf(source);
-    // A source that is rebuilt gets its new definition only at the swap. Until then, only the new query has it.
-    if (defined !== undefined && rebuild?.kind !== "begin") sources.set(defined.name, defined);
+    const newSource = source && sourceOf(source);
+    // In a rebuild, a new query catches up beside the old one from "begin" on, and takes its place at "swap". Until the
+    // swap, only the new query has the source's new definition.
+    if (newSource !== undefined && rebuild?.kind !== "begin") sources.set(newSource.name, newSource);
     if (rebuild?.kind === "swap") {
       const rebuilt = queries.get(rebuild.id);
       const sink = rebuilt && sinkOf(rebuilt);
@@ -99,11 +99,12 @@ export class Catalog implements Contents {
     for (const id of terminate) queries.delete(id);
     if (query !== undefined) {
       const names = query.sink === null ? query.sources : [...query.sources, query.sink];
-      const definitionOf = (name: string) => (name === defined?.name ? defined : sources.get(name)!);
+      const definitionOf = (name: string) => (name === newSource?.name ? newSource : sources.get(name)!);
       const inputs = { sources: new Map(names.map((name) => [name, definitionOf(name)])), types: this.types };
       queries.set(query.id, { ...query, statement, inputs });
     }
     const paused = [...this.paused, ...pause].filter((id) => queries.has(id) && !resume.includes(id));
+    // These are, for each query, the failed records that users have named in RESUME … SKIP.
     const skips = new Map([...this.skips].filter(([id]) => queries.has(id)));
     if (skip !== undefined) for (const id of resume) skips.set(id, [...(skips.get(id) ?? []), skip].slice(-skipsMax));
     const rebuilds = new Map([...this.#rebuildsAfter(command)].filter(([id]) => queries.has(id)));

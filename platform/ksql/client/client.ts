@@ -203,18 +203,19 @@ export class KsqlClient {
   }
 
   /**
-   * Sends a statement to /query, and resolves when the response begins. `untilClosed` wraps an iteration over its
-   * lines: it ends quietly after `close`, and turns a broken connection into a KsqlFailure.
+   * Sends a statement to /query, and resolves when the response begins. Returns its `lines`, a function to `close` it,
+   * and `untilClosed`, with which the caller wraps its iteration over the lines.
    */
   async #stream(statement: string, signal: AbortSignal | undefined) {
     signal?.throwIfAborted();
     const { url } = this;
     const stop = new AbortController();
-    const forget = signal && onAbort(signal, () => stop.abort());
+    const removeListener = signal && onAbort(signal, () => stop.abort());
     const close = (): void => {
-      forget?.();
+      removeListener?.();
       stop.abort();
     };
+    /** Yields the parts. It ends quietly after `close`, and turns a broken connection into a KsqlFailure. */
     async function* untilClosed<Part>(parts: AsyncIterable<Part>): AsyncGenerator<Part, void> {
       try {
         yield* parts;

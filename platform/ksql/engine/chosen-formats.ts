@@ -50,29 +50,33 @@ export function formatWith(
   inherited: Format | null = null,
 ): Format {
   /** Returns the full name of an option for this part. Refuses the option if it is given but does not apply. */
-  const option = (suffix: string, applies: boolean): string => {
+  const checkedOptionName = (suffix: string, applies: boolean): string => {
     const full = `${part.toUpperCase()}_${suffix}`;
     if (!applies && options.string(full) !== undefined)
       throw refusal(`${full} means nothing for the format ${name}. Remove it.`, options.at(full));
     return full;
   };
   const isProtobuf = name === "PROTOBUF" || name === "PROTOBUF_NOSR";
-  const same = inherited?.name === name ? inherited : null;
+  const defaults = inherited?.name === name ? inherited : null;
   const nameOptions = [
-    option("SCHEMA_FULL_NAME", name === "AVRO" || isProtobuf),
-    option("AVRO_SCHEMA_FULL_NAME", name === "AVRO"),
+    checkedOptionName("SCHEMA_FULL_NAME", name === "AVRO" || isProtobuf),
+    checkedOptionName("AVRO_SCHEMA_FULL_NAME", name === "AVRO"),
   ];
-  const [nameOption, ...more] = nameOptions.filter((each) => options.string(each) !== undefined);
-  if (more.length > 0) throw refusal(`${more[0]} is the old name of ${nameOption}. Remove it.`, options.at(more[0]!));
+  const [nameOption, ...duplicates] = nameOptions.filter((each) => options.string(each) !== undefined);
+  if (duplicates.length > 0)
+    throw refusal(`${duplicates[0]} is the old name of ${nameOption}. Remove it.`, options.at(duplicates[0]!));
   const schemaFullName = nameOption === undefined ? undefined : options.string(nameOption)!.trim();
   if (schemaFullName === "") throw options.invalid(nameOption!, "It must be a name, such as 'com.example.Order'.");
-  const nulls = options.oneOf(option("PROTOBUF_NULLABLE_REPRESENTATION", isProtobuf), ["OPTIONAL", "WRAPPER"]);
+  const nullableRepresentation = options.oneOf(checkedOptionName("PROTOBUF_NULLABLE_REPRESENTATION", isProtobuf), [
+    "OPTIONAL",
+    "WRAPPER",
+  ]);
   return {
     name,
-    delimiter: delimiterOf(options, option("DELIMITER", name === "DELIMITED")) ?? same?.delimiter,
-    schemaId: options.integer(option("SCHEMA_ID", usesRegistry(name)), 0, 2 ** 31 - 1),
-    schemaFullName: schemaFullName ?? (isProtobuf ? same?.schemaFullName : undefined),
-    nullableRepresentation: nulls ?? same?.nullableRepresentation,
+    delimiter: delimiterOf(options, checkedOptionName("DELIMITER", name === "DELIMITED")) ?? defaults?.delimiter,
+    schemaId: options.integer(checkedOptionName("SCHEMA_ID", usesRegistry(name)), 0, 2 ** 31 - 1),
+    schemaFullName: schemaFullName ?? (isProtobuf ? defaults?.schemaFullName : undefined),
+    nullableRepresentation: nullableRepresentation ?? defaults?.nullableRepresentation,
   };
 }
 

@@ -78,9 +78,9 @@ export class ClusterDraft {
 export class NotUndone extends Error {}
 
 /**
- * Creates the topic and registers the schemas, then calls `commit`, which stores the command. If anything fails, what
- * was made is removed again. `commit` must fail only if the command is certainly not stored. `isAdopted`: whether
- * another statement has come to use it meanwhile, so that it must stay.
+ * Creates the topic and registers the schemas, then calls `commit`, which stores the command. If anything fails, the
+ * new topic and subjects are deleted again, unless `isAdopted` says that another statement has begun to use them. So
+ * `commit` must fail only if the command is certainly not stored.
  */
 export async function withCreations<Result>(
   effects: Effects,

@@ -13,7 +13,7 @@ import type { ColumnNode, SourceType, StatementOf } from "../syntax/statements.t
 import type { Change, StatementEnvironment } from "./change.ts";
 import { completeFormats, defaultFormat, formatWith, namedFormat } from "./chosen-formats.ts";
 import { sourceOptions, WithOptions } from "./options.ts";
-import { checkNotRebuilt } from "./rebuild.ts";
+import { checkNoRebuildInProgress } from "./rebuild.ts";
 import { checkReplaces, replacedBy } from "./replace.ts";
 import { partColumns, schemasToRegister, topicToCreate } from "./topics.ts";
 import { isRepeatedCreation, isSameSource, keptProperties, mayBeRepeated, noChange } from "./unchanged.ts";
@@ -24,10 +24,9 @@ export const commandId = (type: SourceType, name: string, action: string): strin
 export const typeTitle = (type: SourceType): string => (type === "STREAM" ? "Stream" : "Table");
 
 /**
- * Prepares CREATE STREAM or CREATE TABLE without a query. A SOURCE TABLE also gets a query, which keeps its rows in a
- * store for pull queries. The result has the command to store, and the topic and the schemas to create. It has no
- * command if IF NOT EXISTS applies, or if the statement only repeats the present definition. `replaced` is the source
- * that OR REPLACE redefines.
+ * Prepares CREATE STREAM or CREATE TABLE without a query. Returns the command to store, and the topic and the schemas
+ * to create. There is no command if IF NOT EXISTS applies, or if the statement only repeats the present definition. A
+ * CREATE SOURCE TABLE (`isSource`) also gets a query, which keeps its rows in a store for pull queries.
  */
 export async function prepareCreateSource(
   statement: StatementOf<"createSource">,
@@ -39,17 +38,18 @@ export async function prepareCreateSource(
   const options = new WithOptions(statement.options, sourceOptions);
   if (await isRepeatedCreation(statement, environment))
     return noChange(id, name, environment.catalog.definingQueryOf(name));
+  // This is the source that OR REPLACE redefines, null if the name is free, or "nothing" if IF NOT EXISTS applies.
   const replaced = replacedBy(statement, environment);
   if (replaced === "nothing") return { id, command: null, message: `${name} exists already.`, effects: {} };
   const topic = options.string("KAFKA_TOPIC");
   if (topic === undefined) throw refusal(`${name} needs a topic. Add KAFKA_TOPIC = '…' to WITH.`, statement.at);
   const declared = declaredColumns(statement.columns, environment);
-  const partOf = (part: "key" | "value") => {
+  const formatAndColumnsOf = (part: "key" | "value") => {
     const format = formatWith(namedFormat(options, part) ?? defaultFormat(settings, part), part, options);
     return withInferredColumns(part, format, partColumns(declared, part), topic, options, environment);
   };
-  const key = await partOf("key");
-  const value = await partOf("value");
+  const key = await formatAndColumnsOf("key");
+  const value = await formatAndColumnsOf("value");
   const headers = declared.filter(({ part }) => part === "headers");
   const columns = key.isInferred || value.isInferred ? [...headers, ...key.columns, ...value.columns] : declared;
   const window = options.window();
@@ -102,9 +102,9 @@ export async function prepareCreateSource(
  */
 function checkRedefines(source: Source, old: Source, environment: StatementEnvironment): void {
   const { catalog, settings } = environment;
-  checkNotRebuilt([source.name], environment);
-  const isFree = source.type === old.type && !old.isDerived && catalog.writersOf(source.name).length === 0;
-  if (!isFree || settings.get("blumfeld.ksql.rebuild") === "never") checkReplaces(source, old);
+  checkNoRebuildInProgress([source.name], environment);
+  const mayChangeFreely = source.type === old.type && !old.isDerived && catalog.writersOf(source.name).length === 0;
+  if (!mayChangeFreely || settings.get("blumfeld.ksql.rebuild") === "never") checkReplaces(source, old);
 }
 
 /**
@@ -140,7 +140,7 @@ export function declaredColumns(
       throw refusal(`${columnText(column)} must have the type ${typeText(wanted)}.`, at);
     // Two header columns overlap if either has all headers, or if both name the same one.
     const overlaps = (other: ColumnNode) =>
-      other.part === "headers" && (header === undefined || (other.header ?? header) === header);
+      other.part === "headers" && (header === undefined || other.header === undefined || other.header === header);
     const other = nodes.slice(0, index).find(overlaps);
     if (other !== undefined)
       throw refusal(`The columns ${other.name} and ${name} have the same header. Remove one of them.`, at);

@@ -17,7 +17,7 @@ import { completeFormats, defaultFormat, formatWith, namedFormat } from "./chose
 import { commandId, queryIdOf, timestampOf } from "./declare.ts";
 import { sinkOptions, WithOptions } from "./options.ts";
 import { partitionCountsOf, persistentPlanOf } from "./query-plans.ts";
-import { checkNotRebuilt, isVersionOf, prepareRebuild } from "./rebuild.ts";
+import { checkNoRebuildInProgress, isVersionOf, prepareRebuild } from "./rebuild.ts";
 import { checkQueryReplaces, checkReplaces, passes, replacedBy } from "./replace.ts";
 import { keySchemaIdOf } from "./rows.ts";
 import { checkWritable, isSystemTopic, schemasToRegister, topicToCreate } from "./topics.ts";
@@ -82,13 +82,14 @@ export async function prepareCreateAs(
   const options = new WithOptions(statement.options, sinkOptions);
   if (await isRepeatedCreation(statement, environment))
     return noChange(id, name, environment.catalog.definingQueryOf(name));
+  // This is the source that OR REPLACE redefines, null if the name is free, or "nothing" if IF NOT EXISTS applies.
   const replaced = replacedBy(statement, environment);
   if (replaced === "nothing") return { id, command: null, message: `${name} exists already.`, effects: {} };
   const derivation = await derivationOf(statement, options, replaced, environment);
   if (replaced !== null) return replaceChange(derivation, replaced, environment);
   // A new query may not read a source while that is being rebuilt.
-  checkNotRebuilt(derivation.stored.sources, environment);
-  return planQueryStart(derivation, newQueryId(statement, environment), environment);
+  checkNoRebuildInProgress(derivation.stored.sources, environment);
+  return queryStartChange(derivation, newQueryId(statement, environment), environment);
 }
 
 const newQueryId = ({ name, type }: StatementOf<"createAs">, { queryNumber }: StatementEnvironment): string =>
@@ -129,11 +130,10 @@ async function derivationOf(
 }
 
 /**
- * Builds the `Change` that, when it is applied, creates the sink's topic and schemas,
- * and starts a query with this id. If a query with the id runs already, the new one replaces it, and continues with its
- * offsets and state.
+ * Returns the `Change` that creates the sink's topic and schemas, and starts a query with this id. If a query with the
+ * id runs already, the new one replaces it, and continues with its offsets and state.
  */
-async function planQueryStart(
+async function queryStartChange(
   derivation: Derivation,
   queryId: string,
   environment: StatementEnvironment,
@@ -164,19 +164,20 @@ async function replaceChange(derivation: Derivation, old: Source, environment: S
   const { plan, sink, statement, stored } = derivation;
   const { catalog, draft, functions, settings } = environment;
   const { name } = sink;
-  const rebuilds = settings.get("blumfeld.ksql.rebuild");
+  const rebuildMode = settings.get("blumfeld.ksql.rebuild");
   const definingQuery = catalog.definingQueryOf(name);
-  const others = catalog.writersOf(name).filter((writer) => writer !== definingQuery);
+  const otherWriters = catalog.writersOf(name).filter((writer) => writer !== definingQuery);
   // A repetition is judged against the query of a rebuild in progress, if there is one.
-  const latest = catalog.rebuilderOf(name) ?? definingQuery;
+  const latestQuery = catalog.rebuilderOf(name) ?? definingQuery;
+  // With "always", even an unchanged statement begins a rebuild, unless one is in progress already.
   const isRepeated =
-    latest !== undefined &&
-    (rebuilds !== "always" || catalog.rebuilds.has(latest.id)) &&
+    latestQuery !== undefined &&
+    (rebuildMode !== "always" || catalog.rebuilds.has(latestQuery.id)) &&
     mayBeRepeated(name, environment) &&
-    isSameQuery(statement, latest, environment) &&
-    (await draft.topic(latest.inputs.sources.get(name)!.topic)) !== null;
-  if (isRepeated) return noChange(commandId(sink.type, name, "create"), name, latest);
-  checkNotRebuilt([name, ...stored.sources], environment);
+    isSameQuery(statement, latestQuery, environment) &&
+    (await draft.topic(latestQuery.inputs.sources.get(name)!.topic)) !== null;
+  if (isRepeated) return noChange(commandId(sink.type, name, "create"), name, latestQuery);
+  checkNoRebuildInProgress([name, ...stored.sources], environment);
   const checkInPlace = () => {
     checkReplaces(sink, old);
     if (definingQuery !== undefined)
@@ -189,12 +190,14 @@ async function replaceChange(derivation: Derivation, old: Source, environment: S
     definingQuery === undefined ||
     (plan.sources[0]!.type === "TABLE" && !isSameStatement(statement, definingQuery.statement)) ||
     !passes(checkInPlace);
-  const isRebuilt = rebuilds === "always" || (rebuilds === "needed" && needsRebuild());
-  if (!isRebuilt) checkInPlace();
-  if (others.length > 0)
-    throw refusal(`Other queries insert into ${name}: ${await queryList(others, environment)}. Terminate them first.`);
-  if (isRebuilt) return rebuildChange(derivation, definingQuery?.id ?? null, environment);
-  return planQueryStart(derivation, definingQuery?.id ?? newQueryId(statement, environment), environment);
+  const willRebuild = rebuildMode === "always" || (rebuildMode === "needed" && needsRebuild());
+  if (!willRebuild) checkInPlace();
+  if (otherWriters.length > 0)
+    throw refusal(
+      `Other queries insert into ${name}: ${await queryList(otherWriters, environment)}. Terminate them first.`,
+    );
+  if (willRebuild) return rebuildChange(derivation, definingQuery?.id ?? null, environment);
+  return queryStartChange(derivation, definingQuery?.id ?? newQueryId(statement, environment), environment);
 }
 
 /**
@@ -211,7 +214,7 @@ async function rebuildChange(
   const { isStaged, sink, warnings } = await prepareRebuild(options, environment);
   const properties = { ...without(derivation.stored.properties, offsetResetSetting), "auto.offset.reset": "earliest" };
   const queryId = newQueryId(statement, environment);
-  const change = await planQueryStart(
+  const change = await queryStartChange(
     { ...derivation, sink, stored: { ...derivation.stored, properties } },
     queryId,
     environment,
@@ -230,12 +233,13 @@ async function rebuildChange(
  * that is at least that of the query's windows.
  */
 async function sinkTopicDefaults({ sources }: PersistentPlan, { window }: Query, { draft }: StatementEnvironment) {
-  const facts = await draft.topic(sources[0]!.topic);
-  assert(facts !== null, "planning has refused a query whose source has no topic");
-  const own = window?.retentionMs ?? null;
+  const sourceTopic = await draft.topic(sources[0]!.topic);
+  assert(sourceTopic !== null, "planning has refused a query whose source has no topic");
+  const windowRetentionMs = window?.retentionMs ?? null;
   // A retention of -1 means forever.
-  const isShorter = own !== null && facts.retentionMs !== -1 && (facts.retentionMs ?? 0) < own;
-  return isShorter ? { ...facts, retentionMs: own } : facts;
+  const sourceKeepsLess =
+    windowRetentionMs !== null && sourceTopic.retentionMs !== -1 && (sourceTopic.retentionMs ?? 0) < windowRetentionMs;
+  return sourceKeepsLess ? { ...sourceTopic, retentionMs: windowRetentionMs } : sourceTopic;
 }
 
 /** Chooses a sink's formats: those that WITH names, and otherwise those of the query's first source. */
@@ -297,7 +301,7 @@ export async function prepareInsertSelect(
     if (isSameQuery(statement, running, environment)) return noChange(changeId, running.id, running);
     throw refusal(`${running.id} runs this statement with other settings or sources. Terminate it first.`, at);
   }
-  checkNotRebuilt([name, ...stored.sources], environment);
+  checkNoRebuildInProgress([name, ...stored.sources], environment);
   checkDeadLetterTopic([...plan.sources, sink], environment);
   const id = insertQueryId(new WithOptions(statement.options, ["QUERY_ID"]), environment);
   const keySchemaId = await keySchemaIdOf(sink, environment.draft.cluster.registry);

@@ -50,16 +50,16 @@ async function prepareDrop(
   const source = sourceNamed(catalog, name, at);
   if (source.type !== type) throw refusal(`${name} is a ${source.type.toLowerCase()}. Write DROP ${source.type}.`, at);
   const definingQuery = catalog.definingQueryOf(name);
-  const users = [...new Set([...catalog.readersOf(name), ...catalog.writersOf(name)])].filter(
+  const dependentQueries = [...new Set([...catalog.readersOf(name), ...catalog.writersOf(name)])].filter(
     (query) => query !== definingQuery,
   );
-  if (users.length > 0)
+  if (dependentQueries.length > 0)
     throw refusal(
-      `These queries use ${name}: ${await queryList(users, environment)}. Drop what they make, or terminate them, first.`,
+      `These queries use ${name}: ${await queryList(dependentQueries, environment)}. Drop what they make, or terminate them, first.`,
       at,
     );
-  const ended = [...new Set([definingQuery, catalog.rebuilderOf(name)])].flatMap((query) => query?.id ?? []);
-  const command = { statement: text, dropSource: name, terminate: ended.length === 0 ? undefined : ended };
+  const endedIds = [...new Set([definingQuery, catalog.rebuilderOf(name)])].flatMap((query) => query?.id ?? []);
+  const command = { statement: text, dropSource: name, terminate: endedIds.length === 0 ? undefined : endedIds };
   const message = `${typeTitle(type)} ${quotedName(name)} (topic: ${source.topic}) was dropped.`;
   if (!deletesTopic) return { id, command, message, effects: {} };
   checkWritable(source);
@@ -115,14 +115,14 @@ function prepareDropType(statement: StatementOf<"dropType">, { catalog }: Statem
 const pastTense = { terminate: "terminated", pause: "paused", resume: "resumed" };
 
 /**
- * Prepares TERMINATE, PAUSE or RESUME, of one query or of all. TERMINATE ALL spares the queries of SOURCE TABLEs. Those
- * are the queries without a sink. A `queryId` of null means ALL, and `skip` is the id of a failed record that RESUME …
- * SKIP passes over.
+ * Prepares TERMINATE, PAUSE or RESUME of one query or, if `queryId` is null, of ALL. `skip` is the id of the failed
+ * record that RESUME … SKIP passes over.
  */
 function prepareQueryControl(
   { at, kind, queryId, skip, text }: StatementOf<"terminate" | "pause" | "resume">,
   { catalog }: StatementEnvironment,
 ): Change {
+  // A query without a sink keeps a SOURCE TABLE, and ends only when that is dropped.
   const mayChange = ({ sink }: PersistentQuery) => kind !== "terminate" || sink !== null;
   const named = queryId === null ? null : catalog.queries.get(queryId.toUpperCase());
   if (named === undefined) throw refusal(`There is no query ${queryId}. SHOW QUERIES lists them.`, at);

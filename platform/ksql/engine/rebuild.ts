@@ -32,7 +32,7 @@ export function outdatedReaders(catalog: Catalog, source: Source): PersistentQue
 }
 
 /** Throws an SqlError if one of these sources is being rebuilt. */
-export function checkNotRebuilt(names: readonly string[], { catalog }: StatementEnvironment): void {
+export function checkNoRebuildInProgress(names: readonly string[], { catalog }: StatementEnvironment): void {
   for (const name of names) {
     const id = catalog.rebuilderOf(name)?.id;
     if (id !== undefined)

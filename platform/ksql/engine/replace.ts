@@ -42,14 +42,14 @@ const formatText = (format: object): string => JSON.stringify(Object.fromEntries
 
 /** Throws an SqlError unless the records of both sources can stand in one topic. */
 function checkSameTopic(source: Source, old: Source): void {
-  const both = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
+  const newAndOld = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
   checkSame(source.name, {
-    kind: both(({ type }) => type),
-    topic: both(({ topic }) => topic),
-    key: both(({ columns }) => schemaText(keyColumns(columns)) || "none"),
-    "key format": both(({ formats }) => formatText(formats.key)),
-    "value format": both(({ formats }) => formatText({ ...formats.value, schemaId: undefined })),
-    window: both(({ window }) => JSON.stringify(window)),
+    kind: newAndOld(({ type }) => type),
+    topic: newAndOld(({ topic }) => topic),
+    key: newAndOld(({ columns }) => schemaText(keyColumns(columns)) || "none"),
+    "key format": newAndOld(({ formats }) => formatText(formats.key)),
+    "value format": newAndOld(({ formats }) => formatText({ ...formats.value, schemaId: undefined })),
+    window: newAndOld(({ window }) => JSON.stringify(window)),
   });
 }
 
@@ -58,12 +58,12 @@ function checkSameTopic(source: Source, old: Source): void {
  * same topic, key, formats and timestamp column, and may add columns only at the end.
  */
 export function checkReplaces(source: Source, old: Source): void {
-  const both = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
-  const others = ({ columns }: Source) => columns.filter(({ part }) => part !== "key").map(columnText);
+  const newAndOld = (describe: (each: Source) => string) => [describe(source), describe(old)] as const;
+  const nonKeyColumns = ({ columns }: Source) => columns.filter(({ part }) => part !== "key").map(columnText);
   checkSameTopic(source, old);
   checkSame(source.name, {
-    "first columns": both((each) => others(each).slice(0, others(old).length).join(", ")),
-    "timestamp column": both(({ timestamp }) => JSON.stringify(timestamp)),
+    "first columns": newAndOld((each) => nonKeyColumns(each).slice(0, nonKeyColumns(old).length).join(", ")),
+    "timestamp column": newAndOld(({ timestamp }) => JSON.stringify(timestamp)),
   });
 }
 
@@ -83,6 +83,7 @@ export function checkQueryReplaces(
   const aspects = Object.entries(signature.aspects).map(([aspect, now]) => [aspect, [now, old.aspects[aspect]]]);
   checkSame(name, Object.fromEntries(aspects));
   for (const [index, source] of sources.entries()) checkReplaces(source, oldSources[index]!);
+  // `used` lists the source columns that a query with aggregates names.
   if (signature.used !== old.used)
     needExtensions(environment, "Replacing an aggregate by one that uses other columns", null);
 }

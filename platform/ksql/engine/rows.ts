@@ -42,9 +42,9 @@ export function prepareWrite(statement: WriteStatement, environment: PlanEnviron
   const source = sourceNamed(environment.catalog, statement.name, statement.at);
   checkInsertable(source, environment);
   if (statement.kind === "delete") return { source, records: tombstonesOf(statement, source, environment, run) };
-  const known = [...keyColumns(source.columns), ...valueColumns(source.columns)];
+  const ownColumns = [...keyColumns(source.columns), ...valueColumns(source.columns)];
   // Beside the source's own columns, the statement may name ROWTIME, the first of the record's system columns.
-  const values = namedValues(statement, known, [recordColumns[0]!], environment, run);
+  const values = namedValues(statement, ownColumns, [recordColumns[0]!], environment, run);
   return { source, records: [recordOf(source, (name) => values.get(name))] };
 }
 
@@ -74,16 +74,16 @@ export function recordOf(source: Source, given: (column: string) => Value | unde
 
 /**
  * Evaluates the VALUES of a statement, and returns them by the names of their columns. Without a list of columns, the
- * values are for the fields `usual`, in their order. A list may also name the fields `others`.
+ * values are for `defaultFields`, in their order. A list may also name `extraFields`.
  */
 export function namedValues(
   { at, columns, name, values }: RowValues & Pick<Statement, "at">,
-  usual: readonly Field[],
-  others: readonly Field[],
+  defaultFields: readonly Field[],
+  extraFields: readonly Field[],
   environment: PlanEnvironment,
   run: QueryRun,
 ): Map<string, Value> {
-  const names = columns.length > 0 ? columns : usual.map((field) => field.name);
+  const names = columns.length > 0 ? columns : defaultFields.map((field) => field.name);
   if (names.length !== values.length)
     throw refusal(
       `${name} has the columns ${names.join(", ")}, but there are ${values.length} values. List the columns that you give.`,
@@ -91,7 +91,7 @@ export function namedValues(
     );
   const twice = repeatedIn(names);
   if (twice !== undefined) throw refusal(`The column ${twice} is listed twice. Remove one of them.`, at);
-  const fields = [...usual, ...others];
+  const fields = [...defaultFields, ...extraFields];
   const entries = names.map((column, index) => {
     const field = fields.find((each) => each.name === column);
     if (field === undefined)
@@ -137,9 +137,8 @@ export interface EncodedRecord {
 }
 
 /**
- * Whether the subject's latest schema has all the columns. Records are then written with it, and leave it the latest.
- * It is false for a format without a registry or with a fixed schema id. `wrapsSingle === false` means that the schema
- * describes a single bare column, and not a record of columns.
+ * Whether the subject's latest schema has all columns of the key or the value, so that records can be written with it
+ * instead of registering a new one. False for a format without a registry or with a fixed schema id.
  */
 async function fitsLatestSchema(
   { columns, formats, topic }: Source,
@@ -154,12 +153,14 @@ async function fitsLatestSchema(
     throw error;
   });
   if (latest === null) return false;
-  const first = latest.fields[0]!.type;
-  if (format.wrapsSingle === false) return isSameType(first, fields[0]!.type);
+  const firstType = latest.fields[0]!.type;
+  // A single column without a record around it has no name in the schema, so only its type is compared.
+  if (format.wrapsSingle === false) return isSameType(firstType, fields[0]!.type);
   // A key of several columns is inferred as a single STRUCT column.
-  const known = latest.format.wrapsSingle === false && first.kind === "ROW" ? first.fields : latest.fields;
+  const schemaFields =
+    latest.format.wrapsSingle === false && firstType.kind === "ROW" ? firstType.fields : latest.fields;
   return fields.every(({ name, type }) =>
-    known.some((field) => field.name === name.toUpperCase() && isSameType(field.type, type)),
+    schemaFields.some((field) => field.name === name.toUpperCase() && isSameType(field.type, type)),
   );
 }
 

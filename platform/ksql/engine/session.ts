@@ -30,7 +30,8 @@ export class Session {
   /** The session after a statement. Null if the statement is not about the session. */
   with(statement: Statement): Session | null {
     const { defaults, properties, variables } = this;
-    const others = (own: string) => without(variables, (name) => name.toUpperCase() === own.toUpperCase());
+    const variablesWithout = (removed: string) =>
+      without(variables, (name) => name.toUpperCase() === removed.toUpperCase());
     switch (statement.kind) {
       case "set":
         return new Session(defaults, { ...properties, [statement.name]: statement.value }, variables);
@@ -41,9 +42,12 @@ export class Session {
           variables,
         );
       case "define":
-        return new Session(defaults, properties, { ...others(statement.name), [statement.name]: statement.value });
+        return new Session(defaults, properties, {
+          ...variablesWithout(statement.name),
+          [statement.name]: statement.value,
+        });
       case "undefine":
-        return new Session(defaults, properties, others(statement.name));
+        return new Session(defaults, properties, variablesWithout(statement.name));
       default:
         return null;
     }

@@ -31,13 +31,13 @@ function checkTopicName(topic: string, options: WithOptions): void {
 
 /**
  * Checks the options of WITH that are about a source's topic, and returns the topic to create, or undefined if it
- * exists. `like` is the topic of a query's first source, which gives the defaults. `takesAnyTopic` is set only by the
- * test tool, which accepts any existing topic and needs no PARTITIONS.
+ * exists. For the sink of a query, `sourceTopic` is the topic of its first source, which gives the defaults.
+ * `takesAnyTopic` is set only by the test tool, which accepts any existing topic and needs no PARTITIONS.
  */
 export async function topicToCreate(
   source: Source,
   options: WithOptions,
-  like: TopicFacts | null,
+  sourceTopic: TopicFacts | null,
   draft: ClusterDraft,
 ): Promise<NewTopic | undefined> {
   const { topic: name, type, window } = source;
@@ -58,11 +58,11 @@ export async function topicToCreate(
   const takesAny = draft.cluster.takesAnyTopic === true;
   const existing = await draft.topic(name);
   if (existing !== null) return takesAny ? undefined : checkExistingTopic(name, existing, wanted, options);
-  const partitions = wanted.partitions ?? like?.partitions ?? (takesAny ? 1 : undefined);
+  const partitions = wanted.partitions ?? sourceTopic?.partitions ?? (takesAny ? 1 : undefined);
   if (partitions === undefined)
     throw refusal(`The topic ${name} does not exist. To create it, add PARTITIONS to WITH.`, options.at("KAFKA_TOPIC"));
-  const retentionMs = cleanupPolicy === "compact" ? null : (wanted.retentionMs ?? like?.retentionMs ?? null);
-  return { name, partitions, replicas: wanted.replicas ?? like?.replicas ?? null, retentionMs, cleanupPolicy };
+  const retentionMs = cleanupPolicy === "compact" ? null : (wanted.retentionMs ?? sourceTopic?.retentionMs ?? null);
+  return { name, partitions, replicas: wanted.replicas ?? sourceTopic?.replicas ?? null, retentionMs, cleanupPolicy };
 }
 
 const optionNames = { partitions: "PARTITIONS", replicas: "REPLICAS", retentionMs: "RETENTION_MS" } as const;

@@ -108,12 +108,12 @@ export function arithmetic(
     const args = [implicitCast(left, wider, at), implicitCast(right, wider, at)];
     return operation(operator, args, wider, at, (computes) => compileBinary(operator, kernels[operator], computes, at));
   }
-  const one = asDecimal(left.type);
-  const other = asDecimal(right.type);
-  const type = decimalResult(operator, one, other) as DecimalType;
+  const leftType = asDecimal(left.type);
+  const rightType = asDecimal(right.type);
+  const type = decimalResult(operator, leftType, rightType) as DecimalType;
   if (type.precision > decimalDigitsMax)
     throw refusal(`the result would be ${typeText(type)}; the limit is ${decimalDigitsMax} digits, so CAST first`, at);
-  const kernel = decimalKernel(operator, one.scale, other.scale, type.scale);
+  const kernel = decimalKernel(operator, leftType.scale, rightType.scale, type.scale);
   return operation(operator, [left, right], type, at, (computes) => compileBinary(operator, kernel, computes, at));
 }
 

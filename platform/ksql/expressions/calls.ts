@@ -43,41 +43,43 @@ function typeArgument(node: Expression, typing: Typing): TypedExpression | null 
  * works out the result's type. A parameter's type is a pattern such as `ARRAY<T>`, and `bindings` says what T is in
  * this call. Lambdas are typed last, because their parameters' types come from those bindings.
  */
-function resolve<Variant extends Signature>(
+function resolveCall<Variant extends Signature>(
   definition: { readonly name: string; readonly variants: readonly Variant[] },
   { args: nodes, at, name }: CallNode,
   typing: Typing,
   mayConvert: boolean,
 ) {
-  const given = nodes.map((node) => typeArgument(node, typing));
-  const shapes = nodes.map(
+  const typedArgs = nodes.map((node) => typeArgument(node, typing));
+  const argumentTypes = nodes.map(
     (node, index): Argument =>
-      node.kind === "lambda" ? { kind: "untypedLambda", parameterCount: node.parameters.length } : given[index]!.type,
+      node.kind === "lambda"
+        ? { kind: "untypedLambda", parameterCount: node.parameters.length }
+        : typedArgs[index]!.type,
   );
-  const { bindings, parameters, variant } = chooseVariant(definition, shapes, at, mayConvert);
-  const known = (type: SqlType | null): SqlType => {
+  const { bindings, parameters, variant } = chooseVariant(definition, argumentTypes, at, mayConvert);
+  const requireType = (type: SqlType | null): SqlType => {
     if (type !== null && type.kind !== "NULL") return type;
     throw refusal(`the NULL in this call of ${name} has no type; write CAST(NULL AS type)`, at);
   };
   const args = nodes.map((node, index) => {
-    const arg = given[index]!;
+    const arg = typedArgs[index]!;
     const pattern = parameters[index]!.type;
     if (node.kind !== "lambda" || pattern.kind !== "lambda")
       return implicitCast(arg, typeOfPattern(pattern, bindings, arg.type) ?? arg.type, node.at);
-    const types = pattern.parameters.map((each) => known(typeOfPattern(each, bindings)));
+    const types = pattern.parameters.map((each) => requireType(typeOfPattern(each, bindings)));
     const typed = typeLambda(node, types, typing);
     if (fits(pattern.result, typed.type, bindings, false)) return typed;
     const wanted = patternText(typeOfPattern(pattern.result, bindings) ?? pattern.result);
     throw refusal(`this lambda of ${name} must return ${wanted}, but returns ${typeText(typed.type)}`, node.at);
   });
   const types = args.map(({ type }) => type);
-  const result = known(variant.resultOf?.(types) ?? typeOfPattern(variant.result, bindings, types[0]));
+  const result = requireType(variant.resultOf?.(types) ?? typeOfPattern(variant.result, bindings, types[0]));
   return { variant, parameters, args, types, result };
 }
 
 /** Types a call of a scalar or a table function. The value of a table function is the array of its rows' values. */
 export function typeCall(definition: ScalarDefinition, node: CallNode, typing: Typing): TypedExpression {
-  const { args, result, types, variant } = resolve(definition, node, typing, true);
+  const { args, result, types, variant } = resolveCall(definition, node, typing, true);
   const type = definition.kind === "table" ? arrayType(result) : result;
   return operation(definition.name, args, type, node.at, (computes, context) =>
     withErrorPlace(variant.compile(computes, { types, result, context }), definition.name, node.at),
@@ -101,7 +103,7 @@ export function typeAggregateCall(definition: AggregateDefinition, node: CallNod
   const { settings } = typing.scope;
   // Converting an aggregate's arguments implicitly is one of our additions to ksqlDB, which this setting switches.
   const mayConvert = settings.get("blumfeld.ksql.extensions");
-  const { args: all, parameters, result, variant } = resolve(definition, node, typing, mayConvert);
+  const { args: all, parameters, result, variant } = resolveCall(definition, node, typing, mayConvert);
   const literals: Record<string, Value> = {};
   const args: TypedExpression[] = [];
   for (const [index, arg] of all.entries()) {

@@ -64,10 +64,9 @@ function mergeStructs(leading: StructType, next: StructType, unite: (type: SqlTy
 }
 
 /**
- * Returns the type that a string would have as a number: INT for '1', BIGINT for '3000000000', and DECIMAL(2, 1) for
- * '1.5'. It is DOUBLE if an exponent makes the number need more digits than a DECIMAL can have, as in '1e-1000'.
- * Returns null if the string is not a number, and also if its length or its exponent's magnitude exceeds
- * `decimalDigitsMax`.
+ * Returns the narrowest type for the number in a string: INT for '1', BIGINT for '3000000000', DECIMAL(2, 1) for '1.5',
+ * and DOUBLE for '1e-1000', which has too many places for a DECIMAL. Returns null if the string is not a number, or is
+ * too long or has too large an exponent to be parsed.
  */
 function numberTypeOf(text: string): SqlType | null {
   const parts = text.length > decimalDigitsMax ? null : decimalParts(text, decimalDigitsMax);
@@ -77,9 +76,8 @@ function numberTypeOf(text: string): SqlType | null {
     if (BigInt.asIntN(64, value) === value) return BigInt.asIntN(32, value) === value ? intType : bigintType;
   }
   const scale = parts.fractionLength - parts.exponent;
-  // `digits` counts the digits before the decimal point, whereas `parts.digits` is the string of all written digits.
-  const digits = Math.max(1, parts.digits.replace(/^0+/, "").length - scale);
-  const precision = digits + Math.max(0, scale);
+  const digitsBeforePoint = Math.max(1, parts.digits.replace(/^0+/, "").length - scale);
+  const precision = digitsBeforePoint + Math.max(0, scale);
   return precision > decimalDigitsMax ? doubleType : decimalType(precision, Math.max(0, scale));
 }
 
@@ -87,34 +85,34 @@ function numberTypeOf(text: string): SqlType | null {
  * Returns the type that holds the values of `leading` and a literal, or null. Any literal can become a string, and a
  * string can become the boolean or the number that it spells.
  */
-function typeWithLiteral(leading: SqlType, { type, value }: TypedExpression & { kind: "literal" }): SqlType | null {
+function widenForLiteral(leading: SqlType, { type, value }: TypedExpression & { kind: "literal" }): SqlType | null {
   if (leading.kind === "VARCHAR") return leading;
   if (typeof value !== "string") return commonType(leading, type);
   if (leading.kind === "BOOLEAN") return parseBoolean(trimmed(value)) === null ? null : leading;
   if (!isNumber(leading)) return commonType(leading, type);
-  const own = numberTypeOf(trimmed(value));
-  return own && widerNumber(leading, own);
+  const numberType = numberTypeOf(trimmed(value));
+  return numberType && widerNumber(leading, numberType);
 }
 
 /**
- * Returns the type that holds the values of `leading` and the value of `next`, or null. A constructor is examined
- * member by member, because the literals in it can be converted further than its type says. `leading` is the common
- * type of the members so far, or null if they have none. A constructor is ARRAY[…], MAP(…) or STRUCT(…), and the
- * members of a map are its keys and values in turns.
+ * Widens `leading`, the common type of the members so far, so that it also holds the value of `next`. Returns null if
+ * no type does, or if `leading` is null already. If `next` is a constructor (ARRAY[…], MAP(…) or STRUCT(…)), its
+ * members are examined one by one, because a literal among them can be converted to more types than other expressions.
  */
-function typeWith(leading: SqlType | null, next: TypedExpression): SqlType | null {
+function widenFor(leading: SqlType | null, next: TypedExpression): SqlType | null {
   if (leading === null) return null;
-  if (next.kind === "literal") return typeWithLiteral(leading, next);
+  if (next.kind === "literal") return widenForLiteral(leading, next);
   const members = membersOf(next);
   if (members === undefined || leading.kind !== next.type.kind) return commonType(leading, next.type);
   if (leading.kind === "ROW")
-    return mergeStructs(leading, next.type as StructType, (type, index) => typeWith(type, members[index]!));
+    return mergeStructs(leading, next.type as StructType, (type, index) => widenFor(type, members[index]!));
   if (leading.kind === "MAP") {
-    const key = members.filter((_, index) => index % 2 === 0).reduce(typeWith, leading.key);
-    const value = members.filter((_, index) => index % 2 === 1).reduce(typeWith, leading.value);
+    // The members of a map are its keys and values in turns.
+    const key = members.filter((_, index) => index % 2 === 0).reduce(widenFor, leading.key);
+    const value = members.filter((_, index) => index % 2 === 1).reduce(widenFor, leading.value);
     return key && value && mapType(key, value);
   }
-  const element = members.reduce(typeWith, (leading as SqlType & { kind: "ARRAY" }).element);
+  const element = members.reduce(widenFor, (leading as SqlType & { kind: "ARRAY" }).element);
   return element && arrayType(element);
 }
 
@@ -151,7 +149,7 @@ export function unifyMembers(
 ) {
   let type = nullType;
   for (const [index, member] of members.entries()) {
-    const wider = typeWith(type, member);
+    const wider = widenFor(type, member);
     if (wider === null) {
       const isString = member.kind === "literal" && typeof member.value === "string";
       const what = isString ? quotedExcerpt(member.value as string) : `a member of type ${typeText(member.type)}`;

@@ -101,7 +101,8 @@ function compileIsDistinct(first: Compute, second: Compute, differ: Test, ifDist
   return (row) => {
     const one = first(row);
     const other = second(row);
-    return (one === null || other === null ? one !== other : differ(one, other)) === ifDistinct;
+    const isDistinct = one === null || other === null ? one !== other : differ(one, other);
+    return isDistinct === ifDistinct;
   };
 }
 

@@ -111,19 +111,20 @@ const isDays = ({ name }: Schema): boolean => name === logicalNames.date || name
 /**
  * Returns the function that reads Connect's values as an INT, a BIGINT, a DATE, a TIME or a TIMESTAMP. Returns null if
  * the schema does not fit the type. Microseconds and nanoseconds are rounded down to milliseconds, and a date that is
- * read as a TIMESTAMP is its midnight. `units` says how many of the schema's units make a millisecond.
+ * read as a TIMESTAMP is its midnight.
  */
 function integerReader(schema: Schema, type: SqlType): Read | null {
   const { kind } = type;
   if (kind === "TIMESTAMP" && schema.name === "io.debezium.time.ZonedTimestamp") return instantReader(type);
-  const units = kind === "TIMESTAMP" || kind === "TIME" ? unitsPerMs(schema) : 1n;
+  const unitsInOneMs = kind === "TIMESTAMP" || kind === "TIME" ? unitsPerMs(schema) : 1n;
   // A 64-bit integer fits only the types that have 64 bits, and a TIME that is given in a finer unit.
-  const takesLong = kind === "BIGINT" || kind === "TIMESTAMP" || units > 1n;
+  const takesLong = kind === "BIGINT" || kind === "TIMESTAMP" || unitsInOneMs > 1n;
   if (!schema.type.startsWith("int") || (schema.type === "int64" && !takesLong)) return null;
-  const stored = storedInteger(schema);
+  const readStored = storedInteger(schema);
   // Dividing bigints rounds towards zero, so 1 is subtracted for a negative remainder, to round down before 1970 too.
-  const floored = (value: unknown) => whole((value as bigint) / units - ((value as bigint) % units < 0n ? 1n : 0n));
-  const read = units === 1n ? stored : floored;
+  const readFlooredToMs = (value: unknown) =>
+    whole((value as bigint) / unitsInOneMs - ((value as bigint) % unitsInOneMs < 0n ? 1n : 0n));
+  const read = unitsInOneMs === 1n ? readStored : readFlooredToMs;
   if (kind === "TIME") return (value) => checkedInRange(read(value), type);
   return kind === "TIMESTAMP" && isDays(schema) ? (value) => whole(BigInt(read(value)) * BigInt(dayMs)) : read;
 }

@@ -103,17 +103,17 @@ function shortNumber({ at: end, text }: JsonCursor, start: number, scale: number
   if (end - start > shortDigitsMax || scale > shortDigitsMax) return Number.NaN;
   const isNegative = text.charCodeAt(start) === minus;
   let digits = 0;
-  let shift = scale;
+  let power = scale;
   for (let at = isNegative ? start + 1 : start; at < end; at++) {
     const code = text.charCodeAt(at);
     // In a valid number, only the `e` or `E` of an exponent comes after the digits in ASCII.
     if (code > digitNine) return Number.NaN;
     // Each digit after the point lowers the power of ten by one.
-    if (code === point) shift -= end - at - 1;
+    if (code === point) power -= end - at - 1;
     else digits = digits * 10 + code - digitZero;
   }
-  const size = shift < 0 ? digits / powersOfTen[-shift]! : digits * powersOfTen[shift]!;
-  return isNegative ? -size : size;
+  const magnitude = power < 0 ? digits / powersOfTen[-power]! : digits * powersOfTen[power]!;
+  return isNegative ? -magnitude : magnitude;
 }
 
 /**
@@ -123,11 +123,11 @@ function shortNumber({ at: end, text }: JsonCursor, start: number, scale: number
  */
 function numberReader(type: SqlType, other: Read): Read {
   const parse = scalarReader(type);
-  const notPlain: Read = (cursor) => (cursor.peek() === quote ? parse(cursor.string()) : other(cursor));
+  const readStringOrOther: Read = (cursor) => (cursor.peek() === quote ? parse(cursor.string()) : other(cursor));
   if (type.kind === "DECIMAL") {
     const limit = 10 ** Math.min(type.precision, shortDigitsMax);
     return (cursor) => {
-      if (!isNumberStart(cursor.peek())) return notPlain(cursor);
+      if (!isNumberStart(cursor.peek())) return readStringOrOther(cursor);
       const start = cursor.skip();
       const value = shortNumber(cursor, start, type.scale);
       // A DECIMAL is held as its unscaled integer. Adding 0 turns -0 into 0.
@@ -138,7 +138,7 @@ function numberReader(type: SqlType, other: Read): Read {
   }
   if (type.kind === "DOUBLE")
     return (cursor) => {
-      if (!isNumberStart(cursor.peek())) return notPlain(cursor);
+      if (!isNumberStart(cursor.peek())) return readStringOrOther(cursor);
       const start = cursor.skip();
       const short = shortNumber(cursor, start, 0);
       const number = Number.isNaN(short) ? Number(cursor.text.slice(start, cursor.at)) : short;
@@ -153,10 +153,11 @@ function numberReader(type: SqlType, other: Read): Read {
     if (!Number.isNaN(small)) return checkedInRange(small, type);
     return isNumberStart(cursor.peek())
       ? checkedInRange(parseScaled(cursor.raw(), 0, type).value, type)
-      : notPlain(cursor);
+      : readStringOrOther(cursor);
   };
 }
 
+/** Returns the reader of a JSON array. `other` reads any other JSON value: it accepts null, and throws for the rest. */
 function arrayReader(read: Read, other: Read): Read {
   return (cursor) => {
     if (cursor.peek() !== openBracket) return other(cursor);
@@ -166,6 +167,10 @@ function arrayReader(read: Read, other: Read): Read {
   };
 }
 
+/**
+ * Returns the reader of a JSON object as a MAP. `other` reads any other JSON value: it accepts null, and throws for the
+ * rest.
+ */
 function mapReader(valueType: SqlType, other: Read): Read {
   const read = readerOf(valueType);
   return (cursor): MapValue | Value => {

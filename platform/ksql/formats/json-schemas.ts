@@ -15,18 +15,18 @@ const partCountMax = 20_000;
 const depthMax = 100;
 
 /**
- * Wraps Connect's mapping of JSON Schema, so that each schema is simplified (`plain`) before the mapping sees it. For
- * inferring columns (`schemaOf`), a `oneOf` of several types becomes a struct. For reading and writing it stays, so
- * `reader` and `writerFor` throw a DataError for it.
+ * Wraps Connect's mapping of JSON Schema, so that each schema is simplified before the mapping sees it. For inferring
+ * columns (`schemaOf`), a choice (`oneOf` or `anyOf`) of several types becomes a struct. For reading and writing it
+ * stays, so `reader` and `writerFor` throw a DataError for it.
  */
 export function withForeignSchemas(mapping: FormatMapping): FormatMapping {
-  const plain = (schema: ParsedSchema, hasChoices: boolean): ParsedSchema =>
-    mapping.format.parse(writeJson(inlineReferences(schema as JsonSchema, hasChoices)), [], { isNew: false });
+  const simplified = (schema: ParsedSchema, choicesAsStructs: boolean): ParsedSchema =>
+    mapping.format.parse(writeJson(inlineReferences(schema as JsonSchema, choicesAsStructs)), [], { isNew: false });
   return {
     ...mapping,
-    schemaOf: (schema, name) => mapping.schemaOf(plain(schema, true), name),
-    reader: (schema) => mapping.reader(plain(schema, false)),
-    writerFor: (own, schema, fitting) => mapping.writerFor(own, plain(schema, false), fitting),
+    schemaOf: (schema, name) => mapping.schemaOf(simplified(schema, true), name),
+    reader: (schema) => mapping.reader(simplified(schema, false)),
+    writerFor: (own, schema, fitting) => mapping.writerFor(own, simplified(schema, false), fitting),
   };
 }
 
@@ -43,7 +43,7 @@ const inColumnOrder = (properties: JsonObject) => inHashOrder([...properties], (
  * Returns a schema in which each `$ref` is replaced by its target, and each part has passed `normalizeType`. Throws a
  * DataError if it contains itself, or grows too large.
  */
-function inlineReferences({ json: root, resources }: JsonSchema, hasChoices: boolean): Json {
+function inlineReferences({ json: root, resources }: JsonSchema, choicesAsStructs: boolean): Json {
   let partCount = 0;
   const visit = (json: Json, outer: Resource, depth: number): Json => {
     if (!isJsonObject(json)) return json;
@@ -61,7 +61,7 @@ function inlineReferences({ json: root, resources }: JsonSchema, hasChoices: boo
         members.set(key, isJsonArray(part) ? part.map(inner) : inner(part));
     }
     const reference = json.get("$ref");
-    if (typeof reference !== "string") return normalizeType(members, hasChoices);
+    if (typeof reference !== "string") return normalizeType(members, choicesAsStructs);
     const target = resources.resolve(reference, resource);
     const referred = visit(target.schema, target.resource, depth + 1);
     // The keywords that stand beside a `$ref` override those of its target.
@@ -72,9 +72,9 @@ function inlineReferences({ json: root, resources }: JsonSchema, hasChoices: boo
 
 /**
  * Gives a part of a schema a type that Connect's mapping knows: an enum of strings becomes a string, and the parts of
- * `allOf` are merged. With `hasChoices`, a choice of several types becomes an object with a field for each.
+ * `allOf` are merged. With `choicesAsStructs`, a choice of several types becomes an object with a field for each.
  */
-function normalizeType(members: Map<string, Json>, hasChoices: boolean): Json {
+function normalizeType(members: Map<string, Json>, choicesAsStructs: boolean): Json {
   if (members.get("type") === "string" && members.get("connect.type") !== "bytes") members.delete("connect.type");
   const symbols = members.get("enum");
   const parts = members.get("allOf");
@@ -89,13 +89,13 @@ function normalizeType(members: Map<string, Json>, hasChoices: boolean): Json {
     const properties = all.flatMap((part) =>
       [part.get("properties")].filter(isJsonObject).flatMap((each) => [...each]),
     );
-    const united = new Map(all.flatMap((part) => [...part]));
-    return properties.length === 0 ? united : united.set("properties", new Map(properties));
+    const merged = new Map(all.flatMap((part) => [...part]));
+    return properties.length === 0 ? merged : merged.set("properties", new Map(properties));
   }
   const choices = members.get("oneOf") ?? members.get("anyOf");
-  const others = isJsonArray(choices) ? choices.filter((choice) => !isNullType(choice)) : [];
-  if (others.length < 2 || !hasChoices) return members;
-  const fields = others.map((choice, at): [string, Json] => [`${choicePrefix}${at}`, orNull(choice)]);
+  const nonNullChoices = isJsonArray(choices) ? choices.filter((choice) => !isNullType(choice)) : [];
+  if (nonNullChoices.length < 2 || !choicesAsStructs) return members;
+  const fields = nonNullChoices.map((choice, at): [string, Json] => [`${choicePrefix}${at}`, orNull(choice)]);
   const index = members.get("connect.index");
   return objectOf({ type: "object", properties: new Map(fields), ...(index ? { "connect.index": index } : {}) });
 }

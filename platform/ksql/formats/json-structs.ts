@@ -34,40 +34,41 @@ const rememberedMax = 256;
  * `other` reads what is not an object. It runs for each record.
  */
 export function structReader(fields: readonly Field[], readers: readonly Read[], other: Read): Read {
-  const places = new Map(fields.map(({ name }, at) => [name, at]));
+  const fieldIndexes = new Map(fields.map(({ name }, at) => [name, at]));
   const nulls = fields.map((): Value => null);
   // The records of a topic mostly have the same members in the same order, so those of the last one are tried first.
-  const usual: Member[] = [];
-  const memberAt = (place: number, key: string): Member => {
-    const upper = key.toUpperCase();
-    const folded = upper === key ? -1 : (places.get(upper) ?? -1);
-    const member = { quoted: JSON.stringify(key), exact: places.get(key) ?? -1, folded };
-    if (place < rememberedMax && key.length < rememberedMax) usual[place] = member;
+  const lastMembers: Member[] = [];
+  // This finds the indexes of the fields for a key as it is (`exact`) and in upper case (`folded`). -1 means none.
+  const matchAndRemember = (place: number, key: string): Member => {
+    const upperKey = key.toUpperCase();
+    const folded = upperKey === key ? -1 : (fieldIndexes.get(upperKey) ?? -1);
+    const member = { quoted: JSON.stringify(key), exact: fieldIndexes.get(key) ?? -1, folded };
+    if (place < rememberedMax && key.length < rememberedMax) lastMembers[place] = member;
     return member;
   };
   // The objects are numbered, and this has for each field the number of the last one that had a member with exactly its
   // name. Unlike flags, the numbers need not be cleared for each object.
-  const exactIn = new Float64Array(fields.length);
+  const lastExactObject = new Float64Array(fields.length);
   let objectCount = 0;
   return (cursor) => {
     // 0x7b is `{`.
     if (cursor.peek() !== 0x7b) return other(cursor);
     const row = nulls.slice();
     objectCount++;
-    const object = objectCount;
+    const objectNumber = objectCount;
     let field = -1;
     try {
       for (let place = 0, hasNext = cursor.firstMember(); hasNext; hasNext = cursor.nextMember(), place++) {
-        const expected = usual[place];
+        const expected = lastMembers[place];
         const { exact, folded } =
-          expected !== undefined && cursor.takesKey(expected.quoted) ? expected : memberAt(place, cursor.key());
+          expected !== undefined && cursor.takesKey(expected.quoted) ? expected : matchAndRemember(place, cursor.key());
         const start = cursor.at;
         if (exact >= 0) {
           field = exact;
           row[field] = readers[field]!(cursor);
-          exactIn[field] = object;
+          lastExactObject[field] = objectNumber;
         }
-        if (folded >= 0 && exactIn[folded] !== object) {
+        if (folded >= 0 && lastExactObject[folded] !== objectNumber) {
           // The value may just have been read for the field with the exact name, so the cursor goes back to its start.
           field = folded;
           cursor.at = start;

@@ -19,6 +19,7 @@ export function jsonWriter(type: SqlType, own: OwnWriters = () => null): WriteJs
   return (value) => (value === null ? "null" : write(value));
 }
 
+/** Returns the function that writes a value, which is not null, as JSON. NaN and the infinities become strings. */
 function writerOf(type: SqlType, own: OwnWriters): WriteJson {
   switch (type.kind) {
     case "VARCHAR":

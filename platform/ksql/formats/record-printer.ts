@@ -167,6 +167,7 @@ function withWindows(inner: Guess): Guess[] {
   };
   const windowed = (kinds: readonly string[], byteLength: number): Guess => ({
     name: kinds.map((kind) => `${kind}(${inner.name})`).join(" or "),
+    /** Writes `[key@start/end]`. The key ends in 16 bytes for a session, and in 8 for a window, whose end is `-`. */
     async show(bytes) {
       const bounds = `${timeBefore(bytes, 0)}/${byteLength === 16 ? timeBefore(bytes, 8) : "-"}`;
       if (bytes.length === byteLength) throw new Error("the key has only a time");

@@ -59,7 +59,8 @@ export function protobufCodec(format: Format, fields: readonly Field[]): RowCode
 
 /**
  * Returns the serde of a format with a registry. Rows are written with the format's schema id if it has one. Otherwise
- * they are written with the subject's latest schema (`writesLatest`), or with our own, which is then registered.
+ * they are written with the subject's latest schema (`writesLatest`), or with one derived from the columns,
+ * which is then registered.
  */
 export function registrySerde(
   format: Format,
@@ -68,7 +69,7 @@ export function registrySerde(
   writesLatest: boolean,
 ): Serde<Row> {
   const write = format.schemaId ?? (writesLatest ? "latest" : "register");
-  const own = write === "register" ? ownSchema(format, fields) : null;
+  const derived = write === "register" ? ownSchema(format, fields) : null;
   // In Protobuf, the encoder's bytes begin with the message's indexes. The serde writes those itself, so they are split
   // off.
   const withIndexes = (encode: EncodeRow, schema: ParsedSchema) => {
@@ -79,11 +80,11 @@ export function registrySerde(
   };
   const serde = schemaSerde<Row>(
     format.name,
-    { registry, write, isInService: true, ...(own === null ? {} : { schema: own.text }) },
+    { registry, write, isInService: true, ...(derived === null ? {} : { schema: derived.text }) },
     {
       format: mappingOf(format).format,
       recordName: () => format.schemaFullName ?? "",
-      writer: (schema) => withIndexes(own?.encoder(schema) ?? foreignEncoder(format, fields, schema), schema),
+      writer: (schema) => withIndexes(derived?.encoder(schema) ?? foreignEncoder(format, fields, schema), schema),
       reader(written) {
         const read = payloadReader(format, fields, written);
         // If the schema's id came in a header, Protobuf's indexes came there too (`headerRest`), and are put back in

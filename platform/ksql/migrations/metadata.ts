@@ -108,15 +108,15 @@ CREATE TABLE ${table} WITH (${topic(tableTopic, table)})
     await this.#readUntil(currentKey, isWritten);
   }
 
-  /** The stream, then the table, if they exist. */
+  /** Returns the configured names of the stream and the table, in this order, leaving out one that does not exist. */
   async #existing(): Promise<string[]> {
     const { streams } = await this.#client.entity("streams", "SHOW STREAMS;");
     const { tables } = await this.#client.entity("tables", "SHOW TABLES;");
-    const among = (listed: typeof streams, written: string) => {
-      const name = /^[`"]/.test(written) ? written.slice(1, -1) : written.toUpperCase();
-      return listed.some((each) => each.name === name) ? [written] : [];
+    const ifListed = (listed: typeof streams, configured: string) => {
+      const name = /^[`"]/.test(configured) ? configured.slice(1, -1) : configured.toUpperCase();
+      return listed.some((each) => each.name === name) ? [configured] : [];
     };
-    return [...among(streams, this.#options.stream), ...among(tables, this.#options.table)];
+    return [...ifListed(streams, this.#options.stream), ...ifListed(tables, this.#options.table)];
   }
 
   /**

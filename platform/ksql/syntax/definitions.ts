@@ -36,9 +36,9 @@ export function create(reader: Reader): StatementBody {
 
 /** Reads the name of a stream or a table, and its columns and WITH if they follow. */
 export function declaration(reader: Reader, sourceType: SourceType): Declaration {
-  const own = name(reader);
+  const sourceName = name(reader);
   const columns = reader.is("(") ? inBrackets(reader, () => list(reader, () => column(reader, sourceType))) : [];
-  return { type: sourceType, name: own, columns, options: options(reader) };
+  return { type: sourceType, name: sourceName, columns, options: options(reader) };
 }
 
 /** Reads a column's name and type, and the words that put it into the key or the headers. */
@@ -97,9 +97,9 @@ export function alter(reader: Reader): StatementBody {
 
 /** Reads `target = 'value'`. */
 export function assignment(reader: Reader, target: (reader: Reader) => string): { name: string; value: string } {
-  const own = target(reader);
+  const targetName = target(reader);
   reader.expect("=");
-  return { name: own, value: string(reader) };
+  return { name: targetName, value: string(reader) };
 }
 
 /** Reads what follows INSERT. The token after the name tells INSERT … VALUES from INSERT … SELECT. */
@@ -112,18 +112,18 @@ export function insert(reader: Reader): StatementBody {
 
 /** Reads `name (columns) VALUES (values)`, with `keyword` for VALUES. */
 export function rowValues(reader: Reader, keyword: string): RowValues {
-  const own = name(reader);
+  const sourceName = name(reader);
   const columns = reader.is("(") ? inBrackets(reader, () => list(reader, name)) : [];
   const at = reader.expect(keyword);
   const values = inBrackets(reader, () => (reader.is(")") ? [] : list(reader, valueExpression)));
   if (columns.length > 0 && columns.length !== values.length)
     reader.refuse(`There are ${columns.length} columns and ${values.length} values. Give a value for each column.`, at);
-  return { name: own, columns, values };
+  return { name: sourceName, columns, values };
 }
 
 export function deletion(reader: Reader): StatementBody {
   reader.expect("FROM");
-  const own = name(reader);
+  const sourceName = name(reader);
   reader.expect("WHERE");
-  return { kind: "delete", name: own, where: expression(reader) };
+  return { kind: "delete", name: sourceName, where: expression(reader) };
 }

@@ -227,15 +227,17 @@ class ExpressionReader {
     const unit = mayBeUnit && reader.peek(-1).key === "(" && reader.peek().key === "," && unitOf(start.key);
     if (unit) return this.#node(reader.next(), { kind: "unit", unit });
     if (!this.#isLambda()) return this.expression();
-    const own = start.key === "(" ? inBrackets(reader, () => list(reader, name)) : [name(reader)];
+    const ownParameters = start.key === "(" ? inBrackets(reader, () => list(reader, name)) : [name(reader)];
     reader.expect("=>");
-    const outer = this.#parameters;
-    const repeated = own.find((each, index) => outer.includes(each) || own.indexOf(each) < index);
+    const outerParameters = this.#parameters;
+    const repeated = ownParameters.find(
+      (each, index) => outerParameters.includes(each) || ownParameters.indexOf(each) < index,
+    );
     if (repeated !== undefined) reader.refuse(`${repeated} is already a lambda's parameter. Use another name.`, start);
-    this.#parameters = [...outer, ...own];
+    this.#parameters = [...outerParameters, ...ownParameters];
     const body = this.expression();
-    this.#parameters = outer;
-    return this.#node(start, { kind: "lambda", parameters: own }, [body]);
+    this.#parameters = outerParameters;
+    return this.#node(start, { kind: "lambda", parameters: ownParameters }, [body]);
   }
 
   /** Looks ahead for `x =>` or `(x, y) =>`, without consuming anything. */

@@ -40,16 +40,16 @@ export class StatementError extends HttpError {
 export function clientErrorOf(error: unknown): HttpError {
   if (error instanceof SqlError) return apiError("badStatement", errorText(error));
   const httpError = httpErrorOf(error);
-  // Only an error that has become a bare status 500 needs a closer look.
-  if (httpError === error || httpError.status !== 500 || !(error instanceof Error)) return httpError;
-  if (error.name === "KafkaError" && /TOO_LARGE/.test(String((error as { code?: string }).code)))
-    return apiError("badStatement", errorText(error));
-  if (error.name === "RegistryCallError") {
-    const { status } = error as Error & { status?: number };
+  const hidesMessage = httpError !== error && httpError.status === 500;
+  if (!hidesMessage || !(error instanceof Error)) return httpError;
+  const { code, name, status } = error as Error & { code?: string; status?: number };
+  if (name === "KafkaError" && /TOO_LARGE/.test(String(code))) return apiError("badStatement", errorText(error));
+  if (name === "RegistryCallError") {
     if (status === 401 || status === 403) return apiError("forbidden", errorText(error));
     if (status === 409 || status === 422) return apiError("badStatement", errorText(error));
-  } else if (error.name !== "KafkaError" && error.name !== "StreamsError") return httpError;
-  return new HttpError(500, errorText(error), { cause: error });
+  }
+  const isFromClusterOrRegistry = ["KafkaError", "StreamsError", "RegistryCallError"].includes(name);
+  return isFromClusterOrRegistry ? new HttpError(500, errorText(error), { cause: error }) : httpError;
 }
 
 /** Returns ksqlDB's JSON for an error. A code that is only an HTTP status is extended to five digits. */

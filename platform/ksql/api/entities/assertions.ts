@@ -46,7 +46,8 @@ export async function assertTopic(statement: StatementOf<"assertTopic">, call: A
   await waitFor(statement, call, async () => {
     const facts = await call.access.cluster.topic(topic);
     if (facts === null || !exists) return existenceProblem(`The topic ${topic}`, facts !== null, exists);
-    const wrong = (["partitions", "replicas"] as const).find((fact) => (wanted[fact] ?? facts[fact]) !== facts[fact]);
+    const differs = (fact: keyof typeof wanted) => wanted[fact] !== undefined && wanted[fact] !== facts[fact];
+    const wrong = (["partitions", "replicas"] as const).find(differs);
     return wrong === undefined ? null : `The topic ${topic} has ${facts[wrong]} ${wrong} instead of ${wanted[wrong]}`;
   });
   return { "@type": "assert_topic", topicName: topic, exists };

@@ -106,7 +106,7 @@ export async function explainStatement(statement: Statement, session: Session, c
 function persistentDescription(query: PersistentQuery, facts: QueryFacts | null, { backend }: ApiCall): object {
   const { id, inputs, properties, sink, sources, statement } = query;
   const { columns, window } = sinkOf(query) ?? inputs.sources.get(sources[0]!)!;
-  const known = {
+  const common = {
     id,
     statementText: statement,
     queryType: "PERSISTENT",
@@ -119,11 +119,11 @@ function persistentDescription(query: PersistentQuery, facts: QueryFacts | null,
   const sinks = sink === null ? [] : [sink];
   try {
     const plan = runnablePlanOf(query, backend.functions);
-    return descriptionEntity({ ...known, sinks, plan: plan.description, topology: plan.topology(backend.runOf(id)) });
+    return descriptionEntity({ ...common, sinks, plan: plan.description, topology: plan.topology(backend.runOf(id)) });
   } catch (error) {
     if (!(error instanceof SqlError)) throw error;
     return descriptionEntity({
-      ...known,
+      ...common,
       sinks,
       plan: { text: `This server cannot plan the query: ${errorText(error)}`, inputs: [] },
     });

@@ -17,13 +17,15 @@ function collect(
 ): Aggregator {
   const setting = `ksql.functions.${name}.limit` as const;
   const limit = settings.get(setting) ?? Number.POSITIVE_INFINITY;
-  const isFull = new Error(`${name.toUpperCase()} dropped a value, because the group has ${limit}; raise ${setting}`);
+  const fullError = new Error(
+    `${name.toUpperCase()} dropped a value, because the group has ${limit}; raise ${setting}`,
+  );
   const isSame = sameOf(types[0]!);
   const distinct = distinctOf(types[0]!);
   const isSet = name === "collect_set";
   const limited = (values: Row): Row => {
     if (values.length <= limit) return values;
-    context.report(isFull);
+    context.report(fullError);
     return values.slice(0, limit);
   };
   const retract = (state: Value, args: Row): Value => {
@@ -46,7 +48,7 @@ function collect(
 
 /** Implements HISTOGRAM. The state is the map of each string to its count, and a count that reaches 0 is removed. */
 function histogram({ context, result }: AggregateCall): Aggregator {
-  const isFull = new Error(`HISTOGRAM did not count a value, because the group has ${histogramKeysMax} others`);
+  const fullError = new Error(`HISTOGRAM did not count a value, because the group has ${histogramKeysMax} others`);
   // This adds `by` to the count of a value. Null is counted as the string 'null', because no format can store a null
   // key.
   const change = (map: MapValue, value: Value, by: number): MapValue => {
@@ -59,7 +61,7 @@ function histogram({ context, result }: AggregateCall): Aggregator {
     }
     if (by < 0) return map;
     if (keys.length < histogramKeysMax) return { keys: [...keys, value ?? "null"], values: [...values, by] };
-    context.report(isFull);
+    context.report(fullError);
     return map;
   };
   return {

@@ -34,8 +34,8 @@ function extreme(type: SqlType, sign: number): Aggregator {
 function topK({ literals, result, types }: AggregateCall, isDistinct: boolean): Aggregator {
   const k = literals.k as number;
   const order = orderOf(types[0]!)!;
-  const hasOthers = types.length > 1;
-  const sortValue = (entry: Value) => (hasOthers ? (entry as Row)[0]! : entry);
+  const hasFurtherColumns = types.length > 1;
+  const sortValue = (entry: Value) => (hasFurtherColumns ? (entry as Row)[0]! : entry);
   const distinct = isDistinct ? distinctOf(types[0]!) : (entries: Value[]) => entries;
   const merge = (one: Value, other: Value): Value =>
     distinct([...(one as Row), ...(other as Row)])
@@ -48,7 +48,7 @@ function topK({ literals, result, types }: AggregateCall, isDistinct: boolean): 
       // Once there are `k` entries, a value that is not greater than the last one changes nothing.
       const last = (state as Row)[k - 1];
       if (args[0] === null || (last !== undefined && order(args[0]!, sortValue(last)) <= 0)) return state;
-      return merge(state, [hasOthers ? [...args] : args[0]!]);
+      return merge(state, [hasFurtherColumns ? [...args] : args[0]!]);
     },
     retract: null,
     merge,

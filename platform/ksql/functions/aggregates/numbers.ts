@@ -122,6 +122,7 @@ const correlation = reversible<readonly number[]>({
     COUNT: bigintType,
   }),
   empty: [0, 0, 0, 0, 0, 0],
+  /** Adds a pair to the sums of x, y, x², y² and xy and to the count, or takes it back if `sign` is -1. */
   change(state, args, sign) {
     if (args[1] === null) return state;
     const x = Number(args[0]);

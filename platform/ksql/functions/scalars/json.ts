@@ -36,8 +36,8 @@ function parse(text: string): Json | undefined {
   if (cursor.peek() < 0) return undefined;
   const json = readJson(cursor, shape) as Json;
   // A number or a word must not run on, as in `1x` or `nullx`. `cursor.end` then throws.
-  const ending = json instanceof JsonNumber ? /^\S/ : json === null || typeof json === "boolean" ? /^\w/ : null;
-  if (ending?.test(text.charAt(cursor.at))) cursor.end();
+  const forbiddenNext = json instanceof JsonNumber ? /^\S/ : json === null || typeof json === "boolean" ? /^\w/ : null;
+  if (forbiddenNext?.test(text.charAt(cursor.at))) cursor.end();
   return json;
 }
 

@@ -57,7 +57,9 @@ function roundedDouble(value: number, places: number, rounding: Rounding): numbe
   if (parts === null) throw new Error(`${value} has no digits to round`);
   const scale = parts.fractionLength - parts.exponent;
   const digits = whole(BigInt(`${parts.isNegative ? "-" : ""}${parts.digits}`));
-  return Number(`${withZeros(digits, scale - places, parts.digits.length, rounding)}e${-scale}`);
+  // The value is `digits` × 10^-scale. Rounding turns the digits beyond `places` into zeros.
+  const rounded = withZeros(digits, scale - places, parts.digits.length, rounding);
+  return Number(`${rounded}e${-scale}`);
 }
 
 /** Returns the type of a DECIMAL without its digits after the point. */

@@ -64,7 +64,10 @@ function splitToMap(text: string, entryDelimiter: string, keyDelimiter: string) 
 const defaultMasks: readonly Text[] = ["X", "x", "n", "-"];
 const maskParameters = { upper: stringType, lower: stringType, digit: stringType, other: stringType };
 
-/** Replaces each character by the mask of its class (see `defaultMasks`). A null mask keeps its characters. */
+/**
+ * Masks a string. `given` has four masks: for upper-case letters, lower-case letters, digits, and all other characters.
+ * If it is empty, the default masks are used. A null mask keeps its characters.
+ */
 function masked(text: string, given: readonly Text[]): string {
   const masks = (given.length === 0 ? defaultMasks : given).map((mask) => {
     if (mask === "") throw new Error("a mask is empty; give one character, or NULL to keep the characters");
@@ -87,8 +90,8 @@ function partialMask(side: "LEFT" | "RIGHT", keeps: boolean) {
     const border = side === "LEFT" ? n : Math.max(0, text.length - n);
     const left = text.slice(0, border);
     const right = text.slice(border);
-    // MASK_KEEP_LEFT and MASK_RIGHT mask the right part. The other two mask the left part.
-    return (side === "LEFT") === keeps ? left + masked(right, masks) : masked(left, masks) + right;
+    const masksRightPart = side === "LEFT" ? keeps : !keeps;
+    return masksRightPart ? left + masked(right, masks) : masked(left, masks) + right;
   };
   return scalar(
     keeps ? `MASK_KEEP_${side}` : `MASK_${side}`,
