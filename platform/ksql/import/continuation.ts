@@ -63,13 +63,14 @@ export async function continuationOf(
   const startsOf = async (topics: readonly string[]) => (await Promise.all(topics.map(cluster.starts))).flat();
   const committed = await cluster.committed(group);
   const starts = await startsOf(sources.map(({ topic }) => topic));
-  const internal = old.runtimeId ? [] : topicsUnder(cluster, group);
+  // A query with a `runtimeId` has run in one of ksqlDB's shared runtimes, whose state is never taken over.
+  const oldInternalTopics = old.runtimeId ? [] : topicsUnder(cluster, group);
   const ownTopics = internalTopicsOf(query, functions, registry);
-  const oldTopics = internal.map((topic) => topic.slice(group.length + 1));
-  const between = await startsOf(internal.filter((topic) => topic.endsWith("-repartition")));
+  const oldTopics = oldInternalTopics.map((topic) => topic.slice(group.length + 1));
+  const repartitionStarts = await startsOf(oldInternalTopics.filter((topic) => topic.endsWith("-repartition")));
   // Records that still wait in ksqlDB's repartition topics have been read from the sources, but are not in the state.
   const hasPending = await cluster.hasRecords(
-    between.map((start) => ({ ...start, offset: Math.max(start.offset, offsetAt(committed, start) ?? 0) })),
+    repartitionStarts.map((start) => ({ ...start, offset: Math.max(start.offset, offsetAt(committed, start) ?? 0) })),
   );
   const hasOffsets = starts.some((start) => offsetAt(committed, start) !== undefined);
   const reasonToRebuild = (): string | null => {

@@ -156,15 +156,23 @@ async function translateCommands({ commands, paused }: ActiveCommands, context: 
         continue;
       }
       const command = { ...change.command, query: { ...change.command.query!, id: query.queryId } };
-      const next = await continuationOf(catalog.with(command).queries.get(query.queryId)!, query, context, () =>
+      const continuation = await continuationOf(catalog.with(command).queries.get(query.queryId)!, query, context, () =>
         numbers.renumbered(query.queryId),
       );
-      const pause = paused.has(next.oldId) ? [next.id] : undefined;
+      const pause = paused.has(continuation.oldId) ? [continuation.id] : undefined;
       add({
         ...change,
-        command: { ...command, query: { ...command.query, id: next.id, properties: next.properties }, pause },
+        command: {
+          ...command,
+          query: { ...command.query, id: continuation.id, properties: continuation.properties },
+          pause,
+        },
       });
-      queries.push(pause === undefined ? next : { ...next, effects: ["It stays paused.", ...next.effects] });
+      queries.push(
+        pause === undefined
+          ? continuation
+          : { ...continuation, effects: ["It stays paused.", ...continuation.effects] },
+      );
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
       problems.push({ name: subjectOf(old), statement, message: errorText(error) });

@@ -59,8 +59,8 @@ export function obstacleTo({ functions, old, oldTopics, ownTopics, query }: Stat
   const { formats, type } = query.inputs.sources.get(query.sources[0]!)!;
   if (type === "TABLE" && query.sink !== null) return "the stores of queries on tables are not compatible";
   const steps = stepsOf(old.physicalPlan);
-  const other = steps.find((step) => !knownSteps.has(step["@type"]));
-  if (other !== undefined) return `its plan has the step ${other["@type"]}, whose topics or keys differ`;
+  const unknownStep = steps.find((step) => !knownSteps.has(step["@type"]));
+  if (unknownStep !== undefined) return `its plan has the step ${unknownStep["@type"]}, whose topics or keys differ`;
   if (!["JSON", "AVRO"].includes(formats.value.name)) return `its state is in the format ${formats.value.name}`;
   if (usesRegistry(formats.key.name)) return "its stored keys contain a schema id, which may differ";
   const missing = ownTopics.find((topic) => !oldTopics.includes(topic));
@@ -68,11 +68,11 @@ export function obstacleTo({ functions, old, oldTopics, ownTopics, query }: Stat
   const surplus = oldTopics.find((topic) => topic.endsWith("-repartition") && !ownTopics.includes(topic));
   if (surplus !== undefined) return `ksqlDB has repartitioned its rows through ${surplus}, and we would not`;
   if (query.sink === null) return null;
-  const stored = steps.find((step) => step.aggregationFunctions !== undefined)?.aggregationFunctions;
+  const storedCalls = steps.find((step) => step.aggregationFunctions !== undefined)?.aggregationFunctions;
   const ours = aggregatesOf(query, functions);
-  const foreign = ours.find((name) => name === "COUNT_DISTINCT" || builtInFunctions.kindOf(name) === null);
-  if (foreign !== undefined) return `the state of ${foreign} is not compatible`;
-  const theirs = stored?.map((call) => /\w+/.exec(call)?.[0].toUpperCase()) ?? ours;
+  const incompatible = ours.find((name) => name === "COUNT_DISTINCT" || builtInFunctions.kindOf(name) === null);
+  if (incompatible !== undefined) return `the state of ${incompatible} is not compatible`;
+  const theirs = storedCalls?.map((call) => /\w+/.exec(call)?.[0].toUpperCase()) ?? ours;
   return theirs.join() === ours.join()
     ? null
     : `ksqlDB has stored the aggregates ${theirs.join(", ")}, not ${ours.join(", ")}`;
@@ -81,7 +81,9 @@ export function obstacleTo({ functions, old, oldTopics, ownTopics, query }: Stat
 /** The functions whose states a stored row has, in their order. */
 function aggregatesOf(query: PersistentQuery, functions: Functions): string[] {
   const environment = environmentOf(query, functions);
-  const analysis = analyze((parseStatement(query.statement) as StatementOf<"createAs">).query, environment, true);
+  const analysis = analyze((parseStatement(query.statement) as StatementOf<"createAs">).query, environment, {
+    isPersistent: true,
+  });
   const later = analysis.having === null ? [] : [analysis.having];
   return groupingOf(analysis, later, environment).calls.map(({ name }) => name);
 }

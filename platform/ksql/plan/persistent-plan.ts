@@ -17,6 +17,7 @@ import { type StateSignature, stateSignatureOf } from "./state-signature.ts";
 import { aggregateStore } from "./steps/aggregate-step.ts";
 import type { PartitionCounts, Placement } from "./steps/join-steps.ts";
 import {
+  type Build,
   type Description,
   describeStep,
   type Key,
@@ -26,8 +27,8 @@ import {
   type StoredTable,
 } from "./steps/relation.ts";
 import { typeColumns } from "./steps/row-steps.ts";
-import { formatForAppendedColumns, internalSerdes, sinkSerdes } from "./steps/serdes.ts";
-import { withinLimits } from "./steps/sink-limits.ts";
+import { formatAllowingAppendedColumns, internalSerdes, sinkSerdes } from "./steps/serdes.ts";
+import { failOnUnwritable } from "./steps/sink-limits.ts";
 import { rowTimeReader } from "./steps/source-rows.ts";
 import { sourceStep, sourceStore } from "./steps/source-step.ts";
 
@@ -63,8 +64,7 @@ export function planPersistent(
   partitions: PartitionCounts,
   environment: PlanEnvironment,
 ): PersistentPlan {
-  // The argument `true` says that the query is persistent.
-  const analysis = analyze(query, environment, true);
+  const analysis = analyze(query, environment, { isPersistent: true });
   checkPersistent(query, analysis);
   const keyIndexes = keyIndexesOf(analysis);
   const valueIndexes = analysis.select.map((_, index) => index).filter((index) => !keyIndexes.includes(index));
@@ -86,27 +86,29 @@ export function planPersistent(
   const project = (run: QueryRun): ((row: Row) => Row) =>
     projector(typed, run, steps.aggregate === null ? "Project" : "Aggregate.Project");
   const description = describeStep(`[ PROJECT ] ${schemaText(columns)}`, relation);
+  /** Adds the query's steps and its SELECT to a topology, and returns the results as a stream. */
+  const resultRecords = (build: Build): RowStream => {
+    const { run } = build;
+    if (relation.type === "STREAM") return mapRows(relation, {}, project).build(build) as RowStream;
+    // A table's rows are kept in a store for pull queries, unless the query aggregates and so has a store already.
+    // The store's format must keep old rows readable after CREATE OR REPLACE has added columns at the end.
+    const storeOptions = () => {
+      const format = formatAllowingAppendedColumns(relation.valueFormat);
+      return { ...internalSerdes(relation.key, format, valueColumns(columns), run), store: projectionStore };
+    };
+    const table = relation.build(build).mapValues(project(run), steps.aggregate === null ? storeOptions() : {});
+    return table.toStream() as RowStream;
+  };
   const into = (sink: Source, topic = sink.topic): RunnablePlan => ({
     description: { text: `[ SINK ] ${sink.name}, to the topic ${sink.topic}`, inputs: [description] },
     table: relation.type === "STREAM" ? null : storedTableOf(steps, project, environment),
     placements: steps.placements,
+    /** Builds the topology that computes the results, checks that the topic would accept them, and writes them. */
     topology(run) {
       const build = { builder: builderFor(environment), run };
-      // A table's rows are kept in a store for pull queries, unless the query aggregates and so has a store already.
-      // The store's format must keep old rows readable after CREATE OR REPLACE has added columns at the end.
-      const stored = () =>
-        internalSerdes(relation.key, formatForAppendedColumns(relation.valueFormat), valueColumns(columns), run);
-      const records =
-        relation.type === "STREAM"
-          ? mapRows(relation, {}, project).build(build)
-          : relation
-              .build(build)
-              .mapValues(project(run), steps.aggregate === null ? { ...stored(), store: projectionStore } : {})
-              .toStream();
-      const results = withSinkTime(records as RowStream, sink, run, environment);
-      // Here `results` are the output records. `withinLimits` throws for one that the topic would refuse, because it is
-      // too old or lacks a required key. Only a stream's records can lack a key.
-      withinLimits(results, relation.type === "STREAM", run).to(topic, sinkSerdes(sink, run, topic) as never);
+      const records = withSinkTime(resultRecords(build), sink, run, environment);
+      const writable = failOnUnwritable(records, { isStream: relation.type === "STREAM" }, run);
+      writable.to(topic, sinkSerdes(sink, run, topic) as never);
       return build.builder.build();
     },
   });
@@ -157,9 +159,8 @@ function keyIndexesOf(analysis: Analysis): number[] {
 }
 
 /**
- * Says which store has a table's rows for pull queries. An aggregate's store has only the states of its groups, so
- * HAVING and SELECT are applied when it is read. `valuesOf` gives the function that turns a stored row into the table's
- * row, or into null if HAVING excludes it.
+ * Says which store has a table's rows for pull queries, and how to read them (`valuesOf`). An aggregate's store has
+ * only the states of its groups, so HAVING and SELECT are applied when it is read.
  */
 function storedTableOf(
   { aggregate }: QuerySteps,
@@ -173,22 +174,20 @@ function storedTableOf(
   return {
     store: aggregateStore,
     isPartitionedByHash: step.isRekeyed,
+    /** Returns the function that computes a table's row from a stored group. It gives null if HAVING excludes it. */
     valuesOf(run) {
       const resultOf = step.resultOf(run);
-      const valuesOf = project(run);
+      const applySelect = project(run);
       const passes = condition && predicateOf(condition, run, "Aggregate.HavingFilter");
       return (stored, key) => {
         const row = resultOf(stored, key);
-        return passes === null || passes(row) ? valuesOf(row) : null;
+        return passes === null || passes(row) ? applySelect(row) : null;
       };
     },
   };
 }
 
-/**
- * Gives the records the time of the sink's TIMESTAMP column. A tombstone keeps its own time. A row without a valid
- * time, for which `timeOf` logs the cause and returns -1, is dropped.
- */
+/** Gives the records the time of the sink's TIMESTAMP column, and drops the rows that have no valid time. */
 function withSinkTime(
   records: RowStream,
   { columns, timestamp }: Source,
@@ -207,6 +206,7 @@ function withSinkTime(
       },
       process(record: FixedKeyRecord<Key | null, Row | null>) {
         const { key, value } = record;
+        // A tombstone keeps its own time. For a row without a valid one, `timeOf` logs the cause and returns -1.
         const time = value === null ? record.timestamp : timeOf([...value, ...(key === null ? noKey : keyRow(key))]);
         if (time >= 0) context.forward(record.withTimestamp(time));
       },
@@ -226,11 +226,16 @@ export function planSourceTable(source: Source, environment: PlanEnvironment): R
     () => true,
     environment,
   );
-  const ownCount = source.columns.length - keyColumns(source.columns).length;
+  const nonKeyCount = source.columns.length - keyColumns(source.columns).length;
   return {
     description: relation.description,
-    table: { store: sourceStore, isPartitionedByHash: false, valuesOf: () => (stored) => stored.slice(0, ownCount) },
-    placements: placementsToWatch([{ topics: [source.topic], needsHash: false }], { source }, true, environment),
+    table: { store: sourceStore, isPartitionedByHash: false, valuesOf: () => (stored) => stored.slice(0, nonKeyCount) },
+    placements: placementsToWatch(
+      [{ topics: [source.topic], needsHash: false }],
+      { source },
+      { keepsByKey: true },
+      environment,
+    ),
     topology(run) {
       const builder = builderFor(environment);
       relation.build({ builder, run });

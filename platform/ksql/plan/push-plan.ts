@@ -44,7 +44,7 @@ export interface PushPlan {
  */
 export function planPush(query: Query, partitions: PartitionCounts, environment: PlanEnvironment): PushPlan {
   checkUnordered(query);
-  const analysis = analyze(query, environment, false);
+  const analysis = analyze(query, environment, { isPersistent: false });
   const { groupBy, joins, names, partitionBy, select } = analysis;
   const { relation, results } = querySteps(
     analysis,
@@ -70,7 +70,7 @@ export function planPush(query: Query, partitions: PartitionCounts, environment:
     columns: select.map(({ name }, index) => ({ name, type: typed[index]!.type, part: "value" })),
     window: relation.key.window,
     sources: names.sources.map(({ source }) => source),
-    offsetReset: offsetResetOf(names.sources[0]!, environment.settings, false),
+    offsetReset: offsetResetOf(names.sources[0]!, environment.settings),
     limit: query.limit,
     description: describeStep(`[ PROJECT ] ${select.map(({ name }) => name).join(", ")}`, relation),
     onRecords: joins.length === 0 && groupBy === null && partitionBy === null ? onRecords : null,

@@ -65,12 +65,12 @@ export function querySteps(
   const grouping = groupBy && groupingOf(analysis, having === null ? [] : [having], environment);
   const expressions = selected.map((index) => select[index]!.expression);
   // These are the expressions of ON that have to be computed. A side that is keyed by them already needs none.
-  const compared = joins.flatMap(({ isKeyed, pairs }) =>
+  const computedJoinKeys = joins.flatMap(({ isKeyed, pairs }) =>
     pairs.map(({ left, right }) => [isKeyed.left ? null : left, isKeyed.right ? null : right]),
   );
   const key = joins.at(-1)?.key ?? sourceKey(first);
   // A stream that is grouped by its present key needs no repartition topic.
-  const hasGroupKey =
+  const isGroupedByOwnKey =
     groupBy !== null &&
     first.source.type === "STREAM" &&
     first.source.window === null &&
@@ -82,23 +82,23 @@ export function querySteps(
     ...computed,
     where,
     ...(partitionBy ?? []),
-    ...(hasGroupKey ? [] : (groupBy ?? [])),
-    ...compared.flat(),
+    ...(isGroupedByOwnKey ? [] : (groupBy ?? [])),
+    ...computedJoinKeys.flat(),
   ]);
-  const groupKey = hasGroupKey ? groupBy : [];
+  const groupKey = isGroupedByOwnKey ? groupBy : [];
   const joined = joins.length === 0 ? null : joinSteps(analysis, groupKey, isUsed, partitions, environment);
   let relation = joined?.relation ?? sourceStep(first, isUsed, environment);
   // The query relies on the producers' partitioning if it keeps state for each key of its source. "Placements" are the
   // groups of topics for which the server then checks that equal keys are in the same partition.
-  const keepsByKey = first.source.type === "TABLE" || (hasGroupKey && joined === null);
+  const keepsByKey = first.source.type === "TABLE" || (isGroupedByOwnKey && joined === null);
   const placements = joined?.placements ?? [{ topics: [first.source.topic], needsHash: false }];
   const facts = {
-    placements: placementsToWatch(placements, first, keepsByKey, environment),
+    placements: placementsToWatch(placements, first, { keepsByKey }, environment),
     joinLayout: joined?.layout ?? "",
   };
   if (where !== null) relation = filterStep(relation, "WHERE", where, environment);
   if (grouping !== null) {
-    const step = aggregateStep(relation, analysis, grouping, hasGroupKey, environment);
+    const step = aggregateStep(relation, analysis, grouping, isGroupedByOwnKey, environment);
     const condition = having && grouping.results.at(-1)!;
     return {
       ...facts,
@@ -112,12 +112,12 @@ export function querySteps(
   const mayLackKey = key.length > 1 && joins.some(({ kind }) => kind !== "INNER");
   if (partitionBy !== null && (mayLackKey || !isKey(partitionBy, key)))
     relation = partitionByStep(relation as StreamRelation, partitionBy, key, environment);
-  const explosion = explosionOf(expressions, relation.slots, relation.type === "TABLE", environment);
-  if (explosion === null) return { ...facts, relation, results: expressions, aggregate: null };
+  const tableFunctions = explosionOf(expressions, relation.slots, relation.type === "TABLE", environment);
+  if (tableFunctions === null) return { ...facts, relation, results: expressions, aggregate: null };
   return {
     ...facts,
-    relation: flatMapStep(relation as StreamRelation, explosion),
-    results: explosion.results,
+    relation: flatMapStep(relation as StreamRelation, tableFunctions),
+    results: tableFunctions.results,
     aggregate: null,
   };
 }
@@ -131,13 +131,14 @@ export function querySteps(
 export function placementsToWatch(
   placements: readonly Placement[],
   { source }: Pick<QuerySource, "source">,
-  keepsByKey: boolean,
+  { keepsByKey }: { readonly keepsByKey: boolean },
   environment: PlanEnvironment,
 ): readonly Placement[] {
   // A key with a window is not placed by the hash of all its bytes.
   if (source.window !== null || repartitionsAll(environment)) return [];
-  // A group needs one topic to be watched in the two cases above, and otherwise two.
-  return placements.filter(({ needsHash, topics }) => topics.length > (needsHash || keepsByKey ? 0 : 1));
+  return placements.filter(
+    ({ needsHash, topics }) => topics.length > 1 || (topics.length === 1 && (needsHash || keepsByKey)),
+  );
 }
 
 /**

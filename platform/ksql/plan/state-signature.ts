@@ -43,9 +43,9 @@ export function stateSignatureOf(analysis: Analysis, steps: QuerySteps, environm
   const listed = (expressions: readonly Expression[]) =>
     expressions.map((each) => expressionText(hasJoin ? each : unqualified(each))).join(", ");
   // When a row of a table changes, its old result is taken back. That must be the result which was once added.
-  const takesBack = first.type === "TABLE" && (aggregate !== null || hasJoin);
+  const retractsOldResults = first.type === "TABLE" && (aggregate !== null || hasJoin);
   const isJoinedTable = first.type === "TABLE" && aggregate === null && hasJoin;
-  const hasOwnFormat = !hasExtensions(environment) && aggregate !== null && !findsByName(first.formats.value);
+  const storesInSourceFormat = !hasExtensions(environment) && aggregate !== null && !findsByName(first.formats.value);
   const aspects = {
     source: names.sources.map(({ source }) => `${source.name} on the topic ${source.topic}`).join(", "),
     "key's expressions": listed(groupBy ?? partitionBy ?? []) || "that of the source",
@@ -53,10 +53,10 @@ export function stateSignatureOf(analysis: Analysis, steps: QuerySteps, environm
       aggregate === null
         ? "none"
         : `${listed(aggregate.grouping.calls)}, stored as ${fieldsText(aggregate.step.stored)}`,
-    "format of the state": hasOwnFormat ? first.formats.value.name : "JSON",
+    "format of the state": storesInSourceFormat ? first.formats.value.name : "JSON",
     windows: windowText(analysis),
     joins: joinLayout || "none",
-    "WHERE clause over a table": takesBack && where !== null ? listed([where]) : "none",
+    "WHERE clause over a table": retractsOldResults && where !== null ? listed([where]) : "none",
     // A row that only the old condition has let through would never get its tombstone.
     "HAVING clause": hasExtensions(environment) && having !== null ? listed([having]) : "none",
     "columns of the joined tables": isJoinedTable ? listed(select.map(({ expression }) => expression)) : "none",

@@ -144,12 +144,18 @@ export class Changes {
 
   /**
    * Makes one attempt to store a change: prepares it on the latest catalog, creates its topic and subjects, and appends
-   * its command to the command topic. If another server has appended a command first, `append` gives null and this
-   * method calls itself again. It does so inside `withCreations`, which removes the topic and the subjects on a
-   * failure, so they are removed only if all attempts fail. `made` is what the earlier attempts have created. An
-   * UnknownOutcome (the write was not confirmed) is returned and not thrown, because the topic must then stay.
+   * its command to the command topic. It calls itself again if another server has appended a command first, or if
+   * somebody else has just created the topic. `createdEarlier` is what the earlier attempts have created.
+   *
+   * `withCreations` deletes the new topic and subjects if `store` throws. So an UnknownOutcome (the write was not
+   * confirmed) is returned and not thrown, because the topic must then stay.
    */
-  async #attempt(user: User, prepare: Prepare, attempt: number, made: Effects): Promise<StoredChange | UnknownOutcome> {
+  async #attempt(
+    user: User,
+    prepare: Prepare,
+    attempt: number,
+    createdEarlier: Effects,
+  ): Promise<StoredChange | UnknownOutcome> {
     const log = this.#log;
     const { random, timers } = this.#parts.context;
     if (attempt === attemptsMax)
@@ -162,19 +168,22 @@ export class Changes {
     if (change.command === null) return { ...change, sequenceNumber: -1 };
     await this.check(user, change, catalog);
     await this.#removeLeftovers(change.command);
-    const isMade = made.createTopic !== undefined && made.createTopic.name === change.effects.createTopic?.name;
-    const effects = isMade ? { ...change.effects, createTopic: undefined } : change.effects;
+    const hasCreatedTopic =
+      createdEarlier.createTopic !== undefined && createdEarlier.createTopic.name === change.effects.createTopic?.name;
+    const effects = hasCreatedTopic ? { ...change.effects, createTopic: undefined } : change.effects;
     const { command: prepared } = change;
-    // This becomes true when the creations have succeeded. An error after that comes from storing the command.
-    let isCreated = false;
+    let hasBegunStoring = false;
     const store = async () => {
-      isCreated = true;
+      hasBegunStoring = true;
       const command = await this.#completeCommand(user, prepared, catalog);
       const sequenceNumber = await log.append(change.id, command, last).catch((error: unknown) => {
         if (error instanceof UnknownOutcome) return error;
         throw error;
       });
-      if (sequenceNumber === null) return this.#attempt(user, prepare, attempt + 1, { ...made, ...change.effects });
+      // Null means that another command has come first. The retry runs inside `withCreations`, so what this attempt has
+      // created is deleted only if all later ones fail too.
+      if (sequenceNumber === null)
+        return this.#attempt(user, prepare, attempt + 1, { ...createdEarlier, ...change.effects });
       return sequenceNumber instanceof UnknownOutcome ? sequenceNumber : { ...change, command, sequenceNumber };
     };
     const cluster = this.#clusterForCreations(user);
@@ -182,9 +191,9 @@ export class Changes {
     return withCreations(effects, cluster, store, () => this.#isTopicAdopted(topic, catalog)).catch(
       (error: unknown) => {
         if (error instanceof NotUndone) throw queryFailure(error);
-        if (isCreated || !(error instanceof TopicAppeared)) throw error;
+        if (hasBegunStoring || !(error instanceof TopicAppeared)) throw error;
         // Somebody else has created the topic since it was looked up. The next attempt finds it.
-        return this.#attempt(user, prepare, attempt + 1, made);
+        return this.#attempt(user, prepare, attempt + 1, createdEarlier);
       },
     );
   }
@@ -195,13 +204,13 @@ export class Changes {
    */
   #clusterForCreations(user: User): Cluster {
     const { context, serviceClients } = this.#parts;
-    const own = new UserCluster(user, null);
-    const server = new UserCluster(context.owners.userOf(null), null);
+    const asUser = new UserCluster(user, null);
+    const asServer = new UserCluster(context.owners.userOf(null), null);
     return {
       registry: serviceClients.registryOf(user),
-      topic: (name) => own.topic(name),
-      createTopic: (topic) => own.createTopic(topic),
-      deleteTopic: (name) => own.deleteTopic(name).catch(() => server.deleteTopic(name)),
+      topic: (name) => asUser.topic(name),
+      createTopic: (topic) => asUser.createTopic(topic),
+      deleteTopic: (name) => asUser.deleteTopic(name).catch(() => asServer.deleteTopic(name)),
     };
   }
 

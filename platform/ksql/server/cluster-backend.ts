@@ -182,7 +182,7 @@ export class ClusterBackend implements Backend {
     const { settings } = parts.context;
     const names = Object.keys(isAdministrator ? serverSettings : querySettings) as (keyof typeof serverSettings &
       string)[];
-    const builtIn = {
+    const streamsDefaults = {
       "auto.offset.reset": null,
       "commit.interval.ms": "2000",
       "cache.max.bytes.buffering": "10000000",
@@ -194,7 +194,7 @@ export class ClusterBackend implements Backend {
     const all = new Map([
       ["ksql.service.id", this.serviceId],
       ...names.map((name) => [name, settings.formatValue(name)] as const),
-      ...prefixed(builtIn),
+      ...prefixed(streamsDefaults),
       ...given,
     ]);
     return [...all]

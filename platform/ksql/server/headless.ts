@@ -75,43 +75,49 @@ async function firstDefaults(log: CommandLog, own: Properties): Promise<Properti
 
 /**
  * Builds the catalog from `ksql.queries.file`, and creates the topics and subjects that it needs. If another server
- * creates one of the topics at the same time, the script is planned again. `own` has the default settings in this
- * server's file. They count only at the service's first start, when `firstDefaults` stores them in the log; later
- * starts use the stored ones.
+ * creates one of the topics at the same time, the script is planned again. `fileDefaults` are the default settings in
+ * this server's file. They are used, and stored in the log, only at the service's first start. Later starts use the
+ * stored ones.
  */
 export async function headlessCatalog(
   { context, functions, serviceClients }: ServerParts,
   log: CommandLog,
-  own: Properties,
+  fileDefaults: Properties,
 ): Promise<Catalog> {
   const file = context.settings.get("ksql.queries.file")!;
   const cluster = new UserCluster(context.owners.userOf(null), serviceClients.registry);
-  const isFirst = log.history.last < 0;
+  const isFirstStart = log.history.last < 0;
   for (let attempt = 1; ; attempt++) {
     // This becomes true if another server creates one of the topics first.
-    let isRace = false;
+    let hasLostRace = false;
     try {
       const script = new FileDisk().readFile(file).toString();
-      const { catalog, effects } = await planScript(script, isFirst ? own : log.history.system, functions, cluster);
-      // The creations are nested, so that a failure undoes those of the earlier statements too.
-      const create = async (index: number): Promise<unknown> =>
+      const { catalog, effects } = await planScript(
+        script,
+        isFirstStart ? fileDefaults : log.history.system,
+        functions,
+        cluster,
+      );
+      // This creates what the statements from `index` on need. The calls are nested, so that a failure undoes the
+      // creations of the earlier statements too.
+      const createFrom = async (index: number): Promise<unknown> =>
         index === effects.length
-          ? firstDefaults(log, own)
+          ? firstDefaults(log, fileDefaults)
           : withCreations(
               effects[index]!,
               cluster,
-              () => create(index + 1),
-              () => isRace,
+              () => createFrom(index + 1),
+              () => hasLostRace,
             ).catch((error: unknown) => {
               // Another server that runs the same script has just created the topic, and uses what this one has made.
-              // `isRace` keeps that from being undone.
-              isRace ||= error instanceof TopicAppeared;
+              // `hasLostRace` keeps that from being undone.
+              hasLostRace ||= error instanceof TopicAppeared;
               throw error;
             });
-      await create(0);
+      await createFrom(0);
       return catalog;
     } catch (error) {
-      if (!isRace || attempt === attemptsMax) throw new ServiceRefused(`${file}: ${errorText(error)}`, "", error);
+      if (!hasLostRace || attempt === attemptsMax) throw new ServiceRefused(`${file}: ${errorText(error)}`, "", error);
     }
   }
 }

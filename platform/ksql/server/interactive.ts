@@ -77,11 +77,12 @@ async function closePushes(pushes: PushQueries, cleaner: Cleaner): Promise<void>
  */
 function followCommands(log: CommandLog, queries: PersistentQueries, cleaner: Cleaner, end: () => void): void {
   const { history } = log;
-  const { endedAt } = history;
+  // This is the offset of the last TERMINATE CLUSTER. Only a later one ends this server.
+  const endedAtStart = history.endedAt;
   log.onChange = () => {
     const hasQueryEnded = queries.follow(history);
     if (hasQueryEnded) void queries.stopped().then(() => cleaner.wake());
-    if (history.endedAt !== endedAt) end();
+    if (history.endedAt !== endedAtStart) end();
   };
   log.onChange();
 }

@@ -82,9 +82,9 @@ function checkedConfiguration(context: Context) {
  */
 async function start(context: Context, closing: CloseOnStop): Promise<Omit<StartedService, "close">> {
   const { admin, logger, random, settings } = context;
-  const { own, ...known } = checkedConfiguration(context);
+  const { own, ...configuration } = checkedConfiguration(context);
   const isHeadless = Boolean(settings.get("ksql.queries.file"));
-  const topic = (isHeadless ? configTopicOf : commandTopicOf)(known.serviceId);
+  const topic = (isHeadless ? configTopicOf : commandTopicOf)(configuration.serviceId);
   const replicas = settings.get("ksql.internal.topic.replicas");
   const inSyncMin = settings.get("ksql.internal.topic.min.insync.replicas");
   await ensureCommandTopic(admin, topic, { replicas, inSyncMin });
@@ -98,17 +98,17 @@ async function start(context: Context, closing: CloseOnStop): Promise<Omit<Start
   if (error !== null) throw error;
   const stateFolder = new StateFolder(
     settings.get("ksql.streams.state.dir") ?? "",
-    `${known.serviceId}-${id}`,
+    `${configuration.serviceId}-${id}`,
     random.bytes(6).toString("hex"),
   );
   closing(stateFolder);
   const processingLog = new ProcessingLog(context, context.hasLogin);
   closing(processingLog);
   await processingLog.start();
-  const notices = new QueryNotices(context, known.serviceId);
+  const notices = new QueryNotices(context, configuration.serviceId);
   closing(notices);
   const shared = {
-    ...known,
+    ...configuration,
     context,
     stateFolder,
     processingLog,

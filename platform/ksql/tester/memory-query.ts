@@ -24,7 +24,7 @@ type Starts = ReadonlyMap<string, (record: MemoryRecord, index: number) => boole
 export function startsOf(cluster: MemoryCluster, sources: readonly Source[], settings: QuerySettings): Starts {
   const startOf = (source: Source) => {
     // A source of another type than the first is a table in which a stream looks rows up. It ignores a start time.
-    const reset = offsetResetOf({ source }, settings, source.type !== sources[0]!.type);
+    const reset = offsetResetOf({ source }, settings, { isLookedUp: source.type !== sources[0]!.type });
     const first = reset === "latest" ? cluster.log.length : cluster.startOf(source.topic);
     const timeMin = typeof reset === "object" && "timestamp" in reset ? reset.timestamp : Number.NEGATIVE_INFINITY;
     return (record: MemoryRecord, index: number) => index >= first && record.timestamp >= timeMin;

@@ -28,7 +28,11 @@ export interface Analysis extends Pick<Query, "window" | "emit" | "at"> {
  * Resolves a query's sources and columns, checks its joins and clauses, and works out the key of its result. Throws an
  * SqlError if the query is refused.
  */
-export function analyze(query: Query, environment: PlanEnvironment, isPersistent: boolean): Analysis {
+export function analyze(
+  query: Query,
+  environment: PlanEnvironment,
+  { isPersistent }: { readonly isPersistent: boolean },
+): Analysis {
   const sources = sourcesOf(query, environment.catalog);
   const joins = checkJoins(query, sources, environment);
   const { key: joinedKey, synthetic } = joinKeyOf(joins, new NameResolver(sources));

@@ -31,54 +31,59 @@ export const aggregateName = (index: number): string => `KSQL_AGG_VARIABLE_${ind
 const keyName = (index: number): string => `KSQL_GROUP_KEY_${index}`;
 
 /**
- * Collects a query's aggregate calls, and rewrites its results to read a column in the place of each call and of each
- * expression of GROUP BY. In `SELECT CITY, SUM(X) + 1 … GROUP BY CITY`, the results become `KSQL_GROUP_KEY_0` and
- * `KSQL_AGG_VARIABLE_0 + 1`. Any other column is refused, because it has no single value in a group.
+ * Collects a query's aggregate calls, and rewrites the expressions of SELECT, HAVING and ORDER BY to read a generated
+ * column in the place of each call and of each expression of GROUP BY. In `SELECT CITY, SUM(X) + 1 … GROUP BY CITY`,
+ * they become `KSQL_GROUP_KEY_0` and `KSQL_AGG_VARIABLE_0 + 1`. Any other column is refused, because it has no single
+ * value in a group.
  *
- * `later` has the expressions of HAVING and ORDER BY, which are rewritten too. In the returned value, `resultSlots` are
- * the columns that the rewritten `results` read, and `used` are the source columns that the query names.
+ * Returns the rewritten expressions (`results`), the generated columns that they read (`resultSlots`), and the source
+ * columns that the query names (`used`).
  */
-export function groupingOf(analysis: Analysis, later: readonly Expression[], environment: PlanEnvironment): Grouping {
+export function groupingOf(
+  analysis: Analysis,
+  havingAndOrderBy: readonly Expression[],
+  environment: PlanEnvironment,
+): Grouping {
   const { at, names, select, where, window } = analysis;
   const groupBy = analysis.groupBy ?? [];
   const keyTexts = groupBy.map(expressionText);
   const calls: Call[] = [];
-  const own = (name: string, { at: place }: Expression) => columnNode({ source: null, name }, place);
-  const replaced = (node: Expression): Expression | null => {
+  const generatedColumn = (name: string, { at: place }: Expression) => columnNode({ source: null, name }, place);
+  const replacementOf = (node: Expression): Expression | null => {
     if (node.kind === "call" && environment.functions.kindOf(node.name) === "aggregate") {
       calls.push(node);
-      return own(aggregateName(calls.length - 1), node);
+      return generatedColumn(aggregateName(calls.length - 1), node);
     }
     // A literal stays as it is, even if the query groups by the same literal.
     const index = node.kind === "literal" || keyTexts.length === 0 ? -1 : keyTexts.indexOf(expressionText(node));
-    if (index >= 0) return own(keyName(index), node);
-    if (node.kind !== "column" || isOwnBound(node)) return null;
+    if (index >= 0) return generatedColumn(keyName(index), node);
+    if (node.kind !== "column" || isGroupWindowBound(node)) return null;
     const nextStep = `Add it to GROUP BY, or use an aggregate such as LATEST_BY_OFFSET(${node.name}).`;
     throw refusal(`The rows of a group can differ in the column ${node.name}. ${nextStep}`, node.at);
   };
   const selected = select.map(({ expression }) => expression);
-  const results = [...selected, ...later].map((expression) => rewritten(expression, replaced));
+  const results = [...selected, ...havingAndOrderBy].map((expression) => rewritten(expression, replacementOf));
   if (calls.length === 0)
     throw refusal("GROUP BY needs an aggregate in SELECT or HAVING, such as COUNT(*) or LATEST_BY_OFFSET(x).", at);
-  const completed = calls.map((call) => withArguments(call, analysis, environment));
-  const aggregates = (scope: Scope) => completed.map((call) => typeAggregate(call, scope));
-  const all = names.slots;
-  const scope = scopeOf(all, environment);
+  const completeCalls = calls.map((call) => withArguments(call, analysis, environment));
+  const aggregates = (scope: Scope) => completeCalls.map((call) => typeAggregate(call, scope));
+  const sourceSlots = names.slots;
+  const scope = scopeOf(sourceSlots, environment);
   const resultSlots = [
     ...groupBy.map((key, index) => ({ name: keyName(index), type: typeExpression(key, scope).type })),
     ...aggregates(scope).map(({ type }, index) => ({ name: aggregateName(index), type })),
     ...(window === null ? [] : windowColumns),
   ].map((field) => ({ ...field, source: null }));
-  const columns = [...selected, ...(where === null ? [] : [where]), ...groupBy, ...later]
+  const columns = [...selected, ...(where === null ? [] : [where]), ...groupBy, ...havingAndOrderBy]
     .flatMap((each) => nodesOf(each))
     .filter((node) => node.kind === "column")
-    .filter((node) => !isOwnBound(node));
-  const used = [...new Set(columns.map((node) => all.find((slot) => isSameSlot(slot, node))!))];
-  return { calls: completed, resultSlots, results, used, aggregates };
+    .filter((node) => !isGroupWindowBound(node));
+  const used = [...new Set(columns.map((node) => sourceSlots.find((slot) => isSameSlot(slot, node))!))];
+  return { calls: completeCalls, resultSlots, results, used, aggregates };
 }
 
 /** Whether a node is WINDOWSTART or WINDOWEND of the query's own windows, and not those of a source. */
-const isOwnBound = (node: Expression): boolean =>
+const isGroupWindowBound = (node: Expression): boolean =>
   node.kind === "column" && node.source === null && isWindowBound(node.name);
 
 /**
@@ -90,7 +95,7 @@ function withArguments(call: Call, { joins, names }: Analysis, environment: Plan
   const { args, at, name } = call;
   for (const arg of args) {
     checkCalls(arg, "another aggregate", environment, []);
-    const bound = nodesOf(arg).find(isOwnBound);
+    const bound = nodesOf(arg).find(isGroupWindowBound);
     if (bound !== undefined)
       throw refusal(`${expressionText(bound)} is the same for a whole group. Select it without ${name}.`, bound.at);
   }

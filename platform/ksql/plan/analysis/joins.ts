@@ -52,11 +52,11 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
     const right = sources[index + 1]!;
     const leftKey = joins.at(-1)?.key ?? sourceKey(first);
     checkWindows(first, right, join.at);
-    const written = pairsOf(join, new NameResolver(sources.slice(0, index + 2)), environment);
+    const writtenPairs = pairsOf(join, new NameResolver(sources.slice(0, index + 2)), environment);
     // If ON compares the whole key of a side, the equalities are put into the order of that key's columns, so that the
     // side can keep its key. `inRightKeyOrder` is null if ON does not compare the right side's key.
-    const inRightKeyOrder = inKeyOrder(written, sourceKey(right), "right");
-    const pairs = inRightKeyOrder ?? inKeyOrder(written, leftKey, "left") ?? written;
+    const inRightKeyOrder = inKeyOrder(writtenPairs, sourceKey(right), "right");
+    const pairs = inRightKeyOrder ?? inKeyOrder(writtenPairs, leftKey, "left") ?? writtenPairs;
     const isLeftKeyed = pairs.length === leftKey.length && pairs.every(({ left }, at) => isAmong(leftKey[at]!, left));
     const isKeyed = { left: isLeftKeyed, right: inRightKeyOrder !== null };
     const sides = sidesOf(join, first, right, isKeyed, index === 0);
@@ -64,8 +64,8 @@ export function checkJoins(query: Query, sources: readonly QuerySource[], enviro
       throw refusal("Windowed sources can be joined only by their keys. Compare the key columns in ON.", join.on.at);
     // After a FULL JOIN either side may be missing, so no expression is sure to have the key's value. Otherwise both
     // compared expressions have it. So do the aliases from the earlier joins, if the left side keeps its key.
-    const aliases = ({ left, right: own }: KeyPair, at: number) =>
-      join.kind === "FULL" ? [] : [...(isLeftKeyed && index > 0 ? leftKey[at]! : [left]), own];
+    const aliases = ({ left, right: rightSide }: KeyPair, at: number) =>
+      join.kind === "FULL" ? [] : [...(isLeftKeyed && index > 0 ? leftKey[at]! : [left]), rightSide];
     const key = sides === "foreignKey" ? leftKey : pairs.map(aliases);
     joins.push({ kind: join.kind, within: join.within, at: join.at, sides, right, pairs, isKeyed, key });
   }

@@ -11,10 +11,12 @@ import type { CheckedJoin } from "./joins.ts";
  */
 export function joinsThatOmit(expressions: readonly Expression[], joins: readonly CheckedJoin[]): number[] {
   const sources = expressions.flatMap((node) => (node.kind === "column" && node.source ? [node.source] : []));
-  // The place of a source is the index of the join that has it as its right side, and -1 for the first source.
-  const places = sources.map((alias) => joins.findIndex(({ right }) => right.alias === alias));
+  // For each source, this is the index of the join that has it as its right side, or -1 for the first source.
+  const sourceJoinIndexes = sources.map((alias) => joins.findIndex(({ right }) => right.alias === alias));
   const omits = ({ kind }: CheckedJoin, index: number): boolean =>
-    places.some((place) => (kind === "LEFT" && place === index) || (kind === "RIGHT" && place < index));
+    sourceJoinIndexes.some(
+      (sourceJoin) => (kind === "LEFT" && sourceJoin === index) || (kind === "RIGHT" && sourceJoin < index),
+    );
   return joins.flatMap((join, index) => (omits(join, index) ? [index] : []));
 }
 

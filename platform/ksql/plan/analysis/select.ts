@@ -86,21 +86,21 @@ function expandStar(alias: string | null, at: Place, context: SelectContext, gen
   const sources = alias === null ? names.sources : [names.aliased(alias, at)];
   const synthetic = alias === null ? names.synthetic : [];
   const nameOf = (slot: Pick<Slot, "source" | "name">) => (isJoin && slot.source !== null ? prefixed(slot) : slot.name);
-  const selected = (slots: readonly Slot[]) =>
+  const toResultColumns = (slots: readonly Slot[]) =>
     slots
       .map((slot) => ({ name: nameOf(slot), expression: columnNode(slot, at) }))
       // A persistent query writes the window as a part of the record's key, and not as columns.
       .filter(({ name }) => !(isPersistent && isWindowBound(name)));
   if (partitionBy === null || (isJoin && alias !== null))
-    return selected([...synthetic, ...sources.flatMap(starSlots)]);
+    return toResultColumns([...synthetic, ...sources.flatMap(starSlots)]);
   const keys = partitionBy.map((key) => ({
     name: key.kind === "column" ? nameOf(key) : generator.for(key),
     expression: key,
   }));
-  const others = [...sources.flatMap(({ slots }) => slots), ...synthetic].filter(
+  const otherSlots = [...sources.flatMap(({ slots }) => slots), ...synthetic].filter(
     (slot) => isJoin || !isRecordColumn(slot),
   );
-  return [...keys, ...selected(others).filter(({ name }) => !keys.some((key) => key.name === name))];
+  return [...keys, ...toResultColumns(otherSlots).filter(({ name }) => !keys.some((key) => key.name === name))];
 }
 
 /** Expands `struct->*` into a column for each field of the struct. */

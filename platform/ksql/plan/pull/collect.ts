@@ -83,13 +83,13 @@ export function sortCollector(
 ): Collector {
   let rows: Row[] = [];
   const best = () => rows.sort(compare).slice(0, limit ?? undefined);
-  const isCut = limit !== null && limit <= rowsMax;
+  const keepsOnlyBest = limit !== null && limit <= rowsMax;
   return {
     add(row) {
       rows.push(row);
       // The rows are sorted and cut only when many have gathered, so that the cost of sorting is spread over them.
-      if (isCut && rows.length > 2 * limit + 1000) rows = best();
-      else if (!isCut && rows.length > rowsMax)
+      if (keepsOnlyBest && rows.length > 2 * limit + 1000) rows = best();
+      else if (!keepsOnlyBest && rows.length > rowsMax)
         throw tooMany("The input of ORDER BY", rowsMax, "Add a LIMIT below that, or narrow WHERE.");
     },
     finish: best,

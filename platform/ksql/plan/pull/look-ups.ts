@@ -40,7 +40,7 @@ const isConstant = (expression: Expression): boolean => nodesOf(expression).ever
  */
 function alternativesOf(node: Expression, isIndexed: (name: string) => boolean): Bound[][] | null {
   const [first, ...others] = node.args;
-  const bound = (column: Expression, operator: string, constant: Expression, isListed = false): Bound[] =>
+  const boundOf = (column: Expression, operator: string, constant: Expression, isListed = false): Bound[] =>
     column.kind === "column" && isIndexed(column.name) && isConstant(constant)
       ? [{ column: column.name, operator, constant, isListed }]
       : [];
@@ -48,22 +48,25 @@ function alternativesOf(node: Expression, isIndexed: (name: string) => boolean):
     // The column may stand on either side. Operators such as <> give no bound.
     const flipped = mirrored[node.operator];
     if (flipped === undefined) return [[]];
-    return [[...bound(first!, node.operator, others[0]!), ...bound(others[0]!, flipped, first!)]];
+    return [[...boundOf(first!, node.operator, others[0]!), ...boundOf(others[0]!, flipped, first!)]];
   }
-  if (node.kind === "between") return [[...bound(first!, ">=", others[0]!), ...bound(first!, "<=", others[1]!)]];
-  if (node.kind === "in") return simplified(others.map((item) => bound(first!, "=", item, true)));
+  if (node.kind === "between") return [[...boundOf(first!, ">=", others[0]!), ...boundOf(first!, "<=", others[1]!)]];
+  if (node.kind === "in") return simplified(others.map((item) => boundOf(first!, "=", item, true)));
   if (node.kind !== "and" && node.kind !== "or") return [[]];
   // OR collects the alternatives of its operands. AND combines each alternative so far with each of the next operand.
-  let all: Bound[][] = node.kind === "or" ? [] : [[]];
+  let alternatives: Bound[][] = node.kind === "or" ? [] : [[]];
   for (const arg of node.args) {
-    const own = alternativesOf(arg, isIndexed);
-    if (own === null) return null;
-    const count = node.kind === "or" ? all.length + own.length : all.length * own.length;
+    const operandAlternatives = alternativesOf(arg, isIndexed);
+    if (operandAlternatives === null) return null;
+    const count =
+      node.kind === "or"
+        ? alternatives.length + operandAlternatives.length
+        : alternatives.length * operandAlternatives.length;
     if (count > lookUpsMax) return null;
-    if (node.kind === "or") all.push(...own);
-    else all = all.flatMap((terms) => own.map((more) => [...terms, ...more]));
+    if (node.kind === "or") alternatives.push(...operandAlternatives);
+    else alternatives = alternatives.flatMap((terms) => operandAlternatives.map((more) => [...terms, ...more]));
   }
-  return simplified(all);
+  return simplified(alternatives);
 }
 
 /** An alternative without bounds matches every row, so if there is one, the others can be dropped. */
@@ -122,8 +125,8 @@ export function keyFilterOf(
   if (alternatives === null) return scan(`WHERE has more than ${lookUpsMax} alternatives`);
   for (const terms of alternatives)
     for (const { name } of key) {
-      const own = terms.filter(({ column }) => column === name);
-      if (own.length !== 1 || own[0]!.operator !== "=")
+      const columnBounds = terms.filter(({ column }) => column === name);
+      if (columnBounds.length !== 1 || columnBounds[0]!.operator !== "=")
         return scan(`WHERE does not compare the key column ${name} exactly once, by = or IN, with constants`);
     }
   for (const term of alternatives.flat()) checkKeyConstant(term, key);
@@ -154,7 +157,7 @@ function checkKeyConstant({ column, constant, isListed }: Bound, key: readonly F
 function lookUpsOf(alternatives: readonly Bound[][], fields: readonly Field[], scope: Scope, run: QueryRun): LookUp[] {
   const context = rowContextOf(run, "WhereFilter");
   const idOf = rowKeyOf(fields.map(({ type }) => type));
-  const found = new Map<unknown, LookUp>();
+  const byKey = new Map<unknown, LookUp>();
   for (const terms of alternatives) {
     const key: Value[] = fields.map(({ name, type }) =>
       constantOf(terms.find(({ column }) => column === name)!.constant, type, scope, context),
@@ -172,14 +175,14 @@ function lookUpsOf(alternatives: readonly Bound[][], fields: readonly Field[], s
       if (!operator.startsWith("<") && column === "WINDOWSTART") startMin = Math.max(startMin, time);
     }
     if (startMin > startMax) continue;
-    const other = found.get(idOf(key)) ?? { startMin, startMax };
-    found.set(idOf(key), {
+    const earlier = byKey.get(idOf(key)) ?? { startMin, startMax };
+    byKey.set(idOf(key), {
       key,
-      startMin: Math.min(startMin, other.startMin),
-      startMax: Math.max(startMax, other.startMax),
+      startMin: Math.min(startMin, earlier.startMin),
+      startMax: Math.max(startMax, earlier.startMax),
     });
   }
-  return [...found.values()];
+  return [...byKey.values()];
 }
 
 /**

@@ -35,7 +35,7 @@ interface UnsortedPlan {
 
 export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
   checkClauses(query, environment);
-  return planOf(query, analyze(query, environment, false), true, environment);
+  return planOf(query, analyze(query, environment, { isPersistent: false }), { appliesWhere: true }, environment);
 }
 
 /**
@@ -44,7 +44,7 @@ export function planPull(query: Query, environment: PlanEnvironment): PullPlan {
  * the same type. For any other query, it returns null.
  */
 export function planPullByKey(query: Query, environment: PlanEnvironment): ((key: string | number) => PullPlan) | null {
-  const analysis = analyze(query, environment, false);
+  const analysis = analyze(query, environment, { isPersistent: false });
   const { groupBy, names, where } = analysis;
   const [key, ...others] = keyColumns(names.sources[0]!.source.columns);
   const [column, literal] = where?.kind === "comparison" && where.operator === "=" ? where.args : [];
@@ -56,7 +56,7 @@ export function planPullByKey(query: Query, environment: PlanEnvironment): ((key
   const isIntegerKey = literal.type.kind === "INT" && (keyKind === "INT" || keyKind === "BIGINT");
   if (!isStringKey && !isIntegerKey) return null;
   // WHERE has this query's literal, so the shared plan must not apply it. The look-up alone selects the rows.
-  const plan = planOf(query, analysis, false, environment);
+  const plan = planOf(query, analysis, { appliesWhere: false }, environment);
   if (plan.keys.scanReason !== null) return null;
   const { columns, finish, keys, records, source } = plan;
   return (value) => {
@@ -66,12 +66,16 @@ export function planPullByKey(query: Query, environment: PlanEnvironment): ((key
 }
 
 /**
- * Puts a pull query's plan together: which keys to read, what to compute for each row, and how to group, sort and limit
- * the results. Without `isFiltered`, the rows that are looked up are not compared with WHERE again. A "collector" takes
- * all rows before it gives any, as GROUP BY and ORDER BY need. The sort keys are computed as additional columns, and
- * are cut off after sorting.
+ * Puts a pull query's plan together: which keys to read, what to compute for each row (`records`), and how to group,
+ * sort and limit the results (`finish`). If `appliesWhere` is false, WHERE only chooses the keys, and does not filter
+ * the rows that are read.
  */
-function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environment: PlanEnvironment): PullPlan {
+function planOf(
+  query: Query,
+  analysis: Analysis,
+  { appliesWhere }: { readonly appliesWhere: boolean },
+  environment: PlanEnvironment,
+): PullPlan {
   const { groupBy, names, select, where } = analysis;
   const { source } = names.sources[0]!;
   const { settings } = environment;
@@ -81,7 +85,7 @@ function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environme
   checkSource(source, [...selected, ...sortKeys, ...(groupBy ?? []), ...(where === null ? [] : [where])], environment);
   const { collector, records, results } =
     groupBy === null
-      ? plainRows(isFiltered ? analysis : { ...analysis, where: null }, [...selected, ...sortKeys], environment)
+      ? plainRows(appliesWhere ? analysis : { ...analysis, where: null }, [...selected, ...sortKeys], environment)
       : groupedRows(analysis, sortKeys, environment);
   const keys = checkedKeyFilter(source, where, query, environment);
   const compare =
@@ -105,12 +109,14 @@ function planOf(query: Query, analysis: Analysis, isFiltered: boolean, environme
     keys,
     onlyKey: null,
     records,
+    /** Applies GROUP BY, ORDER BY and LIMIT. A collector takes all rows before it gives any. */
     finish(batches, run) {
       const grouped = collector === null ? batches : collectAll(batches, collector(run));
       if (compare === null) return query.limit === null ? grouped : withLimit(grouped, query.limit);
       const sorter = sortCollector(compare, query.limit, settings.get("blumfeld.ksql.pull.rows.max"));
       return collectAll(grouped, {
         add: sorter.add,
+        // The sort keys were computed as additional columns after the selected ones, and are cut off here.
         finish: () => sorter.finish().map((row) => row.slice(0, select.length)),
       });
     },

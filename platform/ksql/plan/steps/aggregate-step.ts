@@ -34,7 +34,7 @@ import {
   type TableRelation,
 } from "./relation.ts";
 import { typeKeys } from "./row-steps.ts";
-import { canHold, formatForInsertedColumns, internalSerdes, storedFields } from "./serdes.ts";
+import { canHold, formatAllowingInsertedColumns, internalSerdes, storedFields } from "./serdes.ts";
 
 export const aggregateStore = "Aggregate-Aggregate-Materialize";
 
@@ -54,8 +54,8 @@ const oneGroup: TypedExpression = { kind: "literal", type: intType, value: 1 };
 
 /**
  * Plans GROUP BY: checks that the aggregates can work on this input, and chooses the key and the format of their store.
- * `hasKey` is true if the input is a stream that has the key of the groups already, and so needs no repartition topic.
- * The result describes the table of the groups, and its `build` adds the step to a topology.
+ * `hasGroupKey` is true if the input is a stream that has the key of the groups already, and so needs no repartition
+ * topic. The result describes the table of the groups, and its `build` adds the step to a topology.
  *
  * ksqlDB keeps the state in the source's format, and refuses a query whose state that format cannot hold. If our
  * additions to ksqlDB ("extensions") are switched on, such a state is kept in JSON instead.
@@ -64,7 +64,7 @@ export function aggregateStep(
   input: Relation,
   analysis: Analysis,
   grouping: Grouping,
-  hasKey: boolean,
+  hasGroupKey: boolean,
   environment: PlanEnvironment,
 ): AggregateStep {
   const { calls, resultSlots, used } = grouping;
@@ -72,7 +72,7 @@ export function aggregateStep(
   assert(groupBy !== null, "the query aggregates");
   const aggregates = grouping.aggregates(scopeOf(input.slots, environment));
   const typeGroupKeys = () => (groupBy.length === 0 ? [oneGroup] : typeKeys(groupBy, input.slots, environment));
-  const keys = hasKey ? null : typeGroupKeys();
+  const newKeys = hasGroupKey ? null : typeGroupKeys();
   const inputs = aggregates.flatMap(({ args }) => args);
   const functions = aggregates.map(({ make }) => make(planningContext));
   const stored = functions.map(({ accumulatorType: type }, index) => ({ name: aggregateName(index), type }));
@@ -92,8 +92,9 @@ export function aggregateStep(
     );
   // With the extensions, only JSON, JSON_SR and AVRO are kept, and any other format is replaced by JSON. Protobuf would
   // turn a state that is null into 0, and DELIMITED an empty string into null.
-  const format = hasExtensions(environment) ? formatForInsertedColumns(input.valueFormat) : input.valueFormat;
-  const key: KeyShape = keys === null ? input.key : { ...input.key, fields: keyFields(groupBy, keys), window: null };
+  const format = hasExtensions(environment) ? formatAllowingInsertedColumns(input.valueFormat) : input.valueFormat;
+  const key: KeyShape =
+    newKeys === null ? input.key : { ...input.key, fields: keyFields(groupBy, newKeys), window: null };
   const windowing = window && windowingOf(window, analysis.emit === "FINAL", environment);
   const resultOf = (run: QueryRun) => resultReader(new Aggregator(aggregates, run), groupBy.length, window !== null);
   const build = (context: Build): RowTable => {
@@ -101,7 +102,7 @@ export function aggregateStep(
     const inputFields = inputs.map(({ type }, index) => ({ name: `KSQL_INTERNAL_COL_${index}`, type }));
     const groups: Groups = {
       aggregator: new Aggregator(aggregates, run),
-      keyOf: keys && groupKeyOf(keys, groupBy, run),
+      keyOf: newKeys && groupKeyOf(newKeys, groupBy, run),
       inputOf: projector(inputs, run, "Aggregate.Prepare"),
       grouped: { ...internalSerdes(key, format, inputFields, run), name: "Aggregate-GroupBy" },
       stored: { ...internalSerdes(key, format, stored, run), store: aggregateStore },
@@ -120,7 +121,7 @@ export function aggregateStep(
     valueFormat: input.valueFormat,
     description: describeStep(window === null ? text : `${text} IN ${window.type} WINDOWS`, input),
     stored,
-    isRekeyed: keys !== null,
+    isRekeyed: newKeys !== null,
     resultOf,
     build,
   };

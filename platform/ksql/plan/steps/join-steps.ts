@@ -78,7 +78,7 @@ export function joinSteps(
   const first = names.sources[0]!;
   const read = (from: QuerySource) => {
     // A source of another type than the first is a table in which a stream looks rows up. It ignores a start time.
-    const reset = offsetResetOf(from, environment.settings, from.source.type !== first.source.type);
+    const reset = offsetResetOf(from, environment.settings, { isLookedUp: from.source.type !== first.source.type });
     // The first value column is always decoded, because `dropUnusedColumns` keeps it if the query uses no column.
     const [firstValue] = valueColumns(from.source.columns);
     const isRead = (slot: Slot): boolean => isUsed(slot) || slot.name === firstValue?.name;
@@ -87,40 +87,51 @@ export function joinSteps(
   let left: Relation = read(first);
   // This is the number of partitions of the left side. It is null after a join that has repartitioned both sides,
   // because Streams then gives those topics the number that the next join needs.
-  let leftCount: number | null = partitions[first.source.name]!;
+  let leftPartitionCount: number | null = partitions[first.source.name]!;
   const plans: JoinPlan[] = [];
   const outerRows = outerRowsOf(joins, groupKey, environment);
   for (const [index, join] of joins.entries()) {
     const right = read(join.right);
-    const rightCount = partitions[join.right.source.name]!;
-    if (join.sides !== "foreignKey" && rightCount !== partitions[first.source.name]) {
-      const counts = `${partitions[first.source.name]} partitions with one of ${rightCount}`;
+    const rightPartitionCount = partitions[join.right.source.name]!;
+    if (join.sides !== "foreignKey" && rightPartitionCount !== partitions[first.source.name]) {
+      const counts = `${partitions[first.source.name]} partitions with one of ${rightPartitionCount}`;
       needExtensions(environment, `A join of a topic of ${counts}`, join.at);
     }
     const moves: JoinPlan["moves"] = repartitionsAll(environment)
       ? { left: join.sides !== "foreignKey", right: true }
-      : sidesToRepartition(join, left, right, leftCount !== null && leftCount !== rightCount);
+      : sidesToRepartition(
+          join,
+          left,
+          right,
+          leftPartitionCount !== null && leftPartitionCount !== rightPartitionCount,
+        );
     // The prefix keeps the names of the joins' topics and stores apart. It has an `L_` for each later join, of which
     // this one is the left side: three joins are named `L_L_Join`, `L_Join` and `Join`.
     const plan = { join, prefix: "L_".repeat(joins.length - 1 - index), moves, environment, ...outerRows[index]! };
     plans.push(plan);
     left = joinStep(plan, left, right);
-    if (moves.left) leftCount = moves.right ? null : rightCount;
+    if (moves.left) leftPartitionCount = moves.right ? null : rightPartitionCount;
   }
   const facts = { placements: placementsOf(first, plans), layout: layoutOf(plans, left) };
-  if (names.synthetic.length === 0) return { ...facts, relation: left };
-  // After a FULL JOIN, or one that compares only computed values, no source column has the value of the key. The query
-  // then has a made-up ("synthetic") column such as ROWKEY, which is filled here from the record's key. `last.key`
-  // lists, for each key column, the expressions that have its value (`aliases`).
-  const last = joins.at(-1)!;
-  const syntheticIndexes = last.key.flatMap((aliases, index) =>
+  const relation = names.synthetic.length === 0 ? left : withSyntheticKeyColumns(left, joins.at(-1)!, names.synthetic);
+  return { ...facts, relation };
+}
+
+/**
+ * Appends the made-up ("synthetic") key columns, such as ROWKEY, to the joined rows, and fills them from the record's
+ * key. A query has them if no source column has the value of the key: after a FULL JOIN, or after one that compares
+ * only computed values.
+ */
+function withSyntheticKeyColumns(joined: Relation, lastJoin: CheckedJoin, synthetic: readonly Slot[]): Relation {
+  // `lastJoin.key` lists, for each key column, the expressions that have its value.
+  const syntheticIndexes = lastJoin.key.flatMap((aliases, index) =>
     aliases.some(({ kind }) => kind === "column") ? [] : [index],
   );
   const withKey = (row: Row, key: Key | null) => [
     ...row,
     ...syntheticIndexes.map((index) => (key && keyRow(key)[index]) ?? null),
   ];
-  return { ...facts, relation: mapRows(left, { slots: [...left.slots, ...names.synthetic] }, () => withKey) };
+  return mapRows(joined, { slots: [...joined.slots, ...synthetic] }, () => withKey);
 }
 
 /** What a join does about rows without a partner. In ksqlDB, a later step wrongly matches them by their key. */
@@ -150,33 +161,38 @@ function outerRowsOf(
 ): OuterRows[] {
   if (!hasExtensions(environment)) return joins.map(() => ({ dropsUnmatched: false, mark: null, unmatchable: [] }));
   // For each join, these are the indexes of the earlier outer joins whose rows without a partner it must not match.
-  const earlier = earlierJoinsThatOmit(joins);
+  const earlierOuterJoins = earlierJoinsThatOmit(joins);
   // These are the indexes of the joins that drop such rows: for the sake of a later join, and then also of GROUP BY.
-  const dropping = joins.flatMap(({ kind }, index) => (kind === "INNER" || kind === "RIGHT" ? earlier[index]! : []));
-  const dropped = new Set([...dropping, ...joinsThatOmit(groupKey, joins)]);
+  const droppingForJoins = joins.flatMap(({ kind }, index) =>
+    kind === "INNER" || kind === "RIGHT" ? earlierOuterJoins[index]! : [],
+  );
+  const droppingJoins = new Set([...droppingForJoins, ...joinsThatOmit(groupKey, joins)]);
   // For each join, these are the indexes of the earlier joins whose flags it reads.
-  const marked = joins.map(({ kind, sides }, index) => (kind === "LEFT" && sides !== "streams" ? earlier[index]! : []));
+  const flaggingJoins = joins.map(({ kind, sides }, index) =>
+    kind === "LEFT" && sides !== "streams" ? earlierOuterJoins[index]! : [],
+  );
   const markOf = (index: number): string => `KSQL_UNMATCHED_${index}`;
-  return marked.map((indexes, index) => ({
-    dropsUnmatched: dropped.has(index),
-    mark: marked.flat().includes(index) ? markOf(index) : null,
+  return flaggingJoins.map((indexes, index) => ({
+    dropsUnmatched: droppingJoins.has(index),
+    mark: flaggingJoins.flat().includes(index) ? markOf(index) : null,
     unmatchable: indexes.map(markOf),
   }));
 }
 
 /**
- * Groups the source topics that meet in a join without being repartitioned. A new group begins where the left side is
- * repartitioned, and the right side of a join by a foreign key has one of its own. `moves` says which sides of a join
- * are repartitioned. A group has `needsHash` if it meets repartitioned records, so that its keys must be where Java's
- * hash puts them.
+ * Returns the groups of source topics that must be co-partitioned, because they meet in a join without being
+ * repartitioned. `moves` says which sides of a join are repartitioned. A group has `needsHash` if it also meets
+ * repartitioned records, so that its keys must be in the partitions that Java's hash gives them.
  */
 function placementsOf(first: QuerySource, plans: readonly JoinPlan[]): Placement[] {
   let left = { topics: [first.source.topic], needsHash: false };
   const placements = [left];
   for (const { join, moves } of plans) {
     const topics = moves.right ? [] : [join.right.source.topic];
+    // The right side of a join by a foreign key is a group of its own.
     if (join.sides === "foreignKey") placements.push({ topics, needsHash: true });
     else if (moves.left) {
+      // The left side is repartitioned, so a new group begins.
       left = { topics, needsHash: true };
       placements.push(left);
     } else {
@@ -242,16 +258,15 @@ interface JoinPlan extends OuterRows {
 }
 
 /**
- * Plans one join. `before` is the result of the earlier joins, or the first source's records. `records` are those of
- * the right source. The joined rows have the left columns, the right columns and, if `plan.mark` names one, a flag that
- * tells a later join that the row has found no partner. With `dropsUnmatched`, the joiner gives null for such a row,
- * and it is dropped.
+ * Plans one join. `leftInput` is the result of the earlier joins, or the first source's records. A joined row has the
+ * left columns, the right columns and, if `plan.mark` names one, a flag column that tells a later join that the row has
+ * found no partner. With `plan.dropsUnmatched`, such a row is dropped: the joiner gives null for it.
  */
-function joinStep(plan: JoinPlan, before: Relation, records: StreamRelation): Relation {
+function joinStep(plan: JoinPlan, leftInput: Relation, rightInput: StreamRelation): Relation {
   const { join } = plan;
-  const key = commonKey(plan, before, records);
-  const left = prepareSide(plan, "left", before, key);
-  const right = prepareSide(plan, "right", records, key);
+  const key = commonKey(plan, leftInput, rightInput);
+  const left = prepareSide(plan, "left", leftInput, key);
+  const right = prepareSide(plan, "right", rightInput, key);
   const marks = plan.mark === null ? [] : [{ source: null, name: plan.mark, type: booleanType }];
   const shape: Shape = {
     slots: [...left.slots, ...right.slots, ...marks],
@@ -290,8 +305,9 @@ function prepareSide(plan: JoinPlan, side: Side, input: Relation, key: KeyShape)
   const isTable = side === "right" ? join.sides !== "streams" : join.sides === "tables" || join.sides === "foreignKey";
   const name = `${prefix}${side === "left" ? "Left" : "Right"}`;
   if (!moves[side])
-    // The argument `true` says that the store belongs to a join, so its fields are named like `ORDERS_ID`.
-    return isTable && input.type === "STREAM" ? tableOf(input, `KafkaTopic_${name}-Reduce`, true) : input;
+    return isTable && input.type === "STREAM"
+      ? tableOf(input, { store: `KafkaTopic_${name}-Reduce`, isJoined: true })
+      : input;
   const build = (context: Build): RowStream => {
     const stream = (input.type === "STREAM" ? input.build(context) : input.build(context).toStream()) as RowStream;
     // Selecting the same key again makes Streams repartition the records.
@@ -301,7 +317,12 @@ function prepareSide(plan: JoinPlan, side: Side, input: Relation, key: KeyShape)
   };
   const description = describeStep("[ REKEY ]", input);
   const rekeyed: StreamRelation = { ...input, type: "STREAM", key, description, build };
-  return isTable ? tableOf(rekeyed, `${name}SourceKeyed-Materialize`, true, `${name}SourceKeyed-SelectKey`) : rekeyed;
+  if (!isTable) return rekeyed;
+  return tableOf(rekeyed, {
+    store: `${name}SourceKeyed-Materialize`,
+    isJoined: true,
+    repartitionName: `${name}SourceKeyed-SelectKey`,
+  });
 }
 
 /** Computes a side's expressions of ON. A key with a null in it matches nothing, so it is null as a whole. */
@@ -324,12 +345,14 @@ function joinKeyOf({ environment, join, prefix }: JoinPlan, side: Side, { slots 
  */
 function joinerOf(plan: JoinPlan, left: Shape, right: Shape): (left: Row | null, right: Row | null) => Row | null {
   const { dropsUnmatched, mark, unmatchable } = plan;
-  const marksAt = unmatchable.map((name) => left.slots.findIndex((slot) => isSameSlot(slot, { source: null, name })));
+  const flagIndexes = unmatchable.map((name) =>
+    left.slots.findIndex((slot) => isSameSlot(slot, { source: null, name })),
+  );
   const nullsOf = ({ slots }: Shape): Row => slots.map(() => null);
   const noLeft = nullsOf(left);
   const noRight = nullsOf(right);
-  return (leftRow, found) => {
-    const rightRow = marksAt.length > 0 && marksAt.some((at) => leftRow?.[at] === true) ? null : found;
+  return (leftRow, partner) => {
+    const rightRow = flagIndexes.length > 0 && flagIndexes.some((at) => leftRow?.[at] === true) ? null : partner;
     const isUnmatched = leftRow === null || rightRow === null;
     if (isUnmatched && dropsUnmatched) return null;
     const row = (leftRow ?? noLeft).slice();

@@ -73,17 +73,18 @@ export function partitionByStep(
   const keyIndexes = input.slots.map(keyIndexOf);
   // For a record without a value, the expressions that need a value column are null.
   const needsValue = keys.map((key) => nodesOf(key).some((node) => node.kind === "column" && keyIndexOf(node) < 0));
-  const fromOldKey = typed.map(
+  const typedWithoutValue = typed.map(
     (key, index): TypedExpression => (needsValue[index] ? { kind: "literal", type: key.type, value: null } : key),
   );
   const build = (context: Build) => {
     const keyOf = projector(typed, context.run, "PartitionBy");
-    const keyOfKey = projector(fromOldKey, context.run, "PartitionBy");
+    const keyWithoutValueColumns = projector(typedWithoutValue, context.run, "PartitionBy");
     // This rebuilds a row from the old key, with null in all other columns, and computes the new key from that row.
-    const withoutValue = (key: Key | null) => keyOfKey(keyIndexes.map((index) => (key && keyRow(key)[index]) ?? null));
+    const keyFromOldKey = (key: Key | null) =>
+      keyWithoutValueColumns(keyIndexes.map((index) => (key && keyRow(key)[index]) ?? null));
     return input
       .build(context)
-      .selectKey((key, row) => (keys.length === 0 ? null : row === null ? withoutValue(key) : keyOf(row)));
+      .selectKey((key, row) => (keys.length === 0 ? null : row === null ? keyFromOldKey(key) : keyOf(row)));
   };
   return {
     ...input,

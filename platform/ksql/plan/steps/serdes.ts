@@ -117,8 +117,8 @@ export function internalSerdes(
   { limits, registry }: Pick<QueryRun, "limits" | "registry">,
 ): RecordSerdes {
   // KAFKA has no way to tell a row whose only column is null from a deleted row.
-  const own = format.name !== "KAFKA" && canHold(format, "value", fields) ? format : jsonFormat;
-  const value = nullable(rowSerde(own, "value", fields, registry));
+  const valueFormat = format.name !== "KAFKA" && canHold(format, "value", fields) ? format : jsonFormat;
+  const value = nullable(rowSerde(valueFormat, "value", fields, registry));
   return { key: keySerde(internalKey(key), registry), value: withSizeLimit(value, limits?.stateBytesMax) };
 }
 
@@ -170,10 +170,11 @@ function withSizeLimit(serde: Serde<Row>, bytesMax: number | undefined): Serde<R
 export const findsByName = ({ name }: Format): boolean => ["JSON", "JSON_SR", "AVRO"].includes(name);
 
 /** The format of a store in which CREATE OR REPLACE may add columns anywhere. */
-export const formatForInsertedColumns = (format: Format): Format => (findsByName(format) ? format : jsonFormat);
+export const formatAllowingInsertedColumns = (format: Format): Format => (findsByName(format) ? format : jsonFormat);
 
 /** The format of a store in which CREATE OR REPLACE may add columns at the end. */
-export const formatForAppendedColumns = (format: Format): Format => (format.name === "DELIMITED" ? jsonFormat : format);
+export const formatAllowingAppendedColumns = (format: Format): Format =>
+  format.name === "DELIMITED" ? jsonFormat : format;
 
 /**
  * Returns the fields of these columns in internal topics. In a join, a name begins with the alias of its source. A name

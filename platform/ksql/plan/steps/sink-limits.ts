@@ -10,7 +10,11 @@ import { UnwritableRecord } from "./source-rows.ts";
  * than `behindMsMax` old, or one without a key for a compacted topic. The step is omitted if the topic's settings allow
  * both.
  */
-export function withinLimits(results: RowStream, isStream: boolean, { limits, now }: QueryRun): RowStream {
+export function failOnUnwritable(
+  results: RowStream,
+  { isStream }: { readonly isStream: boolean },
+  { limits, now }: QueryRun,
+): RowStream {
   const { behindMsMax = Number.POSITIVE_INFINITY } = limits ?? {};
   // The rows of a table always have a key.
   const needsKey = isStream && limits?.needsKey === true;

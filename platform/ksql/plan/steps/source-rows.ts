@@ -75,12 +75,12 @@ export class SourceRows {
     const { columns, timestamp } = this.#from.source;
     const rowTimeIndex = this.slots.findIndex(({ name }) => name === "ROWTIME");
     // This is the extractor that `default.timestamp.extractor` names, or null for the record's timestamp as it is.
-    const ownTime = timestampExtractorOf(this.#environment);
+    const extractTime = timestampExtractorOf(this.#environment);
     if (timestamp === null)
       return (record, partitionTime) => {
         const row = record.value as Value[] | null;
         if (row !== null) append(record, row);
-        const time = ownTime?.(record.timestamp, partitionTime, run) ?? record.timestamp;
+        const time = extractTime?.(record.timestamp, partitionTime, run) ?? record.timestamp;
         if (row !== null && rowTimeIndex >= 0) row[rowTimeIndex] = time;
         return time;
       };

@@ -16,7 +16,7 @@ import {
   type StreamRelation,
 } from "./relation.ts";
 import {
-  formatForInsertedColumns,
+  formatAllowingInsertedColumns,
   internalSerdes,
   internalValueFormat,
   keyShapeOf,
@@ -37,7 +37,7 @@ export const sourceStore = "KsqlTopic-Reduce";
 export function offsetResetOf(
   { source }: Pick<QuerySource, "source">,
   settings: QuerySettings,
-  isLookedUp: boolean,
+  { isLookedUp = false } = {},
 ): OffsetReset {
   const time = settings.get("blumfeld.ksql.start.time");
   if (time !== null) {
@@ -86,30 +86,40 @@ export function recordsOf(
   };
 }
 
+interface TableOptions {
+  readonly store: string;
+  readonly isJoined: boolean;
+  /** The name of the repartition topic, if the records have got new keys. */
+  readonly repartitionName?: string;
+}
+
 /**
  * Turns a stream of records into a table, which keeps the latest row of each key in the store named `store`. In a join
  * (`isJoined`), the stored fields are named like `ORDERS_ID`. Otherwise the store gets a format in which CREATE OR
- * REPLACE can add columns. `name` is that of the repartition topic, if the records have got new keys.
+ * REPLACE can add columns.
  */
-export function tableOf(records: StreamRelation, store: string, isJoined: boolean, name?: string): Relation {
-  const format = isJoined ? records.valueFormat : formatForInsertedColumns(records.valueFormat);
+export function tableOf(records: StreamRelation, { isJoined, repartitionName, store }: TableOptions): Relation {
+  const format = isJoined ? records.valueFormat : formatAllowingInsertedColumns(records.valueFormat);
   const build = (context: Build) => {
     const serdes = internalSerdes(records.key, format, storedFields(records.slots, isJoined), context.run);
-    return records.build(context).toTable({ ...serdes, store, name }) as RowTable;
+    return records.build(context).toTable({ ...serdes, store, name: repartitionName }) as RowTable;
   };
   return { ...records, type: "TABLE", build };
 }
 
 /** The source of a query without joins. */
 export function sourceStep(from: QuerySource, isUsed: (slot: Slot) => boolean, environment: PlanEnvironment): Relation {
-  const reset = offsetResetOf(from, environment.settings, false);
+  const reset = offsetResetOf(from, environment.settings);
   if (from.source.type === "STREAM") return recordsOf(from, isUsed, reset, environment);
   // A table keeps all its columns, because a query that replaces this one may need others in the rows that are stored.
   const records = recordsOf(from, () => true, reset, environment);
-  if (!repartitionsAll(environment)) return tableOf(records, sourceStore, false);
+  if (!repartitionsAll(environment)) return tableOf(records, { store: sourceStore, isJoined: false });
   // With `blumfeld.ksql.repartition`, selecting the same key again sends the records through a repartition topic.
   const build = (context: Build) => records.build(context).selectKey((key) => key);
-  return tableOf({ ...records, build }, sourceStore, false, "KsqlTopic-SelectKey");
+  return tableOf(
+    { ...records, build },
+    { store: sourceStore, isJoined: false, repartitionName: "KsqlTopic-SelectKey" },
+  );
 }
 
 /** Drops the columns that are not used. One always stays, because not every format has a row without columns. */

@@ -128,18 +128,18 @@ export function serverPropertiesOf(
   const isOfAllClients = (name: string) => settingsFor("admin", { [name]: "" }).settings.has(name);
   const isOfStreams = (name: string) =>
     name.startsWith(prefix) || clientPrefix.test(name) || (perQueryNames.has(name) && !isOfAllClients(name));
-  const own = [...unknown].filter(([name]) => isOfStreams(name));
-  for (const [name] of own) {
+  const streamsEntries = [...unknown].filter(([name]) => isOfStreams(name));
+  for (const [name] of streamsEntries) {
     if (decidedByServer.test(bareName(name)))
       throw refusal(`${name} cannot be set, because the server decides it. Remove it.`);
     if (loginOrAddress.test(bareName(name)))
       throw refusal(`${name} cannot be set for single clients. Write it without a prefix, for all of them.`);
   }
-  const streams = Object.fromEntries(own.map(([name, value]) => [bareName(name), value]));
+  const streams = Object.fromEntries(streamsEntries.map(([name, value]) => [bareName(name), value]));
   // This call is made only to throw for an invalid value.
   streamsOptionsOf(streams);
-  const reset = streams["consumer.auto.offset.reset"] ?? streams["auto.offset.reset"];
-  const used = Object.entries(streams).filter(
+  const offsetReset = streams["consumer.auto.offset.reset"] ?? streams["auto.offset.reset"];
+  const mayBeIgnored = Object.entries(streams).filter(
     ([name]) => !Object.hasOwn(withoutEffect, name) && !perQueryNames.has(name),
   );
   return {
@@ -148,13 +148,13 @@ export function serverPropertiesOf(
       ...Object.fromEntries([...given].filter(([name]) => Object.hasOwn(querySettings, name))),
       // The server's `auto.offset.reset` is stored under the one of its names that has the lowest precedence, so that a
       // request can override it under any name.
-      ...(reset !== undefined && { [resetName]: reset }),
+      ...(offsetReset !== undefined && { [resetName]: offsetReset }),
     },
     warnings: [
       ...Object.keys(streams).flatMap((name) =>
         Object.hasOwn(withoutEffect, name) ? [`${name} has no effect: ${withoutEffect[name]}`] : [],
       ),
-      ...parseStreamsProperties(new Map(used)).ignored.map((name) => `${prefix}${name} has no effect`),
+      ...parseStreamsProperties(new Map(mayBeIgnored)).ignored.map((name) => `${prefix}${name} has no effect`),
     ],
   };
 }

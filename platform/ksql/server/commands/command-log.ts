@@ -77,14 +77,16 @@ export class CommandLog {
 
   /**
    * Appends a command to the topic. `after` is the offset of the last command that the caller had seen when it checked
-   * this one, and the record takes effect only if no other command has come since. Resolves with its offset once it is
-   * applied, or with null if it has not taken effect. A random token lets the reading loop recognize the record and
-   * note that offset. Any error but UnknownOutcome means that the command is not stored.
+   * this one. The record takes effect only if no other command has come since.
+   *
+   * Resolves with the record's offset once it is applied, or with null if it has not taken effect. Any error but
+   * UnknownOutcome means that the command is not stored.
    */
   async append(id: string, command: Command, after: number): Promise<number | null> {
     this.#stop.signal.throwIfAborted();
     const token = systemRandom.bytes(8).toString("hex");
     const stored = { version: versionOf(command), after, id, command, token };
+    // The reading loop recognizes the record by its token, and replaces this null with its offset if it takes effect.
     this.#offsetsByToken.set(token, null);
     try {
       await this.#write(stored);

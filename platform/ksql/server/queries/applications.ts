@@ -69,9 +69,9 @@ export class Applications {
   }
 
   /**
-   * Makes the application of a query, whose clients log in as `options.user`. It is not started yet. The options of
-   * Streams come in layers: the user's login, the tuning from the settings, what the server decides, and last
-   * `options.own`. The kind "transient" is a push query.
+   * Makes the application of a persistent query or, with the kind "transient", of a push query. It is not started yet.
+   * The options of Streams come in layers, of which a later one wins: the login of `options.user`, the tuning from the
+   * settings, what the server decides, and the caller's overrides (`options.own`).
    */
   async create(options: ApplicationOptions): Promise<KafkaStreams> {
     const { applicationId, kind, report, settings, sources, startOffsets, user } = options;

@@ -58,12 +58,16 @@ export class Cleaner {
     while (!this.#isClosed) {
       this.#interrupt = new AbortController();
       const { signal } = this.#interrupt;
-      const left = await this.sweep().catch((err: unknown) => {
+      const stillRunning = await this.sweep().catch((err: unknown) => {
         if (!this.#isClosed) logger.warn({ err }, "what ended queries have left cannot be deleted now");
         return [];
       });
-      await sleep(timers, left.length === 0 ? intervalMs : backoffMs(firstRetryMs, intervalMs, retries), signal);
-      retries = signal.aborted || left.length === 0 ? 0 : retries + 1;
+      await sleep(
+        timers,
+        stillRunning.length === 0 ? intervalMs : backoffMs(firstRetryMs, intervalMs, retries),
+        signal,
+      );
+      retries = signal.aborted || stillRunning.length === 0 ? 0 : retries + 1;
     }
   }
 
@@ -81,36 +85,36 @@ export class Cleaner {
     await this.#log.readToEnd();
     const { catalog, terminated } = this.#log.history;
     const idsOf = (ids: Iterable<string>) => [...ids].map((id) => applicationIdOf(serviceId, id));
-    const active = idsOf(catalog.queries.keys());
-    const ended = new Set(idsOf(terminated));
+    const activeIds = idsOf(catalog.queries.keys());
+    const terminatedIds = new Set(idsOf(terminated));
     /** Returns the id of the ended application to which a group, a topic or a subject belongs, or null. */
-    const ownerOf = (name: string): string | null => {
+    const endedApplicationOf = (name: string): string | null => {
       const pushId = pushApplicationIn(serviceId, name);
       if (pushId !== null) return this.runningPushIds.has(pushId) ? null : pushId;
-      if (ended.has(name)) return name;
+      if (terminatedIds.has(name)) return name;
       // An internal name is `<application id>-<rest>`, and an id may contain hyphens. The longest id that fits wins.
       const prefixes = [...name.matchAll(/-/g)].map(({ index }) => name.slice(0, index));
-      return prefixes.findLast((id) => ended.has(id) && isInternalOf(id, name, active)) ?? null;
+      return prefixes.findLast((id) => terminatedIds.has(id) && isInternalOf(id, name, activeIds)) ?? null;
     };
     const names = [...groups.map(({ groupId }) => groupId), ...topics.map(({ name }) => name), ...subjects];
-    const owners = [...new Set(names.flatMap((name) => ownerOf(name) ?? []))];
-    if (owners.length === 0) return [];
+    const endedIds = [...new Set(names.flatMap((name) => endedApplicationOf(name) ?? []))];
+    if (endedIds.length === 0) return [];
     // Brokers refuse to delete a group with members, so nothing is deleted under a server that still runs the query.
-    const outcomes = await admin.deleteGroups(owners);
+    const groupDeletions = await admin.deleteGroups(endedIds);
     const deletedGroups = new Set(
-      outcomes
+      groupDeletions
         .filter(({ error }) => error === null || error.code === "GROUP_ID_NOT_FOUND")
         .map(({ groupId }) => groupId),
     );
-    const isLeftover = (name: string) => !deletedGroups.has(name) && deletedGroups.has(ownerOf(name) ?? "");
+    const isLeftover = (name: string) => !deletedGroups.has(name) && deletedGroups.has(endedApplicationOf(name) ?? "");
     const leftovers = topics.filter(({ name }) => isLeftover(name)).map(({ id }) => ({ id }));
-    const results = leftovers.length === 0 ? [] : await admin.deleteTopics(leftovers);
+    const topicDeletions = leftovers.length === 0 ? [] : await admin.deleteTopics(leftovers);
     for (const subject of subjects.filter(isLeftover)) await serviceClients.registry!.deleteSubject(subject);
-    const failed = [...outcomes, ...results].find(
+    const failed = [...groupDeletions, ...topicDeletions].find(
       ({ error }) => error !== null && !/NOT_FOUND|NON_EMPTY|UNKNOWN_TOPIC/.test(error.code),
     );
     if (failed !== undefined) throw failed.error;
-    return owners.filter((id) => ended.has(id) && !deletedGroups.has(id));
+    return endedIds.filter((id) => terminatedIds.has(id) && !deletedGroups.has(id));
   }
 
   /**

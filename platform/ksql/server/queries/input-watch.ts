@@ -99,10 +99,9 @@ export class InputWatch {
   }
 
   /**
-   * Runs before the query starts, and finds out whether it has lost input since it last ran. It gives each source
-   * partition's topic id, first offset and the query's position to the ledger, which compares them with what it has
-   * stored, and raises a notice for the user about a loss. Offsets that belong to an earlier topic of the same name are
-   * deleted. Throws an SqlError if a topic is missing.
+   * Runs before the query starts, and raises a notice (a stored warning) if it has lost input since its previous run.
+   * The ledger finds that out: it remembers each partition's topic id and how far the query has read. Committed offsets
+   * that belong to an earlier topic of the same name are deleted. Throws an SqlError if a topic is missing.
    */
   async compare(): Promise<void> {
     const { startOffsets = [], topics } = this.#options;
@@ -117,47 +116,48 @@ export class InputWatch {
     const firsts = await admin.listOffsets(
       sourcePartitions.map(({ partition, topic }) => ({ topic, partition, spec: "earliest" })),
     );
-    const firstOf = new Map(firsts.map((first) => [nameOf(first), first.offset]));
+    const firstOffsets = new Map(firsts.map((first) => [nameOf(first), first.offset]));
     const committed = await this.#committedOffsets();
-    // The ledger is told the group's committed offset in each partition. If the group has none, it is told the offset
-    // at which the query first began, but only if no earlier run has stored a position there.
+    // The query continues at its committed offsets. Without one, its original start offset counts, but only in a
+    // partition for which the ledger remembers nothing.
     const neverStored = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
-    const offsetOf = new Map([...neverStored, ...committed].map((one) => [nameOf(one), one.offset]));
+    const queryOffsets = new Map([...neverStored, ...committed].map((each) => [nameOf(each), each.offset]));
     const recreated = await this.#ledger.open(
       sourcePartitions.map((place) => ({
         ...place,
-        firstOffset: firstOf.get(nameOf(place))!,
-        offset: offsetOf.get(nameOf(place)) ?? null,
+        firstOffset: firstOffsets.get(nameOf(place))!,
+        offset: queryOffsets.get(nameOf(place)) ?? null,
       })),
     );
-    await this.#deleteOffsets(committed.filter((one) => recreated.some((other) => nameOf(other) === nameOf(one))));
+    await this.#deleteOffsets(committed.filter((each) => recreated.some((other) => nameOf(other) === nameOf(each))));
     // A second check compares each whole topic with the previous run, to find a recreated sink or added partitions.
-    for (const topic of described) await this.#compareWithLastStart(topic);
+    for (const topic of described) await this.#compareWithPreviousRun(topic);
     this.#described = described;
   }
 
   /**
-   * Checks the query's topics periodically while it runs, until the signal aborts. At every `checksPerMark`th check and
-   * at the last one, it gives the group's committed offsets to the ledger, which stores them so that the next run can
-   * detect lost input. It ends early by calling `onChange`: with TopicsChanged if a topic was created again or has more
-   * partitions, or with an SqlError if one is gone. Does not reject.
+   * Checks the query's topics periodically until the signal aborts. Now and then, and at the end, it stores the
+   * committed offsets in the ledger, so that the next run can detect lost input. It ends early by calling `onChange`:
+   * with TopicsChanged if a topic was created again or has more partitions, or with an SqlError if one is gone. Does
+   * not reject.
    */
   async follow(signal: AbortSignal, onChange: (error: Error) => void = () => {}): Promise<void> {
     const { context, groupId } = this.#options;
     let wasMissing = false;
     for (let checks = 1; !signal.aborted; checks++) {
       await sleep(context.timers, checkIntervalMs, signal);
-      const isLast = signal.aborted;
+      const isLastCheck = signal.aborted;
       try {
-        const described = await this.#describe(isLast ? lastCheckMsMax : undefined);
+        const described = await this.#describe(isLastCheck ? lastCheckMsMax : undefined);
         // This comes first, because the offsets of a new topic must not be stored as positions in the old one.
         if (fingerprintOf(described) !== fingerprintOf(this.#described)) return onChange(new TopicsChanged());
         wasMissing = false;
-        if (!isLast && checks % checksPerMark !== 0) continue;
-        const committed = await this.#committedOffsets(isLast ? lastCheckMsMax : undefined);
+        const storesOffsets = isLastCheck || checks % checksPerMark === 0;
+        if (!storesOffsets) continue;
+        const committed = await this.#committedOffsets(isLastCheck ? lastCheckMsMax : undefined);
         this.#ledger.advance(
           committed.map((place) => ({ ...place, recordsEnd: null, position: null })),
-          isLast,
+          isLastCheck,
         );
       } catch (err) {
         // One broker may be behind with its metadata, so a topic must be missing twice in a row.
@@ -202,7 +202,7 @@ export class InputWatch {
    * stores the new ones. Raises a notice for the user if the sink was created again, or if a source has another number
    * of partitions and the query depends on that number.
    */
-  async #compareWithLastStart({ id, name: topic, partitions }: TopicDescription): Promise<void> {
+  async #compareWithPreviousRun({ id, name: topic, partitions }: TopicDescription): Promise<void> {
     const { folder, hasState = false, keyedTopics = [], repair, sinkTopic, store, topics } = this.#options;
     // A query can depend on the number in two ways. Its internal topics may have been created with that number, which
     // any rebuild corrects. Or it may expect each key in one partition. New partitions spread a key's old and new

@@ -19,9 +19,9 @@ interface WatchedTopic {
   readonly partitionCount: number;
   count: number;
   /** Up to `proofCount` keys that were in the partition of Java's hash. */
-  readonly hashedKeys: Set<string>;
+  readonly javaPlacedKeys: Set<string>;
   /** Whether a key was in another partition than that. */
-  hasOtherRule: boolean;
+  hasNonJavaPlacement: boolean;
 }
 
 /** Topics whose equal keys must be in partitions with the same number. */
@@ -51,7 +51,13 @@ export class PlacementWatch {
     onMisplaced: (topic: string, record: PlacedRecord) => void,
   ) {
     const watched = (name: string): WatchedTopic => {
-      return { name, partitionCount: partitionCountOf(name), count: 0, hashedKeys: new Set(), hasOtherRule: false };
+      return {
+        name,
+        partitionCount: partitionCountOf(name),
+        count: 0,
+        javaPlacedKeys: new Set(),
+        hasNonJavaPlacement: false,
+      };
     };
     this.#onMisplaced = onMisplaced;
     this.#groups = placements
@@ -79,25 +85,25 @@ export class PlacementWatch {
   };
 
   /**
-   * Checks one record of a group of topics that must be co-partitioned. A topic gets `hasOtherRule` when one of its
-   * keys is not in the partition of Java's murmur2 hash. That alone is harmless, so the topic is reported, once for the
-   * group, only if a key was seen in two partitions, if the query needs Java's hash, or if `proofCount` keys show that
-   * another topic of the group follows that hash.
+   * Notes the partition of one record's key, and calls `#onMisplaced`, once for each group of co-partitioned topics, if
+   * that shows that equal keys do not meet. A topic whose keys are not placed by Java's hash (murmur2) is harmless in
+   * itself, because all topics of the group may use the same other hash.
    */
   #inspect(group: CopartitionGroup, topic: WatchedTopic, record: PlacedRecord): void {
     const { key, partition } = record;
     if (group.isReported || key === null || key.length === 0) return;
     const text = key.toString("latin1", 0, keyBytesMax);
-    if (partitionOfKey(key, topic.partitionCount) !== partition) topic.hasOtherRule = true;
-    else if (topic.hashedKeys.size < proofCount) topic.hashedKeys.add(text);
+    if (partitionOfKey(key, topic.partitionCount) !== partition) topic.hasNonJavaPlacement = true;
+    else if (topic.javaPlacedKeys.size < proofCount) topic.javaPlacedKeys.add(text);
     if (key.length <= keyBytesMax && group.partitions.size < knownKeysMax && !group.partitions.has(text))
       group.partitions.set(text, partition);
-    const atFault = group.topics.find(({ hasOtherRule }) => hasOtherRule);
+    const atFault = group.topics.find(({ hasNonJavaPlacement }) => hasNonJavaPlacement);
     if (atFault === undefined) return;
-    const isSplit = key.length <= keyBytesMax && (group.partitions.get(text) ?? partition) !== partition;
-    const isHashed = ({ hashedKeys, hasOtherRule }: WatchedTopic) => !hasOtherRule && hashedKeys.size === proofCount;
-    // If all topics of the group use the same other hash, their equal keys still meet, and nothing is wrong.
-    if (!isSplit && !group.needsHash && !group.topics.some(isHashed)) return;
+    const isKeyInTwoPartitions = key.length <= keyBytesMax && (group.partitions.get(text) ?? partition) !== partition;
+    const followsJavaHash = ({ hasNonJavaPlacement, javaPlacedKeys }: WatchedTopic) =>
+      !hasNonJavaPlacement && javaPlacedKeys.size === proofCount;
+    const isHarmful = isKeyInTwoPartitions || group.needsHash || group.topics.some(followsJavaHash);
+    if (!isHarmful) return;
     group.isReported = true;
     this.#onMisplaced(atFault.name, record);
   }

@@ -152,28 +152,28 @@ export class QueryRunner {
    */
   async #run(): Promise<void> {
     const { clock, settings, timers } = this.#parts.context;
-    const firstMs = settings.get("ksql.query.retry.backoff.initial.ms");
-    const lastMs = settings.get("ksql.query.retry.backoff.max.ms");
+    const backoffMsMin = settings.get("ksql.query.retry.backoff.initial.ms");
+    const backoffMsMax = settings.get("ksql.query.retry.backoff.max.ms");
     let nextHoldMs = 0;
     let failures = 0;
     while (!this.#isStopped) {
       this.#interrupt = new AbortController();
       const { signal } = this.#interrupt;
       const holdMs = nextHoldMs;
-      const startedMs = clock.monotonicMs() + holdMs;
+      const holdEndMs = clock.monotonicMs() + holdMs;
       nextHoldMs = 0;
       try {
         await this.#attempt(holdMs, signal);
       } catch (error) {
         // Neither is a failure: the query was stopped, or has to restart at once with a new definition or new topics.
         if (signal.aborted || isOfChangedTopic(error)) continue;
-        if (clock.monotonicMs() - startedMs > recoveredMs) failures = 0;
-        const delayMs = backoffMs(firstMs, lastMs, failures);
+        if (clock.monotonicMs() - holdEndMs > recoveredMs) failures = 0;
+        const delayMs = backoffMs(backoffMsMin, backoffMsMax, failures);
         failures++;
         this.#onFailure(error, delayMs);
         // Only a query that has failed on a record is held, and only if its last hold was over. After any other failure
         // it leaves its group, because another server may do better with the partitions.
-        if (this.#failedRecord !== undefined && clock.monotonicMs() >= startedMs) nextHoldMs = delayMs;
+        if (this.#failedRecord !== undefined && clock.monotonicMs() >= holdEndMs) nextHoldMs = delayMs;
         this.isDown = nextHoldMs === 0;
         if (this.isDown) await sleep(timers, delayMs, signal);
         this.isDown = false;
@@ -194,17 +194,17 @@ export class QueryRunner {
     const start = { query, folder: this.folder, report: this.report, building: buildingOf(this.#desired), skips };
     const running = await startQuery(this.#parts, start, signal);
     const { application } = running;
-    // `lost` aborts when the owner loses a permission or a topic changes, and `closed` when the application has closed.
-    const lost = new AbortController();
-    const lose = (error: unknown) => lost.abort(error);
-    const endWatch = context.rights.watch(user, lose, () => permissions.requireQuery(user, query));
+    // This aborts when the owner loses a permission, or when a topic changes.
+    const invalidated = new AbortController();
+    const invalidate = (error: unknown) => invalidated.abort(error);
+    const endWatch = context.rights.watch(user, invalidate, () => permissions.requireQuery(user, query));
     const closed = new AbortController();
-    const followed = running.inputs.follow(closed.signal, lose);
+    const inputsWatched = running.inputs.follow(closed.signal, invalidate);
     try {
       signal.throwIfAborted();
       this.running = running;
       void this.#holdThenResume(running, holdMs, closed.signal);
-      await unlessAborted(unlessAborted(runToEnd(application), lost.signal), signal);
+      await unlessAborted(unlessAborted(runToEnd(application), invalidated.signal), signal);
       throw new Error("Another member of the query's group has asked all members to stop");
     } finally {
       endWatch();
@@ -213,7 +213,7 @@ export class QueryRunner {
       this.running = null;
       this.#taskCounts.clear();
       await application.close({ timeoutMs: closeMsMax }).finally(() => closed.abort());
-      await within(context.timers, closeMsMax, followed);
+      await within(context.timers, closeMsMax, inputsWatched);
       this.#dropped = totalsOf([this.#dropped, droppedAsSkipped(application.droppedRecords())]);
     }
   }

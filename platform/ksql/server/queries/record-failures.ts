@@ -58,28 +58,29 @@ export class RecordFailures {
 
   /**
    * Handles a record that Streams could not deserialize, or from which it could not extract a time. A source's record
-   * is skipped unless `ksql.fail.on.deserialization.error` is set. `#decide` with `true` fails the query, unless a user
-   * has asked to skip this very record. UnwritableRecord means that the record's time is one that the brokers would
-   * refuse in its results.
+   * that cannot be deserialized is skipped, unless `ksql.fail.on.deserialization.error` is set. Even with `mustFail`, a
+   * record that a user has named in RESUME … SKIP is skipped.
    */
   #onUnreadable(record: UnreadableRecord, registry: RegistryClient | null): ErrorDecision {
     const { report, settings, sources } = this.#options;
     const { error, topic } = record;
     if (isRegistryUnavailable(error)) return "fail";
+    // The record has a time that the brokers would refuse in its results.
     if (error instanceof UnwritableRecord) return this.#onUnwritten(record);
     const source = sources.find((each) => each.topic === topic);
     // A record of an internal topic was readable when it was written, so only a user may decide to lose it.
-    if (source === undefined || error instanceof InvalidTime) return this.#decide(record, "unreadable", true);
+    if (source === undefined || error instanceof InvalidTime)
+      return this.#failOrSkip(record, "unreadable", { mustFail: true });
     report.logUnreadable(record, source, registry);
-    if (settings.get("ksql.fail.on.deserialization.error")) return this.#decide(record, "unreadable", true);
+    if (settings.get("ksql.fail.on.deserialization.error"))
+      return this.#failOrSkip(record, "unreadable", { mustFail: true });
     report.count("unreadable", error, placeOf(record));
     return "continue";
   }
 
   /**
    * Handles a record for which a step of the query has thrown. An error of the registry fails the query, because it
-   * would hit every record. UnwritableRecord means that the sink's topic would refuse the result. For the rest,
-   * `#decide` fails the query or skips the record.
+   * would hit every record. UnwritableRecord means that the sink's topic would refuse the result.
    */
   #onUnprocessed(record: FailedRecord): ErrorDecision {
     const { report, settings } = this.#options;
@@ -88,7 +89,7 @@ export class RecordFailures {
     if (error instanceof UnwritableRecord) return this.#onUnwritten(record);
     report.logUnprocessed(processor, placeOf(record), error);
     const mustFail = error instanceof InvalidTime || settings.get("blumfeld.ksql.fail.on.processing.error");
-    return this.#decide(record, "failed record", mustFail);
+    return this.#failOrSkip(record, "failed record", { mustFail });
   }
 
   /** Handles a result that a serde or a broker has refused. It can be skipped only if the cause lies in this record. */
@@ -98,7 +99,7 @@ export class RecordFailures {
     report.logUnwritten(error);
     const { code, name } = (error ?? {}) as { readonly code?: string; readonly name?: string };
     if (isRegistryError(error) || (name === "KafkaError" && !singleRecordCodes.test(code ?? ""))) return "fail";
-    return this.#decide(record, "unwritable", settings.get("ksql.fail.on.production.error"));
+    return this.#failOrSkip(record, "unwritable", { mustFail: settings.get("ksql.fail.on.production.error") });
   }
 
   /**
@@ -106,7 +107,7 @@ export class RecordFailures {
    * fails with `mustFail`, and also if our additions to ksqlDB are switched off. But a record that a user has named in
    * RESUME … SKIP is always skipped.
    */
-  #decide(record: Failure, reason: string, mustFail: boolean): ErrorDecision {
+  #failOrSkip(record: Failure, reason: string, { mustFail }: { readonly mustFail: boolean }): ErrorDecision {
     const { notices, queryId, report, settings, skips } = this.#options;
     const place = placeOf(record);
     const failsByDefault = mustFail || !settings.get("blumfeld.ksql.extensions");

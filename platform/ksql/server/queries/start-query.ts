@@ -57,7 +57,7 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
   const applicationId = applicationIdOf(serviceId, query.id);
   const { settings } = environmentOf(query, functions);
   const plan = runnablePlanOf(query, functions, isStaged ? stagingTopicOf(applicationId) : undefined);
-  const { inputs, limits, notices } = await unlessAborted(prepareTopics(parts, start, plan), signal);
+  const { inputs, limits, notices } = await unlessAborted(prepareRun(parts, start, plan), signal);
   const sources = query.sources.map((name) => query.inputs.sources.get(name)!);
   const failures = new RecordFailures({ queryId: query.id, sources, settings, report, notices, skips });
   const watch = placementWatchOf(start, plan, inputs, notices);
@@ -87,13 +87,14 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
 }
 
 /**
- * Does what must come before the application is made: checks the owner's permissions, removes an earlier process's
- * members from the group, compares the topics with those of the last run, and creates the dead letter and staging
- * topics. A staging topic gets the results of a table while it is rebuilt. Returns the watch over the query's input
- * topics, the limits that the topics set for records, and the buffer for the notices (warnings to the user) that the
- * query raises.
+ * Does what must come before a query's application is made: checks the owner's permissions, removes an earlier
+ * process's members from the group, and compares the topics with those of the previous run. It creates the dead letter
+ * topic and, for a table that is being rebuilt, the staging topic that gets its results meanwhile.
+ *
+ * Returns the watch over the input topics, the topics' limits for records, and the buffer for the query's notices
+ * (stored warnings).
  */
-async function prepareTopics(
+async function prepareRun(
   parts: ServerParts,
   { building, folder, query }: QueryStart,
   { placements, table }: RunnablePlan,

@@ -52,14 +52,13 @@ export class StateFolder {
       if (isDirectory && !folders.has(name)) await this.remove(name);
   }
 
-  /**
-   * Releases the lock. A temporary folder is deleted, and so is its parent if no other server has a folder in it. The
-   * parent is deleted last, because it contains the lock file. The parent is listed while the lock is still held.
-   */
+  /** Releases the lock. A temporary folder is deleted, and so is the root if no other server has a folder in it. */
   async close(): Promise<void> {
     if (this.#isTemporary) await this.#disk.removeAsync(this.#path);
-    const isLast = this.#isTemporary && !this.#disk.listDirectory(this.#root).some(({ isDirectory }) => isDirectory);
+    const isRootUnused =
+      this.#isTemporary && !this.#disk.listDirectory(this.#root).some(({ isDirectory }) => isDirectory);
     this.#lock.release();
-    if (isLast) await this.#disk.removeAsync(this.#root);
+    // The root contains the lock file, so it is deleted only after the release.
+    if (isRootUnused) await this.#disk.removeAsync(this.#root);
   }
 }

@@ -160,19 +160,19 @@ export class DistributedTable implements TableStore {
    */
   async #readFromAnyServer(read: PartitionRead): Promise<Page | null> {
     const { peers, run, runner, source } = this.#options;
-    const own = await readPartition(await this.#instance(), source, run, read);
-    if (own !== null) return own;
+    const localPage = await readPartition(await this.#instance(), source, run, read);
+    if (localPage !== null) return localPage;
     const holders = lastHolders.get(runner) ?? new Map<number, string>();
     lastHolders.set(runner, holders);
-    const last = holders.get(read.partition);
-    const known = last === undefined ? null : await this.#readFromPeer(last, read);
-    if (known !== null) return known;
+    const lastHolder = holders.get(read.partition);
+    const lastHoldersPage = lastHolder === undefined ? null : await this.#readFromPeer(lastHolder, read);
+    if (lastHoldersPage !== null) return lastHoldersPage;
     holders.delete(read.partition);
     // All other servers are asked at once, and the first page that arrives wins, so a server that hangs causes no
     // delay. If all have responded without a page, the result is null.
     return new Promise((resolve, reject) => {
       const asked = peers.others
-        .filter((url) => url !== last)
+        .filter((url) => url !== lastHolder)
         .map(async (url) => {
           const page = await this.#readFromPeer(url, read);
           if (page === null) return;

@@ -57,9 +57,8 @@ export class PullQueries {
   }
 
   /**
-   * Checks the user's permissions and the limits, and starts a pull query. `#admit` counts it against the limits until
-   * `leave` is called. Rows that are streamed are read after this method has returned, so `#counted` counts the query
-   * again for that time.
+   * Checks the user's permissions and the limits, and starts a pull query. The query counts against the limits while
+   * this method runs and, if its rows are streamed, again while they are read.
    */
   async open(user: User, plan: PullPlan, request: QueryRequest): Promise<PulledRows> {
     await this.#parts.permissions.requireReading(user, [plan.source.topic]);
@@ -71,7 +70,7 @@ export class PullQueries {
       const rows = await (plan.source.type === "TABLE"
         ? this.#readTable(user, plan, request, pace)
         : this.#readStream(user, plan, request, pace));
-      return Symbol.asyncIterator in rows ? this.#counted(rows, rights) : rows;
+      return Symbol.asyncIterator in rows ? this.#admitWhileRead(rows, rights) : rows;
     } finally {
       leave();
     }
@@ -115,7 +114,7 @@ export class PullQueries {
    * Counts a query against the limits while its rows are iterated over. A query whose rows are never read is thus never
    * counted, and needs no cleaning up.
    */
-  async *#counted(rows: Rows, rights: UserRights): Rows {
+  async *#admitWhileRead(rows: Rows, rights: UserRights): Rows {
     const leave = this.#admit(rights);
     try {
       yield* rows;
@@ -154,8 +153,7 @@ export class PullQueries {
   async #readStream(user: User, plan: PullPlan, { settings, signal }: QueryRequest, pace: Pace): Promise<PulledRows> {
     const { source } = plan;
     const registry = this.#parts.serviceClients.registryOf(user);
-    const from =
-      settings.get("blumfeld.ksql.start.time") === null ? "earliest" : offsetResetOf({ source }, settings, false);
+    const from = settings.get("blumfeld.ksql.start.time") === null ? "earliest" : offsetResetOf({ source }, settings);
     const reading = { user, topic: source.topic, from, signal };
     const decode = decoderOf(source, registry, this.report.unreadableHandler([source], settings, registry));
     const starts = await resolveStartOffsets(reading);

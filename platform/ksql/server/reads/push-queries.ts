@@ -87,8 +87,8 @@ export class PushQueries {
     isFromBeginning: boolean,
     signal: AbortSignal,
   ): Promise<AsyncIterable<readonly RawRecord[]>> {
-    return this.#admit(user, [topic], null, signal, async (own) => {
-      const reading = { user, topic, from: isFromBeginning ? "earliest" : "latest", signal: own } as const;
+    return this.#admit(user, [topic], null, signal, async (stopSignal) => {
+      const reading = { user, topic, from: isFromBeginning ? "earliest" : "latest", signal: stopSignal } as const;
       return followTopic(reading, await resolveStartOffsets(reading));
     });
   }
@@ -146,12 +146,15 @@ export class PushQueries {
         { code: 40003 },
       );
     const stop = new AbortController();
-    const open = { facts, userName: user.name, stop };
-    const endings = [onAbort(signal, () => stop.abort(closedNormally)), permissions.watchReading(user, topics, stop)];
-    this.#active.add(open);
+    const activeQuery = { facts, userName: user.name, stop };
+    const removeListeners = [
+      onAbort(signal, () => stop.abort(closedNormally)),
+      permissions.watchReading(user, topics, stop),
+    ];
+    this.#active.add(activeQuery);
     onAbort(stop.signal, () => {
-      this.#active.delete(open);
-      for (const end of endings) end();
+      this.#active.delete(activeQuery);
+      for (const remove of removeListeners) remove();
     });
     try {
       return untilStopped(await begin(stop.signal), stop);
@@ -174,10 +177,10 @@ export class PushQueries {
     const options = { ...clients?.consumer, isolationLevel };
     const reading = { user, topic: source.topic, from: plan.offsetReset, options, signal };
     const starts = isShared ? [] : await resolveStartOffsets(reading);
-    async function* own(): AsyncIterable<readonly SourceRecord[]> {
+    async function* readAlone(): AsyncIterable<readonly SourceRecord[]> {
       for await (const messages of followTopic(reading, starts)) yield await decode(messages);
     }
-    const batches = isShared ? await this.#feeds.join(source, reading, decode) : own();
+    const batches = isShared ? await this.#feeds.join(source, reading, decode) : readAlone();
     const rows: PushedRow[] = [];
     const run = { ...report.runWith(registry), pace: paceOf(context, await context.rights.of(user)) };
     assert(plan.onRecords !== null, "only a query that filters and projects runs without an application");

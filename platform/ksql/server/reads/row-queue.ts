@@ -21,6 +21,7 @@ export class RowQueue<Item> implements AsyncIterable<readonly Item[]> {
     this.#options = options;
   }
 
+  /** Adds an item. At `fullCount` waiting items the query is told to pause, and beyond `countMax` the queue fails. */
   add(item: Item): void {
     if (this.#failure !== null) return;
     const { countMax, onFull } = this.#options;
@@ -39,6 +40,7 @@ export class RowQueue<Item> implements AsyncIterable<readonly Item[]> {
     this.#wake?.();
   }
 
+  /** Yields the items in batches, and tells the query when it may continue. A failure is thrown after the last item. */
   async *[Symbol.asyncIterator](): AsyncIterator<readonly Item[]> {
     for (;;) {
       if (this.#items.length > 0) {

@@ -30,9 +30,9 @@ export class SharedFeeds {
     const { signal, user } = reading;
     const starts = await resolveStartOffsets(reading);
     signal.throwIfAborted();
-    const known = [...this.#feeds].find((each) => each.source === source && each.userName === user.name);
+    const runningFeed = [...this.#feeds].find((each) => each.source === source && each.userName === user.name);
     const positions = new Map(starts.map(({ offset, partition }) => [partition, offset]));
-    const feed = known ?? { source, userName: user.name, stop: new AbortController(), readers: new Map() };
+    const feed = runningFeed ?? { source, userName: user.name, stop: new AbortController(), readers: new Map() };
     const queue = new RowQueue<SourceRecord>({ countMax: behindMax });
     feed.readers.set(queue, positions);
     onAbort(signal, () => {
@@ -42,7 +42,7 @@ export class SharedFeeds {
       this.#feeds.delete(feed);
       feed.stop.abort();
     });
-    if (known === undefined)
+    if (runningFeed === undefined)
       void this.#run(feed, followTopic({ ...reading, signal: feed.stop.signal }, starts), decode);
     return queue;
   }

@@ -76,11 +76,13 @@ export async function* followTopic(
     if (messages.length > 0) yield messages;
     if (performance.now() < nextCheckMs) continue;
     nextCheckMs = performance.now() + partitionCheckIntervalMs;
-    const known = consumer.assignment();
+    const assigned = consumer.assignment();
     // Partitions are numbered from 0 without gaps, so the new ones are those beyond the number that is assigned.
-    const added = (await partitionsOf(await user.admin(), topic)).filter(({ partition }) => partition >= known.length);
+    const added = (await partitionsOf(await user.admin(), topic)).filter(
+      ({ partition }) => partition >= assigned.length,
+    );
     if (added.length > 0)
-      consumer.assign([...known, ...added.map((each) => ({ ...each, startAt: "beginning" as const }))]);
+      consumer.assign([...assigned, ...added.map((each) => ({ ...each, startAt: "beginning" as const }))]);
   }
 }
 
@@ -96,10 +98,10 @@ export async function* readToEnd(
   });
   const ends = await consumer.endOffsets(starts, { signal });
   const endOf = new Map(ends.map(({ offset, partition }) => [partition, offset]));
-  const open = starts.filter(({ offset, partition }) => offset < endOf.get(partition)!);
-  if (open.length === 0) return;
-  consumer.assign(open.map(({ offset, partition }) => ({ topic, partition, startAt: offset })));
-  const until = open.map((each) => ({ ...each, offset: endOf.get(each.partition)! }));
+  const unread = starts.filter(({ offset, partition }) => offset < endOf.get(partition)!);
+  if (unread.length === 0) return;
+  consumer.assign(unread.map(({ offset, partition }) => ({ topic, partition, startAt: offset })));
+  const until = unread.map((each) => ({ ...each, offset: endOf.get(each.partition)! }));
   for await (const batch of consumer.batches({ until, signal }))
     yield [...batch].filter(({ offset, partition }) => offset < endOf.get(partition)!);
 }
@@ -112,14 +114,14 @@ export function decoderOf(
 ) {
   const serdes = sourceSerdes(source, registry);
   const { topic } = source;
-  const [ofKey, ofValue] = [
+  const [keyContext, valueContext] = [
     { topic, part: "key" },
     { topic, part: "value" },
   ] as const;
   const read = <Value>(
     serde: Serde<Value>,
     bytes: Buffer | null,
-    context: typeof ofKey | typeof ofValue,
+    context: typeof keyContext | typeof valueContext,
     message: Message,
   ) => (bytes === null ? null : serde.deserialize(bytes, context, message));
   return async (messages: readonly Message[]): Promise<SourceRecord[]> => {
@@ -128,12 +130,12 @@ export function decoderOf(
       const { headers, key, offset, partition, timestamp, value } = message;
       try {
         // `prepareRead` returns a promise only if a schema has to be fetched, so most records cause no wait.
-        const keySchema = key && serdes.key.prepareRead?.(key, ofKey, message);
-        const valueSchema = value && serdes.value.prepareRead?.(value, ofValue, message);
-        if (keySchema || valueSchema) await Promise.all([keySchema, valueSchema]);
-        const ownKey = read(serdes.key, key, ofKey, message);
-        const ownValue = read(serdes.value, value, ofValue, message);
-        records.push({ key: ownKey, value: ownValue, timestamp, partition, offset, headers });
+        const keySchemaFetch = key && serdes.key.prepareRead?.(key, keyContext, message);
+        const valueSchemaFetch = value && serdes.value.prepareRead?.(value, valueContext, message);
+        if (keySchemaFetch || valueSchemaFetch) await Promise.all([keySchemaFetch, valueSchemaFetch]);
+        const decodedKey = read(serdes.key, key, keyContext, message);
+        const decodedValue = read(serdes.value, value, valueContext, message);
+        records.push({ key: decodedKey, value: decodedValue, timestamp, partition, offset, headers });
       } catch (cause) {
         const decision = decide({ error: cause, topic, partition, offset, key, value });
         if (decision === "fail")

@@ -32,8 +32,8 @@ export async function publish(publication: Publication): Promise<void> {
     const staging = staged.find(({ partition }) => partition === sink.partition);
     const shareCount = Math.ceil(((staging?.count ?? 0) + sink.count) / keysMax);
     for (let share = 0; share < shareCount; share++) {
-      const isOwn = (digest: Buffer) => digest.readUInt32BE(0) % shareCount === share;
-      await publishShare(publication, staging, sink, isOwn);
+      const isInShare = (digest: Buffer) => digest.readUInt32BE(0) % shareCount === share;
+      await publishShare(publication, staging, sink, isInShare);
     }
   }
 }
@@ -47,39 +47,40 @@ async function publishShare(
   { read, to, write }: Publication,
   staging: PartitionOffset | undefined,
   sink: PartitionOffset,
-  isOwn: (digest: Buffer) => boolean,
+  isInShare: (digest: Buffer) => boolean,
 ): Promise<void> {
-  async function* ownRecords(start: PartitionOffset | undefined): AsyncIterable<readonly [id: string, Message]> {
+  /** Yields the records from `start` on whose keys belong to this share, each with the digest of its key. */
+  async function* recordsOfShare(start: PartitionOffset | undefined): AsyncIterable<readonly [id: string, Message]> {
     for await (const messages of start === undefined ? [] : read(start))
       for (const message of messages) {
         const digest = message.key && digestOf(message.key);
-        if (digest !== null && isOwn(digest)) yield [digest.toString("latin1"), message];
+        if (digest !== null && isInShare(digest)) yield [digest.toString("latin1"), message];
       }
   }
   /** Returns, by the digest of its key, the offset of each latest row and the digest of its value. */
-  const rowsOf = async (start: PartitionOffset | undefined) => {
+  const latestRowsOf = async (start: PartitionOffset | undefined) => {
     const rows = new Map<string, { readonly offset: number; readonly value: string }>();
-    for await (const [id, { offset, value }] of ownRecords(start)) {
+    for await (const [id, { offset, value }] of recordsOfShare(start)) {
       if (value === null) rows.delete(id);
       else rows.set(id, { offset, value: digestOf(value).toString("latin1") });
     }
     return rows;
   };
-  const wanted = await rowsOf(staging);
-  const present = await rowsOf(sink);
-  const list: ProducerRecord[] = [];
+  const wanted = await latestRowsOf(staging);
+  const present = await latestRowsOf(sink);
+  const unsent: ProducerRecord[] = [];
   const add = async (record: Omit<ProducerRecord, "topic">) => {
-    list.push({ ...record, topic: to, partition: sink.partition });
-    if (list.length >= listLengthMax) await write(list.splice(0));
+    unsent.push({ ...record, topic: to, partition: sink.partition });
+    if (unsent.length >= listLengthMax) await write(unsent.splice(0));
   };
   // Only records with a key are yielded, and one that is the latest row of its key has a value.
   if ([...present.keys()].some((id) => !wanted.has(id)))
-    for await (const [id, { key, offset }] of ownRecords(sink))
+    for await (const [id, { key, offset }] of recordsOfShare(sink))
       if (present.get(id)?.offset === offset && !wanted.has(id)) await add({ key: Buffer.from(key!), value: null });
-  for await (const [id, { headers, key, offset, timestamp, value }] of ownRecords(staging)) {
+  for await (const [id, { headers, key, offset, timestamp, value }] of recordsOfShare(staging)) {
     const row = wanted.get(id);
     if (row?.offset === offset && row.value !== present.get(id)?.value)
       await add({ key: Buffer.from(key!), value: Buffer.from(value!), timestamp, headers });
   }
-  if (list.length > 0) await write(list);
+  if (unsent.length > 0) await write(unsent);
 }

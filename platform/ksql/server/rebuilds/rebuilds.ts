@@ -185,11 +185,12 @@ export class Rebuilds {
     const { id } = query;
     const groupId = applicationIdOf(serviceId, id);
     const oldIds = replaces === null ? [] : [applicationIdOf(serviceId, replaces)];
-    const [own, old] = await context.admin.describeGroups([groupId, ...oldIds]);
-    for (const group of [own, old]) if (group?.error && group.error.code !== "GROUP_ID_NOT_FOUND") throw group.error;
+    const [newGroup, oldGroup] = await context.admin.describeGroups([groupId, ...oldIds]);
+    for (const group of [newGroup, oldGroup])
+      if (group?.error && group.error.code !== "GROUP_ID_NOT_FOUND") throw group.error;
     // Neither of the two topics may change during the copy.
-    const isOldRunning = (old?.members.length ?? 0) > 0;
-    const isStaging = own!.members.some(({ clientId }) => clientId.endsWith(stagingSuffix));
+    const isOldRunning = (oldGroup?.members.length ?? 0) > 0;
+    const isStaging = newGroup!.members.some(({ clientId }) => clientId.endsWith(stagingSuffix));
     if (isOldRunning || isStaging) return;
     const user = this.#ownerOf(query);
     await using producer = await this.#publisherOf(query);

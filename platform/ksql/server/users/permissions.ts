@@ -211,15 +211,16 @@ export class Permissions {
 
   /**
    * Rejects unless the user owns a stream, a table or a type, or is an administrator. A name that has a team's prefix
-   * (`teamOf`) belongs to all members of that team, and to nobody who has left it. `reservingTeam` is null for a
-   * member.
+   * (`teamOf`) belongs to the present members of that team, whoever has created it.
    */
   async #requireOwner(user: User, name: string, owner: string | null | undefined, action: string): Promise<void> {
     const { rights } = this.#context;
     // The 0 asks for fresh permissions instead of cached ones.
-    const own = await rights.of(user, 0);
-    const team = own.teamOf(name);
-    const isOwner = team === null ? owner === user.name : owner != null && own.reservingTeam(name) === null;
+    const userRights = await rights.of(user, 0);
+    const team = userRights.teamOf(name);
+    // `reservingTeam` gives the team that keeps this user from using the name, so it is null for a member.
+    const isTeamMember = () => userRights.reservingTeam(name) === null;
+    const isOwner = team === null ? owner === user.name : owner != null && isTeamMember();
     if (isOwner) return;
     const whose = team === null ? "another user" : `the team ${team}`;
     await rights.requireAdministrator(

@@ -29,9 +29,9 @@ export class Producers {
     const { clock, timers } = this.#context;
     // Rejects if the login has ended since the producer was made.
     const client = await user.clientOptions();
-    const own = { lingerMs: 0, blockMsMax: 10_000, ...this.#options, allowAutoTopicCreation: false };
+    const producerOptions = { lingerMs: 0, blockMsMax: 10_000, ...this.#options, allowAutoTopicCreation: false };
     const shared = this.#open.get(user) ?? {
-      producer: new Producer({ ...client, ...own }),
+      producer: new Producer({ ...client, ...producerOptions }),
       sendingCount: 0,
       usedMs: 0,
     };

@@ -118,7 +118,7 @@ export async function startOffsetsOf(
   sources: readonly Source[],
   settings: QuerySettings,
 ): Promise<PartitionOffset[]> {
-  const fromEnd = sources.filter((source) => offsetResetOf({ source }, settings, false) === "latest");
+  const fromEnd = sources.filter((source) => offsetResetOf({ source }, settings) === "latest");
   return (await Promise.all(fromEnd.map(({ topic }) => offsetsOf(admin, topic, "latest")))).flat();
 }
 
