@@ -33,13 +33,15 @@ export class HeldBackProducers {
   }
 
   /**
-   * Notes a produced batch of `bytes` bytes. A client is held back when exactly as many such requests wait as an
-   * idempotent producer may have in flight. A larger batch, or more requests, show that it is not.
+   * Notes a produced batch of `bytes` bytes, and updates `seenMs`, which lists the clients that are held back. A client
+   * is listed when the waiting requests of its connection, counting those with full but small batches, are exactly as
+   * many as an idempotent producer may have in flight. A larger batch, or more requests, take it off the list.
    */
   onBatch(connection: object, clientId: string, request: ProduceRequest, bytes: number): void {
     if (bytes > batchBytesMax) this.seenMs.delete(clientId);
     const earlier = this.requests.get(connection) ?? [];
-    if (bytes < batchBytesMin || bytes > batchBytesMax || earlier.includes(request)) return;
+    const isFullButSmall = bytes >= batchBytesMin && bytes <= batchBytesMax;
+    if (!isFullButSmall || earlier.includes(request)) return;
     const waiting = [...earlier.slice(-requestsInFlightMax).filter(({ isWaiting }) => isWaiting), request];
     this.requests.set(connection, waiting);
     if (waiting.length > requestsInFlightMax) this.seenMs.delete(clientId);

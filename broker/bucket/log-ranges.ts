@@ -57,13 +57,15 @@ export function isGap(log: PartitionLog, from: number, to: number): boolean {
 }
 
 /**
- * Finds the offset after the last batch between two offsets, by binary search. A follower takes only the pointer that
- * begins at its log's end, so a gap that compaction has left must belong to the range after it.
+ * Returns the offset after the last batch between `from` and `to`. That is less than `to` if compaction has removed the
+ * last offsets. Such a gap must belong to the next range, because a follower takes only a range that begins exactly at
+ * its log's end.
  */
 function endOfBatches(log: PartitionLog, from: number, to: number): number {
   let inBatch = from;
   let end = to;
-  // The first probe settles it for a log without gaps.
+  // This is a binary search for the first offset from which no batch follows before `to`. It tries the last offset
+  // first, so a log without gaps needs only one probe.
   for (let probe = end - 1; probe > inBatch; probe = Math.floor((inBatch + end) / 2)) {
     if (isGap(log, probe, to)) end = probe;
     else inBatch = probe;

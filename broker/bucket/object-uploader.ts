@@ -123,9 +123,8 @@ export class ObjectUploader {
   }
 
   /**
-   * Deletes each object when it is `keepMs` old, and ends when none is left. What cannot be deleted is left to the
-   * hourly sweep. `begun` is the queue of all uploads that were started, the oldest first. Four deletions run in
-   * parallel.
+   * Deletes each object when it is `keepMs` old, and ends when none is left. `begun` is the queue of all uploads that
+   * were started, the oldest first. What cannot be deleted is left to the hourly sweep.
    */
   private async removeOld(): Promise<void> {
     const { clock, closing, keepMs, logger, storage, timers } = this.parts;
@@ -135,9 +134,9 @@ export class ObjectUploader {
       if (closing.signal.aborted) break;
       const oldCount = this.begun.findLastIndex(({ untilMs }) => untilMs <= clock.monotonicMs()) + 1;
       const old = this.begun.splice(0, oldCount);
-      // One request after another could be slower than the uploads.
-      const shares = [0, 1, 2, 3].map((share) => old.filter((_, at) => at % 4 === share).map(({ key }) => key));
-      await Promise.all(shares.filter((keys) => keys.length > 0).map((keys) => storage.remove(keys))).catch(
+      // The keys are dealt out to four parallel requests, because a single one could be slower than the uploads.
+      const keyLists = [0, 1, 2, 3].map((list) => old.filter((_, at) => at % 4 === list).map(({ key }) => key));
+      await Promise.all(keyLists.filter((keys) => keys.length > 0).map((keys) => storage.remove(keys))).catch(
         (error: unknown) => logger.debug({ error: String(error) }, "old objects were not deleted"),
       );
     }

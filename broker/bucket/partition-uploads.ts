@@ -53,10 +53,11 @@ export class PartitionUploads implements BucketUploads {
     this.onNewRecords(this, bytes);
   }
 
-  /** Lets followers have the records that no upload has taken. */
+  /** Gives up on the bucket for the records that no upload has taken. Followers fetch them from this leader. */
   sendDirectly(): void {
     const { log } = this.partition;
     if (log !== null && this.isCurrent) this.ranges.take(log.writtenEndOffset, "direct");
+    // Direct ranges have no pointers, so no time of expiry is needed.
     this.publish(0);
   }
 

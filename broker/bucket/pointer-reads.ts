@@ -68,8 +68,8 @@ export class PointerReads {
     if (!isValid || bytes > heldBytesMax)
       return this.onFailure(leaderId, `its pointers are invalid, or name more than ${heldBytesMax} bytes`);
     // A follower must not leave the in-sync replicas while it waits.
-    const msMax = Math.min(waitMs, settings.get("replica.lag.time.max.ms") / 3);
-    const deadlineMs = clock.monotonicMs() + msMax;
+    const waitMsMax = Math.min(waitMs, settings.get("replica.lag.time.max.ms") / 3);
+    const deadlineMs = clock.monotonicMs() + waitMsMax;
     // All running reads share one memory limit, so this waits until others have released enough.
     while (this.heldBytes + bytes > heldBytesMax)
       await new Promise<void>((resolve) => this.waitingForRoom.push(resolve));
@@ -77,15 +77,15 @@ export class PointerReads {
     const stop = new AbortController();
     const ranges = new Map<Pointer, Buffer>();
     const targets = reads.map(({ sizeBytes }) => buffers.take(sizeBytes));
-    const running = reads.map((read, at) => this.readObject(leaderId, read, targets[at]!, ranges, stop.signal));
+    const objectsRead = reads.map((read, at) => this.readObject(leaderId, read, targets[at]!, ranges, stop.signal));
     try {
       const leftMs = Math.max(0, deadlineMs - clock.monotonicMs());
       // It resolves with null if all reads succeed, and otherwise with the first error as a string.
-      const allRead = Promise.all(running).then(() => null, String);
-      const outcome = await within(timers, leftMs, allRead);
-      if (outcome !== null) {
+      const allRead = Promise.all(objectsRead).then(() => null, String);
+      const failure = await within(timers, leftMs, allRead);
+      if (failure !== null) {
         rareBranch("sim-bucket", "a follower cannot read an object, and fetches directly");
-        return this.onFailure(leaderId, outcome === timedOut ? `no response within ${msMax} ms` : outcome);
+        return this.onFailure(leaderId, failure === timedOut ? `no response within ${waitMsMax} ms` : failure);
       }
       this.failures.delete(leaderId);
       await use(ranges);
@@ -95,7 +95,7 @@ export class PointerReads {
       assert(this.heldBytes >= 0, "reads have released more bytes than they held");
       for (const resolve of this.waitingForRoom.splice(0)) resolve();
       // A read that is late may still write into its buffer.
-      void Promise.allSettled(running).then(() => targets.map((target) => buffers.give(target)));
+      void Promise.allSettled(objectsRead).then(() => targets.map((target) => buffers.give(target)));
     }
   }
 

@@ -103,15 +103,15 @@ export class Shipper {
     offset: number,
     bytesMax: number,
   ): readonly Pointer[] | number {
-    const known = uploads.catchUps.get(followerId);
+    const reuploaded = uploads.catchUps.get(followerId);
     // An upload for this follower covers the offset already. The follower waits until it has ended.
-    if (known !== undefined && offset < known.takenEnd) {
-      if (known.offeredEnd < known.takenEnd) return offset;
+    if (reuploaded !== undefined && offset < reuploaded.takenEnd) {
+      if (reuploaded.offeredEnd < reuploaded.takenEnd) return offset;
       // Pointers that the follower has passed, or that have expired, are dropped. `planFor` has just set `askedMs`, so
       // it is the present time.
-      known.forget(offset, uploads.askedMs);
-      const pointers = known.pointersFrom(offset, bytesMax);
-      return pointers.length > 0 ? pointers : known.directEnd(offset);
+      reuploaded.forget(offset, uploads.askedMs);
+      const pointers = reuploaded.pointersFrom(offset, bytesMax);
+      return pointers.length > 0 ? pointers : reuploaded.directEnd(offset);
     }
     // The follower lacks pointers from `offset` up to `end`. Less than a window of records is not worth an upload.
     const end = uploads.ranges.directEnd(offset);
@@ -124,9 +124,10 @@ export class Shipper {
         uploads.partition.wakePointerTakers(),
       );
     }
-    // At most `uploadsMax` objects are uploaded at once, and a catch-up starts only while fewer than `catchUpsMax` are.
-    // If new records fill all these slots, the follower could wait for ever, so it gets the records directly.
-    return this.uploadCount < uploadsMax ? offset : end;
+    // The follower waits for its upload, or for its turn. But if new records keep the broker at its limit of parallel
+    // uploads, that turn may never come, so it gets the records directly.
+    const isAtUploadLimit = this.uploadCount >= uploadsMax;
+    return isAtUploadLimit ? end : offset;
   }
 
   /** Called when a partition has written `bytes` of new records. They join the open window, or go directly. */
@@ -139,6 +140,7 @@ export class Shipper {
     const isQuiet = health.isQuietWith(bytes, bytesPerSecondMin, nowMs);
     // A transaction's marker alone would make each commit wait for a second window.
     const isMarkerAlone = bytes === 0 && !this.waiting.has(uploads);
+    // No follower has asked for this partition's pointers lately.
     const isUnasked = nowMs - uploads.askedMs > unaskedMsMax;
     if (isMarkerAlone || isQuiet || this.isBypassed || closing.signal.aborted || isUnasked) {
       this.waiting.delete(uploads);
@@ -146,7 +148,9 @@ export class Shipper {
     }
     if (!this.waiting.has(uploads)) this.waiting.set(uploads, nowMs);
     this.waitingBytes += bytes;
-    if (this.timer === null || (this.waitingBytes >= windowBytes && this.uploadCount < uploadsMax)) this.flushIfDue();
+    const canCloseEarly = this.waitingBytes >= windowBytes && this.uploadCount < uploadsMax;
+    // If no timer runs yet, `flushIfDue` sets the one that closes the window.
+    if (this.timer === null || canCloseEarly) this.flushIfDue();
   }
 
   /** While the bucket is bypassed, uploads a small object now and then to find out whether it works again. */
@@ -168,15 +172,16 @@ export class Shipper {
       const [oldest] = this.waiting;
       assert(oldest !== undefined, "a partition waits");
       const [uploads, sinceMs] = oldest;
-      const isFree = this.uploadCount < uploadsMax;
+      const canStartUpload = this.uploadCount < uploadsMax;
+      const isWindowDue = nowMs >= sinceMs + windowMs || this.waitingBytes >= windowBytes;
       if (nowMs >= sinceMs + waitMs || this.isBypassed) {
         this.waiting.delete(uploads);
         uploads.sendDirectly();
-      } else if (isFree && (nowMs >= sinceMs + windowMs || this.waitingBytes >= windowBytes)) this.closeWindow(sinceMs);
+      } else if (canStartUpload && isWindowDue) this.closeWindow(sinceMs);
       else {
-        // With a free upload, the next call is due when the window closes. Without one, it is due when the records have
-        // waited too long, and an upload that ends calls earlier.
-        const leftMs = sinceMs + (isFree ? windowMs : waitMs) - nowMs;
+        // The timer is for the window's end or, if no upload can start, for the end of the longest allowed wait. In the
+        // latter case, an upload that finishes calls this method sooner.
+        const leftMs = sinceMs + (canStartUpload ? windowMs : waitMs) - nowMs;
         if (Number.isFinite(leftMs)) this.timer = timers.after(Math.ceil(leftMs), () => this.flushIfDue());
         return;
       }

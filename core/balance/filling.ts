@@ -17,21 +17,24 @@ const sampleCountMin = 100;
  */
 export function fill(layout: Layout): void {
   const scales = replicaMeasures.map((measure) => new Scale(layout, measure));
-  const count = scales[amount.count]!;
+  const countScale = scales[amount.count]!;
   // Only registered brokers are eligible, so each has a state.
-  const isEmpty = ({ state, sums }: Broker) =>
+  const isNearlyEmpty = ({ state, sums }: Broker) =>
     scales.every(({ index, mean }) => sums[index]! <= emptyPart * mean * state!.share);
-  const targets = layout.eligibleBrokers.filter((broker) => isEmpty(broker) && -count.excess(broker) >= sampleCountMin);
+  const replicasLacking = (broker: Broker): number => -countScale.excess(broker);
+  const targets = layout.eligibleBrokers.filter(
+    (broker) => isNearlyEmpty(broker) && replicasLacking(broker) >= sampleCountMin,
+  );
   for (const target of targets) {
     const cause = { rule: "size" as const, reason: `broker ${target.nodeId} has less than half of its share` };
-    for (const source of layout.eligibleBrokers.toSorted((a, b) => count.excess(b) - count.excess(a))) {
+    for (const source of layout.eligibleBrokers.toSorted((a, b) => countScale.excess(b) - countScale.excess(a))) {
       // The target is left a quarter of the tolerance below its share of replicas, so that the later leveling by load
       // and size still has room to add some.
-      const wanted = Math.min(count.excess(source), -count.excess(target) - count.tolerance / 4);
-      if (wanted < 1) break;
+      const sampleSize = Math.min(countScale.excess(source), replicasLacking(target) - countScale.tolerance / 4);
+      if (sampleSize < 1) break;
       const movable = [...source.hosted].filter((partition) => mayCopy(layout, partition, source, target));
       // A replica is taken at every `stride` positions, so that the sample is spread over all of the source's topics.
-      const stride = Math.max(1, movable.length / wanted);
+      const stride = Math.max(1, movable.length / sampleSize);
       for (let position = 0; position < movable.length; position += stride) {
         const partition = movable[Math.floor(position)]!;
         const at = partition.brokers.indexOf(source);

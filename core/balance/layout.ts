@@ -122,39 +122,39 @@ export class Layout {
   }
 
   /**
-   * Moves the replica at `at` to this broker and directory, and updates the sums of both brokers and volumes. This
-   * changes only the plan. `cause` is the reason that operators see, and `remember` records how to undo the change.
+   * Moves the replica at position `at` to this broker and directory, and updates the totals of both brokers and
+   * volumes. This changes only the plan. `cause` is the reason that operators see, and is null when a change is undone.
    */
   move(partition: PlacedPartition, at: number, broker: Broker, directory: Directory | null, cause: Cause | null): void {
     const oldBroker = partition.brokers[at];
     const oldDirectory = partition.directories[at];
     assert(oldBroker !== undefined && oldDirectory !== undefined, "the replica that moves exists");
     assert(broker === oldBroker || !broker.hosted.has(partition), "a broker has at most one replica of a partition");
-    this.remember(partition, cause, () => this.move(partition, at, oldBroker, oldDirectory, null));
-    this.count(partition, -1);
+    this.recordChange(partition, cause, () => this.move(partition, at, oldBroker, oldDirectory, null));
+    this.addToTotals(partition, -1);
     oldBroker.hosted.delete(partition);
     broker.hosted.add(partition);
     if (oldDirectory !== null) oldDirectory.volume.usedBytes -= partition.state.sizeBytes;
     if (directory !== null) directory.volume.usedBytes += partition.state.sizeBytes;
     partition.brokers[at] = broker;
     partition.directories[at] = directory;
-    this.count(partition, 1);
+    this.addToTotals(partition, 1);
   }
 
   /**
    * Makes the replica at position `at` the preferred leader in the plan, by swapping it with the first. The partition
    * is subtracted from its brokers' totals and added again, so that the leader's traffic counts for the new one.
-   * `remember` records the reason and how to undo the change.
+   * `cause` is the reason that operators see, if there is one.
    */
   lead(partition: PlacedPartition, at: number, cause: Cause | null): void {
-    this.remember(partition, cause, () => this.lead(partition, at, null));
-    this.count(partition, -1);
+    this.recordChange(partition, cause, () => this.lead(partition, at, null));
+    this.addToTotals(partition, -1);
     for (const list of [partition.brokers, partition.directories] as unknown[][]) {
       const formerFirst = list[0];
       list[0] = list[at];
       list[at] = formerFirst;
     }
-    this.count(partition, 1);
+    this.addToTotals(partition, 1);
   }
 
   /** Keeps the changes that `attempt` makes if it returns true, and takes them back otherwise. */
@@ -180,7 +180,7 @@ export class Layout {
   }
 
   /** Notes the first cause of a partition's change and, during `tentatively`, how to take the change back. */
-  private remember(partition: PlacedPartition, cause: Cause | null, revert: () => void): void {
+  private recordChange(partition: PlacedPartition, cause: Cause | null, revert: () => void): void {
     const earlier = partition.cause;
     partition.cause ??= cause;
     this.undo?.push(() => {
@@ -194,7 +194,7 @@ export class Layout {
    * from the index `amount.leaderLoad` on describe leadership, so only the first broker, the preferred leader, gets
    * them.
    */
-  private count({ amounts, brokers }: PlacedPartition, sign: 1 | -1): void {
+  private addToTotals({ amounts, brokers }: PlacedPartition, sign: 1 | -1): void {
     for (let at = 0; at < brokers.length; at++) {
       const { sums } = brokers[at]!;
       const end = at === 0 ? amounts.length : amount.leaderLoad;
@@ -217,7 +217,7 @@ export class Layout {
     const amounts = [written, state.sizeBytes, 1, written + Math.round(state.bytesOutPerSecond), 1];
     const partition = { state, index, amounts, brokers, directories, cause: null };
     for (const { hosted } of brokers) hosted.add(partition);
-    this.count(partition, 1);
+    this.addToTotals(partition, 1);
     return partition;
   }
 
@@ -261,11 +261,13 @@ export class Layout {
   private volumeOf(host: string, { totalBytes, usableBytes }: DirectoryState): Volume {
     if (!totalBytes || usableBytes === null) return { totalBytes: Number.MAX_SAFE_INTEGER, usedBytes: 0 };
     const key = `${host} ${totalBytes}`;
-    const known = this.volumes.get(key) ?? [];
+    const sameSized = this.volumes.get(key) ?? [];
     const volume = { totalBytes, usedBytes: totalBytes - usableBytes };
-    const same = known.find(({ usedBytes }) => Math.abs(usedBytes - volume.usedBytes) <= totalBytes * volumeTolerance);
-    if (same === undefined) this.volumes.set(key, [...known, volume]);
-    return same ?? volume;
+    const sameVolume = sameSized.find(
+      ({ usedBytes }) => Math.abs(usedBytes - volume.usedBytes) <= totalBytes * volumeTolerance,
+    );
+    if (sameVolume === undefined) this.volumes.set(key, [...sameSized, volume]);
+    return sameVolume ?? volume;
   }
 }
 

@@ -54,9 +54,8 @@ export class LoadLeveler {
   }
 
   /**
-   * Levels the brokers, and undoes the moves unless they gain enough. Returns whether the layout has changed. If direct
-   * moves do not even out the stored bytes, it tries `exchange`. A broker with too few bytes but its share of the
-   * traffic cannot just take more partitions, which bring traffic too; it has to give busy ones away for large ones.
+   * Levels the brokers, and undoes the moves unless they gain enough. Returns whether the layout has changed. For the
+   * stored bytes there is a second attempt, `exchange`, which trades busy partitions for large ones.
    */
   apply(): boolean {
     const { layout, scale } = this;
@@ -147,10 +146,12 @@ export class LoadLeveler {
 
   /** Whether two brokers are more than half the tolerance apart, and one of them is that far from its share. */
   private isUneven(source: Broker, target: Broker): boolean {
-    const high = this.scale.excess(source);
-    const low = this.scale.excess(target);
-    const goal = this.scale.tolerance / 2;
-    return high - low > goal && (high > goal || low < -goal);
+    const sourceExcess = this.scale.excess(source);
+    const targetExcess = this.scale.excess(target);
+    const halfTolerance = this.scale.tolerance / 2;
+    return (
+      sourceExcess - targetExcess > halfTolerance && (sourceExcess > halfTolerance || targetExcess < -halfTolerance)
+    );
   }
 
   /**
@@ -159,15 +160,19 @@ export class LoadLeveler {
    */
   private transfer(source: Broker, target: Broker, cause: Cause): boolean {
     const { layout, scale } = this;
-    const high = scale.excess(source);
-    const low = scale.excess(target);
-    // If one broker is above its share and the other below, this moves what brings the nearer one to its share, and a
-    // little more. In any case it moves at most half of their difference: with +30 and -10 about 10, and with +30 and
-    // +10 also 10.
-    const wanted = high > 0 && low < 0 ? Math.min(high, -low) + scale.tolerance / 4 : Number.POSITIVE_INFINITY;
-    let remaining = Math.min(wanted, (high - low) / 2);
+    const sourceExcess = scale.excess(source);
+    const targetExcess = scale.excess(target);
+    const gap = sourceExcess - targetExcess;
+    // If the brokers are on opposite sides of their shares, it is enough to take the nearer one a little past its
+    // share.
+    const areOnOppositeSides = sourceExcess > 0 && targetExcess < 0;
+    const enough = areOnOppositeSides
+      ? Math.min(sourceExcess, -targetExcess) + scale.tolerance / 4
+      : Number.POSITIVE_INFINITY;
+    // Moving half of the gap makes the two equal, so more is never wanted.
+    let remaining = Math.min(enough, gap / 2);
     let isChanged = false;
-    for (const partition of this.candidates(source, target, remaining, high - low)) {
+    for (const partition of this.candidates(source, target, remaining, gap)) {
       const value = partition.amounts[scale.index]!;
       // Only the first partition may be larger than what remains. Without that exception, nothing could move if all
       // partitions were large.
@@ -193,7 +198,7 @@ export class LoadLeveler {
    * spread their topic. `wanted` is the amount to move, and `gap` is the difference between the two brokers.
    */
   private candidates(source: Broker, target: Broker, wanted: number, gap: number): PlacedPartition[] {
-    const found: { partition: PlacedPartition; score: number }[] = [];
+    const scored: { partition: PlacedPartition; score: number }[] = [];
     for (const partition of source.hosted) {
       if (!this.mayMove(partition, source, target)) continue;
       const value = partition.amounts[this.scale.index]!;
@@ -204,18 +209,18 @@ export class LoadLeveler {
       if (value > gapPartMax * gap || score < efficiencyMin || !this.keepsEarlier(partition, source, target)) continue;
       // A replica that this plan has only just put on the source is preferred. It has to be copied anyway, so sending
       // it elsewhere costs no further bytes.
-      found.push({ partition, score: this.copiedTo.get(partition) === source ? 2 * score : score });
+      scored.push({ partition, score: this.copiedTo.get(partition) === source ? 2 * score : score });
     }
-    if (found.length === 0) return [];
-    const byScore = () => found.toSorted((a, b) => b.score - a.score || a.partition.index - b.partition.index);
-    const atSource = this.topicCounts(source);
-    const atTarget = this.topicCounts(target);
+    if (scored.length === 0) return [];
+    const byScore = () => scored.toSorted((a, b) => b.score - a.score || a.partition.index - b.partition.index);
+    const sourceTopicCounts = this.topicCounts(source);
+    const targetTopicCounts = this.topicCounts(target);
     for (const candidate of byScore()) {
-      // Every candidate is on the source, so its topic has a count there.
+      // The score rises if the source has more of this topic's partitions than the target, and falls if it has fewer.
       const { topic } = candidate.partition.state;
-      candidate.score *= 1 + topicWeight * (atSource.get(topic)! - (atTarget.get(topic) ?? 0));
+      candidate.score *= 1 + topicWeight * (sourceTopicCounts.get(topic)! - (targetTopicCounts.get(topic) ?? 0));
       // Moving this partition would narrow the topic's difference by two, which counts for its next candidate.
-      atSource.set(topic, atSource.get(topic)! - 2);
+      sourceTopicCounts.set(topic, sourceTopicCounts.get(topic)! - 2);
     }
     return byScore().map(({ partition }) => partition);
   }
@@ -234,12 +239,14 @@ export class LoadLeveler {
    */
   private mayMove(partition: PlacedPartition, source: Broker, target: Broker): boolean {
     if (!this.isOfLeaders) return mayCopy(this.layout, partition, source, target);
-    return partition.brokers[0] === source && partition.brokers.includes(target) && isFree(partition, source, target);
+    return (
+      partition.brokers[0] === source && partition.brokers.includes(target) && isFreeToMove(partition, source, target)
+    );
   }
 
   /** Whether all more important measures stay even if the partition goes from `source` to `target`. */
   private keepsEarlier(partition: PlacedPartition, source: Broker, target: Broker): boolean {
-    for (const scale of this.earlier) if (!keeps(scale, partition, source, target)) return false;
+    for (const scale of this.earlier) if (!staysEven(scale, partition, source, target)) return false;
     return true;
   }
 }
@@ -273,7 +280,7 @@ export function mayCopy(layout: Layout, partition: PlacedPartition, source: Brok
   if (brokers.includes(target) || layout.distance(partition, at, target) < layout.distance(partition, at, source))
     return false;
   const isAvoided = state.avoided.includes(target.nodeId) || state.offlineReplicas.includes(target.nodeId);
-  return !isAvoided && isFree(partition, source, target);
+  return !isAvoided && isFreeToMove(partition, source, target);
 }
 
 /**
@@ -281,7 +288,7 @@ export function mayCopy(layout: Layout, partition: PlacedPartition, source: Brok
  * cooldown. A demoted broker, which an operator does not want to lead, gets no leadership. And a replica in one of the
  * racks that are configured for the partition's leader stays in those racks.
  */
-function isFree(partition: PlacedPartition, source: Broker, target: Broker): boolean {
+function isFreeToMove(partition: PlacedPartition, source: Broker, target: Broker): boolean {
   if (partition.brokers[0] === source && isDemoted(target)) return false;
   return partition.state.freedom === "free" && (mayLead(partition, target) || !mayLead(partition, source));
 }
@@ -293,12 +300,16 @@ export function mayLead({ state: { leaderRacks } }: PlacedPartition, { state }: 
 
 /**
  * Whether moving the partition leaves an already leveled measure even: the move improves it, or leaves both brokers
- * near their shares or near each other. `low` and `high` are the excesses of the source and the target after the move.
+ * near each other or near their shares.
  */
-function keeps(scale: Scale, partition: PlacedPartition, source: Broker, target: Broker): boolean {
+function staysEven(scale: Scale, partition: PlacedPartition, source: Broker, target: Broker): boolean {
   const value = partition.amounts[scale.index]!;
-  const low = scale.excess(source) - value;
-  const high = scale.excess(target) + value;
-  const limit = tolerancePartMax * scale.tolerance;
-  return value === 0 || high - low <= Math.max(value, scale.tolerance / 2) || (high <= limit && low >= -limit);
+  const sourceExcessAfter = scale.excess(source) - value;
+  const targetExcessAfter = scale.excess(target) + value;
+  const gapAfter = targetExcessAfter - sourceExcessAfter;
+  const excessMax = tolerancePartMax * scale.tolerance;
+  // A move shifts the gap by twice its value, so a gap of at most `value` is no wider than it was before.
+  const isGapAcceptable = gapAfter <= Math.max(value, scale.tolerance / 2);
+  const areNearShares = targetExcessAfter <= excessMax && sourceExcessAfter >= -excessMax;
+  return value === 0 || isGapAcceptable || areNearShares;
 }

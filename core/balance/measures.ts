@@ -95,8 +95,9 @@ export function hasNotDrifted(layout: Layout, deviations: Deviations): boolean {
   return scalesOf(layout).every((scale, at) =>
     layout.eligibleBrokers.every((broker) => {
       const recorded = deviations.get(broker.nodeId)![at]! * scale.unit;
-      const drift = Math.abs(scale.excess(broker) - recorded) - scale.tolerance / 2;
-      return drift <= 0 || drift <= scale.noise(broker);
+      const beyondHalfTolerance = Math.abs(scale.excess(broker) - recorded) - scale.tolerance / 2;
+      // The first test only saves computing the noise, which is never negative.
+      return beyondHalfTolerance <= 0 || beyondHalfTolerance <= scale.noise(broker);
     }),
   );
 }

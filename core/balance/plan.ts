@@ -99,33 +99,33 @@ function instability({ brokers, partitions }: Layout): string | null {
 }
 
 /**
- * Evens out replicas and then leaders, unless the cluster is unstable. If no broker has drifted since the last settled
- * plan, it only puts leaders into their racks. `settled` has each broker's distance from its fair share at that plan.
- * `fill` stocks nearly empty brokers, and `settle` levels the given measures. The obstacles tell the operator what no
- * move can fix.
+ * Evens out replicas and then leaders, unless the cluster is unstable. `settled` has each broker's distance from its
+ * fair share at the last plan that found nothing to move. If no broker has drifted since, this only puts leaders into
+ * their racks. The obstacles tell the operator what no move can fix.
  */
 function evenOut(layout: Layout): { obstacles: Obstacle[]; settled: Deviations | null } {
-  const pause = instability(layout);
-  if (pause !== null)
+  const reasonToWait = instability(layout);
+  if (reasonToWait !== null)
     return {
-      obstacles: [{ rule: "load", brokerId: null, reason: `balancing waits, because ${pause}` }],
+      obstacles: [{ rule: "load", brokerId: null, reason: `balancing waits, because ${reasonToWait}` }],
       settled: null,
     };
   const { settled } = layout.options;
   const isSettled = settled != null && hasNotDrifted(layout, settled);
   if (!isSettled) {
+    // Nearly empty brokers first get a cross-section of the others' replicas.
     fill(layout);
-    settle(layout, replicaMeasures);
+    levelMeasures(layout, replicaMeasures);
   }
   // Leaders come last, because a replica that moves takes its leadership with it.
   const misplaced = leadInRacks(layout);
-  if (!isSettled) settle(layout, leaderMeasures);
+  if (!isSettled) levelMeasures(layout, leaderMeasures);
   const obstacles = [...hotPartitions(layout), ...cordons(layout), ...misplaced];
   return { obstacles, settled: isSettled ? settled : deviationsOf(layout) };
 }
 
 /** Levels one measure after another, until a whole pass changes nothing. */
-function settle(layout: Layout, measures: readonly Measure[]): void {
+function levelMeasures(layout: Layout, measures: readonly Measure[]): void {
   for (let pass = 0; pass < passesMax; pass++) {
     const changes = measures.map((measure, at) => new LoadLeveler(layout, measure, measures.slice(0, at)).apply());
     if (!changes.includes(true)) return;
@@ -189,11 +189,12 @@ function moveOf({ brokers, cause, directories, state }: PlacedPartition): Move {
   const replicas = brokers.map((broker, at) => ({
     broker,
     path: directories[at]?.state.path,
-    was: from.indexOf(broker.nodeId),
+    oldPosition: from.indexOf(broker.nodeId),
   }));
   // A replica is copied if its broker is new, or if it changes from one known directory to another.
   const copies = replicas.filter(
-    ({ path, was }) => was < 0 || (path !== undefined && paths[was] != null && path !== paths[was]),
+    ({ path, oldPosition }) =>
+      oldPosition < 0 || (path !== undefined && paths[oldPosition] != null && path !== paths[oldPosition]),
   );
   return {
     topic,

@@ -34,7 +34,8 @@ export class PartitionRates {
     const elapsedMs = sample.atMs - last.atMs;
     if (elapsedMs <= 0) return;
     const records = Math.max(0, sample.endOffset - last.endOffset);
-    // Retention and compaction shrink a log, and replicas differ in size. The records then have their last known size.
+    // The average size of a record is estimated from the log's growth. The last estimate stays if the log has shrunk,
+    // by retention or compaction, or if the leader has changed, because replicas differ in size.
     const growth = sample.leader === last.leader ? sample.sizeBytes - last.sizeBytes : 0;
     if (growth > 0 && records > 0) this.recordBytes = growth / records;
     // The new sample weighs as much as its part of the averaged time, which grows until it is `windowMs`.

@@ -150,6 +150,8 @@ export class Safety {
    * replica's directory is unknown, as a failed one is.
    */
   private findTarget(partition: PlacedPartition, at: number): Target | null {
+    // The own broker must stay within the configured `diskPercentMax`. Failing that, any broker may fill up further, to
+    // `diskPercentLimit`.
     const ownBroker = partition.directories[at] === null ? [] : [partition.brokers[at]!];
     const onOwnBroker = this.bestTarget(partition, at, ownBroker, this.layout.options.diskPercentMax);
     return onOwnBroker ?? this.bestTarget(partition, at, [...ownBroker, ...this.others(partition)], diskPercentLimit);
@@ -169,11 +171,11 @@ export class Safety {
   /** Moves replicas until each partition is in as many racks and on as many hosts as the cluster allows. */
   private spread(): void {
     const staying = this.layout.brokers.filter(({ isLeaving }) => !isLeaving);
-    const rackCount = countOf(staying, "rack");
-    const hostCount = countOf(staying, "host");
+    const rackCount = countDistinct(staying, "rack");
+    const hostCount = countDistinct(staying, "host");
     const isCrowded = ({ brokers }: PlacedPartition): boolean =>
-      countOf(brokers, "rack") < Math.min(brokers.length, rackCount) ||
-      countOf(brokers, "host") < Math.min(brokers.length, hostCount);
+      countDistinct(brokers, "rack") < Math.min(brokers.length, rackCount) ||
+      countDistinct(brokers, "host") < Math.min(brokers.length, hostCount);
     for (const partition of this.layout.partitions) {
       while (isCrowded(partition) && isMovable(partition)) {
         const hasMoved = this.separate(partition);
@@ -311,6 +313,6 @@ function isMovable(partition: PlacedPartition): boolean {
 }
 
 /** How many different racks or hosts the brokers are in. */
-function countOf(brokers: readonly Broker[], place: "rack" | "host"): number {
+function countDistinct(brokers: readonly Broker[], place: "rack" | "host"): number {
   return new Set(brokers.map((broker) => broker[place])).size;
 }

@@ -63,9 +63,9 @@ export function verdictOn(move: Move, state: MoveState, context: MoveContext): V
       kind: "failed",
       why: `broker ${targetsOf(move)[0]} has copied nothing for ${stallMsMax / 60_000} minutes`,
     };
-  // Replacing a replica is pointless once its broker has returned, unless half of it is copied already. A broker has
-  // returned if it was down when the move began (`downBrokers`) and is active now.
-  const isBack = removedBy(move).every((id) => context.downBrokers.includes(id) && context.activeBrokers.has(id));
+  // Replacing a replica is pointless once its broker has returned, unless half of it is copied already.
+  const wasDownAtStart = (id: number): boolean => context.downBrokers.includes(id);
+  const isBack = removedBy(move).every((id) => wasDownAtStart(id) && context.activeBrokers.has(id));
   if (move.rule === "replace" && isBack && state.copiedBytes < move.bytes / 2)
     return { kind: "cancelled", why: `broker ${removedBy(move)[0]} is back` };
   return { kind: "running" };

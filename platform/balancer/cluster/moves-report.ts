@@ -47,22 +47,24 @@ export async function reportMoves(admin: Admin): Promise<MovesReport> {
   const moves = ongoing.map((reassignment): RunningMove => {
     const stored = state.move.get(partitionName(reassignment));
     // The move is the balancer's only if its record has the same target. Otherwise an operator has started it.
-    const recorded = stored !== undefined && isSameList(stored.replicas, targetOf(reassignment)) ? stored : null;
-    const own = copies.get(partitionName(reassignment)) ?? [];
-    const written = own.filter(({ brokerId, isFuture }) => isFuture || reassignment.addingReplicas.includes(brokerId));
-    const targets = recorded === null ? reassignment.addingReplicas : targetsOf(recorded);
-    const dead = targets.find((id) => !active.has(id));
+    const balancerMove = stored !== undefined && isSameList(stored.replicas, targetOf(reassignment)) ? stored : null;
+    const logs = copies.get(partitionName(reassignment)) ?? [];
+    const newCopies = logs.filter(
+      ({ brokerId, isFuture }) => isFuture || reassignment.addingReplicas.includes(brokerId),
+    );
+    const targets = balancerMove === null ? reassignment.addingReplicas : targetsOf(balancerMove);
+    const deadTarget = targets.find((id) => !active.has(id));
     const hasSource = reassignment.replicas.some((id) => active.has(id) && !reassignment.addingReplicas.includes(id));
     const sourceProblem = hasSource ? null : "every broker that has its records is down";
     return {
       ...reassignment,
-      directories: recorded?.directories ?? [],
-      reason: recorded?.reason ?? null,
-      startedMs: recorded?.startedMs ?? null,
+      directories: balancerMove?.directories ?? [],
+      reason: balancerMove?.reason ?? null,
+      startedMs: balancerMove?.startedMs ?? null,
       // Each target gets a whole copy, which will be as large as the largest existing one.
-      bytes: targets.length * Math.max(0, ...own.map(({ sizeBytes }) => sizeBytes)),
-      copiedBytes: sum(written, ({ sizeBytes }) => sizeBytes),
-      stuck: dead === undefined ? sourceProblem : `broker ${dead} is down`,
+      bytes: targets.length * Math.max(0, ...logs.map(({ sizeBytes }) => sizeBytes)),
+      copiedBytes: sum(newCopies, ({ sizeBytes }) => sizeBytes),
+      stuck: deadTarget === undefined ? sourceProblem : `broker ${deadTarget} is down`,
     };
   });
   return {

@@ -57,9 +57,9 @@ export class Observer {
     const topics = new Map<string, Draft[]>();
     for await (const page of admin.describeAllTopics())
       for (const topic of page) topics.set(topic.name, draftsOf(topic, tuning));
-    for (const one of [...ongoing, ...(await admin.listReassignments())]) {
-      const draft = topics.get(one.topic)?.[one.partition];
-      if (draft !== undefined) Object.assign(draft, { replicas: targetOf(one), freedom: "moving" });
+    for (const reassignment of [...ongoing, ...(await admin.listReassignments())]) {
+      const draft = topics.get(reassignment.topic)?.[reassignment.partition];
+      if (draft !== undefined) Object.assign(draft, { replicas: targetOf(reassignment), freedom: "moving" });
     }
     const partitions = [...topics.values()].flat();
     const { nodes } = await admin.describeCluster({ includeFencedBrokers: true });
@@ -71,15 +71,15 @@ export class Observer {
     await this.#traffic.measure(partitions, nowMs, tuning.loadWindowMs);
     // The reads are counted for `hasRates`, because a rate is the difference between two of them.
     this.#readCount++;
-    const all = withUnlisted(nodes, partitions);
-    this.#brokerIds = new Set(all.map(({ nodeId }) => nodeId));
-    const fenced = all.filter(({ isFenced }) => isFenced === true);
+    const allNodes = withUnlisted(nodes, partitions);
+    this.#brokerIds = new Set(allNodes.map(({ nodeId }) => nodeId));
+    const fenced = allNodes.filter(({ isFenced }) => isFenced === true);
     this.#fencedSinceMs = new Map(fenced.map(({ nodeId }) => [nodeId, this.#fencedSinceMs.get(nodeId) ?? nowMs]));
     // On a machine with one broker for each CPU core, these brokers share their core with a controller.
-    const withController = await this.#controllersAmongCores(nodes);
+    const withController = await this.#sharingCoreWithController(nodes);
     const directoriesByBroker = groupBy(directories, ({ brokerId }) => brokerId);
     const demoted = await this.#demotedAmong(directories);
-    const brokers = all.map(({ host, isFenced, nodeId, rack }): BrokerState => {
+    const brokers = allNodes.map(({ host, isFenced, nodeId, rack }): BrokerState => {
       const drain = drains.get(String(nodeId));
       return {
         nodeId,
@@ -111,16 +111,19 @@ export class Observer {
   }
 
   /**
-   * The brokers that share their core with a controller, on machines that have a broker for each core. Such a machine
-   * is recognized by brokers on one host whose ids are `coreIdStep` apart.
+   * The brokers that share their CPU core with a controller, on machines that run one broker for each core. A broker is
+   * on such a machine if its host also has the broker whose id is `coreIdStep` higher. It shares its core if it is a
+   * voter of the quorum too.
    */
-  async #controllersAmongCores(nodes: readonly NodeDescription[]): Promise<number[]> {
-    const first = nodes.filter(({ host, nodeId }) =>
+  async #sharingCoreWithController(nodes: readonly NodeDescription[]): Promise<number[]> {
+    const withFurtherCores = nodes.filter(({ host, nodeId }) =>
       nodes.some((other) => other.nodeId === nodeId + coreIdStep && other.host === host),
     );
-    if (first.length === 0) return [];
+    if (withFurtherCores.length === 0) return [];
     const { voters } = await this.#admin.describeQuorum();
-    return first.map(({ nodeId }) => nodeId).filter((id) => voters.some(({ replicaId }) => replicaId === id));
+    return withFurtherCores
+      .map(({ nodeId }) => nodeId)
+      .filter((id) => voters.some(({ replicaId }) => replicaId === id));
   }
 }
 

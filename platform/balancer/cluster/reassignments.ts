@@ -13,7 +13,7 @@ import { assert, groupBy, groupByTopic, sum } from "@blumfeld/core/base";
 export const brokerCall = { timeoutMs: 5_000 };
 
 /** A broker that does not have the replica yet responds with this, and remembers the directory for it. */
-const remembered = "REPLICA_NOT_AVAILABLE";
+const replicaNotCreatedYet = "REPLICA_NOT_AVAILABLE";
 
 /** The replicas that a partition has when its reassignment is complete. */
 export const targetOf = ({ removingReplicas, replicas }: OngoingReassignment): number[] =>
@@ -41,9 +41,9 @@ export class Reassignments {
     const placed = moves.flatMap(({ directories, partition, topic }) =>
       directories.map((one) => ({ topic, partition, ...one })),
     );
-    // The error `remembered` only says that the broker lacks the replica so far, and will create it in that directory.
+    // This one error only says that the broker lacks the replica so far, and will create it in that directory.
     for (const one of await this.#admin.moveReplicas(placed, { signal }))
-      if (one.error !== null && one.error.code !== remembered) refused.set(partitionName(one), one.error);
+      if (one.error !== null && one.error.code !== replicaNotCreatedYet) refused.set(partitionName(one), one.error);
     const wanted = moves.filter((move) => !refused.has(partitionName(move)));
     const altered = await this.#admin.alterReassignments(wanted, { keepsReplicationFactor, signal }).catch((error) => {
       // Kafka before 4.1 does not have the option `keepsReplicationFactor`, so the request is sent again without it.
@@ -71,19 +71,19 @@ export class Reassignments {
     );
     return moves.map((move) => {
       const reassignment = ongoing.get(partitionName(move));
-      const own = copies.get(partitionName(move)) ?? [];
+      const logs = copies.get(partitionName(move)) ?? [];
       // For each replica that only changes its directory: its log in the new one, if that exists.
-      const within = move.directories
+      const inNewDirectories = move.directories
         .filter(({ brokerId }) => move.from.includes(brokerId))
-        .map(({ brokerId, path }) => own.find((copy) => copy.brokerId === brokerId && copy.path === path));
-      const written = [...within, ...own.filter(({ brokerId }) => addedBy(move).includes(brokerId))];
+        .map(({ brokerId, path }) => logs.find((copy) => copy.brokerId === brokerId && copy.path === path));
+      const newCopies = [...inNewDirectories, ...logs.filter(({ brokerId }) => addedBy(move).includes(brokerId))];
       const partitions = topics.get(move.topic);
       assert(partitions !== undefined, "each topic that was asked for is described");
       return {
         partition: partitions[move.partition] ?? null,
         reassignedTo: reassignment === undefined ? null : targetOf(reassignment),
-        directories: directoryProgressOf(within),
-        copiedBytes: sum(written, (copy) => copy?.sizeBytes ?? 0),
+        directories: directoryProgressOf(inNewDirectories),
+        copiedBytes: sum(newCopies, (copy) => copy?.sizeBytes ?? 0),
       };
     });
   }
@@ -98,10 +98,10 @@ export class Reassignments {
     // A replica's move to another directory is cancelled by asking to move it to its present one. If that is cordoned,
     // the broker refuses, and the move completes.
     const copies = await this.copies(moves.filter(({ directories }) => directories.length > 0));
-    const back = [...copies.values()].flatMap((own) =>
-      own.filter((copy) => !copy.isFuture && own.some((other) => other.isFuture && other.brokerId === copy.brokerId)),
+    const presentLogs = [...copies.values()].flatMap((logs) =>
+      logs.filter((copy) => !copy.isFuture && logs.some((other) => other.isFuture && other.brokerId === copy.brokerId)),
     );
-    await this.#admin.moveReplicas(back, { signal });
+    await this.#admin.moveReplicas(presentLogs, { signal });
   }
 
   /** Elects the preferred leaders. One that is not in sync is left to the controller, which tries again by itself. */

@@ -54,7 +54,7 @@ export class Throttles {
       );
     }
     const unresponsive: number[] = [];
-    const reconcile = async (id: number): Promise<void> => {
+    const reconcileRates = async (id: number): Promise<void> => {
       const rates = ratesOf(id, wanted);
       try {
         await this.#reconcile(
@@ -68,7 +68,7 @@ export class Throttles {
         unresponsive.push(id);
       }
     };
-    await Promise.all([...wanted.brokerIds].map(reconcile));
+    await Promise.all([...wanted.brokerIds].map(reconcileRates));
     return unresponsive;
   }
 
@@ -145,14 +145,14 @@ function listChange(name: string, text: string, moves: readonly Move[]): ConfigC
   const partitionOf = (entry: string): number => Number.parseInt(entry, 10);
   // The balancer adds an entry for the impossible broker `markBroker` to each of its partitions. The entries of a
   // partition without that mark are an operator's.
-  const operators = [...present].filter((entry) => !present.has(`${partitionOf(entry)}:${markBroker}`));
+  const operatorEntries = [...present].filter((entry) => !present.has(`${partitionOf(entry)}:${markBroker}`));
   // The leader's list names the old replicas, any of which may send, and the follower's list names the new ones.
-  const own = moves
-    .filter(({ partition }) => !operators.some((entry) => partitionOf(entry) === partition))
+  const balancerEntries = moves
+    .filter(({ partition }) => !operatorEntries.some((entry) => partitionOf(entry) === partition))
     .flatMap((move) =>
       [...(name === leaderList ? move.from : addedBy(move)), markBroker].map((id) => `${move.partition}:${id}`),
     );
-  const wanted = [...operators, ...own];
+  const wanted = [...operatorEntries, ...balancerEntries];
   if (wanted.length === present.size && wanted.every((entry) => present.has(entry))) return null;
   return wanted.length === 0 ? { name, operation: "delete" } : { name, operation: "set", value: wanted.join() };
 }

@@ -27,23 +27,24 @@ export class Traffic {
   async measure(partitions: readonly Measured[], atMs: number, windowMs: number): Promise<void> {
     // The rates come from the differences between this sample and the last, and are kept by topic id and partition.
     const earlier = this.#rates;
-    const ratesOf = ({ partition, topicId }: Measured) => earlier.get(topicId)?.[partition];
+    const earlierRatesOf = ({ partition, topicId }: Measured) => earlier.get(topicId)?.[partition];
     // Only a log whose size has changed can have a new end offset.
     const changed = partitions.filter(
-      (one) => one.leaderBytes !== null && one.leaderBytes !== ratesOf(one)?.last.sizeBytes,
+      (one) => one.leaderBytes !== null && one.leaderBytes !== earlierRatesOf(one)?.last.sizeBytes,
     );
     const asked = changed.map(({ partition, topic }) => ({ topic, partition, spec: "latest" as const }));
     const found = asked.length === 0 ? [] : await this.#admin.findOffsets(asked, brokerCall);
     assert(found.length === changed.length, "each partition that was asked for has a result");
-    const ends = new Map(changed.map((one, at) => [one, found[at]!.offset]));
-    const read = await this.#recordsRead();
+    const newEndOffsets = new Map(changed.map((one, at) => [one, found[at]!.offset]));
+    const recordsReadByPartition = await this.#recordsRead();
     this.#rates = new Map();
     for (const measured of partitions) {
       const { leader, leaderBytes, partition, topicId } = measured;
-      let rates = ratesOf(measured);
-      const endOffset = ends.get(measured) ?? rates?.last.endOffset ?? -1;
+      let rates = earlierRatesOf(measured);
+      const endOffset = newEndOffsets.get(measured) ?? rates?.last.endOffset ?? -1;
       if (leaderBytes !== null && endOffset >= 0) {
-        const recordsRead = read.size === 0 ? 0 : (read.get(partitionName(measured)) ?? 0);
+        const recordsRead =
+          recordsReadByPartition.size === 0 ? 0 : (recordsReadByPartition.get(partitionName(measured)) ?? 0);
         const sample = { atMs, leader, sizeBytes: leaderBytes, endOffset, recordsRead };
         if (rates === undefined) rates = new PartitionRates(sample);
         else rates.add(sample, windowMs);

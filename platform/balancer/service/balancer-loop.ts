@@ -6,7 +6,7 @@
 // `move` has the running moves and `rest` the partitions' cooldowns. `isActing` is false in the modes that move
 // nothing.
 
-import { KafkaError } from "@blumfeld/client";
+import { type Admin, KafkaError } from "@blumfeld/client";
 import {
   AdaptiveThrottle,
   type ClusterState,
@@ -77,8 +77,8 @@ export class BalancerLoop {
   async step(tuning: Tuning): Promise<number> {
     const { clock, state } = this.#parts;
     const { configVersion } = state;
-    const isDue = clock.monotonicMs() >= this.#planAtMs || configVersion !== this.#configVersion;
-    if (isDue) {
+    const isPlanDue = clock.monotonicMs() >= this.#planAtMs || configVersion !== this.#configVersion;
+    if (isPlanDue) {
       // A large cluster with nothing to do is read less often, as long as its brokers and the settings stay the same.
       const maySkip = this.#skipsLeft > 0 && configVersion === this.#configVersion;
       this.#skipsLeft--;
@@ -87,18 +87,18 @@ export class BalancerLoop {
       this.#configVersion = configVersion;
       this.#planAtMs = clock.monotonicMs() + tuning.intervalMs;
     }
-    const hasEnded = await this.#mover.follow(tuning);
+    const hasAnyEnded = await this.#mover.follow(tuning);
     // A setting or a drain that has changed during this step makes the plan out of date.
     const mayStart = isActing(tuning.mode) && state.configVersion === configVersion;
-    const next = new Set(mayStart ? movesToStart(this.#waiting, this.#mover.running, tuning.movesMax) : []);
-    await this.#mover.start([...next].filter((move) => !state.move.has(partitionName(move))));
-    this.#waiting = this.#waiting.filter((move) => !next.has(move));
+    const starting = new Set(mayStart ? movesToStart(this.#waiting, this.#mover.running, tuning.movesMax) : []);
+    await this.#mover.start([...starting].filter((move) => !state.move.has(partitionName(move))));
+    this.#waiting = this.#waiting.filter((move) => !starting.has(move));
     // When the last running move has ended, the next plan is made soon instead of after the interval.
-    const isOver = hasEnded && state.move.size === 0;
-    if (isOver) this.#planAtMs = Math.min(this.#planAtMs, clock.monotonicMs() + pollMsMax);
-    if (isDue || isOver) await this.#publish(tuning);
+    const hasLastMoveEnded = hasAnyEnded && state.move.size === 0;
+    if (hasLastMoveEnded) this.#planAtMs = Math.min(this.#planAtMs, clock.monotonicMs() + pollMsMax);
+    if (isPlanDue || hasLastMoveEnded) await this.#publish(tuning);
     // Moves are checked often after one has begun or ended, and less and less often while nothing happens.
-    this.#pollMs = hasEnded || next.size > 0 ? pollMsMin : Math.min(2 * this.#pollMs, pollMsMax);
+    this.#pollMs = hasAnyEnded || starting.size > 0 ? pollMsMin : Math.min(2 * this.#pollMs, pollMsMax);
     return Math.min(this.#pollMs, tuning.intervalMs);
   }
 
@@ -107,30 +107,29 @@ export class BalancerLoop {
     const { state } = this.#parts;
     const { configVersion } = state;
     this.#skipsLeft = 0;
-    // When a cooldown ends or a failed move is forgotten, moves become possible that the last plan could not make.
-    const restraints = (): number => state.rest.size + this.#mover.recent.size;
-    const restraintCount = restraints();
+    // Restraints are the cooldowns and the recently ended moves that are still remembered. When one goes, moves may
+    // become possible that the last plan could not make.
+    const countRestraints = (): number => state.rest.size + this.#mover.recent.size;
+    const restraintsBefore = countRestraints();
     const observed = await this.#observer.clusterState(tuning, state.drain);
     const clusterState = await this.#cooldowns.mark(observed, tuning.cooldownMs);
     this.#throttle.observe(await this.#health(clusterState), state.move.size > 0, tuning);
     await this.#mover.adapt(clusterState, this.#throttle.bytesPerSecond(tuning));
     await this.#uncordonReturned(clusterState);
-    const cordons = clusterState.brokers.map(({ directories, nodeId }) => [
-      nodeId,
-      directories.map((one) => one.isCordoned),
-    ]);
     // Waiting moves are dropped if the settings, drains, cordons or demotions have changed since they were planned.
-    const planInputs = JSON.stringify([configVersion, cordons, clusterState.brokers.map(({ isDemoted }) => isDemoted)]);
-    if (planInputs !== this.#planInputs || !isActing(tuning.mode)) this.#waiting = [];
+    const planInputs = planInputsOf(configVersion, clusterState);
+    const haveInputsChanged = planInputs !== this.#planInputs;
+    if (haveInputsChanged || !isActing(tuning.mode)) this.#waiting = [];
     // `#settled` lets the planner skip balancing while the load has not drifted. Clearing it forces a full search.
-    const hasFewerRestraints = restraints() < restraintCount;
-    if (planInputs !== this.#planInputs || hasFewerRestraints || this.#hadFewerRestraints) this.#settled = null;
+    // A failed move is forgotten too late to affect this plan, so fewer restraints force one in the next plan too.
+    const hasFewerRestraints = countRestraints() < restraintsBefore;
+    if (haveInputsChanged || hasFewerRestraints || this.#hadFewerRestraints) this.#settled = null;
     this.#hadFewerRestraints = hasFewerRestraints;
     this.#planInputs = planInputs;
     this.#obstacles = [];
     if (tuning.mode !== "off") this.#choose(clusterState, tuning);
-    // A cluster with nothing to do skips one read for each `partitionsPerInterval` partitions, because reading it is
-    // costly.
+    // Reading a large cluster is costly. So if there is nothing to do, the next plans are skipped: one for each
+    // `partitionsPerInterval` partitions.
     const isCalm =
       this.#observer.hasRates && this.#waiting.length + state.move.size === 0 && instabilityIn(clusterState) === null;
     this.#skipsLeft = isCalm
@@ -143,22 +142,28 @@ export class BalancerLoop {
    * restored. A plan for balance is carried out to its end, because its last moves alone would not seem worth making.
    */
   #choose(clusterState: ClusterState, tuning: Tuning): void {
-    const balancing = this.#waiting.filter(({ rule }) => !isSafetyRule(rule));
-    const isIdle = balancing.length === 0 && !clusterState.partitions.some(({ freedom }) => freedom === "moving");
+    const waitingForBalance = this.#waiting.filter(({ rule }) => !isSafetyRule(rule));
+    const isIdle =
+      waitingForBalance.length === 0 && !clusterState.partitions.some(({ freedom }) => freedom === "moving");
     const evensOut = tuning.evensOut && isIdle && this.#observer.hasRates;
     const { moves, obstacles, settled } = planMoves(clusterState, { ...tuning, evensOut, settled: this.#settled });
     this.#settled = settled;
     this.#obstacles = obstacles;
+    // In a mode that moves nothing, the waiting moves are only shown as advice.
     if (!isActing(tuning.mode)) this.#waiting = moves;
     else if (moves.some(({ rule }) => isSafetyRule(rule))) {
-      // Only the moves for safety are kept. A drain begins with handovers, which move leaderships and copy nothing.
-      const urgent = evensOut ? planMoves(clusterState, { ...tuning, evensOut: false }).moves : moves;
-      // A handover is tried only once, which shows in a recent move with the same reason. If its election has failed,
-      // the drain's ordinary move takes the leadership away.
-      const isNew = (move: Move): boolean => this.#mover.recent.get(partitionName(move))?.move.reason !== move.reason;
-      const handovers = planHandovers(clusterState).filter(isNew);
-      this.#waiting = handovers.length > 0 ? handovers : urgent;
-    } else this.#waiting = balancing.length > 0 && instabilityIn(clusterState) === null ? balancing : moves;
+      // Only the moves for safety may start, so a plan that also evens out the load is made again without that.
+      const safetyMoves = evensOut ? planMoves(clusterState, { ...tuning, evensOut: false }).moves : moves;
+      // A drain begins with handovers, which move leaderships and copy nothing. Each is tried once: it was tried if the
+      // partition's recent move has the same reason. If it has failed, the drain's ordinary move changes the leader.
+      const isUntried = (move: Move): boolean =>
+        this.#mover.recent.get(partitionName(move))?.move.reason !== move.reason;
+      const handovers = planHandovers(clusterState).filter(isUntried);
+      this.#waiting = handovers.length > 0 ? handovers : safetyMoves;
+    } else {
+      const continuesLastPlan = waitingForBalance.length > 0 && instabilityIn(clusterState) === null;
+      this.#waiting = continuesLastPlan ? waitingForBalance : moves;
+    }
   }
 
   /**
@@ -170,8 +175,7 @@ export class BalancerLoop {
     for (const { directories, nodeId } of brokers) {
       // A broker that reports log directories is running again.
       if (state.drain.get(String(nodeId))?.isRemoved !== true || directories.length === 0 || signal.aborted) continue;
-      // The path null stands for all of the broker's directories, and `false` lifts their cordon.
-      await setCordon(admin, nodeId, null, false);
+      await uncordonBroker(admin, nodeId);
       await write([stateRecord("drain", nodeId, null)]);
     }
   }
@@ -221,4 +225,17 @@ export class BalancerLoop {
     const record = stateRecord("status", "now", status);
     if (record.value !== JSON.stringify(state.status.get("now"))) await write([record]);
   }
+}
+
+/** A string that changes whenever the settings and drains (`configVersion`), the cordons or the demotions do. */
+function planInputsOf(configVersion: number, { brokers }: ClusterState): string {
+  const cordons = brokers.map(({ directories, nodeId }) => [nodeId, directories.map(({ isCordoned }) => isCordoned)]);
+  return JSON.stringify([configVersion, cordons, brokers.map(({ isDemoted }) => isDemoted)]);
+}
+
+/** Lets all log directories of a broker take new replicas again. */
+async function uncordonBroker(admin: Admin, nodeId: number): Promise<void> {
+  const allDirectories = null;
+  const isCordoned = false;
+  await setCordon(admin, nodeId, allDirectories, isCordoned);
 }

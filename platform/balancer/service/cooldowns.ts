@@ -26,13 +26,13 @@ export class Cooldowns {
   async mark(clusterState: ClusterState, cooldownMs: number): Promise<ClusterState> {
     const { clock, state, write } = this.#parts;
     const last = this.#last ?? clusterState;
-    const sinceMs = clock.wallMs();
+    const nowMs = clock.wallMs();
     // When a broker joins, the cooldowns after the balancer's own moves end early, so that it can get its share of
     // these partitions too.
     const hasJoined = undrainedBrokersOf(clusterState).some((id) => !undrainedBrokersOf(last).includes(id));
     const records: StateRecord[] = [];
     for (const [name, cooldown] of state.rest)
-      if (sinceMs - cooldown.sinceMs >= cooldownMs || (hasJoined && !cooldown.isOperators))
+      if (nowMs - cooldown.sinceMs >= cooldownMs || (hasJoined && !cooldown.isOperators))
         records.push(stateRecord("rest", name, null));
     const earlier = groupByTopic(last.partitions);
     for (const partition of clusterState.partitions) {
@@ -40,8 +40,8 @@ export class Cooldowns {
       // A reassignment shows as other replicas than at the last read, or as a move that has ended since.
       const hasChanged =
         !isSameList(was.replicas, partition.replicas) || (was.freedom === "moving" && partition.freedom !== "moving");
-      if (hasChanged && !this.#isOwn(partition))
-        records.push(stateRecord("rest", partitionName(partition), { sinceMs, isOperators: true }));
+      if (hasChanged && !this.#isMovedByBalancer(partition))
+        records.push(stateRecord("rest", partitionName(partition), { sinceMs: nowMs, isOperators: true }));
     }
     await write(records);
     this.#last = clusterState;
@@ -49,25 +49,26 @@ export class Cooldowns {
     if (state.rest.size + state.move.size + this.#mover.recent.size === 0) return clusterState;
     return {
       brokers: clusterState.brokers,
-      partitions: clusterState.partitions.map((partition) => this.#marked(partition)),
+      partitions: clusterState.partitions.map((partition) => this.#withRestraints(partition)),
     };
   }
 
   /**
    * Whether one of the balancer's own moves explains the replicas that the partition has now. If not, an operator has
-   * reassigned it. A move explains them if it is running, or if it has ended since the read before last and the
-   * partition has its new replicas, its old and new ones together or, after a failure, its old ones.
+   * reassigned it. Only a move counts that is running, or has ended since the cluster was read the last time but one.
    */
-  #isOwn(partition: PartitionState): boolean {
+  #isMovedByBalancer(partition: PartitionState): boolean {
     const name = partitionName(partition);
     if (this.#parts.state.move.has(name)) return true;
     const recent = this.#mover.recent.get(name);
-    if (recent === undefined || recent.atMs < this.#readAtMs[0]) return false;
+    const [readBeforeLastMs] = this.#readAtMs;
+    if (recent === undefined || recent.atMs < readBeforeLastMs) return false;
     const { from, replicas } = recent.move;
     // A broker whose metadata is behind still lists the old and the new replicas together.
-    const during = [...new Set([...replicas, ...from])];
-    const undone = recent.verdict.kind === "done" ? [] : [from, during.filter((id) => from.includes(id))];
-    return [replicas, during, ...undone].some((list) => isSameList(partition.replicas, list));
+    const oldAndNew = [...new Set([...replicas, ...from])];
+    // A move that was given up leaves the old replicas, in their former order or in the one that they had meanwhile.
+    const afterGivingUp = recent.verdict.kind === "done" ? [] : [from, oldAndNew.filter((id) => from.includes(id))];
+    return [replicas, oldAndNew, ...afterGivingUp].some((list) => isSameList(partition.replicas, list));
   }
 
   /**
@@ -76,7 +77,7 @@ export class Cooldowns {
    * only to protect data. If an operator has placed it, it is "excluded" and moves only to replace a lost replica or
    * for a drain.
    */
-  #marked(partition: PartitionState): PartitionState {
+  #withRestraints(partition: PartitionState): PartitionState {
     const name = partitionName(partition);
     const { move, rest } = this.#parts.state;
     const recorded = move.get(name);

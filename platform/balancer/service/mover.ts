@@ -67,7 +67,7 @@ export class Mover {
   /** The brokers that were not fenced at the last read of the cluster. */
   #active: ReadonlySet<number> = new Set();
   /** The bytes per second that producers write, by the partitions' names. */
-  #written = new Map<string, number>();
+  #writeRates = new Map<string, number>();
   #bytesPerSecond = 0;
   /** When all topics were last checked for throttles that were left behind. */
   #sweptAtMs = Number.NEGATIVE_INFINITY;
@@ -91,7 +91,7 @@ export class Mover {
     const nowMs = this.#parts.clock.monotonicMs();
     this.#active = new Set(brokers.filter(({ fencedMs }) => fencedMs === null).map(({ nodeId }) => nodeId));
     const written = partitions.filter(({ bytesInPerSecond }) => bytesInPerSecond >= 1);
-    this.#written = new Map(written.map((one) => [partitionName(one), one.bytesInPerSecond]));
+    this.#writeRates = new Map(written.map((one) => [partitionName(one), one.bytesInPerSecond]));
     this.#bytesPerSecond = bytesPerSecond;
     for (const [name, { atMs }] of this.recent) if (nowMs - atMs > memoryMs) this.recent.delete(name);
     const isSweep = nowMs - this.#sweptAtMs > memoryMs;
@@ -128,10 +128,11 @@ export class Mover {
     const ended: Ended[] = [];
     for (const move of recordedMoves) {
       const partition = partitionName(move);
-      const why = ready.includes(move)
+      const failure = ready.includes(move)
         ? refused.get(partition)?.message
         : "the partition has changed, or the target does not respond";
-      if (why !== undefined) ended.push({ move, verdict: { kind: "failed", why }, isRefused: refused.has(partition) });
+      if (failure !== undefined)
+        ended.push({ move, verdict: { kind: "failed", why: failure }, isRefused: refused.has(partition) });
       else logger.info({ partition, from: move.from, to: move.replicas }, `move started: ${move.reason}`);
     }
     await this.#finish(ended);
@@ -170,7 +171,7 @@ export class Mover {
     return verdictOn(move, state, {
       activeBrokers: this.#active,
       downBrokers: move.downBrokers,
-      cancelReason: isWanted ? this.#drainChange(move) : `the balancer's mode is ${mode}`,
+      cancelReason: isWanted ? this.#cancelReasonFromDrains(move) : `the balancer's mode is ${mode}`,
       stalledMs: nowMs - progress.copiedAtMs,
       unseenMs: nowMs - progress.seenAtMs,
     });
@@ -180,7 +181,7 @@ export class Mover {
    * Returns the reason to cancel a running move because an operator has begun or cancelled a drain, or null if there is
    * none. A drain is a request to empty a broker or some of its log directories, and `drain` has them by broker id.
    */
-  #drainChange(move: Move): string | null {
+  #cancelReasonFromDrains(move: Move): string | null {
     const { drain } = this.#parts.state;
     // No replica should be added to a broker that is being emptied. A drain with null `paths` is of the whole broker.
     const target = addedBy(move).find((id) => drain.get(String(id))?.paths === null);
@@ -272,7 +273,10 @@ export class Mover {
     readonly brokerIds: Iterable<number>;
   }): Promise<number[]> {
     const { brokerIds, keepFor, removeFrom = [] } = wanted;
-    const moves = keepFor.map((move) => ({ ...move, bytesInPerSecond: this.#written.get(partitionName(move)) ?? 0 }));
+    const moves = keepFor.map((move) => ({
+      ...move,
+      bytesInPerSecond: this.#writeRates.get(partitionName(move)) ?? 0,
+    }));
     const topics = removeFrom.map(({ topic }) => topic);
     return this.#throttles.apply(
       { moves, bytesPerSecond: this.#bytesPerSecond, brokerIds, topics },

@@ -13,7 +13,7 @@ export interface StoredBalancer {
   readonly damagedCount: number;
 }
 
-const where = { topic: balancerTopic, partition: 0 };
+const statePartition = { topic: balancerTopic, partition: 0 };
 const retriesMax = 3;
 
 /**
@@ -24,36 +24,36 @@ const retriesMax = 3;
 export async function readBalancer(admin: Admin): Promise<StoredBalancer> {
   const state = new BalancerState();
   let damagedCount = 0;
-  const stored = (presence: StoredBalancer["presence"]): StoredBalancer => {
+  const resultWith = (presence: StoredBalancer["presence"]): StoredBalancer => {
     // The status has the settings with which the balancer last ran. Those that operators have stored override them.
     const tuning = tuningOf({ ...state.status.get("now")?.settings, ...Object.fromEntries(state.setting) });
     return { presence, state, tuning, damagedCount };
   };
   const { error, partitions } = first(await admin.describeTopics([balancerTopic]));
-  if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return stored("absent");
-  if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
+  if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return resultWith("absent");
+  if (error?.code === "TOPIC_AUTHORIZATION_FAILED") return resultWith("hidden");
   if (error !== null) throw error;
   // Commands must still be able to repair a cluster that has lost this topic's brokers.
-  if (first(partitions).leader < 0) return stored("stopped");
-  let offset = first(await admin.listOffsets([{ ...where, spec: "earliest" }])).offset;
+  if (first(partitions).leader < 0) return resultWith("stopped");
+  let offset = first(await admin.listOffsets([{ ...statePartition, spec: "earliest" }])).offset;
   let retries = 0;
   while (true) {
-    const part = first(await admin.readLogs([{ ...where, offset }]));
-    if (part.error?.code === "TOPIC_AUTHORIZATION_FAILED") return stored("hidden");
-    if (part.error !== null) {
-      if (!part.error.retriable || retries === retriesMax) throw part.error;
+    const fetched = first(await admin.readLogs([{ ...statePartition, offset }]));
+    if (fetched.error?.code === "TOPIC_AUTHORIZATION_FAILED") return resultWith("hidden");
+    if (fetched.error !== null) {
+      if (!fetched.error.retriable || retries === retriesMax) throw fetched.error;
       retries++;
       // This waits until the partition has a leader again.
-      await admin.listOffsets([{ ...where, spec: "latest" }]);
+      await admin.listOffsets([{ ...statePartition, spec: "latest" }]);
       continue;
     }
-    for (const batch of part.batches) damagedCount += applyBatch(state, batch);
-    if (part.nextOffset <= offset || part.nextOffset >= part.highWatermark) break;
-    offset = part.nextOffset;
+    for (const batch of fetched.batches) damagedCount += applyBatch(state, batch);
+    if (fetched.nextOffset <= offset || fetched.nextOffset >= fetched.highWatermark) break;
+    offset = fetched.nextOffset;
   }
   const group = first(await admin.describeGroups([balancerGroup]));
-  if (group.error?.code === "GROUP_AUTHORIZATION_FAILED") return stored("hidden");
-  return stored(group.members.length > 0 ? "running" : "stopped");
+  if (group.error?.code === "GROUP_AUTHORIZATION_FAILED") return resultWith("hidden");
+  return resultWith(group.members.length > 0 ? "running" : "stopped");
 }
 
 function first<Result>([result]: readonly Result[]): Result {
