@@ -39,10 +39,12 @@ function flatElementOf({ metadata, root }: OpenedFile, { id, type }: Field): Sch
 }
 
 /**
- * Opens a data file for reading the fields of `schema` by columns. `former` has the columns of a file that was read to
- * its end; they become invalid, because the new ones reuse their memory. Parts for which `isWanted` is false are
- * skipped. A part is a run of rows, and iterating over `parts` fills the columns with one after another. Flat columns
- * are read in place from their pages, and the others through the slower reader of rows.
+ * Opens a data file for reading the fields of `schema` by columns. Iterating over `parts` fills the columns with one
+ * run of rows after another, and skips the runs for which `isWanted` is false. Flat columns are read in place from
+ * their pages, and the others through the slower reader of rows.
+ *
+ * `former` has the columns of a file that was read to its end. They become invalid, because the new ones reuse their
+ * memory.
  */
 export async function openColumns(
   store: Store,
@@ -53,13 +55,13 @@ export async function openColumns(
 ): Promise<FileColumns> {
   const opened = await openFile(store, file);
   const flat: { readonly element: SchemaElement; readonly stored: StoredColumn }[] = [];
-  const others: Field[] = [];
+  const rowReadFields: Field[] = [];
   let rows: readonly Row[] = [];
   const columns = schema.fields.map((field, at): FileColumn => {
     const element = flatElementOf(opened, field);
     if (element === null) {
-      const place = others.length;
-      others.push(field);
+      const place = rowReadFields.length;
+      rowReadFields.push(field);
       return { stored: null, value: (row) => rows[row]![place] };
     }
     const stored = new StoredColumn(element, file.file_path);
@@ -70,43 +72,47 @@ export async function openColumns(
   });
 
   /** Reads the chunks of all flat columns of a row group in one request, and loads them. */
-  async function load(group: RowGroup): Promise<void> {
+  async function loadFlatColumns(group: RowGroup): Promise<void> {
     const chunks = flat.map(({ element, stored }) => {
       const { codec, data_page_offset, dictionary_page_offset, total_compressed_size } = chunkOf(group, element);
       // A chunk begins with its dictionary page if it has one.
       const start = Number(dictionary_page_offset || data_page_offset);
       return { codec, stored, start, end: start + Number(total_compressed_size) };
     });
-    const first = Math.min(...chunks.map(({ start }) => start));
-    const end = Math.max(...chunks.map(({ end }) => end));
-    const bytes = await store.read(file.file_path, { start: first, end });
+    const rangeStart = Math.min(...chunks.map(({ start }) => start));
+    const rangeEnd = Math.max(...chunks.map(({ end }) => end));
+    const bytes = await store.read(file.file_path, { start: rangeStart, end: rangeEnd });
     for (const { codec, end, start, stored } of chunks)
-      stored.load(bytes.subarray(start - first, end - first), codec, Number(group.num_rows));
+      stored.load(bytes.subarray(start - rangeStart, end - rangeStart), codec, Number(group.num_rows));
   }
 
+  /**
+   * Fills the columns with one wanted part (a run of rows) after another, and yields where it is in the file. The
+   * columns in `flat` are loaded a row group at a time. The fields in `rowReadFields` need the reader of rows, whose
+   * result is left in `rows`.
+   */
   async function* parts() {
-    /** By the positions of their first rows. */
-    const groups = new Map<number, RowGroup>();
+    const groupsByFirstRow = new Map<number, RowGroup>();
     let end = 0;
     for (const group of opened.metadata.row_groups) {
-      if (group.num_rows > 0) groups.set(end, group);
+      if (group.num_rows > 0) groupsByFirstRow.set(end, group);
       end += Number(group.num_rows);
     }
-    if (others.length === 0) {
-      for (const [start, group] of groups) {
+    if (rowReadFields.length === 0) {
+      for (const [start, group] of groupsByFirstRow) {
         const count = Number(group.num_rows);
         if (!isWanted(start, start + count)) continue;
-        await load(group);
+        await loadFlatColumns(group);
         yield { start, count };
       }
       return;
     }
-    for await (const part of readParts(opened, { type: "struct", fields: others }, isWanted)) {
-      // With a flat column, no row group is larger than a part.
+    for await (const part of readParts(opened, { type: "struct", fields: rowReadFields }, isWanted)) {
+      // Columns count as flat only if each row group fits into one part, so this part is then a whole row group.
       if (flat.length > 0) {
-        const group = groups.get(part.start);
+        const group = groupsByFirstRow.get(part.start);
         assert(group !== undefined, "each part begins a row group");
-        await load(group);
+        await loadFlatColumns(group);
       }
       rows = part.rows;
       yield { start: part.start, count: rows.length };

@@ -41,7 +41,7 @@ const parsers = { stringFromBytes: (bytes: Uint8Array) => decoder.decode(bytes) 
 function stripLogicalTypes(metadata: FileMetaData): SchemaTree {
   const paths = new Map<string, string[]>();
   const schema: FileMetaData["schema"] = [];
-  const visit = ({ children, element, path }: SchemaTree, above: readonly string[]): void => {
+  const visit = ({ children, element, path }: SchemaTree, newParentPath: readonly string[]): void => {
     const { converted_type: converted, logical_type: logical, ...physical } = element;
     const name = `c${schema.length}`;
     schema.push({
@@ -50,9 +50,9 @@ function stripLogicalTypes(metadata: FileMetaData): SchemaTree {
       ...((converted === "UTF8" || logical?.type === "STRING") && { converted_type: "UTF8" }),
     });
     // The root has no path. `paths` maps the former path of each other element to its new one.
-    const own = path.length === 0 ? [] : [...above, name];
-    paths.set(JSON.stringify(path), own);
-    for (const child of children) visit(child, own);
+    const newPath = path.length === 0 ? [] : [...newParentPath, name];
+    paths.set(JSON.stringify(path), newPath);
+    for (const child of children) visit(child, newPath);
   };
   visit(parquetSchema(metadata), []);
   metadata.schema = schema;
@@ -82,10 +82,11 @@ function valueReader(type: Type, node: SchemaTree): Reader {
   // Parquet wraps the items of a list or a map in one repeated group.
   const group = type.type === "struct" ? node : node.children[0]!;
   const members = childrenOf(type).map((field) => memberReader(field, group));
-  const row: Reader = (stored) => members.map((read) => read(stored));
-  if (type.type === "struct") return row;
-  const item = type.type === "list" ? members[0]! : row;
-  return (stored) => ((stored as Members)[group.element.name] as unknown[]).map(item);
+  const readAllMembers: Reader = (stored) => members.map((read) => read(stored));
+  if (type.type === "struct") return readAllMembers;
+  // A list's item is its only member, and a map's item is the pair of its key and value.
+  const readItem = type.type === "list" ? members[0]! : readAllMembers;
+  return (stored) => ((stored as Members)[group.element.name] as unknown[]).map(readItem);
 }
 
 /**
@@ -122,7 +123,10 @@ export async function* readRows(store: Store, file: ContentFile, schema: StructT
   yield* readParts(await openFile(store, file), schema, isWanted);
 }
 
-/** Like `readRows`, for a file that is open already. A part never spans two row groups. */
+/**
+ * Reads the fields of `schema` from an open file, in parts of at most `partRowsMax` rows. A part never spans two row
+ * groups, and is skipped unless `isWanted` accepts its range of rows.
+ */
 export async function* readParts(
   { file, metadata, root, unreadable }: OpenedFile,
   schema: StructType,

@@ -104,6 +104,7 @@ const entrySchema = (partition: readonly object[]) =>
 
 /** The Avro type of a partition value. `name` is for the types that Avro requires to have one. */
 function avroType(type: string, name: string): unknown {
+  // `size` is the length of a `fixed`, or the precision of a decimal. A UUID has no parameters, and is 16 bytes long.
   const [size = 16, scale] = parametersOf(type);
   const types: Readonly<Record<string, unknown>> = {
     binary: "bytes",

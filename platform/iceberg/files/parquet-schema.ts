@@ -81,9 +81,9 @@ export const rowGroupOf = (schema: StructType): RowGroup =>
 function parquetValues(type: Type): (value: unknown) => unknown {
   if (typeof type === "string") return (value) => value;
   const children = childrenOf(type).map(({ name, type: inner }) => ({ name, convert: parquetValues(inner) }));
-  const named = (row: unknown) =>
+  const toObject = (row: unknown) =>
     Object.fromEntries(children.map(({ convert, name }, at) => [name, convert((row as Row)[at])]));
-  if (type.type === "struct") return (value) => value && named(value);
-  const item = type.type === "list" ? children[0]!.convert : named;
-  return (value) => value && (value as Row).map(item);
+  if (type.type === "struct") return (value) => value && toObject(value);
+  const convertItem = type.type === "list" ? children[0]!.convert : toObject;
+  return (value) => value && (value as Row).map(convertItem);
 }

@@ -130,28 +130,30 @@ export class StoredColumn {
     const { data_page_header: version1, data_page_header_v2: version2, uncompressed_page_size: size } = header;
     /** A 1 for each row that has a value. */
     const levels = new Uint8Array(this.#isOptional ? starts.length : 0);
-    let at: number;
+    let valuesStart: number;
     if (version2 === undefined) {
       const offset = this.#append(page, codec, size);
       const reader = { view: this.view, offset };
       if (this.#isOptional) readRleBitPackedHybrid(reader, 1, levels);
-      at = reader.offset;
+      valuesStart = reader.offset;
     } else {
       const { definition_levels_byte_length: length, repetition_levels_byte_length: offset } = version2;
+      // The page has the repetition levels, then the definition levels (`length` bytes at `offset`), and then the
+      // values.
       if (this.#isOptional) readRleBitPackedHybrid({ view: viewOf(page), offset }, 1, levels, length);
-      const own = version2.is_compressed === false ? "UNCOMPRESSED" : codec;
-      at = this.#append(page.subarray(offset + length), own, size - offset - length);
+      const valuesCodec = version2.is_compressed === false ? "UNCOMPRESSED" : codec;
+      valuesStart = this.#append(page.subarray(offset + length), valuesCodec, size - offset - length);
     }
-    // `count` becomes the number of rows that are not null.
-    let count = starts.length;
-    if (levels.includes(0)) for (let row = 0; row < levels.length; row++) count -= 1 - levels[row]!;
-    if (count > 0) this.#findValues((version2 ?? version1)!.encoding, at, starts.subarray(0, count));
+    // Each row that is null has the level 0, and takes one from the count.
+    let valueCount = starts.length;
+    if (levels.includes(0)) for (let row = 0; row < levels.length; row++) valueCount -= 1 - levels[row]!;
+    if (valueCount > 0) this.#findValues((version2 ?? version1)!.encoding, valuesStart, starts.subarray(0, valueCount));
     // The page has only the values that are not null. They are spread to their rows from the end, so none is overwritten.
-    for (let row = starts.length - 1; row >= count; row--) {
+    for (let row = starts.length - 1; row >= valueCount; row--) {
       if (levels[row] === 0) starts[row] = -1;
       else {
-        count--;
-        starts[row] = starts[count]!;
+        valueCount--;
+        starts[row] = starts[valueCount]!;
       }
     }
   }
@@ -179,9 +181,9 @@ export class StoredColumn {
   }
 
   /**
-   * Fills `starts` with the positions of values in the PLAIN encoding, which lie one after another from `first` on.
-   * With a `width` of 0, each follows its length in four bytes. Booleans are bits, and get the position 0 or 1, where
-   * the buffer has a byte with that value.
+   * Fills `starts` with the positions of values in the PLAIN encoding, which lie one after another from `first` on. A
+   * `width` of 0 means that their lengths vary, and each is preceded by its length in four bytes. Booleans are packed
+   * as bits, which have no position, so `starts` gets the value itself: 0 or 1.
    */
   #findPlain(first: number, starts: Int32Array): void {
     const { view, width } = this;
@@ -200,7 +202,10 @@ export class StoredColumn {
     if (at > this.#used) throw this.#damaged("has a page that ends before its last value");
   }
 
-  /** Decompresses a page behind the others, and returns where it begins. */
+  /**
+   * Decompresses a page to the end of the column's buffer, and returns its position there. `size` is its uncompressed
+   * size.
+   */
   #append(page: Buffer, codec: Codec, size: number): number {
     const start = this.#used;
     this.#used += size;

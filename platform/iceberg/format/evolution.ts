@@ -51,32 +51,32 @@ export function evolvedSchema(
   let lastId = metadata["last-column-id"];
   const mergedField = (have: Field, want: Field | undefined): Field => {
     // An identifier field must stay required, and so must the structs around it.
-    const identifies = [have, ...allFields(have.type)].some(({ id }) => identifiers.includes(id));
+    const containsIdentifier = [have, ...allFields(have.type)].some(({ id }) => identifiers.includes(id));
     const hasValue = want !== undefined && (want.required || isInferred);
-    const required = have.required && (identifies || hasValue);
-    return { ...have, required, type: want === undefined ? have.type : merged(have.type, want.type) };
+    const required = have.required && (containsIdentifier || hasValue);
+    return { ...have, required, type: want === undefined ? have.type : mergedType(have.type, want.type) };
   };
-  const merged = (have: Type, want: Type): Type => {
+  const mergedType = (have: Type, want: Type): Type => {
     if (typeof have === "string") return typeof want === "string" ? widened(have, want) : have;
     if (have.type !== kindOf(want)) return have;
-    // What is left of these after the loop has no column yet.
-    const others = new Map(childrenOf(want).map((one) => [nameKey(one.name), one]));
-    const kept = childrenOf(have).map((one, at) => {
-      const other = others.get(nameKey(recordNameOf(one)));
-      others.delete(nameKey(recordNameOf(one)));
+    // Each existing column takes its match out of this map, so the fields that remain have no column yet.
+    const unmatched = new Map(childrenOf(want).map((field) => [nameKey(field.name), field]));
+    const kept = childrenOf(have).map((field, at) => {
+      const match = unmatched.get(nameKey(recordNameOf(field)));
+      unmatched.delete(nameKey(recordNameOf(field)));
       const isMapKey = have.type === "map" && at === 0;
-      return isMapKey ? one : mergedField(one, other);
+      return isMapKey ? field : mergedField(field, match);
     });
     // A new column is optional, because the existing files have no values for it.
-    const added = [...others.values()].map((one) => ({
-      ...one,
+    const added = [...unmatched.values()].map((field) => ({
+      ...field,
       required: false,
       id: ++lastId,
-      type: renumbered(one.type, () => ++lastId),
+      type: renumbered(field.type, () => ++lastId),
     }));
     return nestedType(have.type, [...kept, ...added]);
   };
-  const { fields } = withDistinctNames(merged(schema, wanted) as StructType, metadata["last-column-id"]);
+  const { fields } = withDistinctNames(mergedType(schema, wanted) as StructType, metadata["last-column-id"]);
   if (isDeepStrictEqual(fields, schema.fields)) return null;
   return { ...schema, "schema-id": nextSchemaId(metadata), fields };
 }

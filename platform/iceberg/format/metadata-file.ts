@@ -16,8 +16,8 @@ const entryTexts = new WeakMap<object, string>();
 /** Serializes an entry of a growing list, or takes its JSON from the cache. */
 function entryText(entry: unknown): string {
   if (typeof entry !== "object" || entry === null) return writeExact(entry);
-  const known = entryTexts.get(entry);
-  if (known !== undefined) return known;
+  const cached = entryTexts.get(entry);
+  if (cached !== undefined) return cached;
   const text = writeExact(entry);
   entryTexts.set(entry, text);
   return text;

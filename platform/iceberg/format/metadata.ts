@@ -135,8 +135,8 @@ export const headOf = (metadata: TableMetadata, branch = "main"): Snapshot | und
 export const sequenceOf = (snapshot: Snapshot | undefined): number => snapshot?.["sequence-number"] ?? 0;
 
 /**
- * The head of a branch and its ancestors that have not expired, the newest first. The history ends early with the first
- * one that `isLast`. The snapshots are read from the end of their list, so a short history is cheap.
+ * The head of a branch and its ancestors that have not expired, the newest first. If `isLast` accepts a snapshot, the
+ * history ends with that one. The table's list of snapshots is read from its end, so a short history is cheap.
  */
 export function historyOf(
   metadata: TableMetadata,

@@ -32,32 +32,34 @@ export function nameCollisions(type: Type): (readonly [string, string])[] {
  * The full names, in lower case, that a field occupies: its own, and those of its elements, keys and values, which
  * cannot be renamed.
  */
-const fixedPaths = (path: string, type: Type): string[] => [
+const occupiedPaths = (path: string, type: Type): string[] => [
   path.toLowerCase(),
-  ...(kindOf(type) === "struct" ? [] : childrenOf(type)).flatMap((one) => fixedPaths(`${path}.${one.name}`, one.type)),
+  ...(kindOf(type) === "struct" ? [] : childrenOf(type)).flatMap((one) =>
+    occupiedPaths(`${path}.${one.name}`, one.type),
+  ),
 ];
 
 /**
- * Appends `_2`, `_3` and so on to the names that are taken. The fields with an id up to `lastKeptId` keep theirs. These
- * are the table's existing columns. A renamed field keeps its original name in its `doc`, by which records still find
- * it.
+ * Appends `_2`, `_3` and so on to the name of each new field whose full name is taken. New fields are those with an id
+ * above `lastKeptId`; the table's existing columns keep their names. A renamed field has its original name in its
+ * `doc`, by which records still find it.
  */
 export function withDistinctNames<Struct extends Type>(struct: Struct, lastKeptId: number): Struct {
   if (allFields(struct).every(({ id }) => id <= lastKeptId)) return struct;
   const taken = new Set(pathsOf(struct).flatMap(({ id, path }) => (id <= lastKeptId ? path.toLowerCase() : [])));
   const withFreeName = (field: Field, prefix: string): Field => {
     let { name } = field;
-    for (let number = 2; fixedPaths(prefix + name, field.type).some((path) => taken.has(path)); number++)
+    for (let number = 2; occupiedPaths(prefix + name, field.type).some((path) => taken.has(path)); number++)
       name = `${field.name}_${number}`;
-    for (const path of fixedPaths(prefix + name, field.type)) taken.add(path);
+    for (const path of occupiedPaths(prefix + name, field.type)) taken.add(path);
     return name === field.name ? field : { ...field, name, doc: docPrefix + recordNameOf(field) };
   };
   const visit = (type: Type, prefix: string): Type => {
     if (typeof type === "string") return type;
-    const level = childrenOf(type).map((one) =>
-      type.type === "struct" && one.id > lastKeptId ? withFreeName(one, prefix) : one,
+    const renamed = childrenOf(type).map((child) =>
+      type.type === "struct" && child.id > lastKeptId ? withFreeName(child, prefix) : child,
     );
-    const children = level.map((one) => ({ ...one, type: visit(one.type, `${prefix}${one.name}.`) }));
+    const children = renamed.map((child) => ({ ...child, type: visit(child.type, `${prefix}${child.name}.`) }));
     return { ...type, ...(nestedType(type.type, children) as object) };
   };
   return visit(struct, "") as Struct;

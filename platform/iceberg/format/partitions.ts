@@ -55,7 +55,10 @@ export function transformOf(transform: string, type: string): (value: unknown) =
   return (value) => (typeof value === "bigint" ? roundedDown(value, BigInt(width)) : truncated(value as string, width));
 }
 
-/** The types of a spec's values. `schemas`: the newest first, because a source column may be widened or gone. */
+/**
+ * The type of each field of a partition spec. `schemas` are the table's, the newest first: a source column that was
+ * widened counts with its newest type, and one that was dropped is found in an older schema.
+ */
 export function partitionTypes(spec: PartitionSpec, schemas: readonly Schema[]): string[] {
   const columns = spec.fields.length === 0 ? [] : schemas.flatMap(columnsOf);
   return spec.fields.map(({ "source-id": sourceId, transform }) => {

@@ -136,8 +136,8 @@ export function columnNamed(schema: StructType, name: string, use: string): Colu
   const columns = columnsOf(schema);
   const found = columns.find((column) => column.name === name);
   if (found !== undefined) return found;
-  const known = columns.slice(0, 30).map((column) => column.name);
-  throw new TableProblem(`the ${use} column ${name} does not exist; choose among ${known.join(", ")}`);
+  const choices = columns.slice(0, 30).map((column) => column.name);
+  throw new TableProblem(`the ${use} column ${name} does not exist; choose among ${choices.join(", ")}`);
 }
 
 /** The struct with only these fields and the structs around them. */

@@ -173,22 +173,22 @@ const steps: { readonly [Action in keyof Actions]: Step<UpdateOf<Action>> } = {
  */
 function withSnapshot(table: TableMetadata, snapshot: Snapshot): Partial<TableMetadata> {
   const { "manifest-list": list, "snapshot-id": id, summary = {} } = snapshot;
-  const { "format-version": version, "last-sequence-number": last, "next-row-id": nextRowId = 0 } = table;
+  const { "format-version": version, "last-sequence-number": lastSequence, "next-row-id": nextRowId = 0 } = table;
   const sequence = sequenceOf(snapshot);
-  const isWhole =
+  const hasRequiredMembers =
     isLong(id) && [sequence, snapshot["timestamp-ms"]].every(Number.isSafeInteger) && typeof list === "string";
   demand(
-    isWhole && isStringMap(summary),
+    hasRequiredMembers && isStringMap(summary),
     "a snapshot needs snapshot-id, timestamp-ms, manifest-list, and strings in its summary",
   );
   if (snapshotOf(table, id) !== undefined) throw new CommitConflict(`the snapshot ${id} exists already`);
-  if (version > 1 && sequence <= last && (snapshot["parent-snapshot-id"] ?? null) !== null)
-    throw new CommitConflict(`the snapshot's sequence number ${sequence} is not above the table's, ${last}`);
+  if (version > 1 && sequence <= lastSequence && (snapshot["parent-snapshot-id"] ?? null) !== null)
+    throw new CommitConflict(`the snapshot's sequence number ${sequence} is not above the table's, ${lastSequence}`);
   if (version >= 3 && (snapshot["first-row-id"] ?? 0) < nextRowId)
     throw new CommitConflict(`the snapshot's first-row-id is below the table's next-row-id, ${nextRowId}`);
   return {
     snapshots: [...table.snapshots, snapshot],
-    "last-sequence-number": Math.max(last, sequence),
+    "last-sequence-number": Math.max(lastSequence, sequence),
     ...(version >= 3 && { "next-row-id": nextRowId + (snapshot["added-rows"] ?? 0) }),
   };
 }
@@ -214,13 +214,13 @@ export function applyUpdates(base: TableMetadata, updates: readonly Update[], no
   if (isDeepStrictEqual(table, base)) return base;
   const head = refOf(table, "main")?.["snapshot-id"];
   const log = table["snapshot-log"];
-  const isMoved = head !== undefined && head !== log.at(-1)?.["snapshot-id"];
+  const hasHeadMoved = head !== undefined && head !== log.at(-1)?.["snapshot-id"];
   // The log says since when each snapshot was the head. For a new snapshot that is its own timestamp. For an older one
   // that becomes the head again, as in a rollback, it is now.
-  const newHead = isMoved && snapshotOf(base, head) === undefined ? snapshotOf(table, head) : undefined;
-  const madeMs = newHead?.["timestamp-ms"] ?? nowMs;
+  const addedHead = hasHeadMoved && snapshotOf(base, head) === undefined ? snapshotOf(table, head) : undefined;
+  const headSinceMs = addedHead?.["timestamp-ms"] ?? nowMs;
   // Readers refuse a table whose times go back.
-  const atMs = Math.max(madeMs, base["last-updated-ms"]);
+  const atMs = Math.max(headSinceMs, base["last-updated-ms"]);
   // Format version 1 repeats the current schema and partition spec in members of their own.
   const isFirstVersion = table["format-version"] === 1;
   const ofFirstVersion = {
@@ -232,6 +232,6 @@ export function applyUpdates(base: TableMetadata, updates: readonly Update[], no
     ...ofFirstVersion,
     "last-updated-ms": atMs,
     "current-snapshot-id": head ?? (table["format-version"] < 3 ? -1 : null),
-    "snapshot-log": isMoved ? [...log, { "timestamp-ms": atMs, "snapshot-id": head }] : log,
+    "snapshot-log": hasHeadMoved ? [...log, { "timestamp-ms": atMs, "snapshot-id": head }] : log,
   };
 }

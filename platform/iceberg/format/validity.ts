@@ -38,8 +38,8 @@ function checkType(type: Type, version: number): void {
   demand(areUnique(children.map(({ name }) => name)), "two fields of a struct have the same name");
   for (const { id, name, required, type: inner } of children) {
     // `id | 0` equals the id only if that is an integer of 32 bits.
-    const isWhole = id === (id | 0) && typeof name === "string" && typeof required === "boolean";
-    demand(isWhole, `the field ${name} needs an integer id, a name, and true or false for required`);
+    const isWellFormed = id === (id | 0) && typeof name === "string" && typeof required === "boolean";
+    demand(isWellFormed, `the field ${name} needs an integer id, a name, and true or false for required`);
     checkType(inner, version);
   }
 }
@@ -63,8 +63,10 @@ export function checkSchema(schema: Schema, version: number): void {
  */
 export function checkNames(schema: Schema, former: readonly Schema[]): void {
   const collisions = nameCollisions(schema);
-  const known = new Set(collisions.length === 0 ? [] : former.flatMap((one) => nameCollisions(one)).map(String));
-  const [one, other] = collisions.find((pair) => !known.has(String(pair))) ?? [];
+  const formerCollisions = new Set(
+    collisions.length === 0 ? [] : former.flatMap((earlier) => nameCollisions(earlier)).map(String),
+  );
+  const [one, other] = collisions.find((pair) => !formerCollisions.has(String(pair))) ?? [];
   demand(
     one === undefined,
     one === other

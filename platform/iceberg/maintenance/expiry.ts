@@ -114,12 +114,12 @@ async function unusedFiles(
   kept: readonly Snapshot[],
   signal: AbortSignal,
 ): Promise<Set<string>> {
-  const needed = await manifestsOf(view, kept, signal);
+  const neededManifests = await manifestsOf(view, kept, signal);
   const ofExpired = await manifestsOf(view, expired, signal);
-  const gone = [...ofExpired.values()].filter((one) => !needed.has(one.manifest_path));
-  const unused = await locationsOf(view, expired, gone, signal);
+  const unusedManifests = [...ofExpired.values()].filter((one) => !neededManifests.has(one.manifest_path));
+  const unused = await locationsOf(view, expired, unusedManifests, signal);
   for (const snapshot of kept) unused.delete(snapshot["manifest-list"]);
-  for (const manifest of needed.values()) {
+  for (const manifest of neededManifests.values()) {
     signal.throwIfAborted();
     const { locations } = await view.filesIn(manifest);
     // The files that are still needed are taken out of `unused`. Going through the smaller set finds the same ones
@@ -140,28 +140,30 @@ export async function expireSnapshots(table: Table, signal: AbortSignal): Promis
     expired = expiredSnapshots(metadata, properties, ports.clock.wallMs());
     // Some catalogs take only one id in an update.
     const updates = expired.map(
-      (one) => ({ action: "remove-snapshots", "snapshot-ids": [one["snapshot-id"]] }) as const,
+      (snapshot) => ({ action: "remove-snapshots", "snapshot-ids": [snapshot["snapshot-id"]] }) as const,
     );
     return updates.length === 0 ? null : { requirements: unchangedRefs(metadata, Object.keys(metadata.refs)), updates };
   });
   if (expired.length === 0) return false;
   const { snapshots } = view.metadata;
-  const ids = new Set(snapshots.map((one) => one["snapshot-id"]));
-  const newest = Math.max(...expired.map(sequenceOf));
+  const remainingIds = new Set(snapshots.map((snapshot) => snapshot["snapshot-id"]));
+  const lastExpiredSequence = Math.max(...expired.map(sequenceOf));
   // To find the files that are still needed, a snapshot need not be read if we wrote it after the expired ones and its
   // parent is kept. It has only its parent's files and new ones. That saves reading thousands of them.
-  const addsOnlyNew = (one: Snapshot): boolean =>
-    sequenceOf(one) > newest && ids.has(one["parent-snapshot-id"] ?? -1) && one.summary?.["engine-name"] === engineName;
-  const kept = snapshots.filter((one) => !addsOnlyNew(one));
-  await view.discard(await unusedFiles(view, expired, kept, signal));
+  const addsOnlyNew = (snapshot: Snapshot): boolean =>
+    sequenceOf(snapshot) > lastExpiredSequence &&
+    remainingIds.has(snapshot["parent-snapshot-id"] ?? -1) &&
+    snapshot.summary?.["engine-name"] === engineName;
+  const snapshotsToRead = snapshots.filter((snapshot) => !addsOnlyNew(snapshot));
+  await view.discard(await unusedFiles(view, expired, snapshotsToRead, signal));
   return expired.length === expiredAtOnceMax;
 }
 
 /** Removes the old files of this writer that no snapshot has, such as those of a killed task. */
 export async function removeOrphans(table: Table, signal: AbortSignal): Promise<void> {
   const beforeMs = table.view.ports.clock.wallMs() - orphanAgeMs;
-  // An empty update loads the table in turn with the commits. A plain `load` could be slow, and then replace the
-  // writer's view with an older one.
+  // An update that changes nothing serves to load the table, because it is queued with the writer's commits. A plain
+  // `load` could overlap with one, and then replace the writer's view with an older one.
   const view = await table.update(() => null);
   const nameOf = (location: string): string => location.slice(location.lastIndexOf("/") + 1);
   const { snapshots } = view.metadata;

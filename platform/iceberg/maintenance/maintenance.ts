@@ -80,13 +80,14 @@ export class Maintenance {
   }
 
   /**
-   * Merges files, unless the table is large and was searched recently. The search looks at every file, so it waits one
-   * run for each `filesSearchedInRun` files, unless their number has grown by `surplusFactor`. `#searched` has the
-   * number of files at the last search that found nothing, and the runs since.
+   * Looks for files to merge, and merges them. That search looks at every file, so after a fruitless one, a
+   * large table waits for one maintenance run per `filesSearchedInRun` files. It is searched sooner if the number of
+   * its files has grown by `surplusFactor`.
    */
   async #merge(): Promise<void> {
     const table = this.#table;
     const fileCountNow = (): number => totalsOf(table.view.metadata, table.view.use.branch).files;
+    // `#searched` has the number of files at the last search (0 if that merged any), and the runs since.
     const { fileCount } = this.#searched;
     this.#searched.runCount++;
     const isSearchDue = this.#searched.runCount * filesSearchedInRun >= fileCount;

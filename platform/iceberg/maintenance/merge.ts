@@ -51,11 +51,10 @@ export async function mergeFiles(table: Table, unreadable: Set<string>, signal: 
   try {
     for (const group of groups) merges.push(await copy(view, group, unreadable, signal));
     const manifests = await view.writeManifestsFor(outputs());
-    const committed = await table.commit(intent, async (now) => {
-      // This finds the files to remove, and carries over rows deleted during the copy. It is null if the merge is
-      // outdated.
-      const deleting = await replacement(now, merges);
-      return deleting && { isRewrite: true, files: outputs(), manifests, ...deleting };
+    const committed = await table.commit(intent, async (latestView) => {
+      // These are the files to remove, and the rows that were deleted during the copy. Null: the merge is outdated.
+      const deletions = await deletionsFor(latestView, merges);
+      return deletions && { isRewrite: true, files: outputs(), manifests, ...deletions };
     });
     isCommitted = committed !== null;
     return isCommitted;
@@ -115,12 +114,12 @@ async function copy(
  * that were deleted in the meantime. Null if an input is gone, or a rollback has brought back a row that was not
  * copied.
  */
-async function replacement(view: TableView, merges: readonly Merged[]) {
+async function deletionsFor(view: TableView, merges: readonly Merged[]) {
   const live = await view.files();
   // Delete files whose data file is gone, the dangling ones, are removed along with the inputs.
   const removed = [...live.dangling];
-  const moved = new Map<ContentFile, number[]>();
-  const names = (files: readonly LiveFile[]): string =>
+  const newlyDeleted = new Map<ContentFile, number[]>();
+  const pathsText = (files: readonly LiveFile[]): string =>
     files
       .map((file) => file.file_path)
       .sort()
@@ -131,25 +130,25 @@ async function replacement(view: TableView, merges: readonly Merged[]) {
       const file = live.data.get(input.file.file_path);
       if (file === undefined || live.mayHaveEqualityDeletes(file)) return null;
       removed.push(file, ...live.ownDeletes(file));
-      if (names(live.deletes(file)) === names(input.deletes)) continue;
+      if (pathsText(live.deletes(file)) === pathsText(input.deletes)) continue;
       rareBranch("sim-lake", "rows are deleted while their file is merged");
       const deleted = await view.deletedRows(file, live.deletes(file));
-      // This loop runs for each row. Both arrays have a flag for every row of the file.
-      let position = input.start;
+      // `at` is a row's position in the input, and `outputPosition` the one that it has in the output if it was copied.
+      let outputPosition = input.start;
       for (let at = 0; at < deleted.length; at++) {
         const isDeleted = deleted[at] === 1;
         const isCopied = input.omitted[at] === 0;
         // The row was deleted when the file was copied, and a rollback has brought it back, so the output lacks it.
         if (!isCopied && deleted[at] === 0) return null;
-        if (isCopied && isDeleted) positions.push(position);
-        if (isCopied) position++;
+        if (isCopied && isDeleted) positions.push(outputPosition);
+        if (isCopied) outputPosition++;
       }
     }
     if (positions.length === 0) continue;
     assert(output !== null, "a merge that has copied rows has an output");
-    moved.set(output, positions);
+    newlyDeleted.set(output, positions);
   }
   const deletes: ContentFile[] = [];
-  for (const [output, positions] of moved) deletes.push(await view.writeDeletes(output, positions));
+  for (const [output, positions] of newlyDeleted) deletes.push(await view.writeDeletes(output, positions));
   return removed.length === 0 ? null : { deletes, removed };
 }

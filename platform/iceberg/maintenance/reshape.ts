@@ -44,12 +44,12 @@ export async function reshape(table: Table, plan: (metadata: TableMetadata) => R
   const intent = table.newIntent();
   /** The new files by what they were made from, so that a conflict costs only the files that have changed. */
   const copies = new Map<string, ContentFile | null>();
-  /** The locations of all copies and manifests, and of those in the last attempt to commit. */
+  // `commit` repeats its callback after a conflict. In the end, the files that only earlier attempts used are removed.
   const written: string[] = [];
-  let used = new Set<string>();
+  let usedByLastAttempt = new Set<string>();
   try {
     const committed = await table.commit(intent, async (view) => {
-      used = new Set();
+      usedByLastAttempt = new Set();
       // Somebody has rolled the table back to before an earlier reshape, so its schema cannot read its files.
       if (view.isBeforeReshape) throw new LakeUnavailable(`the table ${view.use.name} was rolled back`);
       const reshaping = plan(view.metadata);
@@ -60,26 +60,26 @@ export async function reshape(table: Table, plan: (metadata: TableMetadata) => R
         if (live.mayHaveEqualityDeletes(file)) return null;
         const deletes = live.deletes(file);
         // A copy from an earlier attempt is still right if the schema, the file and its delete files are the same.
-        const origin = [view.schema["schema-id"], ...[file, ...deletes].map((one) => one.file_path)].join();
-        const copy = copies.has(origin) ? copies.get(origin) : await copyOf(view, file, deletes, reshaping);
+        const copyKey = [view.schema["schema-id"], ...[file, ...deletes].map((one) => one.file_path)].join();
+        const copy = copies.has(copyKey) ? copies.get(copyKey) : await copyOf(view, file, deletes, reshaping);
         // Undefined means that a row cannot be converted, and null that the file has no rows left.
         if (copy === undefined) return null;
-        copies.set(origin, copy);
+        copies.set(copyKey, copy);
         if (copy !== null) files.push(copy);
       }
       // The table notes this snapshot's sequence number, so that a rollback to before it can be recognized.
       const properties = { [reshapedProperty]: String(view.metadata["last-sequence-number"] + 1) };
       const { schema } = reshaping;
       const manifests = await view.writeManifestsFor(files);
-      const listed = manifests.map((one) => one.manifest_path);
-      written.push(...listed);
-      used = new Set([...listed, ...files.map((file) => file.file_path)]);
+      const manifestPaths = manifests.map((one) => one.manifest_path);
+      written.push(...manifestPaths);
+      usedByLastAttempt = new Set([...manifestPaths, ...files.map((file) => file.file_path)]);
       return { isRewrite: true, files, manifests, deletes: [], removed: live.all, schema, properties };
     });
     return committed !== null;
   } finally {
     for (const copy of copies.values()) if (copy !== null) written.push(copy.file_path);
-    if (!intent.isInDoubt) await table.view.discard(written.filter((location) => !used.has(location)));
+    if (!intent.isInDoubt) await table.view.discard(written.filter((location) => !usedByLastAttempt.has(location)));
   }
 }
 

@@ -39,10 +39,10 @@ const inCommitOrder = (one: LiveFile, other: LiveFile): number =>
  */
 function candidates(having: SnapshotRows, lacking: SnapshotRows): LiveFile[] {
   const mayDiffer = (file: LiveFile): boolean => {
-    const same = lacking.files.get(file.file_path);
-    if (same === undefined) return true;
-    const known = new Set(having.deletesOf(file).map(({ file_path }) => file_path));
-    return lacking.deletesOf(same).some(({ file_path }) => !known.has(file_path));
+    const fileInLacking = lacking.files.get(file.file_path);
+    if (fileInLacking === undefined) return true;
+    const deletesInHaving = new Set(having.deletesOf(file).map(({ file_path }) => file_path));
+    return lacking.deletesOf(fileInLacking).some(({ file_path }) => !deletesInHaving.has(file_path));
   };
   return [...having.files.values()].filter(mayDiffer).sort(inCommitOrder);
 }

@@ -58,8 +58,8 @@ export class SnapshotRows {
     const manifests = new Map<string, FileIndex>();
     for (const manifest of snapshot === undefined ? [] : await readManifestList(table.store, snapshot)) {
       const path = manifest.manifest_path;
-      const known = former === undefined ? undefined : former.#manifests.get(path);
-      const files = known ?? new FileIndex((await readManifest(table, manifest)).map((one) => liveFileOf(one, path)));
+      const cached = former === undefined ? undefined : former.#manifests.get(path);
+      const files = cached ?? new FileIndex((await readManifest(table, manifest)).map((one) => liveFileOf(one, path)));
       manifests.set(path, files);
     }
     return new SnapshotRows(table, snapshot, manifests);
@@ -95,13 +95,13 @@ export class SnapshotRows {
     const file = this.files.get(path);
     if (file === undefined) return new Uint8Array(count).fill(1);
     const flags = await deletedRows(this.#table.store, file, this.#files.deletes(file));
-    const byKey = this.deletesOf(file).filter(({ content }) => content === contents.equalityDeletes);
+    const equalityDeletes = this.deletesOf(file).filter(({ content }) => content === contents.equalityDeletes);
     // The data file is read once for each set of key columns that its equality deletes use.
-    for (const ids of new Set(byKey.map(({ equality_ids }) => String(equality_ids)))) {
-      const alike = byKey.filter(({ equality_ids }) => String(equality_ids) === ids);
+    for (const ids of new Set(equalityDeletes.map(({ equality_ids }) => String(equality_ids)))) {
+      const withTheseColumns = equalityDeletes.filter(({ equality_ids }) => String(equality_ids) === ids);
       const keySets: ReadonlySet<string>[] = [];
-      for (const deletes of alike) keySets.push(await this.#keysIn(deletes));
-      for await (const { keys, start } of this.#readKeys(file, alike[0]?.equality_ids ?? []))
+      for (const deletes of withTheseColumns) keySets.push(await this.#keysIn(deletes));
+      for await (const { keys, start } of this.#readKeys(file, withTheseColumns[0]?.equality_ids ?? []))
         for (const [at, key] of keys.entries()) if (keySets.some((set) => set.has(key))) flags[start + at] = 1;
     }
     return flags;
@@ -109,8 +109,8 @@ export class SnapshotRows {
 
   /** The keys that an equality delete file names. They are read once, and then kept in memory. */
   async #keysIn(deletes: LiveFile): Promise<ReadonlySet<string>> {
-    const known = this.#deletedKeys.get(deletes);
-    if (known !== undefined) return known;
+    const cached = this.#deletedKeys.get(deletes);
+    if (cached !== undefined) return cached;
     this.#deletedKeyCount += deletes.record_count;
     if (this.#deletedKeyCount > equalityKeysMax)
       throw new TableProblem(

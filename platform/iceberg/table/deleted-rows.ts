@@ -12,18 +12,19 @@ export async function deletedRows(
   deletes: readonly ContentFile[],
 ): Promise<Uint8Array> {
   const flags = new Uint8Array(file.record_count);
-  for (const each of deletes) {
-    const { columns, parts } = await openColumns(store, each, positionDeleteSchema);
+  for (const deleteFile of deletes) {
+    const { columns, parts } = await openColumns(store, deleteFile, positionDeleteSchema);
     const paths = columns[0]!;
     const positions = columns[1]!;
     for await (const { count } of parts) {
       const starts = paths.stored?.starts;
-      let isOwn = false;
+      let namesThisFile = false;
       for (let row = 0; row < count; row++) {
-        // With a dictionary, equal paths are the same bytes, and only the first has to become a string.
+        // `starts` has the position of each row's path in the column's bytes. With dictionary encoding, equal paths
+        // have the same position, so a run of them is decoded and compared only once.
         const isRepeated = row > 0 && starts !== undefined && starts[row] === starts[row - 1];
-        if (!isRepeated) isOwn = paths.value(row) === file.file_path;
-        if (isOwn) flags[Number(positions.value(row))] = 1;
+        if (!isRepeated) namesThisFile = paths.value(row) === file.file_path;
+        if (namesThisFile) flags[Number(positions.value(row))] = 1;
       }
     }
   }

@@ -49,7 +49,7 @@ export async function nextSnapshot(
   const { head, metadata, use } = view;
   const sequence = metadata["last-sequence-number"] + 1;
   const { kept, rewritten } = await carryOver(view, id, change.removed);
-  const own = [...(await view.writeManifestsFor(change.deletes)), ...rewritten];
+  const writtenNow = [...(await view.writeManifestsFor(change.deletes)), ...rewritten];
   const snapshot: Snapshot = {
     "snapshot-id": id,
     "parent-snapshot-id": head?.["snapshot-id"],
@@ -59,18 +59,18 @@ export async function nextSnapshot(
     "schema-id": change.schema?.["schema-id"] ?? metadata["current-schema-id"],
     summary: summaryOf(head, change),
   };
-  const added = [...change.manifests, ...own].map((manifest) => ({
+  const added = [...change.manifests, ...writtenNow].map((manifest) => ({
     ...manifest,
     sequence_number: sequence,
     min_sequence_number: Math.min(manifest.min_sequence_number, sequence),
     added_snapshot_id: id,
   }));
   await writeManifestList(view.store, snapshot, [...added, ...kept]);
-  const reshaping = change.schema && schemaCommit(metadata, change.schema);
+  const schemaChange = change.schema && schemaCommit(metadata, change.schema);
   const commit: Commit = {
-    requirements: [...unchangedRefs(metadata, [use.branch]), ...(reshaping?.requirements ?? [])],
+    requirements: [...unchangedRefs(metadata, [use.branch]), ...(schemaChange?.requirements ?? [])],
     updates: [
-      ...(reshaping?.updates ?? []),
+      ...(schemaChange?.updates ?? []),
       { action: "add-snapshot", snapshot },
       {
         ...refOf(metadata, use.branch),
@@ -86,7 +86,7 @@ export async function nextSnapshot(
     commit,
     written: [
       snapshot["manifest-list"],
-      ...own.map((one) => one.manifest_path),
+      ...writtenNow.map((one) => one.manifest_path),
       ...change.deletes.map((one) => one.file_path),
     ],
   };
@@ -151,21 +151,21 @@ function operationOf({ deletes, files, isRewrite, removed }: Change): string {
  */
 function summaryOf(parent: Snapshot | undefined, change: Change): Properties {
   const { deletes, files, isRewrite, removed, summary } = change;
-  const made: Record<string, string> = {
+  const computed: Record<string, string> = {
     operation: operationOf(change),
     "engine-name": engineName,
   };
-  for (const [name, word, of] of measures) {
-    const plus = sum([...files, ...deletes], (file) => of(file));
-    const minus = sum(removed, (file) => of(file));
-    if (plus > 0) made[`added-${name}`] = String(plus);
-    if (minus > 0) made[`${word}-${name}`] = String(minus);
-    const total = (parent === undefined ? 0 : Number(parent.summary?.[`total-${name}`])) + plus - minus;
+  for (const [name, removalWord, amountOf] of measures) {
+    const added = sum([...files, ...deletes], (file) => amountOf(file));
+    const subtracted = sum(removed, (file) => amountOf(file));
+    if (added > 0) computed[`added-${name}`] = String(added);
+    if (subtracted > 0) computed[`${removalWord}-${name}`] = String(subtracted);
+    const total = (parent === undefined ? 0 : Number(parent.summary?.[`total-${name}`])) + added - subtracted;
     // If the parent has no such total, this is NaN, and the snapshot has none either.
-    if (total >= 0) made[`total-${name}`] = String(total);
+    if (total >= 0) computed[`total-${name}`] = String(total);
   }
   const inherited = Object.entries(parent?.summary ?? {}).filter(
     ([name]) => isRewrite && (name.startsWith(offsetsPrefix) || name.startsWith(marksPrefix)),
   );
-  return { ...made, ...Object.fromEntries(inherited), ...summary };
+  return { ...computed, ...Object.fromEntries(inherited), ...summary };
 }

@@ -130,8 +130,8 @@ export class TableView implements LoadedTable {
   /** The files that a manifest lists, from the cache if it has them. */
   async filesIn(manifest: Manifest): Promise<FileIndex> {
     const path = manifest.manifest_path;
-    const known = this.#cache.get(path);
-    return known ?? new FileIndex((await readManifest(this, manifest)).map((entry) => liveFileOf(entry, path)));
+    const cached = this.#cache.get(path);
+    return cached ?? new FileIndex((await readManifest(this, manifest)).map((entry) => liveFileOf(entry, path)));
   }
 
   /** All files of the branch's head. Afterwards, the shared cache has only the manifests of this snapshot. */

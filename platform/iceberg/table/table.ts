@@ -83,20 +83,19 @@ export class Table {
    * Commits a snapshot. `plan` gets the newest table before each attempt, and may give up by returning null. Resolves
    * with a view that has the snapshot, or with null. The `intent` fixes the snapshot's id, so that a commit whose
    * response was lost is recognized and not made twice: after a LakeUnavailable, call it again with the same intent.
-   * `leftOver` has the files that were written only for the last attempt, which has conflicted.
    */
   commit(intent: Intent, plan: (view: TableView) => Promise<Change | null>): Promise<TableView | null> {
-    let leftOver: readonly string[] = [];
+    let filesOfConflictedAttempt: readonly string[] = [];
     return this.#retryOnConflict(async (view) => {
       if (snapshotOf(view.metadata, intent.snapshotId) !== undefined) {
         rareBranch("sim-lake", "a commit whose response was lost is found in the table");
         return view;
       }
-      await view.discard(leftOver);
+      await view.discard(filesOfConflictedAttempt);
       const change = await plan(view);
       if (change === null) return null;
       const { commit, written } = await nextSnapshot(view, intent.snapshotId, change);
-      leftOver = written;
+      filesOfConflictedAttempt = written;
       return this.#send(view, commit).catch((error: unknown) => {
         if (!(error instanceof CommitConflict)) intent.isInDoubt = true;
         throw error;
@@ -153,18 +152,21 @@ export class Table {
   }
 
   /**
-   * Makes `view` show the loaded table. If the snapshots with the writer's offsets have expired, it first looks for
-   * them in earlier metadata files. `decides` is true for a snapshot at which the search for the offsets can end. The
-   * result of the search is cached in `#expiredSearch`.
+   * Makes `view` show the loaded table. The view needs the writer's offsets, which are found by walking back through
+   * the branch's snapshots. If the unexpired ones do not settle that search, it continues in earlier metadata files.
    */
   async #updateView(loaded: LoadedTable): Promise<TableView> {
     const { branch, writer } = this.#use;
-    const decides = (snapshot: Snapshot): boolean => decidesProgress(snapshot, loaded.metadata, branch, writer);
-    const history = historyOf(loaded.metadata, branch, decides);
-    const oldest = history.some(decides) ? undefined : history.at(-1);
-    if (oldest !== undefined && this.#expiredSearch?.from !== oldest["snapshot-id"])
-      this.#expiredSearch = { from: oldest["snapshot-id"], expired: await expiredAncestor(loaded, oldest, decides) };
-    this.view = this.#viewOf({ ...loaded, expired: oldest && this.#expiredSearch?.expired });
+    const endsSearch = (snapshot: Snapshot): boolean => decidesProgress(snapshot, loaded.metadata, branch, writer);
+    const history = historyOf(loaded.metadata, branch, endsSearch);
+    const continueFrom = history.some(endsSearch) ? undefined : history.at(-1);
+    // `#expiredSearch` caches the result for as long as the search would continue from the same snapshot.
+    if (continueFrom !== undefined && this.#expiredSearch?.from !== continueFrom["snapshot-id"])
+      this.#expiredSearch = {
+        from: continueFrom["snapshot-id"],
+        expired: await expiredAncestor(loaded, continueFrom, endsSearch),
+      };
+    this.view = this.#viewOf({ ...loaded, expired: continueFrom && this.#expiredSearch?.expired });
     return this.view;
   }
 

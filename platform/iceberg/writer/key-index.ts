@@ -118,29 +118,28 @@ export class KeyIndex {
     const subject = `${view.metadata["table-uuid"]} ${this.keyIds}`;
     const headId = String(view.head?.["snapshot-id"]);
     // File numbers are never reused, so the index is also rebuilt when half of them are used up.
-    const known =
+    const reusable =
       this.#indexed?.subject === subject && this.#indexed.nextNumber < fileNumbersMax / 2 ? this.#indexed : null;
-    if (known?.snapshotId === headId) return;
+    if (reusable?.snapshotId === headId) return;
     const live = await view.files();
-    const isFirstUnknown = (snapshot: Snapshot): boolean => parentIdOf(snapshot) === known?.snapshotId;
-    const history = historyOf(view.metadata, view.use.branch, isFirstUnknown);
-    const since = history.some(isFirstUnknown) ? history : [];
-    // `since` is empty if the index's snapshot is not an ancestor of the head, as after a rollback. Deleted rows may
-    // then be back in files that the index knows, so adding the new files would not be enough.
-    const isRebuilt = since.length === 0;
-    const indexed = isRebuilt ? { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false } : known;
+    const isChildOfIndexed = (snapshot: Snapshot): boolean => parentIdOf(snapshot) === reusable?.snapshotId;
+    const history = historyOf(view.metadata, view.use.branch, isChildOfIndexed);
+    // After a rollback, the index's snapshot is not an ancestor of the head. Deleted rows may then be back in files
+    // that the index knows, so adding the new files would not be enough.
+    const mustRebuild = !history.some(isChildOfIndexed);
+    const indexed = mustRebuild ? { subject, snapshotId: noId, nextNumber: 0, hasDuplicates: false } : reusable;
     assert(indexed !== null, "only an index with a snapshot has later snapshots");
     // If all new snapshots are rewrites, which only move rows, each key still has one row. Its entry can then be
     // overwritten without being read.
     const areKeysUnique =
-      !isRebuilt && !indexed.hasDuplicates && since.every(({ summary }) => summary?.operation === "replace");
+      !mustRebuild && !indexed.hasDuplicates && history.every(({ summary }) => summary?.operation === "replace");
     await this.#change(indexed, headId, async () => {
-      if (isRebuilt) this.#store.deleteRange({});
-      for (const [number, path] of this.#paths) if (isRebuilt || !live.data.has(path)) this.#setPath(number, null);
-      const had = new Set(this.#paths.values());
+      if (mustRebuild) this.#store.deleteRange({});
+      for (const [number, path] of this.#paths) if (mustRebuild || !live.data.has(path)) this.#setPath(number, null);
+      const indexedPaths = new Set(this.#paths.values());
       const schema = selected(view.schema, this.keyIds);
       const keyOf = keyReader(schema, this.keyIds);
-      const added = [...live.data.values()].filter((file) => !had.has(file.file_path));
+      const added = [...live.data.values()].filter((file) => !indexedPaths.has(file.file_path));
       for (const file of added.sort((one, other) => one.sequence - other.sequence)) {
         const number = indexed.nextNumber++;
         this.#setPath(number, file.file_path);
@@ -150,9 +149,9 @@ export class KeyIndex {
           for (let at = 0; at < count; at++) {
             if (deleted[start + at] === 1) continue;
             const key = Buffer.from(keyOf(columns.map((column) => column.value(at))));
-            const others = areKeysUnique ? [] : this.#placesOf(key);
-            indexed.hasDuplicates ||= others.length > 0;
-            this.#set(key, [...others, placeOf(number, start + at)]);
+            const otherPlaces = areKeysUnique ? [] : this.#placesOf(key);
+            indexed.hasDuplicates ||= otherPlaces.length > 0;
+            this.#set(key, [...otherPlaces, placeOf(number, start + at)]);
           }
       }
     });
@@ -172,13 +171,13 @@ export class KeyIndex {
     if (indexed?.snapshotId !== parentIdOf(snapshot)) return;
     await this.#change(indexed, String(snapshot["snapshot-id"]), () => {
       // The places in `keys` count the new files from 0, so adding this turns them into places of the index.
-      const first = placeOf(indexed.nextNumber, 0);
+      const firstNewPlace = placeOf(indexed.nextNumber, 0);
       for (const file of files) {
         this.#setPath(indexed.nextNumber, file.file_path);
         indexed.nextNumber++;
       }
       return forEachKey(view, keys, ([key, place]) =>
-        this.#set(Buffer.from(key), place === null ? [] : [first + place]),
+        this.#set(Buffer.from(key), place === null ? [] : [firstNewPlace + place]),
       );
     });
   }

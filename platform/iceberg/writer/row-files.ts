@@ -68,11 +68,11 @@ export class RowFiles {
   #view!: TableView;
   #partitionOf!: (row: Row) => Row;
   /** The places of the fields that decide the partition. */
-  #sourcePlaces!: readonly number[];
+  #partitionFieldIndexes!: readonly number[];
   /** The group that was written last. Its memory serves the next one, unless V8 has freed it by then. */
   #spare: WeakRef<RowGroup> | null = null;
   /** Whether any partition has a full row group. */
-  #hasGroup = false;
+  #hasFullGroup = false;
 
   constructor(view: TableView) {
     this.use(view);
@@ -88,14 +88,14 @@ export class RowFiles {
     const spec = specOf(view.metadata);
     const isSource = ({ id }: Field): boolean => spec.fields.some((one) => one["source-id"] === id);
     this.#partitionOf = partitioner(spec, view.schema);
-    this.#sourcePlaces = view.schema.fields.flatMap((field, at) =>
+    this.#partitionFieldIndexes = view.schema.fields.flatMap((field, at) =>
       [field, ...allFields(field.type)].some(isSource) ? at : [],
     );
   }
 
   /** Whether the caller has to wait for `write` before it adds more. */
   get isFull(): boolean {
-    return this.#hasGroup || this.heldBytes >= heldBytesMax;
+    return this.#hasFullGroup || this.heldBytes >= heldBytesMax;
   }
 
   /** Buffers a row in its partition. With a `key`, `onWritten` is told the row's place when it goes into a file. */
@@ -105,7 +105,7 @@ export class RowFiles {
     const group = this.#groupOf(held);
     if (group === null) held.rows.push(row);
     else group.add(row);
-    this.#count(held, group, rowBytes(row));
+    this.#countRow(held, group, rowBytes(row));
   }
 
   /**
@@ -114,17 +114,20 @@ export class RowFiles {
    */
   addDecoded(decoded: DecodedRow): void {
     const sources: unknown[] = [];
-    for (const at of this.#sourcePlaces) sources[at] = decoded.value(at);
+    for (const at of this.#partitionFieldIndexes) sources[at] = decoded.value(at);
     const held = this.#bufferFor(sources);
     const group = this.#groupOf(held);
     if (group === null) held.rows.push(decoded.toRow());
     else group.addFrom(decoded);
-    this.#count(held, group, decoded.byteCount + cellBytes * this.#view.schema.fields.length);
+    this.#countRow(held, group, decoded.byteCount + cellBytes * this.#view.schema.fields.length);
   }
 
-  /** Writes whole row groups, and the largest partitions until at most `keptBytes` are in memory. */
+  /**
+   * Writes the partitions that have a full row group, and others, the largest first, until at most `keptBytes` are in
+   * memory.
+   */
   async write(keptBytes = heldBytesMax * 0.75): Promise<void> {
-    this.#hasGroup = false;
+    this.#hasFullGroup = false;
     const largestFirst = [...this.#held].sort(([, one], [, other]) => other.bytes - one.bytes);
     for (const [name, held] of largestFirst)
       if (this.heldBytes > keptBytes || held.hasFullGroup) await this.#writeBuffer(name, held);
@@ -166,7 +169,8 @@ export class RowFiles {
   #groupOf({ groups, hasFullGroup, rows }: PartitionBuffer): RowGroup | null {
     if (groups.length === 0 && rows.length < looseRowsMax) return null;
     const last = groups[groups.length - 1];
-    if (last !== undefined && !(hasFullGroup && last.isFull)) return last;
+    const isLastFull = hasFullGroup && last?.isFull === true;
+    if (last !== undefined && !isLastFull) return last;
     const group = this.#spare?.deref() ?? rowGroupOf(this.#view.schema);
     this.#spare = null;
     for (const row of rows.splice(0)) group.add(row);
@@ -175,12 +179,12 @@ export class RowFiles {
   }
 
   /** Accounts for a row that was added, and notes whether it has filled its group. */
-  #count(held: PartitionBuffer, group: RowGroup | null, bytes: number): void {
+  #countRow(held: PartitionBuffer, group: RowGroup | null, bytes: number): void {
     held.bytes += bytes;
     this.heldBytes += bytes;
     if (group?.isFull !== true) return;
     held.hasFullGroup = true;
-    this.#hasGroup = true;
+    this.#hasFullGroup = true;
   }
 
   /** Appends a partition's buffered rows to its open file, and closes that when it has the target size. */
@@ -195,7 +199,7 @@ export class RowFiles {
     for (const group of groups) await writer.writeGroup(group);
     // A written group is reused only in a table without partitions. Otherwise a partition with few rows could get a
     // large group's memory, which `heldBytes` would not show.
-    if (groups.length > 0 && this.#sourcePlaces.length === 0) this.#spare = new WeakRef(groups[0]!);
+    if (groups.length > 0 && this.#partitionFieldIndexes.length === 0) this.#spare = new WeakRef(groups[0]!);
     await writer.write(rows);
     await writer.flush();
     if (writer.byteCount >= this.#view.targetFileBytes) await this.#close(name, file);

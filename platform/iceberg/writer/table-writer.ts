@@ -144,15 +144,15 @@ export class TableWriter {
    */
   async truncate(kept: readonly string[] = []): Promise<void> {
     if (kept.length > 0) await this.write();
-    const { upserts } = this.#keys;
-    const former = this.#begin(true);
+    const formerUpserts = this.#keys.upserts;
+    const formerFiles = this.#beginBatch({ isTruncation: true });
     try {
-      for await (const [key, row] of upserts.read(this.#view, kept)) {
+      for await (const [key, row] of formerUpserts.read(this.#view, kept)) {
         this.#set(key, row);
         if (this.isFull) await this.write();
       }
     } finally {
-      await former.abort();
+      await formerFiles.abort();
     }
   }
 
@@ -193,18 +193,26 @@ export class TableWriter {
   }
 
   /**
-   * Finishes the files of the rows so far, and returns them as a batch for `commit`. Only a caller that can write the
-   * rows again passes `marks`. Its batch also lists its columns, so that `commit` refuses it if the table has lost one
-   * of them meanwhile.
+   * Finishes the files of the rows so far, and returns them as a batch for `commit`. If the caller passes `marks`, the
+   * batch also lists its columns, and `commit` refuses it if the table has lost one of them meanwhile. So only a caller
+   * that can write the rows again may pass them.
    */
   async seal(ranges: readonly OffsetRange[], newestRecordMs: number, marks?: Marks): Promise<Batch> {
     const files = await this.#finishFiles();
     const manifests = await this.#view.writeManifestsFor(files);
     const changes = this.#keyed?.upserts.changes ?? null;
-    const fence = marks && { marks, columnIds: files.length === 0 ? [] : [...this.#columnIds] };
+    const marksAndColumns = marks && { marks, columnIds: files.length === 0 ? [] : [...this.#columnIds] };
     // The next rows go into a new batch. This one gets the id of its future snapshot from `newIntent`.
-    this.#begin(false);
-    return { ...this.table.newIntent(), files, manifests, changes, stretches: ranges, newestRecordMs, ...fence };
+    this.#beginBatch({ isTruncation: false });
+    return {
+      ...this.table.newIntent(),
+      files,
+      manifests,
+      changes,
+      stretches: ranges,
+      newestRecordMs,
+      ...marksAndColumns,
+    };
   }
 
   /**
@@ -265,7 +273,8 @@ export class TableWriter {
    * got no clear response (`isInDoubt`), because the table may have them.
    */
   async abort(batch: Batch | null = null): Promise<void> {
-    await this.#begin(false).abort();
+    const unsealedFiles = this.#beginBatch({ isTruncation: false });
+    await unsealedFiles.abort();
     if (batch?.isInDoubt === false && !this.#committed.has(batch))
       await this.#view.discard([
         ...batch.files.map((file) => file.file_path),
@@ -292,7 +301,7 @@ export class TableWriter {
    * Begins the next batch. Returns the files of the last one. With `isTruncation`, the new batch's commit will remove
    * all rows that the table has.
    */
-  #begin(isTruncation: boolean): RowFiles {
+  #beginBatch({ isTruncation }: { readonly isTruncation: boolean }): RowFiles {
     const last = this.#files;
     this.hasChanges = isTruncation;
     this.#files = new RowFiles(this.#view);

@@ -158,9 +158,9 @@ export async function deletesFor(view: TableView, index: KeyIndex, files: readon
   const live = await view.files();
   const positions = new Map<ContentFile, number[]>();
   const add = (file: ContentFile, position: number): void => {
-    const known = positions.get(file);
-    if (known === undefined) positions.set(file, [position]);
-    else known.push(position);
+    const ofFile = positions.get(file);
+    if (ofFile === undefined) positions.set(file, [position]);
+    else ofFile.push(position);
   };
   for (const place of changes.replaced) add(newFileAt(files, place), positionAt(place));
   if (!changes.isTruncation) {
