@@ -9,7 +9,7 @@
 //
 // A *round* copies up to the ends that the source's partitions have when it begins. If it reaches them all, it is
 // complete, and its last file is a *checkpoint*. The *place* is the backup's folder or bucket. A *problem* is a warning
-// that ends with its cause, and a *notice* reports a loss and stays until it is dismissed.
+// that lasts as long as its cause, and a *notice* reports a loss and stays until it is dismissed.
 import type { ClientOptions } from "@blumfeld/client";
 import { type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
@@ -183,7 +183,8 @@ export class Backup {
     try {
       let completeCount = 0;
       let progressMs = clock.monotonicMs();
-      // A second complete round is needed if a restore could not yet take all that the first has copied.
+      // A restore takes transactions only if a further checkpoint follows them. While one is owed, the backup is not
+      // settled, and a second complete round is needed.
       while (completeCount < (this.#isSettled ? 1 : 2)) {
         const bytesBefore = this.copiedBytes;
         const isComplete = await this.#round();
@@ -249,7 +250,8 @@ export class Backup {
     }
     // A generation that is still catching up is a fresh full copy already.
     const isCatchingUp = this.#writers.at(-1)?.firstCheckpointMs === null;
-    if (this.#writers.length === 0 || ((isDamaged || beginsGeneration) && !isCatchingUp)) this.#beginGeneration();
+    const wantsFullCopy = isDamaged || beginsGeneration;
+    if (this.#writers.length === 0 || (wantsFullCopy && !isCatchingUp)) this.#beginGeneration();
     // The notices in the stored files are from earlier processes, and are not reported again.
     this.#inherited = new Set(this.#recordedNotices.map(({ text }) => text));
     for (const text of this.#inherited) this.#reported.add(text);
@@ -286,9 +288,9 @@ export class Backup {
     }
     try {
       // If somebody has removed files of the current generation, another one takes over, and has yet to catch up.
-      const isReplaced = await this.#replaceLost();
+      const isReplaced = await this.#replaceIfFilesLost();
       if (isReplaced) return false;
-      await this.#expire();
+      await this.#applyRetention();
     } catch (error) {
       if (!(error instanceof StoreFailure)) throw error;
       this.#noteFailure(error);
@@ -300,7 +302,7 @@ export class Backup {
    * Checks now and then whether somebody has removed files of the current generation. If so, that generation is given
    * up with a notice, and its successor or a new one takes over. Returns whether that has happened.
    */
-  async #replaceLost(): Promise<boolean> {
+  async #replaceIfFilesLost(): Promise<boolean> {
     const nowMs = this.#source.clock.monotonicMs();
     const [current] = this.#writers;
     if (current === undefined || nowMs - this.#filesCheckedMs < filesCheckMs) return false;
@@ -324,22 +326,22 @@ export class Backup {
    * Applies the retention. It retires the current generation if its successor has caught up, begins a successor if it
    * is too old, and deletes the generations that no restore within the retention needs.
    */
-  async #expire(): Promise<void> {
+  async #applyRetention(): Promise<void> {
     const { retentionMs, store } = this.#options;
     // The horizon is the earliest time that a restore must be able to reach.
     const horizonMs = this.#source.clock.wallMs() - retentionMs;
     for (const { firstCheckpointMs, generation } of this.#writers)
       this.#firstCheckpoints.set(generation, firstCheckpointMs);
     const [current, successor] = this.#writers;
+    const isCurrentTooOld = (current?.firstCheckpointMs ?? horizonMs) < horizonMs;
     if (successor !== undefined && successor.firstCheckpointMs !== null) {
       rareBranch("sim-standby", "a generation of a backup replaces another");
       this.#retiredBytes += current?.copier.copiedBytes ?? 0;
       this.#writers = [successor];
-    } else if (successor === undefined && (current?.firstCheckpointMs ?? horizonMs) < horizonMs)
-      this.#beginGeneration();
+    } else if (successor === undefined && isCurrentTooOld) this.#beginGeneration();
     // The newest generation that began before the horizon covers the whole retention.
-    const sufficient = [...this.#firstCheckpoints].findLast(([, ms]) => ms !== null && ms < horizonMs)?.[0] ?? 0;
-    for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < sufficient)) {
+    const oldestNeeded = [...this.#firstCheckpoints].findLast(([, ms]) => ms !== null && ms < horizonMs)?.[0] ?? 0;
+    for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded)) {
       await removeGeneration(store, generation);
       this.#firstCheckpoints.delete(generation);
     }

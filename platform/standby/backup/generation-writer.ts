@@ -125,9 +125,10 @@ export class GenerationWriter implements CopySink {
     const beganMs = clock.wallMs();
     let reached: Cursor[] = [];
     // A producer is steady if it stays in one transaction while the ends are read. It has then written no marker
-    // meanwhile, which helps a restore to tell its transactions apart. `true` reads the log start offsets too.
+    // meanwhile, which helps a restore to tell its transactions apart.
     const steadyProducers = await steadyProducersDuring(source, async () => {
-      reached = await this.copier.readEnds(cursors, true);
+      const withStarts = true;
+      reached = await this.copier.readEnds(cursors, withStarts);
     });
     this.#endsReadMs = clock.wallMs();
     this.#noteTombstones();
@@ -215,25 +216,26 @@ export class GenerationWriter implements CopySink {
       this.#topics.delete(name);
     }
     for (const [{ id, name, partitions, replicationFactor }, described] of survey.topics) {
-      const known = this.#topics.get(name);
+      const tracked = this.#topics.get(name);
       const row: BackupTopic = {
-        number: known?.row.number ?? this.#nextNumber++,
+        number: tracked?.row.number ?? this.#nextNumber++,
         name,
         topicId: id,
-        partitionCount: Math.max(partitions.length, known?.row.partitionCount ?? 0),
+        partitionCount: Math.max(partitions.length, tracked?.row.partitionCount ?? 0),
         replicationFactor,
-        settings: described ?? known?.row.settings ?? unknownSettings,
-        sinceMs: known?.row.sinceMs ?? nowMs,
+        settings: described ?? tracked?.row.settings ?? unknownSettings,
+        sinceMs: tracked?.row.sinceMs ?? nowMs,
         goneMs: null,
       };
-      if (!isSame(known?.row, row)) this.#changedTopics.set(row.number, row);
-      this.#track(row, known?.cursors ?? []);
+      if (!isSame(tracked?.row, row)) this.#changedTopics.set(row.number, row);
+      this.#track(row, tracked?.cursors ?? []);
     }
   }
 
   /**
-   * Registers a topic for copying, and adds a cursor to `cursors` for each partition that has none. It begins where the
-   * stored files end. A partition that they do not have is new, so what the source has deleted there is not a loss.
+   * Registers a topic for copying, and adds a cursor to `cursors` for each partition that has none. A cursor begins
+   * where the stored files end. If they lack its partition, it is marked as new: records that the source deleted before
+   * this first copy are not reported as lost.
    */
   #track(row: BackupTopic, cursors: Cursor[]): void {
     this.#topics.set(row.name, { row, cursors });
@@ -280,12 +282,12 @@ export class GenerationWriter implements CopySink {
   #nextHeader(checkpoint: Checkpoint | null): FileHeader | null {
     const { contents, generation } = this;
     const { source, writer } = this.#parts;
-    const earlier = contents.header;
-    const sequence = (earlier?.sequence ?? -1) + 1;
+    const previous = contents.header;
+    const sequence = (previous?.sequence ?? -1) + 1;
     // At a fixed interval a header lists everything, so that a reader need not begin at the first file.
     const isFull = sequence % fullHeaderInterval === 0;
     // The times of the headers must not go back, even if the clock does.
-    const atMs = Math.max(this.#endsReadMs, earlier?.atMs ?? 0);
+    const atMs = Math.max(this.#endsReadMs, previous?.atMs ?? 0);
     const partitions = this.#partitionRows();
     const changed = {
       topics: [...this.#changedTopics.values()],
@@ -299,9 +301,10 @@ export class GenerationWriter implements CopySink {
     const acls = checkpoint?.survey.acls ?? contents.acls;
     const areAclsSame = isSame(acls, contents.acls);
     // Without changes, a checkpoint is still written if a restore needs one more, or to show that the backup has run.
-    const isDue = checkpoint !== null && (this.#owedCheckpoints > 0 || atMs - (earlier?.atMs ?? 0) >= idleMsMax);
-    if (!isDue && areAclsSame && Object.values(changed).every(({ length }) => length === 0)) return null;
-    const full = () => ({
+    const isCheckpointDue =
+      checkpoint !== null && (this.#owedCheckpoints > 0 || atMs - (previous?.atMs ?? 0) >= idleMsMax);
+    if (!isCheckpointDue && areAclsSame && Object.values(changed).every(({ length }) => length === 0)) return null;
+    const everything = () => ({
       topics: [...contents.topics.values(), ...changed.topics],
       partitions,
       groups: [...contents.groups.values(), ...changed.groups],
@@ -310,7 +313,7 @@ export class GenerationWriter implements CopySink {
     const checkpointMs = checkpoint === null ? null : atMs;
     // A restore takes transactions only if a further checkpoint follows them. So if the very first checkpoint has any,
     // it does not count as the time from which the generation can be restored.
-    const isProvisional = this.#owedCheckpoints > 1 && !earlier?.lastCheckpointMs;
+    const isProvisional = this.#owedCheckpoints > 1 && !previous?.lastCheckpointMs;
     return {
       clusterId: source.id,
       generation,
@@ -318,16 +321,16 @@ export class GenerationWriter implements CopySink {
       writer,
       atMs,
       isCheckpoint: checkpoint !== null,
-      firstCheckpointMs: earlier?.firstCheckpointMs ?? (isProvisional ? null : checkpointMs),
-      lastCheckpointMs: checkpointMs ?? earlier?.lastCheckpointMs ?? null,
-      completeMs: checkpoint?.beganMs ?? earlier?.completeMs ?? null,
+      firstCheckpointMs: previous?.firstCheckpointMs ?? (isProvisional ? null : checkpointMs),
+      lastCheckpointMs: checkpointMs ?? previous?.lastCheckpointMs ?? null,
+      completeMs: checkpoint?.beganMs ?? previous?.completeMs ?? null,
       isFull,
-      ...(isFull ? full() : changed),
+      ...(isFull ? everything() : changed),
       acls: isFull || !areAclsSame ? acls : null,
-      producerIdMax: Math.max(this.copier.producerIdMax, earlier?.producerIdMax ?? -1),
+      producerIdMax: Math.max(this.copier.producerIdMax, previous?.producerIdMax ?? -1),
       leaderEpochMax: this.cursors.reduce(
         (highest, cursor) => Math.max(highest, source.leaderOf(cursor).leaderEpoch),
-        earlier?.leaderEpochMax ?? -1,
+        previous?.leaderEpochMax ?? -1,
       ),
       steadyProducers: checkpoint?.steadyProducers ?? [],
       chunks: this.#chunks,

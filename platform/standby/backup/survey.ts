@@ -75,13 +75,13 @@ const lookUpMsMax = 2_000;
 export async function steadyProducersDuring(source: Cluster, work: () => Promise<void>): Promise<number[]> {
   const { admin } = source;
   const options = { timeoutMs: lookUpMsMax };
-  const orNone = <Item>(call: Promise<Item[]>): Promise<Item[]> =>
+  const orEmptyOnError = <Item>(call: Promise<Item[]>): Promise<Item[]> =>
     call.catch((error: unknown) => {
       // This throws whatever is not an error of the cluster.
       asKafkaError(error);
       return [];
     });
-  const listed = await orNone(admin.listTransactions({}, options));
+  const listed = await orEmptyOnError(admin.listTransactions({}, options));
   /** Returns a key that identifies each running transaction of one coordinator, and the id of its producer. */
   const describe = async (nodeId: number, transactionalIds: string[]): Promise<[string, number][]> => {
     const { transactionStates } = await admin.request(
@@ -97,16 +97,16 @@ export async function steadyProducersDuring(source: Cluster, work: () => Promise
         originalProducerId(Number(one.producerId)),
       ]);
   };
-  const running = async (): Promise<Map<string, number>> => {
+  const readOpenTransactions = async (): Promise<Map<string, number>> => {
     const byCoordinator = [...groupBy(listed, ({ coordinatorId }) => coordinatorId)];
     const lists = byCoordinator.map(([nodeId, list]) => {
       const ids = list.map(({ transactionalId }) => transactionalId);
-      return orNone(describe(nodeId, ids));
+      return orEmptyOnError(describe(nodeId, ids));
     });
     return new Map((await Promise.all(lists)).flat());
   };
-  const before = await running();
+  const before = await readOpenTransactions();
   await work();
-  const after = before.size === 0 ? before : await running();
+  const after = before.size === 0 ? before : await readOpenTransactions();
   return [...before].filter(([transaction]) => after.has(transaction)).map(([, producerId]) => producerId);
 }

@@ -44,10 +44,10 @@ export function fingerprintOf(batch: RecordBatchView): Fingerprint | null {
 export function contradicts(copied: Fingerprint, found: Fingerprint | null, mayBeCompacted: boolean): boolean {
   if (found === null) return false;
   const [, copiedEnd, , , copiedCount, copiedChecksum] = copied;
-  const [foundBase, , , , foundCount, foundChecksum] = found;
+  const [foundBaseOffset, , , , foundCount, foundChecksum] = found;
   // The log has no batch at the copied offsets. Truncating and writing again leaves no such gap, so compaction has
   // removed the batch.
-  if (foundBase >= copiedEnd) return false;
+  if (foundBaseOffset >= copiedEnd) return false;
   // Compaction keeps the first four fields of a batch: its offsets, its producer and its sequence number.
   if (copied.slice(0, 4).some((field, index) => field !== found[index])) return true;
   if (copiedCount !== foundCount) return !mayBeCompacted;

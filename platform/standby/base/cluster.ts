@@ -134,7 +134,7 @@ export class Cluster {
     items: readonly Item[],
     spec: keyof typeof offsetSpecs,
   ): Promise<Map<Item, number | KafkaError>> {
-    return this.askLeaders<Item, number>(items, async (nodeId, asked, found) => {
+    return this.askLeaders<Item, number>(items, async (nodeId, asked, onResult) => {
       const topics = [...groupByTopic(asked)].map(([name, list]) => ({
         name,
         partitions: list.map((item) => ({
@@ -149,7 +149,7 @@ export class Cluster {
       const response = await this.admin.request({ nodeId }, ApiKey.ListOffsets, request, options);
       for (const { name, partitions } of response.topics)
         for (const { errorCode, offset, partitionIndex } of partitions)
-          found(name, partitionIndex, errorCode, Number(offset));
+          onResult(name, partitionIndex, errorCode, Number(offset));
     });
   }
 
@@ -165,7 +165,7 @@ export class Cluster {
    * Reads batches below the high watermark. Only the first partition of each leader is certain to get a whole batch.
    */
   fetch<Item extends FetchPosition>(items: readonly Item[]): Promise<Map<Item, Fetched | KafkaError>> {
-    return this.askLeaders<Item, Fetched>(items, async (nodeId, asked, found) => {
+    return this.askLeaders<Item, Fetched>(items, async (nodeId, asked, onResult) => {
       const epochs = new Map(asked.map((item) => [keyOf(item), this.leaderOf(item).leaderEpoch]));
       const names = new Map(asked.map(({ topic, topicId }) => [topicId, topic]));
       const topics = [...groupByTopic(asked)].map(([topic, list]) => ({
@@ -187,7 +187,7 @@ export class Cluster {
         const name = topic || (names.get(topicId) ?? "");
         for (const { errorCode, partitionIndex, records } of partitions) {
           const leaderEpoch = epochs.get(topicPartitionKey(name, partitionIndex)) ?? -1;
-          found(name, partitionIndex, errorCode, { records: records ?? Buffer.alloc(0), leaderEpoch });
+          onResult(name, partitionIndex, errorCode, { records: records ?? Buffer.alloc(0), leaderEpoch });
         }
       }
     });
@@ -195,14 +195,14 @@ export class Cluster {
 
   /**
    * Groups the items by their leaders, and calls `ask` for all leaders at once. `ask` sends the request, and calls
-   * `found` for each partition in the response. Returns a result or an error for every item.
+   * `onResult` for each partition in the response. Returns a result or an error for every item.
    */
   async askLeaders<Item extends TopicPartition, Result>(
     items: readonly Item[],
     ask: (
       nodeId: number,
       asked: readonly Item[],
-      found: (topic: string, partition: number, errorCode: number, result: Result, detail?: string | null) => void,
+      onResult: (topic: string, partition: number, errorCode: number, result: Result, detail?: string | null) => void,
     ) => Promise<void>,
   ): Promise<Map<Item, Result | KafkaError>> {
     const results = new Map<Item, Result | KafkaError>();

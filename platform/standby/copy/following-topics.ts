@@ -62,7 +62,7 @@ export function appendCopies<Item extends Append>(
   target: Cluster,
   appends: readonly Item[],
 ): Promise<Map<Item, number | KafkaError>> {
-  return target.askLeaders<Item, number>(appends, async (nodeId, asked, found) => {
+  return target.askLeaders<Item, number>(appends, async (nodeId, asked, onResult) => {
     const topicData = [...groupByTopic(asked)].map(([name, list]) => ({
       name,
       partitionData: list.map(
@@ -81,7 +81,7 @@ export function appendCopies<Item extends Append>(
     });
     for (const { name, partitionResponses } of response.responses)
       for (const { baseOffset, errorCode, errorMessage, index } of partitionResponses)
-        found(name, index, errorCode, Number(baseOffset), errorMessage);
+        onResult(name, index, errorCode, Number(baseOffset), errorMessage);
   });
 }
 
@@ -115,11 +115,11 @@ export async function producerIdMinOf({ admin }: Cluster): Promise<number | null
 
 /**
  * Raises the lowest producer id that the cluster gives out to well above `sourceIdMax`, the highest one seen in the
- * source. Producers keep their ids when they move over, and must not collide with new ones. `known` is the lowest id as
- * the caller last saw it, which saves a request. Returns the lowest id afterwards.
+ * source. Producers keep their ids when they move over, and must not collide with new ones. If `lastSeenIdMin` is high
+ * enough already, no request is sent. Returns the lowest id afterwards.
  */
-export async function raiseProducerIds(target: Cluster, known: number, sourceIdMax: number): Promise<number> {
-  if (sourceIdMax < 0 || known >= sourceIdMax + producerIdStep) return known;
+export async function raiseProducerIds(target: Cluster, lastSeenIdMin: number, sourceIdMax: number): Promise<number> {
+  if (sourceIdMax < 0 || lastSeenIdMin >= sourceIdMax + producerIdStep) return lastSeenIdMin;
   // The next multiple of the step could be just above `sourceIdMax`, so the one after it is taken.
   const wanted = (Math.floor(sourceIdMax / producerIdStep) + 2) * producerIdStep;
   // The standby of another source may have raised it further.
@@ -199,7 +199,8 @@ export async function makeWritable(
   const firstPartitions = topics.map(({ name }) => ({ topic: name, partition: 0 }));
   await target.retryUntilDone(firstPartitions, async (left) => {
     const names = left.map(({ topic }) => topic);
-    const errors = await promote(target, names, sourceEpochMax, false);
+    const validateOnly = false;
+    const errors = await promote(target, names, sourceEpochMax, validateOnly);
     return new Map(left.map((item) => [item, errors.get(item.topic) ?? true]));
   });
   await waitUntilWritable(target, appends);

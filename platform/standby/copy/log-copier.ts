@@ -77,8 +77,8 @@ export class LogCopier {
   async readEnds(cursors: readonly Cursor[], withStarts: boolean): Promise<Cursor[]> {
     const source = this.#source;
     const askedMs = source.clock.wallMs();
-    const unsure = cursors.filter(({ agreedEpoch }) => withStarts || agreedEpoch === null);
-    const [starts, ends] = await Promise.all([source.offsets(unsure, "start"), source.offsets(cursors, "end")]);
+    const needingStart = cursors.filter(({ agreedEpoch }) => withStarts || agreedEpoch === null);
+    const [starts, ends] = await Promise.all([source.offsets(needingStart, "start"), source.offsets(cursors, "end")]);
     const reached: Cursor[] = [];
     for (const cursor of cursors) {
       const start = starts.get(cursor) ?? cursor.sourceStart;
@@ -111,7 +111,9 @@ export class LogCopier {
     due.sort((one, other) => (this.#turns.get(one) ?? 0) - (this.#turns.get(other) ?? 0));
     const queues = [...groupBy(due, (cursor) => this.#source.leaderOf(cursor).leaderId).values()];
     // Each leader gets several fetch loops, so that one fetches while another stores.
-    const lanes = queues.flatMap((queue) => Array.from({ length: lanesPerLeader }, () => this.#drain(queue, untilMs)));
+    const lanes = queues.flatMap((queue) =>
+      Array.from({ length: lanesPerLeader }, () => this.#runLane(queue, untilMs)),
+    );
     // No lane may still be running when the caller goes on.
     const outcomes = await Promise.allSettled(lanes);
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
@@ -185,18 +187,18 @@ export class LogCopier {
   /** Returns where to fetch for a cursor. If the copy has to be compared first, the fetch begins in its last batch. */
   #positionOf(cursor: Cursor) {
     const { agreedEpoch, endOffset, partition, sourceEnd, sourceStart, topic, topicId } = cursor;
-    const compares = agreedEpoch !== this.#source.leaderOf(cursor).leaderEpoch && endOffset > sourceStart;
-    const offset = compares ? endOffset - 1 : Math.max(endOffset, sourceStart);
+    const mustCompare = agreedEpoch !== this.#source.leaderOf(cursor).leaderEpoch && endOffset > sourceStart;
+    const offset = mustCompare ? endOffset - 1 : Math.max(endOffset, sourceStart);
     // A copy that is not behind fetches only to compare one batch, so it asks for little.
     const bytesMax = endOffset < sourceEnd ? partitionBytesMax : comparedBytesMax;
-    return { cursor, compares, topic, topicId, partition, offset, bytesMax };
+    return { cursor, mustCompare, topic, topicId, partition, offset, bytesMax };
   }
 
   /**
    * One lane: fetches and stores for the partitions of one leader until the queue is empty or the time is over. The
    * leader's lanes share the queue, and a partition that is still behind goes back into it.
    */
-  async #drain(queue: Cursor[], untilMs: number): Promise<void> {
+  async #runLane(queue: Cursor[], untilMs: number): Promise<void> {
     const source = this.#source;
     while (queue.length > 0 && source.clock.monotonicMs() < untilMs) {
       // A lane takes only its share of the queue, so that the other lanes have work too.
@@ -205,7 +207,7 @@ export class LogCopier {
       const slices: Slice[] = [];
       const served: Cursor[] = [];
       const unserved: Cursor[] = [];
-      for (const [{ compares, cursor }, fetched] of results) {
+      for (const [{ cursor, mustCompare }, fetched] of results) {
         if (fetched instanceof KafkaError) this.#fail(cursor, fetched);
         // The response had no room for a whole batch of this partition.
         else if (wholeSizeAt(fetched.records, 0) < 0) unserved.push(cursor);
@@ -213,9 +215,9 @@ export class LogCopier {
           // `#turns` records the order of service, so that the next round begins with those that waited longest.
           this.#turn++;
           this.#turns.set(cursor, this.#turn);
-          const slice = this.#sliceOf(cursor, fetched, compares);
+          const slice = this.#sliceOf(cursor, fetched, mustCompare);
           if (slice !== null) slices.push(slice);
-          if (slice !== null || compares) served.push(cursor);
+          if (slice !== null || mustCompare) served.push(cursor);
         }
       }
       await this.#append(slices);
@@ -235,10 +237,10 @@ export class LogCopier {
 
   /**
    * Returns the fetched batches that continue the copy, up to the source's end as it was read, or null if there are
-   * none. It also notes in the cursor whether the source agrees with the copy or has diverged. `compares` says that the
-   * fetch began in the copy's last batch, which must then match the first fetched one.
+   * none. It also notes in the cursor whether the source agrees with the copy or has diverged. `mustCompare` says that
+   * the fetch began in the copy's last batch, which must then match the first fetched one.
    */
-  #sliceOf(cursor: Cursor, { leaderEpoch, records }: Fetched, compares: boolean): Slice | null {
+  #sliceOf(cursor: Cursor, { leaderEpoch, records }: Fetched, mustCompare: boolean): Slice | null {
     const { batches, damage } = wholeBatches(records);
     const [first] = batches;
     if (first === undefined) {
@@ -248,16 +250,16 @@ export class LogCopier {
     }
     // The copy ends between two batches, so a batch across its end is not the one that was copied.
     const isStraddled = first.baseOffset < cursor.endOffset && first.nextOffset > cursor.endOffset;
-    if (compares) rareBranch("sim-standby", "a copy is compared with its source");
-    const copied = compares ? cursor.lastBatch : null;
+    if (mustCompare) rareBranch("sim-standby", "a copy is compared with its source");
+    const lastCopied = mustCompare ? cursor.lastBatch : null;
     cursor.hasDiverged =
-      isStraddled || (copied !== null && contradicts(copied, fingerprintOf(first), cursor.mayBeCompacted));
+      isStraddled || (lastCopied !== null && contradicts(lastCopied, fingerprintOf(first), cursor.mayBeCompacted));
     if (cursor.hasDiverged) return null;
     cursor.agreedEpoch = leaderEpoch;
-    const fresh = batches.filter(
+    const newBatches = batches.filter(
       ({ baseOffset, nextOffset }) => nextOffset > cursor.endOffset && baseOffset < cursor.sourceEnd,
     );
-    const last = fresh.at(-1);
+    const last = newBatches.at(-1);
     if (last === undefined) {
       // Compaction has removed all that lay between the copy's end and the source's.
       const isGap =
@@ -265,20 +267,20 @@ export class LogCopier {
       if (isGap) noteCompaction(cursor);
       return isGap ? gapSlice(cursor) : null;
     }
-    for (const { buffer, position, sizeBytes } of fresh) {
-      // The highest id is noted so that the cluster with the copy gives out only higher ones. Huge ids are random ones
-      // of other servers, which cannot collide with those.
+    for (const { buffer, position, sizeBytes } of newBatches) {
+      // The highest producer id is noted so that the cluster with the copy gives out only higher ones. Huge ids are
+      // ignored: other servers choose those at random, and they cannot collide with ids that are counted up.
       const producerId = batchOriginalProducerId(buffer, position);
       if (producerId < countedProducerIdMax) this.producerIdMax = Math.max(this.producerIdMax, producerId);
       this.copiedBytes += sizeBytes;
     }
-    const recordCount = sum(fresh, (batch) => batch.recordCount);
+    const recordCount = sum(newBatches, (batch) => batch.recordCount);
     // Fewer records than offsets show that compaction has removed some, which may have included tombstones.
     if (recordCount < last.nextOffset - cursor.endOffset) noteCompaction(cursor);
-    const hasTransactions = fresh.some(({ isTransactional }) => isTransactional);
+    const hasTransactions = newBatches.some(({ isTransactional }) => isTransactional);
     return {
       cursor,
-      batches: contiguousBuffers(fresh),
+      batches: contiguousBuffers(newBatches),
       endOffset: last.nextOffset,
       lastBatch: fingerprintOf(last),
       hasTransactions,

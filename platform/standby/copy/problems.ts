@@ -40,9 +40,7 @@ export const gapProblem = (cursor: Cursor): Problem => ({
  * Returns a problem if the copy of a compacted topic may have missed tombstones, and so keeps deleted keys. The source
  * removes a tombstone after `delete.retention.ms`, so that can happen if a partition has been behind for longer.
  *
- * So that a very short retention causes no false alarms, a delay of up to `transientMsMax` counts only if the copier
- * has really found records missing, which it notes in `compactedSinceMs`. This function resets that field, so the
- * caller must not drop the result. Call it before and after copying.
+ * Call it before and after copying. It resets each cursor's `compactedSinceMs`, so the caller must not drop the result.
  */
 export function takeTombstoneProblem(
   cursors: readonly Cursor[],
@@ -55,9 +53,13 @@ export function takeTombstoneProblem(
   for (const cursor of cursors) {
     const { behindCount, compactedSinceMs, completeMs, endOffset } = cursor;
     const isBehind = endOffset > 0 && behindCount > 0;
-    if (isBehind && nowMs - (completeMs ?? nowMs) > Math.max(transientMsMax, tombstoneRetentionMs))
-      behindSinceMs ??= completeMs;
-    if (nowMs - (compactedSinceMs ?? nowMs) > tombstoneRetentionMs) behindSinceMs ??= compactedSinceMs;
+    const lagMs = nowMs - (completeMs ?? nowMs);
+    // A short lag is normal, and must not cause an alarm even if the retention is shorter still.
+    if (isBehind && lagMs > Math.max(transientMsMax, tombstoneRetentionMs)) behindSinceMs ??= completeMs;
+    // If the copier has met gaps that compaction left, `compactedSinceMs` is the `completeMs` that the cursor had then.
+    // In that case even a short lag counts.
+    const lagAtGapMs = nowMs - (compactedSinceMs ?? nowMs);
+    if (lagAtGapMs > tombstoneRetentionMs) behindSinceMs ??= compactedSinceMs;
     cursor.compactedSinceMs = null;
   }
   const [first] = cursors;

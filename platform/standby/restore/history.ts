@@ -33,8 +33,10 @@ export interface History {
 /**
  * Lists the checkpoints, and the files with records of the wanted topics. It reads up to the second checkpoint after
  * the moment: the first has the last records before the moment, and the second proves that their transactions are
- * whole. `isChosen` says that the user has named the moment. Damaged files are then ignored once a checkpoint has
- * covered it.
+ * whole. In the result, `checkpointIndex` is that of the last checkpoint up to the moment, or -1.
+ *
+ * `isChosen` says that the user has named the moment. A damaged file then just ends the list if a checkpoint at or
+ * after the moment was read already.
  */
 export async function readHistory(
   store: BackupStore,

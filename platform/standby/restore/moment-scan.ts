@@ -29,7 +29,7 @@ interface ScannedPartition {
   /** Whether a batch was seen that may be after the moment. */
   isInDoubt: boolean;
   /** The time of the latest marker, which is the only time in a log that a broker has set. */
-  markerMs: number;
+  latestMarkerMs: number;
   /** The transactions that are open in the partition, by their producers' ids. */
   readonly open: Map<number, TransactionPart>;
 }
@@ -72,14 +72,20 @@ export class MomentScan {
    * partition's end at the moment, and opens, extends or ends the part of the batch's transaction.
    */
   read(name: string, checkpointIndex: number, batch: RecordBatchView): void {
-    const partition = this.#partitions.get(name) ?? { endOffset: -1, isInDoubt: false, markerMs: 0, open: new Map() };
+    const partition = this.#partitions.get(name) ?? {
+      endOffset: -1,
+      isInDoubt: false,
+      latestMarkerMs: 0,
+      open: new Map(),
+    };
     this.#partitions.set(name, partition);
     const marker = markerOf(batch);
-    if (marker !== null) partition.markerMs = Math.max(partition.markerMs, batch.maxTimestamp);
+    if (marker !== null) partition.latestMarkerMs = Math.max(partition.latestMarkerMs, batch.maxTimestamp);
     const { atMs, checkpointsMs, checkpointIndex: lastCheckpoint } = this.#moment;
-    // A restore to the time of a checkpoint is exactly that checkpoint, which agrees with its groups' offsets.
-    if (checkpointIndex === lastCheckpoint + 1 && checkpointsMs[lastCheckpoint] !== atMs)
-      this.#moveEnd(partition, batch, marker !== null);
+    // A restore to the very time of a checkpoint takes no later batch, so that it agrees with that one's group offsets.
+    const isMomentAtCheckpoint = checkpointsMs[lastCheckpoint] === atMs;
+    if (checkpointIndex === lastCheckpoint + 1 && !isMomentAtCheckpoint)
+      this.#extendRestoredRange(partition, batch, marker !== null);
     if (!batch.isTransactional) return;
     const producerId = batchOriginalProducerId(batch.buffer, batch.position);
     const part = partition.open.get(producerId);
@@ -95,7 +101,7 @@ export class MomentScan {
       return;
     }
     // A part that begins long after the moment cannot belong to a transaction that had ended by then, so it is ignored.
-    if (checkpointIndex > lastCheckpoint && partition.markerMs > atMs + slackMs) return;
+    if (checkpointIndex > lastCheckpoint && partition.latestMarkerMs > atMs + slackMs) return;
     partition.open.set(producerId, {
       producerId,
       epoch,
@@ -112,14 +118,18 @@ export class MomentScan {
    * been written before the moment. Once a batch's timestamp does not show that, the partition is in doubt, and the
    * range stops growing. Only a transaction marker can lift the doubt, because its time is set by the broker.
    */
-  #moveEnd(partition: ScannedPartition, { maxTimestamp, nextOffset }: RecordBatchView, isMarker: boolean): void {
+  #extendRestoredRange(
+    partition: ScannedPartition,
+    { maxTimestamp, nextOffset }: RecordBatchView,
+    isMarker: boolean,
+  ): void {
     const { atMs, checkpointsMs, checkpointIndex } = this.#moment;
     // A timestamp from long before the last checkpoint is the time of an event, and says nothing about its writing.
     const earliestMs = (checkpointsMs[checkpointIndex] ?? Number.NEGATIVE_INFINITY) - slackMs;
     partition.isInDoubt ||= maxTimestamp > atMs || maxTimestamp < earliestMs;
-    // A marker that was written before the moment proves that all earlier batches were too. `read` has set `markerMs`
-    // to the highest marker time so far, so the doubt stays if this or an earlier marker is after the moment.
-    if (isMarker && partition.markerMs <= atMs) partition.isInDoubt = false;
+    // A marker that was written before the moment proves that all earlier batches were too. `latestMarkerMs` includes
+    // this marker, so the doubt stays if it or an earlier one is after the moment.
+    if (isMarker && partition.latestMarkerMs <= atMs) partition.isInDoubt = false;
     if (!partition.isInDoubt) partition.endOffset = nextOffset;
   }
 
@@ -131,14 +141,14 @@ export class MomentScan {
   #commit(part: TransactionPart, checkpointIndex: number, marker: RecordBatchView, partition: ScannedPartition): void {
     const { checkpointsMs, checkpointIndex: lastCheckpoint } = this.#moment;
     const atMs = marker.maxTimestamp;
-    const isBefore = checkpointIndex <= lastCheckpoint || partition.endOffset > marker.baseOffset;
-    // The backup has all records of a transaction if another checkpoint follows, or the marker is long before its own.
-    // Without any checkpoint nothing is certain, and the user has accepted that.
+    const isBeforeMoment = checkpointIndex <= lastCheckpoint || partition.endOffset > marker.baseOffset;
+    // The backup has all records of a transaction if another checkpoint follows, or if the marker was written long
+    // before the checkpoint that has it. A backup without any checkpoint is restored only if the user accepts losses.
     const isWhole =
       checkpointIndex + 1 < checkpointsMs.length ||
       checkpointsMs.length === 0 ||
       atMs < (checkpointsMs[checkpointIndex] ?? 0) - slackMs;
-    const isDue = isBefore && isWhole;
+    const isDue = isBeforeMoment && isWhole;
     part.commit = {
       offset: marker.baseOffset,
       checkpointIndex,

@@ -48,7 +48,7 @@ export async function chooseMoment(
     throw damageFailure(`no file of the backup in ${store.place} is intact`);
   const generations = usable.map(({ generation }) => generation);
   // Without a time from the user, a named topic that was deleted is restored as it last existed.
-  const atMs = request.atMs ?? (await lastTimeOf(store, generations, request.topics, remarks));
+  const atMs = request.atMs ?? (await momentForNamedTopics(store, generations, request.topics, remarks));
   if (atMs === null) return { ...latest, atMs: latest.newest.atMs };
   return { ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest), atMs };
 }
@@ -62,33 +62,33 @@ export async function chooseMoment(
  * it deleted or truncated, and is null while it exists. A topic that was created again is listed twice under one name:
  * once as gone, and once as live. Hints for the user are added to `remarks`.
  */
-async function lastTimeOf(
+async function momentForNamedTopics(
   store: BackupStore,
   generations: readonly Generation[],
   patterns: readonly string[],
   remarks: string[],
 ): Promise<number | null> {
-  const goneTimes: number[] = [];
-  let left = patterns;
+  const lastExistedTimes: number[] = [];
+  let unmatchedPatterns = patterns;
   for (const { generation, lastSequence } of generations.toReversed()) {
-    if (left.length === 0) break;
+    if (unmatchedPatterns.length === 0) break;
     // Damaged files are ignored here. The plan of the restore reports those that it needs.
     const contents = await contentsAt(store, generation, lastSequence, () => {});
     const isLatest = generation === generations.at(-1)?.generation;
     const topics = [...contents.topics.values()];
-    for (const pattern of left) {
-      const named = topics.filter(({ name }) => matchesAny([pattern], name));
-      if (named.length === 0) continue;
-      const gone = named
+    for (const pattern of unmatchedPatterns) {
+      const matching = topics.filter(({ name }) => matchesAny([pattern], name));
+      if (matching.length === 0) continue;
+      const gone = matching
         .flatMap(({ goneMs, name }) => (goneMs === null ? [] : [{ name, goneMs }]))
         .sort((one, other) => one.goneMs - other.goneMs);
-      const isLive = gone.length < named.length;
+      const hasLiveMatch = gone.length < matching.length;
       // If all matches are gone, the one that went last is restored as of the millisecond before. The others that went at
       // the same time come with it.
-      const lastGoneMs = isLive ? Number.POSITIVE_INFINITY : (gone.at(-1)?.goneMs ?? 0);
-      if (!isLive) goneTimes.push(lastGoneMs - 1);
+      const lastGoneMs = hasLiveMatch ? Number.POSITIVE_INFINITY : (gone.at(-1)?.goneMs ?? 0);
+      if (!hasLiveMatch) lastExistedTimes.push(lastGoneMs - 1);
       // Later generations do not know the topic, so it is known to exist only until the end of this one.
-      else if (!isLatest) goneTimes.push(contents.header?.atMs ?? 0);
+      else if (!isLatest) lastExistedTimes.push(contents.header?.atMs ?? 0);
       // Matches that were gone by then are not restored, so a hint says how to get each name's newest one.
       const omitted = gone.filter(({ goneMs }) => goneMs < lastGoneMs);
       for (const [name, goneMs] of new Map(omitted.map((topic) => [topic.name, topic.goneMs])))
@@ -97,12 +97,12 @@ async function lastTimeOf(
         );
     }
     const names = topics.map(({ name }) => name);
-    left = unmatched(left, names);
+    unmatchedPatterns = unmatched(unmatchedPatterns, names);
   }
-  if (goneTimes.length === 0) return null;
+  if (lastExistedTimes.length === 0) return null;
   if (patterns.length > 1)
     remarks.push(
       "All of these topics are restored as they were when the first of them was deleted. To get the later records of the others, restore each topic with a command of its own.",
     );
-  return Math.min(...goneTimes);
+  return Math.min(...lastExistedTimes);
 }

@@ -107,15 +107,15 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     checkpointIndex,
   );
   // If no checkpoint is early enough, the first one has to serve, and a remark says so.
-  const isEarly = groupsCheckpoint < 0;
-  const ofGroups =
-    !isEarly && groupsCheckpoint === checkpointIndex ? before : await contentsOf(Math.max(0, groupsCheckpoint));
-  const groups = restorableGroups(ofGroups, topics);
+  const isEarlyEnough = groupsCheckpoint >= 0;
+  const contentsForGroups =
+    isEarlyEnough && groupsCheckpoint === checkpointIndex ? before : await contentsOf(Math.max(0, groupsCheckpoint));
+  const groups = restorableGroups(contentsForGroups, topics);
   if (checkpointIndex < 0 && checkpoints.length > 0)
     remarks.push(
       `The backup's first checkpoint is from ${timeText(checkpoints[0]?.atMs ?? 0)}. Before it, records are chosen by their timestamps alone, and what the source had deleted or compacted by then is missing.`,
     );
-  if (isEarly && groups.length > 0)
+  if (!isEarlyEnough && groups.length > 0)
     remarks.push("The groups get their offsets from the first checkpoint, but none beyond the restored records.");
   remarks.push(...abortRemarks(cut.leftOut, atMs), ...deletionRemarks(before, topics, isWanted));
   if (atMs > newest.atMs)
@@ -171,8 +171,8 @@ function deletionRemarks(
   isWanted: (name: string) => boolean,
 ): string[] {
   const restored = new Set(topics.map(({ name }) => name));
-  const known = new Set([...before.topics.values()].map(({ name }) => name));
-  const deleted = [...known].filter((name) => isWanted(name) && !restored.has(name));
+  const backedUp = new Set([...before.topics.values()].map(({ name }) => name));
+  const deleted = [...backedUp].filter((name) => isWanted(name) && !restored.has(name));
   if (deleted.length === 0) return [];
   return [`These topics had been deleted by then, and come back only if --topics names each: ${someNames(deleted)}.`];
 }
@@ -253,9 +253,9 @@ function plannedTopic(
     { length: after.topics.get(number)?.partitionCount ?? topic.partitionCount },
     (_, partition) => {
       const key = partitionKey(number, partition);
-      const known = before.partitions.get(key);
-      const startOffset = (known ?? after.partitions.get(key))?.startOffset ?? 0;
-      const endOffset = Math.max(known?.endOffset ?? startOffset, scan.endOf(key));
+      const atLastCheckpoint = before.partitions.get(key);
+      const startOffset = (atLastCheckpoint ?? after.partitions.get(key))?.startOffset ?? 0;
+      const endOffset = Math.max(atLastCheckpoint?.endOffset ?? startOffset, scan.endOf(key));
       return {
         startOffset,
         endOffset,
@@ -276,22 +276,25 @@ function plannedTopic(
  * input.
  */
 function lastCheckpointBefore({ commit, firstCheckpoint }: TransactionPart, checkpointCount: number): number {
-  // A transaction's offsets are not committed before its first record, which gives the first bound. They are committed
-  // together with its markers, but the marker in the group's partition may be written just before a checkpoint and the
-  // others just after it. So the second bound lies two checkpoints before this part's marker.
-  return Math.max(firstCheckpoint - 1, (commit?.checkpointIndex ?? checkpointCount) - 2);
+  // A transaction commits no offsets before it has written its first record.
+  const beforeFirstRecord = firstCheckpoint - 1;
+  // Its offsets count from its marker in the group's partition on. That marker may be one checkpoint earlier than this
+  // part's, so the safe checkpoint is two earlier. An open part's marker would come after the last checkpoint.
+  const beforeAnyMarker = (commit?.checkpointIndex ?? checkpointCount) - 2;
+  // Both are safe, so the later one is taken.
+  return Math.max(beforeFirstRecord, beforeAnyMarker);
 }
 
 /** Returns the groups with their offsets in the restored topics, and none beyond the restored records. */
 function restorableGroups(contents: Contents, topics: readonly PlannedTopic[]): Group[] {
   // Groups name topics only by name. So only topics that were live in `contents` count, or the offsets could be those
   // of an earlier topic with the same name.
-  const known = new Map(
+  const liveByName = new Map(
     topics.filter(({ number }) => contents.topics.get(number)?.goneMs === null).map((topic) => [topic.name, topic]),
   );
   return [...contents.groups.values()].flatMap((group) => {
     const positions = group.positions.flatMap((position) => {
-      const partition = known.get(position.topic)?.partitions[position.partition];
+      const partition = liveByName.get(position.topic)?.partitions[position.partition];
       return partition === undefined ? [] : { ...position, offset: Math.min(position.offset, partition.endOffset) };
     });
     return positions.length === 0 ? [] : { ...group, positions };

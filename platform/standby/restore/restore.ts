@@ -283,14 +283,17 @@ async function adjustSettings(cluster: Cluster, targets: readonly RestoreTarget[
   while (left.length > 0) {
     const names = left.map(({ name }) => name);
     const described = await describeSettings(cluster, names);
-    const alterations = left.flatMap((one) => {
-      const found = described.get(one.name);
-      if (found === undefined) return [];
-      // `found` is either the topic's settings or an error.
-      if ("own" in found)
-        return { type: "topic", name: one.name, changes: settingChanges(wantedSettings(one), found) } as const;
-      if (found.code === "UNKNOWN_TOPIC_OR_PARTITION") return [];
-      throw found;
+    const alterations = left.flatMap((target) => {
+      const settingsOrError = described.get(target.name);
+      if (settingsOrError === undefined) return [];
+      if ("own" in settingsOrError)
+        return {
+          type: "topic",
+          name: target.name,
+          changes: settingChanges(wantedSettings(target), settingsOrError),
+        } as const;
+      if (settingsOrError.code === "UNKNOWN_TOPIC_OR_PARTITION") return [];
+      throw settingsOrError;
     });
     const changed = alterations.filter(({ changes }) => changes.length > 0);
     if (changed.length > 0) throwFirst(await cluster.admin.alterConfigs(changed));
@@ -317,19 +320,19 @@ async function copyRecords(
     if (!acceptsLoss) throw damageFailure(message);
     damages.push(message);
   };
-  const spare: Buffer[] = [];
+  const spareMemory: Buffer[] = [];
   const read = async ({ bytes, sequence }: RestorePlan["files"][number]) => {
-    const memory = spare.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
+    const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
     const file = await orDamage(readFile(store, { generation, sequence }, (topic) => numbers.has(topic), memory));
     return { bytes, file, memory };
   };
   let doneBytes = 0;
   // While the brokers write one file's batches, the next file's are already on their way.
   let sending: Promise<void> = Promise.resolve();
-  let earlierMemory: Buffer | undefined;
+  let previousFileMemory: Buffer | undefined;
   try {
     for await (const { bytes, file, memory } of readAhead(files, filesAhead, read)) {
-      const earlier = sending;
+      const previousFileSent = sending;
       if (file instanceof DamagedFile) onDamage(file);
       else {
         const wanted = file.chunks.filter((chunk) => isNeeded(chunk, logs));
@@ -341,10 +344,10 @@ async function copyRecords(
           sending.catch(() => {});
         }
       }
-      await earlier;
+      await previousFileSent;
       // The previous file's requests have ended now, so the next read may overwrite its memory.
-      if (earlierMemory !== undefined) spare.push(earlierMemory);
-      earlierMemory = memory;
+      if (previousFileMemory !== undefined) spareMemory.push(previousFileMemory);
+      previousFileMemory = memory;
       doneBytes += bytes;
       onProgress?.(doneBytes, totalBytes);
     }
@@ -368,8 +371,8 @@ interface Piece extends Append {
 }
 
 /**
- * Divides the batches that the logs still lack into pieces, and moves each log's `sentOffset` behind them. The commit
- * markers that the plan names are changed into abort markers.
+ * Divides the batches that the logs still lack into pieces, and advances each log's `sentOffset` to the end of its last
+ * piece. The commit markers that the plan names are changed into abort markers.
  */
 function takePieces(chunks: readonly ReadChunk[], logs: ReadonlyMap<string, RestoredLog>): Piece[] {
   const pieces: Piece[] = [];

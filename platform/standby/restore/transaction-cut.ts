@@ -67,32 +67,33 @@ export function cutTransactions(parts: readonly TransactionPart[], isSteady: IsS
 }
 
 /**
- * Cuts the parts of one producer in one epoch, which are sorted by the times of their markers. A part is *due* if it
- * was committed before the restored time and the backup has its whole transaction. The cut begins before the first part
- * that is not due, and moves back until it provably lies between two transactions. It cannot pass a *settled* part,
- * which is so old that it is restored in any case, and is then guessed instead. A *checkpoint* is a file with which the
- * backup had caught up, and `isSteady` tells whether the producer stayed in one transaction while one was taken.
+ * Cuts the parts of one producer in one epoch, which are sorted by the times of their markers. The cut begins before
+ * the first part that is not *due* (committed before the restored time, with its whole transaction in the backup), and
+ * moves back until it provably lies between two transactions.
+ *
+ * It cannot pass a *settled* part, which is so old that it is restored in any case. If no proof is found by then, the
+ * cut is guessed. Without settled parts, all parts are left out instead.
  */
 function cutOfEpoch(parts: readonly TransactionPart[], isSteady: IsSteady): TransactionCut {
-  const cutAfter = (count: number, isProven: boolean): TransactionCut => ({
+  const cutAfter = (count: number, basis: "proven" | "guessed"): TransactionCut => ({
     taken: parts.slice(0, count),
     leftOut: parts.slice(count),
-    unproven: isProven ? [] : [parts[0]?.producerId ?? -1],
+    unproven: basis === "proven" ? [] : [parts[0]?.producerId ?? -1],
   });
   const dueCount = parts.findIndex(({ commit }) => commit?.isDue !== true);
-  if (dueCount < 0) return cutAfter(parts.length, true);
+  if (dueCount < 0) return cutAfter(parts.length, "proven");
   const settledCount = parts.findLastIndex(({ commit }) => commit?.isSettled === true) + 1;
   // With transactions v2 a marker raises the epoch, so these parts are all of one transaction.
   const isOneTransaction = parts.some(({ commit, epoch }) => commit !== null && commit.epoch > epoch);
   // Records have the producer's time, and markers the broker's. A record that is later than its own marker shows that
   // the producer's clock is ahead, so that the two cannot be compared.
   const trustsClock = parts.every((part) => part.lastMs <= markerMs(part));
-  // Entry N is the latest checkpoint that has the marker of any of the parts 0 to N.
+  // Entry N is the first checkpoint (a file with which the backup had caught up) that has the markers of parts 0 to N.
   const latestCheckpoints: number[] = [];
   for (const { commit } of parts.slice(0, dueCount))
     latestCheckpoints.push(Math.max(commit?.checkpointIndex ?? 0, latestCheckpoints.at(-1) ?? 0));
   /** The first part after the cut in each partition. Later ones there are of still later transactions. */
-  const next = new Map(
+  const firstAfterCut = new Map(
     parts
       .slice(dueCount)
       .reverse()
@@ -102,23 +103,45 @@ function cutOfEpoch(parts: readonly TransactionPart[], isSteady: IsSteady): Tran
     const last = parts[count - 1];
     if (last === undefined) break;
     const checkpointIndex = latestCheckpoints[count - 1] ?? 0;
-    const later = [...next.values()];
-    // The cut is proven if each later part began after the last marker, or the producer was steady in between.
-    const beganAfter = ({ firstMs, firstCheckpoint, partition }: TransactionPart): boolean =>
-      // A part began later if it follows that marker in the same log, first appears at least two checkpoints after it,
-      // or has a later timestamp from a clock that is not ahead.
-      partition === last.partition ||
-      firstCheckpoint > checkpointIndex + 1 ||
-      (trustsClock && firstMs > markerMs(last));
-    const nextCheckpoint = later.reduce(
-      (lowest, { commit }) => Math.min(lowest, commit?.checkpointIndex ?? lowest),
-      Number.MAX_SAFE_INTEGER,
-    );
-    if (later.every(beganAfter) || isSteady(last.producerId, checkpointIndex, nextCheckpoint - 1))
-      return cutAfter(count, true);
-    next.set(last.partition, last);
+    if (isBetweenTransactions({ last, checkpointIndex, later: [...firstAfterCut.values()] }, trustsClock, isSteady))
+      return cutAfter(count, "proven");
+    firstAfterCut.set(last.partition, last);
   }
-  return settledCount === 0 ? cutAfter(0, true) : cutAfter(widestGap(parts, settledCount, dueCount), false);
+  return settledCount === 0 ? cutAfter(0, "proven") : cutAfter(widestGap(parts, settledCount, dueCount), "guessed");
+}
+
+/** A possible cut in the parts of one producer. */
+interface CutCandidate {
+  /** The last part before the cut. */
+  readonly last: TransactionPart;
+  /** The first checkpoint that has the markers of all parts before the cut. */
+  readonly checkpointIndex: number;
+  /** The first part after the cut in each partition. */
+  readonly later: readonly TransactionPart[];
+}
+
+/**
+ * Whether a cut provably lies between two transactions. `last` is the last part before the cut, and `later` has the
+ * first one after it in each partition. A *checkpoint* is a file with which the backup had caught up, and
+ * `checkpointIndex` is the first that has all markers before the cut.
+ */
+function isBetweenTransactions(
+  { checkpointIndex, last, later }: CutCandidate,
+  trustsClock: boolean,
+  isSteady: IsSteady,
+): boolean {
+  // The first proof is that each later part began after the marker of `last`. It did if it follows that marker in the
+  // same log, first appears at least two checkpoints after it, or has a later timestamp from a clock that is not ahead.
+  const beganAfterLast = ({ firstMs, firstCheckpoint, partition }: TransactionPart): boolean =>
+    partition === last.partition || firstCheckpoint > checkpointIndex + 1 || (trustsClock && firstMs > markerMs(last));
+  if (later.every(beganAfterLast)) return true;
+  // The second proof is a checkpoint between the markers on both sides during which the producer was *steady*: it
+  // stayed in one open transaction, and so was not in the middle of writing markers.
+  const nextMarkerCheckpoint = later.reduce(
+    (lowest, { commit }) => Math.min(lowest, commit?.checkpointIndex ?? lowest),
+    Number.MAX_SAFE_INTEGER,
+  );
+  return isSteady(last.producerId, checkpointIndex, nextMarkerCheckpoint - 1);
 }
 
 /**

@@ -149,8 +149,8 @@ async function checkPromotion(
   names: readonly string[],
   sourceEpochMax: number,
 ): Promise<Finding[]> {
-  // With `true`, the controller only validates the change.
-  const results = [...(await promote(target, names, sourceEpochMax, true))].map(([name, error]) =>
+  const validateOnly = true;
+  const results = [...(await promote(target, names, sourceEpochMax, validateOnly))].map(([name, error]) =>
     problem("promotion", `The standby would refuse to promote ${name}: ${error.message}`, error.nextStep ?? null),
   );
   const described = names.length === 0 ? [] : await target.admin.describeTopics(names);

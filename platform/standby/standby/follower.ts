@@ -127,8 +127,8 @@ export class Follower {
     const { pairs } = await this.compare();
     const failures = new Map<string, KafkaError>();
     const following = pairs.filter(({ phase }) => phase === this.phase);
-    const created = await this.#create(pairs.filter(({ phase }) => phase === null));
-    const changed = await this.#change(following);
+    const created = await this.#startFollowing(pairs.filter(({ phase }) => phase === null));
+    const changed = await this.#alignWithSources(following);
     let changeCount = 0;
     for (const results of [created, changed]) {
       for (const { error, name } of results)
@@ -161,20 +161,20 @@ export class Follower {
     const { source, state } = this.#parts;
     const names = new Set(pairs.map((pair) => pair.source.name));
     for (const name of this.topics.keys()) if (!names.has(name)) this.topics.delete(name);
-    const earlier = state.tables.standby.get(source.id);
+    const storedStatus = state.tables.standby.get(source.id);
     for (const pair of pairs) {
       const { id, name, partitions } = pair.source;
-      const known = this.topics.get(name);
-      const isKnown = known !== undefined && known.pair.copy?.id === pair.copy?.id;
-      const topic = isKnown ? known : { pair, cursors: [] };
+      const tracked = this.topics.get(name);
+      const isSameCopy = tracked !== undefined && tracked.pair.copy?.id === pair.copy?.id;
+      const topic = isSameCopy ? tracked : { pair, cursors: [] };
       // In a copy that this process has just created, records that the source has already deleted are not a loss.
       const isNew = this.#created.delete(id);
       topic.pair = pair;
       while (topic.cursors.length < Math.min(partitions.length, pair.copy?.partitions.length ?? 0)) {
         const cursor = new Cursor(name, id, topic.cursors.length);
         cursor.isNew = isNew;
-        // The stored status lists only the topics that are furthest behind. The others get the time of the whole.
-        const stored = earlier?.topics.find((one) => one.name === name) ?? earlier;
+        // The stored status lists only the topics that are furthest behind. The others get the standby's overall time.
+        const stored = storedStatus?.topics.find((one) => one.name === name) ?? storedStatus;
         cursor.completeMs = isNew ? null : (stored?.completeMs ?? null);
         // A stored notice that the source has lost copied records keeps the partition stopped across restarts.
         cursor.hasDiverged = state.tables.notice.has(noticeName(source.id, `diverged:${keyOf(cursor)}`));
@@ -210,7 +210,8 @@ export class Follower {
   async inspect(): Promise<void> {
     const { cursors } = this;
     await this.#sink.locate(cursors);
-    await this.copier.readEnds(cursors, true);
+    const withStarts = true;
+    await this.copier.readEnds(cursors, withStarts);
   }
 
   /**
@@ -247,9 +248,9 @@ export class Follower {
       text,
       repair: `${repair}, or start the standby with --no-acls`,
     });
-    let all: Acl[];
+    let sourceAcls: Acl[];
     try {
-      all = (await describeAcls(source)) ?? [];
+      sourceAcls = (await describeAcls(source)) ?? [];
     } catch (error) {
       if (!isRefusal(asKafkaError(error))) throw error;
       return problem(
@@ -257,7 +258,7 @@ export class Follower {
         "allow the user Describe on the source cluster",
       );
     }
-    const wanted = selectedAcls(all, selection, [...this.topics.keys()]);
+    const wanted = selectedAcls(sourceAcls, selection, [...this.topics.keys()]);
     const present = await describeAcls(target);
     if (present === null && wanted.length > 0)
       return problem(
@@ -265,10 +266,10 @@ export class Follower {
         "secure the standby",
       );
     const presentKeys = new Set(present?.map(aclKey));
-    const names = new Set(all.map((acl) => `${source.id} ${aclKey(acl)}`));
+    const sourceKeys = new Set(sourceAcls.map((acl) => `${source.id} ${aclKey(acl)}`));
     return {
       missing: wanted.filter((acl) => !presentKeys.has(aclKey(acl))),
-      outdated: [...state.tables.acl].filter(([name]) => name.startsWith(`${source.id} `) && !names.has(name)),
+      outdated: [...state.tables.acl].filter(([name]) => name.startsWith(`${source.id} `) && !sourceKeys.has(name)),
     };
   }
 
@@ -310,7 +311,7 @@ export class Follower {
    * Makes these topics follow: creates the missing ones, and makes the empty ones read-only. Notices about earlier
    * copies of them are withdrawn.
    */
-  async #create(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
+  async #startFollowing(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
     if (pairs.length === 0) return [];
     const { source, state, target } = this.#parts;
     const names = pairs.map((pair) => pair.source.name);
@@ -335,7 +336,7 @@ export class Follower {
   }
 
   /** Gives the copies the settings and the number of partitions that their sources have. */
-  async #change(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
+  async #alignWithSources(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
     const { admin } = this.#parts.target;
     const alterations = pairs.flatMap((pair) => {
       const changes = pair.copy === null ? [] : settingChanges(settingsOf(pair), pair.copy);

@@ -85,8 +85,8 @@ const inPhase = (topics: readonly StandbyTopic[], phase: Followed["phase"]): Sta
 /** Whether this user can make the source's topics read-only. Apache Kafka does not have the setting. */
 export async function canFreeze(source: Cluster, names: readonly string[], targetId: string): Promise<boolean> {
   const frozen = names.map((name) => ({ name, follows: replacedBy(targetId) }));
-  // The change is only validated.
-  const results = await setFollows(source, frozen, true);
+  const validateOnly = true;
+  const results = await setFollows(source, frozen, validateOnly);
   return results.every(({ error }) => error === null) && (await mayAlter(source));
 }
 
@@ -123,12 +123,12 @@ export async function promotePlanned(
   const frozen = live.map(({ name, partitionCount }) => ({ name, partitionCount, follows: replacedBy(target.id) }));
   const liveNames = live.map(({ name }) => name);
   const mayFreeze = await canFreeze(source, liveNames, target.id);
-  const former = [...(await describedTopics(source, selection))].map(([{ name }, described]) => ({
+  const sourceFollows = [...(await describedTopics(source, selection))].map(([{ name }, described]) => ({
     name,
     follows: described?.follows ?? "",
   }));
   // A source that is itself a standby is read-only already, and must go on following.
-  const freezes = mayFreeze && former.every(({ follows }) => followedIn(follows) === null);
+  const freezes = mayFreeze && sourceFollows.every(({ follows }) => followedIn(follows) === null);
   const partitions = appendsOf(live);
   const problems: Problem[] = [];
   let groupCount: number;
@@ -219,15 +219,15 @@ async function finishPromotion(
     // A promotion that is run again keeps the ends that its first attempt has stored. The present ones may include
     // abort markers of that attempt, which the source does not have.
     const isResumed = followed.phase === "promoting" && earlier?.topicId === id;
-    const listed = (offsets: ReadonlyMap<string, number>): number[] =>
+    const byPartition = (offsets: ReadonlyMap<string, number>): number[] =>
       Array.from({ length: partitionCount }, (_, partition) => offsets.get(keyOf({ topic: name, partition })) ?? 0);
     const promotion = {
       sourceId: followed.clusterId,
       sourceTopicId: followed.topicId,
       topicId: id,
       atMs: target.clock.wallMs(),
-      ends: listed(ends),
-      stableEnds: listed(stableEnds),
+      ends: byPartition(ends),
+      stableEnds: byPartition(stableEnds),
     };
     promotions.set(name, isResumed ? earlier : promotion);
   }
@@ -351,7 +351,8 @@ async function catchUp(
     for (const cluster of [source, target]) if (cluster.isStale) await cluster.refresh();
     // The running standby may have appended records until it was fenced. An end of -1 makes the follower read it again.
     if (isFirstRound) for (const cursor of follower.cursors) cursor.endOffset = -1;
-    await follower.copy(roundMsMax, true);
+    const withStarts = true;
+    await follower.copy(roundMsMax, withStarts);
     const { cursors } = follower;
     onProgress?.(behindCountOf(cursors));
     const diverged = cursors.filter(({ hasDiverged }) => hasDiverged);

@@ -94,9 +94,11 @@ async function oldRangesOf(
   return shared.flatMap((item) => {
     const { endOffset, oldEnd, partition, start, topic } = item;
     // These are fingerprints of batches, whose first element is the base offset.
-    const batch = ofNew.get(item) ?? null;
+    const newBatch = ofNew.get(item) ?? null;
+    const oldBatch = ofOld.get(item) ?? null;
+    const mayBeCompacted = true;
     // If the old cluster has lost records and got others, nobody knows where the two begin to differ.
-    const differs = batch !== null && batch[0] < endOffset && contradicts(batch, ofOld.get(item) ?? null, true);
+    const differs = newBatch !== null && newBatch[0] < endOffset && contradicts(newBatch, oldBatch, mayBeCompacted);
     if (differs) return oldEnd > 0 ? { topic, partition, fromOffset: start, sharedEnd: start, endOffset: oldEnd } : [];
     if (oldEnd <= endOffset) return [];
     // The range begins with the first transaction that the promotion has aborted.
@@ -197,7 +199,8 @@ async function followAll(parts: FollowerParts, topics: readonly ReversedTopic[])
     await sleep(target.timers, 50);
   }
   // Only the process that has created a copy knows that it is new. If the standby began the copying later, it would
-  // report the offsets that the source deleted long ago as a loss. So this copies for a second, including the log start
-  // offsets.
-  await follower.copy(1_000, true);
+  // report the offsets that the source deleted long ago as a loss. So the copying begins here.
+  const budgetMs = 1_000;
+  const withStarts = true;
+  await follower.copy(budgetMs, withStarts);
 }

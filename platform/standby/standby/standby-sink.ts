@@ -39,31 +39,30 @@ export class StandbySink implements CopySink {
       batches: slice.batches.length > 0 ? slice.batches : [fillerBatch(slice.endOffset)],
       logStartOffset: slice.cursor.sourceStart,
     }));
-    for (const [{ cursor, logStartOffset, slice }, result] of await appendCopies(this.#target, appends)) {
-      if (result === slice.endOffset) {
-        cursor.endOffset = result;
+    for (const [{ cursor, logStartOffset, slice }, endOrError] of await appendCopies(this.#target, appends)) {
+      if (endOrError === slice.endOffset) {
+        cursor.endOffset = endOrError;
         cursor.lastBatch = slice.lastBatch;
         // The append has carried the source's log start offset, so `followStarts` need not send that again.
-        this.#toldStarts.set(cursor, this.#startText(cursor, logStartOffset));
+        this.#toldStarts.set(cursor, this.#startInEpoch(cursor, logStartOffset));
       } else {
         rareBranch("sim-standby", "an append to the standby has an unknown outcome");
-        this.#forgetEnd(cursor, result);
+        this.#forgetEnd(cursor, endOrError);
       }
     }
   }
 
   /**
    * Raises the copies' log start offsets to the source's, which deletes what the source has deleted. Appends of records
-   * do that too, so this is for idle partitions. A copy is skipped if its present leader has been told the offset
-   * already: `#startText` joins the offset and the leader's epoch into the string that `#toldStarts` remembers.
+   * do that too, so this is for idle partitions. Each leader is told an offset only once: `#toldStarts` remembers it
+   * together with the leader epoch.
    */
   async followStarts(cursors: readonly Cursor[]): Promise<void> {
+    const agreesWithSource = ({ agreedEpoch, hasDiverged }: Cursor): boolean => agreedEpoch !== null && !hasDiverged;
+    const leaderKnowsStart = (cursor: Cursor): boolean =>
+      this.#toldStarts.get(cursor) === this.#startInEpoch(cursor, cursor.sourceStart);
     const due = cursors.filter(
-      (cursor) =>
-        cursor.agreedEpoch !== null &&
-        !cursor.hasDiverged &&
-        cursor.sourceStart > 0 &&
-        this.#toldStarts.get(cursor) !== this.#startText(cursor, cursor.sourceStart),
+      (cursor) => agreesWithSource(cursor) && cursor.sourceStart > 0 && !leaderKnowsStart(cursor),
     );
     // The source may have deleted records that were never copied. The copy's start is not raised beyond its end,
     // because the copy would then jump over that gap before the loss is reported.
@@ -71,10 +70,9 @@ export class StandbySink implements CopySink {
       ...this.#appendOf(cursor),
       logStartOffset: Math.min(cursor.sourceStart, cursor.endOffset),
     }));
-    for (const [{ cursor, logStartOffset }, result] of await appendCopies(this.#target, appends)) {
-      // `result` is the end offset that the leader reports, or a KafkaError.
-      if (result === cursor.endOffset) this.#toldStarts.set(cursor, this.#startText(cursor, logStartOffset));
-      else this.#forgetEnd(cursor, result);
+    for (const [{ cursor, logStartOffset }, endOrError] of await appendCopies(this.#target, appends)) {
+      if (endOrError === cursor.endOffset) this.#toldStarts.set(cursor, this.#startInEpoch(cursor, logStartOffset));
+      else this.#forgetEnd(cursor, endOrError);
     }
   }
 
@@ -83,9 +81,9 @@ export class StandbySink implements CopySink {
     const unknown = cursors.filter(({ endOffset }) => endOffset < 0);
     const ends: (TopicPartition & { cursor: Cursor; endOffset: number })[] = [];
     const probes = unknown.map((cursor) => this.#appendOf(cursor));
-    for (const [append, result] of await appendCopies(this.#target, probes)) {
-      if (result instanceof KafkaError) this.#forgetEnd(append.cursor, result);
-      else ends.push({ ...append, endOffset: result });
+    for (const [append, endOrError] of await appendCopies(this.#target, probes)) {
+      if (endOrError instanceof KafkaError) this.#forgetEnd(append.cursor, endOrError);
+      else ends.push({ ...append, endOffset: endOrError });
     }
     for (const [{ cursor, endOffset }, lastBatch] of await lastBatches(this.#target, ends)) {
       if (lastBatch instanceof KafkaError) {
@@ -99,7 +97,7 @@ export class StandbySink implements CopySink {
   }
 
   /** Returns the entry of `#toldStarts` for this log start offset and the partition's present leader. */
-  #startText(cursor: Cursor, logStartOffset: number): string {
+  #startInEpoch(cursor: Cursor, logStartOffset: number): string {
     return `${logStartOffset} in epoch ${this.#target.leaderOf(cursor).leaderEpoch}`;
   }
 
@@ -115,14 +113,14 @@ export class StandbySink implements CopySink {
    * Forgets where a copy ends, so that `locate` reads it again. After an error the records may have been appended or
    * not, and an unexpected end means that another process copies too.
    */
-  #forgetEnd(cursor: Cursor, result: number | KafkaError): void {
+  #forgetEnd(cursor: Cursor, endOrError: number | KafkaError): void {
     cursor.endOffset = -1;
     cursor.agreedEpoch = null;
-    if (!(result instanceof KafkaError)) return;
+    if (!(endOrError instanceof KafkaError)) return;
     const error = new KafkaError({
-      code: result.code,
-      message: `In the standby, ${result.message}`,
-      retriable: isTransient(result),
+      code: endOrError.code,
+      message: `In the standby, ${endOrError.message}`,
+      retriable: isTransient(endOrError),
     });
     cursor.fail(error, this.#target.clock.monotonicMs());
   }

@@ -263,6 +263,7 @@ export class Standby {
     if (waiting !== null) {
       const running = follower.cursors.filter(({ isStopped }) => !isStopped);
       const completeMs = completeMsOf(running, clock.wallMs());
+      // Until the records are copied, nothing is committed, and the problems of the last call stay as they are.
       if (completeMs === null || completeMs <= waiting.readMs)
         return [...(this.#problems.get("groups' offsets") ?? [])];
       failures = await this.#commitChanged(follower.copyable(waiting.groups));

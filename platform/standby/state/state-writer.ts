@@ -47,16 +47,17 @@ export class StateWriter extends StoredState {
       !this.tables.notice.has(noticeName(owner, given.subject)) && this.noticesOf(owner).length >= noticesMax;
     // A partition has diverged if the source has lost copied records. Its notice is what keeps it stopped after a
     // restart, so that one is always stored.
+    const isAlwaysStored = given.subject.startsWith("diverged:");
     // The notice that stands for the rest has the graver kind, "missing", because any of them may report lost data.
     const problem: Problem =
-      isTooMany && !given.subject.startsWith("diverged:")
+      isTooMany && !isAlwaysStored
         ? { subject: "more", kind: "missing", text: "There are further notices, which are only in the process's log." }
         : given;
     const name = noticeName(owner, problem.subject);
-    const known = this.tables.notice.get(name);
-    if (known?.text === problem.text) return;
+    const stored = this.tables.notice.get(name);
+    if (stored?.text === problem.text) return;
     await this.write("notice", [
-      [name, { ...problem, owner, sinceMs: known?.sinceMs ?? this.#cluster.clock.wallMs() }],
+      [name, { ...problem, owner, sinceMs: stored?.sinceMs ?? this.#cluster.clock.wallMs() }],
     ]);
   }
 

@@ -42,20 +42,20 @@ export class StoredState {
     }
     let retries = 0;
     for (;;) {
-      const [part] = await admin.readLogs([{ ...statePartition, offset: this.#offset }]);
-      this.presence = part?.error?.code === "TOPIC_AUTHORIZATION_FAILED" ? "hidden" : "present";
-      if (part === undefined || this.presence === "hidden") return this;
-      if (part.error !== null) {
+      const [fetched] = await admin.readLogs([{ ...statePartition, offset: this.#offset }]);
+      this.presence = fetched?.error?.code === "TOPIC_AUTHORIZATION_FAILED" ? "hidden" : "present";
+      if (fetched === undefined || this.presence === "hidden") return this;
+      if (fetched.error !== null) {
         retries++;
-        if (retries > retriesMax) throw part.error;
+        if (retries > retriesMax) throw fetched.error;
         // This also waits until the partition has a leader again.
         const [start] = await admin.listOffsets([{ ...statePartition, spec: "earliest" }]);
-        if (part.error.code === "OFFSET_OUT_OF_RANGE") this.#offset = start?.offset ?? 0;
+        if (fetched.error.code === "OFFSET_OUT_OF_RANGE") this.#offset = start?.offset ?? 0;
         continue;
       }
-      for (const batch of part.batches) this.#applyBatch(batch);
-      const isAtEnd = part.nextOffset <= this.#offset || part.nextOffset >= part.highWatermark;
-      this.#offset = Math.max(this.#offset, part.nextOffset);
+      for (const batch of fetched.batches) this.#applyBatch(batch);
+      const isAtEnd = fetched.nextOffset <= this.#offset || fetched.nextOffset >= fetched.highWatermark;
+      this.#offset = Math.max(this.#offset, fetched.nextOffset);
       if (isAtEnd) return this;
     }
   }

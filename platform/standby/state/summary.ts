@@ -1,7 +1,8 @@
 // The state of all standbys and backups that report to a cluster, as the commands, the doctor and the console show it.
 //
-// A *problem* ends with its cause. A *notice* is a stored warning about a loss, which stays until it is dismissed. The
-// `owner` of both is the id of a standby's source cluster, or the folder or bucket of a backup.
+// A *problem* is a warning that disappears when its cause does. A *notice* is a stored warning about a loss, which
+// stays until it is dismissed. The `owner` of both is the id of a standby's source cluster, or a backup's folder or
+// bucket.
 import { type Problem, timeText } from "../base/failure.ts";
 import { type CopyStatus, isRunning } from "./records.ts";
 import type { StoredState } from "./stored-state.ts";
@@ -40,7 +41,7 @@ export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
     // A standby whose topics were all promoted has nothing left to copy, so its end is no problem.
     const ifNotRunning = status.topicCount === 0 ? [] : [notRunning, ...status.problems];
     const current = runs ? status.problems : ifNotRunning;
-    // While the process runs, the age of its report is no lag.
+    // While the process runs, the lag is measured at its last report, so that the time since then does not count.
     const asOfMs = runs ? status.updatedMs : nowMs;
     const lagSeconds = status.completeMs === null ? null : Math.max(0, asOfMs - status.completeMs) / 1000;
     const problems = [...current.map((problem) => ({ ...problem, sinceMs: null })), ...state.noticesOf(owner)];

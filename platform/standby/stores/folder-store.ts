@@ -1,5 +1,5 @@
 // A backup in a folder. A file is written under a temporary name, synced, and only then renamed, so a crash leaves no
-// partly written one. The disk's `…Later` methods are its asynchronous ones.
+// partly written one.
 import { posix } from "node:path";
 import { type Disk, DiskError, type DiskLock } from "@blumfeld/core/base";
 import { CopyFailure } from "../base/failure.ts";
@@ -21,7 +21,7 @@ export class FolderStore implements BackupStore {
   prepareWriting(): Promise<void> {
     return this.#run(async (disk) => {
       // The folder is private, because its files have every record and ACL of the cluster.
-      if (disk.status(this.place) === null) await this.#makeFolder(this.place, true);
+      if (disk.status(this.place) === null) await this.#makeFolder(this.place, { isPrivate: true });
       const path = `${this.place}/.lock`;
       this.#lock = disk.lock(path);
       if (this.#lock !== null) return;
@@ -41,7 +41,7 @@ export class FolderStore implements BackupStore {
     return this.#run(async (disk) => {
       const path = `${this.place}/${name}`;
       const folder = posix.dirname(path);
-      if (disk.status(folder) === null) await this.#makeFolder(folder, false);
+      if (disk.status(folder) === null) await this.#makeFolder(folder, { isPrivate: false });
       const isFree = disk.status(path) === null;
       if (isFree) {
         const draft = `${this.place}/${draftName}`;
@@ -99,13 +99,13 @@ export class FolderStore implements BackupStore {
   }
 
   /** Creates a folder, and syncs its parent so that it survives a crash. Only its owner may enter a private one. */
-  async #makeFolder(path: string, isPrivate: boolean): Promise<void> {
+  async #makeFolder(path: string, { isPrivate }: { readonly isPrivate: boolean }): Promise<void> {
     this.#disk.makeDirectory(path);
     if (isPrivate) this.#disk.makePrivate?.(path);
     await this.#disk.syncDirectoryAsync(posix.dirname(path));
   }
 
-  /** Returns the sorted names of a folder's subfolders or files. `listDirectoryAsync` reads them asynchronously. */
+  /** Returns the sorted names of a folder's subfolders or files. */
   #list(path: string, wantsFolders: boolean): Promise<string[]> {
     return this.#run(async (disk) => {
       const entries = disk.status(path) === null ? [] : await disk.listDirectoryAsync(path);
