@@ -31,18 +31,22 @@ export class CatalogLogin {
 
   /** The request's headers together with the configured ones and the login: a token, a password or AWS's signature. */
   async headersFor(url: string, request: CatalogRequest): Promise<Properties> {
-    const given = this.#properties;
-    const { "rest.auth.basic.password": password = "", "rest.auth.basic.username": user } = given;
-    if (given.credential) this.#token ??= await this.#askForToken(given.credential);
-    const token = this.#token ?? given.token;
+    const properties = this.#properties;
+    const { "rest.auth.basic.password": password = "", "rest.auth.basic.username": user } = properties;
+    if (properties.credential) this.#token ??= await this.#askForToken(properties.credential);
+    const token = this.#token ?? properties.token;
     const authorization = token ? `Bearer ${token}` : user && basicAuthorization(`${user}:${password}`);
-    const own = Object.entries(given).flatMap(([name, value]) =>
+    const configuredHeaders = Object.entries(properties).flatMap(([name, value]) =>
       name.startsWith("header.") ? [[name.slice("header.".length).toLowerCase(), value]] : [],
     );
-    const headers = { ...request.headers, ...(authorization && { authorization }), ...Object.fromEntries(own) };
+    const headers = {
+      ...request.headers,
+      ...(authorization && { authorization }),
+      ...Object.fromEntries(configuredHeaders),
+    };
     const isSigned =
-      /^true$/i.test(given["rest.sigv4-enabled"] ?? "") || /^sigv4$/i.test(given["rest.auth.type"] ?? "");
-    return isSigned ? signed(given, new URL(url), { ...request, headers }) : headers;
+      /^true$/i.test(properties["rest.sigv4-enabled"] ?? "") || /^sigv4$/i.test(properties["rest.auth.type"] ?? "");
+    return isSigned ? signedHeaders(properties, new URL(url), { ...request, headers }) : headers;
   }
 
   /** Gets a token by OAuth 2's client credentials grant. `credential` is `CLIENT_ID:SECRET`, or the secret alone. */
@@ -79,11 +83,11 @@ export class CatalogLogin {
 }
 
 /**
- * Returns the request's headers with AWS Signature Version 4, for Glue and S3 Tables. Another login moves to the header
- * `original-authorization`.
+ * Returns the request's headers with AWS Signature Version 4, for Glue and S3 Tables. The signature takes the header
+ * `authorization`, so a token or password that was in it moves to `original-authorization`.
  */
-async function signed(
-  given: Properties,
+async function signedHeaders(
+  properties: Properties,
   url: URL,
   { body, headers: { authorization, ...headers }, method }: CatalogRequest,
 ): Promise<Properties> {
@@ -95,10 +99,10 @@ async function signed(
     "rest.access-key-id": accessKeyId,
     "rest.secret-access-key": secretAccessKey,
     "rest.session-token": sessionToken,
-  } = given;
+  } = properties;
   const signer = new SignatureV4({
-    service: given["rest.signing-name"] || "execute-api",
-    region: given["rest.signing-region"] || given["client.region"] || process.env.AWS_REGION || "us-east-1",
+    service: properties["rest.signing-name"] || "execute-api",
+    region: properties["rest.signing-region"] || properties["client.region"] || process.env.AWS_REGION || "us-east-1",
     credentials:
       accessKeyId && secretAccessKey
         ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) }
@@ -106,7 +110,7 @@ async function signed(
     sha256: Sha256,
   });
   const { host, hostname, pathname: path, protocol, searchParams } = url;
-  const all = { ...headers, host, ...(authorization && { "original-authorization": authorization }) };
+  const headersToSign = { ...headers, host, ...(authorization && { "original-authorization": authorization }) };
   return (
     await signer.sign({
       method,
@@ -114,7 +118,7 @@ async function signed(
       hostname,
       path,
       query: Object.fromEntries(searchParams),
-      headers: all,
+      headers: headersToSign,
       body: body ?? undefined,
     })
   ).headers;

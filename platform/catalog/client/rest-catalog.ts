@@ -59,8 +59,8 @@ export class RestCatalog {
   }
 
   /**
-   * The client's properties, which override the catalog's defaults and are overridden by its overrides. The catalog is
-   * asked once.
+   * Merges three sets of properties, of which the later win: the catalog's defaults, those given to this client, and
+   * the catalog's overrides. The catalog is asked once.
    */
   async properties(): Promise<Properties> {
     if (this.#merged !== null) return this.#merged;
@@ -75,19 +75,21 @@ export class RestCatalog {
 
   /**
    * Loads a table's metadata, with a function that returns the storage properties for each of its files. Null if the
-   * table does not exist. Of the keys that the catalog hands out, a location gets those with the longest matching
-   * prefix.
+   * table does not exist. The catalog may hand out storage credentials for several location prefixes, and a file gets
+   * those of the longest prefix that matches.
    */
   async load(name: string): Promise<CatalogTable | null> {
     const body = await this.#call("GET", await this.#tablePath(name), null, [404], this.#responses.get(name));
     if (body.error !== undefined) return null;
     const properties = { ...this.#merged, ...body.config };
-    const keys = (body["storage-credentials"] ?? []).toSorted((one, other) => other.prefix.length - one.prefix.length);
+    const credentials = (body["storage-credentials"] ?? []).toSorted(
+      (one, other) => other.prefix.length - one.prefix.length,
+    );
     return {
       metadata: this.#metadataIn(body),
       propertiesFor: (location) => ({
         ...properties,
-        ...keys.find(({ prefix }) => location.startsWith(prefix))?.config,
+        ...credentials.find(({ prefix }) => location.startsWith(prefix))?.config,
       }),
     };
   }
@@ -139,13 +141,13 @@ export class RestCatalog {
 
   /** The names of all tables that the user may see. */
   async tables(namespace: readonly string[] = []): Promise<string[]> {
-    const own = namespace.length > 0 ? await this.tablesIn(namespace) : [];
-    const names = own.map((name) => [...namespace, name].join("."));
+    const shortNames = namespace.length > 0 ? await this.tablesIn(namespace) : [];
+    const names = shortNames.map((name) => [...namespace, name].join("."));
     for await (const inner of this.#children(namespace)) names.push(...(await this.tables(inner)));
     return names.sort();
   }
 
-  /** The own names of the tables that are directly in a namespace. */
+  /** The names of the tables that are directly in a namespace, without the namespace in front. */
   async tablesIn(namespace: readonly string[]): Promise<string[]> {
     const names: string[] = [];
     for await (const { identifiers = [] } of this.#pages(`${await this.#namespacePath(namespace)}/tables?`))
@@ -162,9 +164,9 @@ export class RestCatalog {
 
   /** The namespaces directly below `parent`. */
   async *#children(parent: readonly string[]): AsyncGenerator<readonly string[]> {
-    const all = await this.#namespacePath([]);
-    const start = `${all}?${parent.length > 0 ? `parent=${this.#joined(parent)}&` : ""}`;
-    for await (const { namespaces = [] } of this.#pages(start))
+    const namespacesPath = await this.#namespacePath([]);
+    const listingPath = `${namespacesPath}?${parent.length > 0 ? `parent=${this.#encodedNamespace(parent)}&` : ""}`;
+    for await (const { namespaces = [] } of this.#pages(listingPath))
       yield* namespaces.filter((inner) => inner.length > parent.length);
   }
 
@@ -179,13 +181,13 @@ export class RestCatalog {
   }
 
   /** A namespace's levels as one part of a URL. */
-  #joined(levels: readonly string[]): string {
+  #encodedNamespace(levels: readonly string[]): string {
     assert(this.#merged !== null, "the catalog's properties are read before a path is made");
     return levels.map(encodeURIComponent).join(this.#merged["namespace-separator"] ?? "%1F");
   }
 
   async #namespacePath(levels: readonly string[]): Promise<string> {
-    return [(await this.properties()).prefix, "namespaces", this.#joined(levels)].filter(Boolean).join("/");
+    return [(await this.properties()).prefix, "namespaces", this.#encodedNamespace(levels)].filter(Boolean).join("/");
   }
 
   async #tablePath(name: string): Promise<string> {
@@ -193,12 +195,13 @@ export class RestCatalog {
     return `${await this.#namespacePath(levels.slice(0, -1))}/tables/${encodeURIComponent(levels.at(-1)!)}`;
   }
 
-  get #shown(): string {
+  get #urlForMessages(): string {
     return `the catalog at ${withoutUrlSecrets(this.#url)}`;
   }
 
   #metadataIn({ metadata }: Body): TableMetadata {
-    if (metadata === undefined) throw new LakeUnavailable(`${this.#shown} responded without the table's metadata`);
+    if (metadata === undefined)
+      throw new LakeUnavailable(`${this.#urlForMessages} responded without the table's metadata`);
     return readMetadata(metadata);
   }
 
@@ -237,7 +240,7 @@ export class RestCatalog {
     const reason =
       body?.error?.message?.slice(0, 1000) ??
       "this is not a response of Iceberg's REST API; check the address and the login";
-    throw new Failure(`${this.#shown} responded with ${status}: ${reason}`);
+    throw new Failure(`${this.#urlForMessages} responded with ${status}: ${reason}`);
   }
 
   /**
@@ -260,7 +263,7 @@ export class RestCatalog {
       });
     } catch (cause) {
       throw cause instanceof HttpFailure
-        ? new LakeUnavailable(`no response from ${this.#shown}: ${cause.message}`, { cause })
+        ? new LakeUnavailable(`no response from ${this.#urlForMessages}: ${cause.message}`, { cause })
         : cause;
     }
   }

@@ -96,7 +96,7 @@ export class TableResponses {
     return { name, start, bytes, entries: known.entries.concat(added) };
   }
 
-  /** The list of the last response, if the one at `start` begins with all of its entries. */
+  /** Returns the last response's list of this name, if this body's list at `start` begins with the same entries. */
   #knownAt(body: Buffer, start: number, name: string): KnownList | null {
     const known = this.#known.get(name);
     if (known === undefined || known.entries.length === 0) return null;

@@ -101,21 +101,21 @@ export class Call {
 
   /**
    * What the user may see, by permissions that were read at most `ageMsMax` ago. A namespace is visible if they may
-   * read or write anything in it. Whoever may write a table may also read it, unless that is denied. `mayInside` says
-   * whether the user has a permission on all tables of a namespace, or on at least one name in it.
+   * read or write anything in it. Whoever may write a table may also read it, unless that is denied.
+   * `hasPermissionInside` says whether the user has a permission on all tables of a namespace, or on some name in it.
    */
   async visibility(ageMsMax?: number) {
     const rights = await this.#rights.of(this.request.user, ageMsMax);
     const right = (operation: "read" | "write", name: Name) =>
       ({ operation, type: "table", name: dottedName(name) }) as const;
-    const mayInside = (operation: "read" | "write", namespace: Name): boolean =>
+    const hasPermissionInside = (operation: "read" | "write", namespace: Name): boolean =>
       rights.allows(right(operation, [...namespace, "*"])) ||
       rights
         .entriesFor("table", operation)
-        .some((one) => one.permission === "allow" && one.resourceName.startsWith(`${dottedName(namespace)}.`));
+        .some((entry) => entry.permission === "allow" && entry.resourceName.startsWith(`${dottedName(namespace)}.`));
     return {
-      mayInside,
-      seesNamespace: (name: Name): boolean => mayInside("read", name) || mayInside("write", name),
+      hasPermissionInside,
+      seesNamespace: (name: Name): boolean => hasPermissionInside("read", name) || hasPermissionInside("write", name),
       seesTable: (name: Name): boolean =>
         rights.allows(right("read", name)) ||
         (rights.allows(right("write", name)) && rights.verdict(right("read", name)) !== "deny"),

@@ -100,11 +100,11 @@ async function start(context: Context): Promise<StartedService> {
     warehouse,
     write: (records) => changes.write(records),
   };
-  const isServing = warehouse.servedBucket !== null;
-  const defaults = { ...warehouse.addresses, ...(isServing && { [servesFilesProperty]: "true" }) };
+  const servesFiles = warehouse.servedBucket !== null;
+  const defaults = { ...warehouse.addresses, ...(servesFiles && { [servesFilesProperty]: "true" }) };
   http.route("GET", "/v1/config", () => ({ defaults, overrides: {}, endpoints }));
   declareFileRoutes(http, { access: fileAccess, warehouse, random });
-  const needsSigningKey = (): boolean => isServing && !hasSigningKey(state);
+  const needsSigningKey = (): boolean => servesFiles && !hasSigningKey(state);
   for (const [method, path, handle] of routes)
     http.route(method, `/v1${path}` as string, { body: method === "POST" ? "bytes" : "none" }, async (request) => {
       const run = () =>
@@ -148,8 +148,8 @@ class ChangeQueue {
   readonly #context: Context;
   readonly #topic: TopicTable;
   /** The generation in which this instance has fenced all other writers. Null after a write with an unknown outcome. */
-  #claimed: number | null = null;
-  #last: Promise<unknown> = Promise.resolve();
+  #claimedGeneration: number | null = null;
+  #lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(context: Context, topic: TopicTable) {
     this.leadership = new Leadership(context.timers);
@@ -162,8 +162,9 @@ class ChangeQueue {
    * already is not forwarded again.
    */
   async onLeader(request: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
-    const unknown = (reason: string) =>
+    const outcomeUnknown = (reason: string) =>
       refusal("CommitStateUnknown", `no response from the instance that leads, ${reason}`);
+    const extraHeaderNames: readonly string[] = [];
     let leader = await this.leadership.current();
     while (leader !== null) {
       if (leader.isSelf) return this.#enqueue(request, run);
@@ -173,8 +174,8 @@ class ChangeQueue {
         leader.url,
         `${request.path}?${request.query}`,
         request,
-        [],
-        unknown,
+        extraHeaderNames,
+        outcomeUnknown,
       );
       // Null means that the leader could not be reached, so the loop waits for another one.
       if (response !== null) return response;
@@ -184,15 +185,14 @@ class ChangeQueue {
   }
 
   /**
-   * Writes records to the topic. If that fails, its outcome is unknown, so the next change claims the topic again.
-   * Claiming fences all other writers and settles what the topic holds. `#claimed` is the election's generation in
-   * which this instance last did so, and stays null if the write throws.
+   * Writes records to the topic. If that fails, its outcome is unknown. `#claimedGeneration` then stays null, which
+   * makes the next change claim the topic again: that fences all other writers, and settles what the topic holds.
    */
   async write(records: readonly TableRecord[]): Promise<void> {
-    const claimed = this.#claimed;
-    this.#claimed = null;
+    const claimed = this.#claimedGeneration;
+    this.#claimedGeneration = null;
     await withClusterTimeout(this.#topic.write(records), "CommitStateUnknown");
-    this.#claimed = claimed;
+    this.#claimedGeneration = claimed;
   }
 
   /** Calls `run` after all earlier changes have ended, and after this instance has fenced the other writers. */
@@ -200,13 +200,13 @@ class ChangeQueue {
     const turn = async (): Promise<unknown> => {
       const { leader } = this.leadership;
       if (leader?.isSelf !== true || signal.aborted) throw noLeader();
-      if (this.#claimed !== leader.generation)
+      if (this.#claimedGeneration !== leader.generation)
         await withClusterTimeout(this.#topic.claimWrites(), "ServiceUnavailable");
-      this.#claimed = leader.generation;
+      this.#claimedGeneration = leader.generation;
       return run();
     };
-    this.#last = this.#last.then(turn, turn);
-    return this.#last;
+    this.#lastChange = this.#lastChange.then(turn, turn);
+    return this.#lastChange;
   }
 }
 

@@ -33,9 +33,10 @@ export class FileAccess {
     const bucket = warehouse.servedBucket;
     const isAsked = String(headers["x-iceberg-access-delegation"]).includes("vended-credentials");
     if (bucket === null || !location.startsWith(`s3://${bucket}/`) || !hasSigningKey(state)) return {};
-    // A served folder has a made-up bucket, the constant `servedBucket`, and its clients always get a key. For a real
-    // bucket, they have to ask for one.
-    if (!isAsked && bucket !== servedBucket) return {};
+    // A folder is served under a made-up bucket, the constant `servedBucket`, and its clients always get a key. For a
+    // real bucket, they have to ask for one.
+    const isRealBucket = bucket !== servedBucket;
+    if (isRealBucket && !isAsked) return {};
     // A key opens everything below the table's location. So there is none if an administrator has chosen a location
     // that contains other tables.
     const holdsOthers = state
@@ -85,12 +86,13 @@ export class FileAccess {
     if (operation === "write" && /\.metadata\.json(\.gz)?[/.]*$/i.test(location))
       throw denied("Only the catalog writes the metadata files of a table.");
     if (operation === "write" && !key.mayWrite) throw denied(`The key only reads the table ${name}.`);
-    // A key that may write also works without an entry, because a table that is being created has none yet. It stops
-    // working if its location belongs to another name, as after a rename, which has other permissions.
-    const isPresent = state.has("table", key.table) && state.get("table", key.table).location === key.location;
-    const isOfAnotherTable = (): boolean =>
+    const isStillAtLocation = state.has("table", key.table) && state.get("table", key.table).location === key.location;
+    const isLocationTaken = (): boolean =>
       state.names("table").some((other) => state.get("table", other).location === key.location);
-    if (!isPresent && (!key.mayWrite || isOfAnotherTable())) throw denied(`The table ${name} was dropped or renamed.`);
+    // A table that is being created is not in the catalog yet, so a key that may write works without it. But after a
+    // rename, the location belongs to a name with other permissions.
+    const mayBeInCreation = (): boolean => key.mayWrite && !isLocationTaken();
+    if (!isStillAtLocation && !mayBeInCreation()) throw denied(`The table ${name} was dropped or renamed.`);
     if (key.owner === null) return;
     const user = owners.userOf(key.owner);
     // This rejects if the user has been deleted.

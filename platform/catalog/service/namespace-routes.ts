@@ -41,9 +41,9 @@ async function create(call: Call, { state, write }: CatalogParts) {
   const namespace = checkedName(body.namespace);
   call.announce("create", "namespace", namespace);
   const properties = checkedProperties(body.properties ?? {});
-  const { mayInside } = await call.freshVisibility();
+  const { hasPermissionInside } = await call.freshVisibility();
   // If the user may write nothing inside the namespace, the check for all its tables produces the usual refusal.
-  if (!mayInside("write", namespace)) await call.requireAllIn("write", namespace);
+  if (!hasPermissionInside("write", namespace)) await call.requireAllIn("write", namespace);
   if (state.has("namespace", namespace))
     throw refusal("AlreadyExists", `Namespace already exists: ${dottedName(namespace)}`);
   // The namespaces above `a.b.c` are `a` and `a.b`.
@@ -58,7 +58,7 @@ async function create(call: Call, { state, write }: CatalogParts) {
   return { namespace, properties };
 }
 
-/** Deletes an empty namespace. The user must be permitted to delete any table in it. */
+/** Deletes an empty namespace. The user needs the permission to delete on `NAMESPACE.*`. */
 async function drop(call: Call, { state, write }: CatalogParts) {
   const { namespace } = call;
   call.announce("delete", "namespace", namespace);

@@ -66,11 +66,11 @@ async function storeTable(
   const { logger, state, warehouse } = parts;
   const { location, "table-uuid": uuid } = metadata;
   // The location needs no administrator if it is the unused one that the catalog assigns, or if it stays the same.
-  const isOwn =
+  const needsNoAdministrator =
     former === null
       ? location === warehouse.locationFor(name, uuid) && tableCountAt(state, location) === 0
       : location === former.metadata.location;
-  if (!isOwn) await call.requireAdministrator("choose the location of a table");
+  if (!needsNoAdministrator) await call.requireAdministrator("choose the location of a table");
   const file = await warehouse.write(metadata, former);
   await parts.write([recordOf(name, file)]);
   if (former !== null)
@@ -158,9 +158,9 @@ async function drop(call: Call, { logger, state, warehouse, write }: CatalogPart
   const { location, "metadata-location": file } = state.get("table", name);
   if (isPurged) {
     const { metadata } = await warehouse.read(file);
-    const isAlone =
+    const hasOwnFolder =
       warehouse.contains(location) && location.endsWith(metadata["table-uuid"]) && tableCountAt(state, location) === 1;
-    if (!isAlone || !isGcEnabled(metadata.properties))
+    if (!hasOwnFolder || !isGcEnabled(metadata.properties))
       throw refusal(
         "BadRequest",
         `others may use the files in ${location}; drop the table without purging, and remove them yourself`,

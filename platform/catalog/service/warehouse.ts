@@ -108,8 +108,8 @@ export class Warehouse {
 
   /** Reads a metadata file. These never change, so the last few are cached. */
   async read(location: string): Promise<MetadataFile> {
-    const known = this.#recent.get(location);
-    if (known !== undefined) return known;
+    const cached = this.#recent.get(location);
+    if (cached !== undefined) return cached;
     const json = parseMetadataFile(location, await this.files.read(location));
     const file = { location, metadata: readMetadata(json), text: writeExact(json) };
     this.#recent.set(location, file);
@@ -119,9 +119,9 @@ export class Warehouse {
   /** Writes the next metadata file of a table, with the following version number and with `former` in its log. */
   async write(next: TableMetadata, former: MetadataFile | null): Promise<MetadataFile> {
     const keptCount = Math.max(1, numberProperty(next.properties, "write.metadata.previous-versions-max", 100));
-    const last =
+    const newLogEntries =
       former === null ? [] : [{ "timestamp-ms": former.metadata["last-updated-ms"], "metadata-file": former.location }];
-    const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...last].slice(-keptCount) };
+    const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...newLogEntries].slice(-keptCount) };
     // A file's name begins with its version, as in `00007-….metadata.json`. A table's first file gets 0.
     const formerVersion = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1);
     const version = String(formerVersion + 1).padStart(5, "0");

@@ -1,5 +1,5 @@
 // Tables in a folder. No reader looks for a file before a commit names it, so a file can be written under its final
-// name. The disk's `…Later` methods are its asynchronous ones.
+// name.
 import { posix } from "node:path";
 import { assert, type Disk } from "@blumfeld/core/base";
 import type { Store } from "@blumfeld/iceberg/format";
@@ -60,7 +60,7 @@ export function folderStore(disk: Disk, readBytesMax: number): Store {
       const path = pathOf(location);
       if (disk.status(path)?.isDirectory === false) await disk.removeAsync(path);
     },
-    /** Yields the files in and below the entries that have the prefix. `listDirectoryAsync` reads asynchronously. */
+    /** Yields the folder's files whose names begin with `prefix`, and all files below its subfolders whose names do. */
     async *list(folder, prefix) {
       const path = pathOf(folder);
       const entries = disk.status(path) === null ? [] : await disk.listDirectoryAsync(path);

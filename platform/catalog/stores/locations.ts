@@ -35,6 +35,7 @@ export function bucketPlaceOf(location: string, properties: Properties): S3Place
     "s3.session-token": sessionToken,
   } = properties;
   const endpoint = properties["s3.endpoint"] || null;
+  const pathStyleAccess = properties["s3.path-style-access"]?.toLowerCase();
   return {
     bucket: objectOf(location).bucket,
     prefix: "",
@@ -42,7 +43,7 @@ export function bucketPlaceOf(location: string, properties: Properties): S3Place
     region: properties["client.region"] || properties["s3.region"] || process.env.AWS_REGION || "us-east-1",
     credentials:
       accessKeyId && secretAccessKey ? { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) } : null,
-    isPathStyle: (properties["s3.path-style-access"]?.toLowerCase() ?? String(endpoint !== null)) === "true",
+    isPathStyle: pathStyleAccess === undefined ? endpoint !== null : pathStyleAccess === "true",
     ...(properties["s3.checksum-enabled"]?.toLowerCase() === "true" && { sendsChecksums: true }),
   };
 }

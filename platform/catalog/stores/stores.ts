@@ -12,7 +12,7 @@ const readBytesMax = 512 * mebibyte;
 const connectionsMax = 256;
 
 /** Throws a store's error as a LakeUnavailable, which callers retry. A TableProblem stays what it is. */
-function unavailable(cause: unknown): never {
+function throwUnavailable(cause: unknown): never {
   throw cause instanceof TableProblem ? cause : new LakeUnavailable((cause as Error).message, { cause });
 }
 
@@ -30,25 +30,25 @@ export class Stores {
     const storeFor = async (location: string): Promise<Store> => this.#storeOf(location, await propertiesFor(location));
     return {
       async create(location, draftSuffix) {
-        const upload = await (await storeFor(location)).create(location, draftSuffix).catch(unavailable);
+        const upload = await (await storeFor(location)).create(location, draftSuffix).catch(throwUnavailable);
         return {
-          write: (pieces) => upload.write(pieces).catch(unavailable),
-          finish: () => upload.finish().catch(unavailable),
-          abort: () => upload.abort().catch(unavailable),
+          write: (pieces) => upload.write(pieces).catch(throwUnavailable),
+          finish: () => upload.finish().catch(throwUnavailable),
+          abort: () => upload.abort().catch(throwUnavailable),
         };
       },
       async read(location, range) {
-        const bytes = await (await storeFor(location)).read(location, range).catch(unavailable);
+        const bytes = await (await storeFor(location)).read(location, range).catch(throwUnavailable);
         if (range === undefined || bytes.length === range.end - range.start) return bytes;
         throw new LakeUnavailable(`${location} has ${bytes.length} bytes between ${range.start} and ${range.end}`);
       },
-      remove: async (location) => (await storeFor(location)).remove(location).catch(unavailable),
+      remove: async (location) => (await storeFor(location)).remove(location).catch(throwUnavailable),
       async *list(folder, prefix) {
         const store = await storeFor(`${folder}/${prefix}`);
         try {
           yield* store.list(folder, prefix);
         } catch (cause) {
-          unavailable(cause);
+          throwUnavailable(cause);
         }
       },
     };
@@ -68,7 +68,7 @@ export class Stores {
       return status === null || status.isDirectory ? null : status.sizeBytes;
     }
     const { key } = objectOf(location);
-    const [first] = await this.#objectsOf(location, properties).list(key, null).catch(unavailable);
+    const [first] = await this.#objectsOf(location, properties).list(key, null).catch(throwUnavailable);
     return first?.key === key ? first.bytes : null;
   }
 
@@ -107,12 +107,13 @@ export class Stores {
     const place = bucketPlaceOf(location, properties);
     // With null for the keys, the S3 library asks the cloud's metadata service for them. That is allowed only if
     // `client.credentials-provider` is set. Otherwise they must be in the environment.
-    const instead =
+    const settingsToSuggest =
       "s3.access-key-id and s3.secret-access-key, or client.credentials-provider=DefaultCredentialsProvider";
     const credentials =
-      place.credentials ?? (properties["client.credentials-provider"] ? null : environmentKeys(instead));
+      place.credentials ?? (properties["client.credentials-provider"] ? null : environmentKeys(settingsToSuggest));
     const name = JSON.stringify(place);
     const objects = this.#buckets.get(name) ?? new S3Objects({ ...place, credentials });
+    // Inserting it again moves it to the end, so the map begins with the least recently used connection.
     this.#buckets.delete(name);
     this.#buckets.set(name, objects);
     for (const [oldest, unused] of this.#buckets) {

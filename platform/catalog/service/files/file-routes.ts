@@ -20,7 +20,7 @@ const pieceBytes = mebibyte;
 const listedMax = 1_000;
 const partsMax = 10_000;
 /** Files never change, so clients that compare this time may keep what they have read. */
-const modified = new Date(0);
+const fixedModifiedTime = new Date(0);
 /**
  * Makes up an ETag from a file's size and location. The suffix `-1` is that of a multipart upload, whose ETag is not a
  * hash of the content.
@@ -60,24 +60,24 @@ export function declareFileRoutes(http: ServiceContext["http"], parts: FileRoute
   const read = withAccessCheck<unknown>("read", (request: HttpRequest, location) =>
     request.query.has("prefix") ? files.list(request, location, bucket) : files.read(request, location),
   );
-  const all: string = `/${bucket}/*`;
+  const filePath: string = `/${bucket}/*`;
   http.route("GET", `/${bucket}` as string, options, read);
-  http.route("GET", all, options, read);
+  http.route("GET", filePath, options, read);
   http.route(
     "PUT",
-    all,
+    filePath,
     { ...options, body: "stream" },
     withAccessCheck("write", (request: Upload, location) => files.put(request, location)),
   );
   http.route(
     "POST",
-    all,
+    filePath,
     { ...options, body: "bytes" },
     withAccessCheck("write", (request, location) => files.post(request, location)),
   );
   http.route(
     "DELETE",
-    all,
+    filePath,
     options,
     withAccessCheck<unknown>("write", (request, location) => files.remove(request, location)),
   );
@@ -105,7 +105,7 @@ class Files {
         "content-length": String(end - start),
         "accept-ranges": "bytes",
         etag: etagOf(location, size),
-        "last-modified": modified.toUTCString(),
+        "last-modified": fixedModifiedTime.toUTCString(),
         ...(range !== null && { "content-range": `bytes ${start}-${end - 1}/${size}` }),
       },
       body: method === "HEAD" ? null : this.#pieces(location, start, end),
@@ -124,16 +124,17 @@ class Files {
     const keyOf = (file: string): string => file.slice(`s3://${bucket}/`.length);
     const names = new Set<string>();
     for await (const file of this.#warehouse.files.list(folder, location.slice(folder.length + 1))) {
-      const cut = delimiter === "" ? -1 : file.indexOf(delimiter, location.length);
-      names.add(keyOf(cut < 0 ? file : file.slice(0, cut + delimiter.length)));
+      const delimiterAt = delimiter === "" ? -1 : file.indexOf(delimiter, location.length);
+      names.add(keyOf(delimiterAt < 0 ? file : file.slice(0, delimiterAt + delimiter.length)));
     }
     const remaining = [...names].filter((name) => name > after).sort();
     const page = remaining.slice(0, countMax);
     const entries: string[] = [];
     for (const name of page) {
       const size = await this.#warehouse.sizeOf(`s3://${bucket}/${name}`);
-      // A name without a size is no file, and so is a common prefix.
-      const facts = element("Key", name) + element("Size", size ?? 0) + element("LastModified", modified.toISOString());
+      // A name that has no size is not a file, so it is listed as a common prefix.
+      const facts =
+        element("Key", name) + element("Size", size ?? 0) + element("LastModified", fixedModifiedTime.toISOString());
       entries.push(
         size === null ? `<CommonPrefixes>${element("Prefix", name)}</CommonPrefixes>` : `<Contents>${facts}</Contents>`,
       );
