@@ -14,12 +14,12 @@ export function keepingTablesTogether(isRouted: boolean): Assignor[] {
     assign(members, partitionCounts) {
       const assignment = new Map(members.map(({ memberId }): [string, TopicPartition[]] => [memberId, []]));
       for (const [at, [topic, count]] of [...partitionCounts].sort().entries()) {
-        const readers = members
+        const subscribers = members
           .filter(({ topics }) => topics.includes(topic))
           .map(({ memberId }) => memberId)
           .sort();
-        const own = assignment.get(readers[isRouted ? at % readers.length : 0]!);
-        for (let partition = 0; partition < count; partition++) own?.push({ topic, partition });
+        const partitionsOfMember = assignment.get(subscribers[isRouted ? at % subscribers.length : 0]!);
+        for (let partition = 0; partition < count; partition++) partitionsOfMember?.push({ topic, partition });
       }
       return assignment;
     },

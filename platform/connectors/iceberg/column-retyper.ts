@@ -42,7 +42,7 @@ export class ColumnRetyper {
    * The attempts that have failed, each as a column's id and a type. An attempt may read the whole table, so it is not
    * repeated for every record.
    */
-  readonly #failed = new Set<string>();
+  readonly #failedAttempts = new Set<string>();
 
   constructor(rules: TableRules) {
     this.#rules = rules;
@@ -50,7 +50,7 @@ export class ColumnRetyper {
 
   /** Call this after a truncate. The rows that could not be converted may be gone, so retyping is worth another try. */
   forgetFailures(): void {
-    this.#failed.clear();
+    this.#failedAttempts.clear();
   }
 
   /**
@@ -67,10 +67,10 @@ export class ColumnRetyper {
     const rules = { ...this.#rules, keepsEmptyLists: false };
     for (const { column, want } of this.#misfits(table, data, samples, rules)) {
       // A transform that derives schemas from values gives a null the type string. So a string column may be only a
-      // guess. If it has nothing but nulls (the argument `true`), it gets the type that this value shows.
-      const wasGuessed = mayUseStrings && data.schema !== null && column.type === "string";
-      if (wasGuessed) {
-        const isRetyped = await this.retype(table, column, want, true);
+      // guess. If it has nothing but nulls, it gets the type that this value shows.
+      const mayBeGuessed = mayUseStrings && data.schema !== null && column.type === "string";
+      if (mayBeGuessed) {
+        const isRetyped = await this.retype(table, column, want, { onlyIfNull: true });
         if (isRetyped) continue;
       }
       const types = [widerType(column.type, want), ...(mayUseStrings ? [commonType(column.type, want), "string"] : [])];
@@ -91,7 +91,7 @@ export class ColumnRetyper {
   async typeEmptyLists(table: RetypedTable, data: SchemaAndValue, samples: readonly unknown[]): Promise<void> {
     for (const { column, want } of this.#misfits(table, data, samples, this.#rules)) {
       const type = withWantedElements(column.type, want);
-      if (typeText(type) !== typeText(column.type)) await this.retype(table, column, type, true);
+      if (typeText(type) !== typeText(column.type)) await this.retype(table, column, type, { onlyIfNull: true });
     }
   }
 
@@ -106,39 +106,41 @@ export class ColumnRetyper {
   }
 
   /**
-   * Gives a column another type, and converts its values in all rows. With `isForNulls`, it does so only if the column
+   * Gives a column another type, and converts its values in all rows. With `onlyIfNull`, it does so only if the column
    * has nothing but nulls where the two types differ. Resolves with false if the column stays as it is.
    */
-  async retype(table: RetypedTable, column: Field, type: Type, isForNulls = false): Promise<boolean> {
+  async retype(table: RetypedTable, column: Field, type: Type, { onlyIfNull = false } = {}): Promise<boolean> {
     const attempt = `${column.id} ${typeText(type)}`;
     const isKey = [column, ...allFields(column.type)].some(({ id }) => table.keyIds.includes(id));
-    const canBeKey = typeof column.type === "string" && typeof type === "string" && !/^(float|double)$/.test(type);
+    const areBothPrimitive = typeof column.type === "string" && typeof type === "string";
+    const canBeKey = areBothPrimitive && type !== "float" && type !== "double";
     // A pinned column is one that the table is partitioned or sorted by, so it cannot be replaced.
-    if (this.#failed.has(attempt) || isPinned(table.metadata, column)) return false;
+    if (this.#failedAttempts.has(attempt) || isPinned(table.metadata, column)) return false;
     if (isKey && !(table.mayChangeKey && canBeKey)) return false;
     // Except between numbers, the source's database may have converted the values differently, so the caller is told.
-    if (!isForNulls && !(isNumber(column.type) && isNumber(type))) table.onGuess(column.name, column.type, type);
-    let isGone = false;
+    if (!onlyIfNull && !(isNumber(column.type) && isNumber(type))) table.onGuess(column.name, column.type, type);
+    let wasRetypedByOther = false;
     const isDone = await table.reshape((metadata) => {
       const { fields } = currentSchema(metadata);
       const at = fields.findIndex(({ id }) => id === column.id);
       const current = fields[at];
       // A retyped column gets a new id. If the old id is gone, another task has retyped the column first, which counts
       // as success.
-      isGone = current === undefined;
+      wasRetypedByOther = current === undefined;
       if (current === undefined) return null;
       const schema = retypedSchema(metadata, column.id, type);
       const convert = storedConverter(current.type, schema.fields[at]!);
       const hasOnlyNulls = nullsTest(current.type, type);
       return {
         schema,
+        // A result of undefined says that the row cannot be converted, and then the table stays as it is.
         convert(row) {
-          const value = isForNulls && !hasOnlyNulls(row[at]) ? undefined : convert(row[at]);
+          const value = onlyIfNull && !hasOnlyNulls(row[at]) ? undefined : convert(row[at]);
           return value === undefined ? undefined : row.with(at, value);
         },
       };
     });
-    if (!isDone && !isGone) this.#failed.add(attempt);
-    return isDone || isGone;
+    if (!isDone && !wasRetypedByOther) this.#failedAttempts.add(attempt);
+    return isDone || wasRetypedByOther;
   }
 }

@@ -26,7 +26,8 @@ export function lakeCopies(context: Context): SinkCopies {
       if (!isKeyed(settings))
         throw new Error(`${connector} appends every change, so its tables are histories and not copies`);
       const field = settings.get("iceberg.tables.route-field");
-      const names = field && valueIn(value, field) === undefined ? [] : router(context)({ key: null, value });
+      const lacksRouteField = field && valueIn(value, field) === undefined;
+      const names = lacksRouteField ? [] : router(context)({ key: null, value });
       if (names.length > 0) return names;
       throw new Error(`${connector} chooses the table for a record of ${topic} by ${field}, which cannot be followed`);
     },
@@ -59,7 +60,7 @@ class LakeCopy implements TableCopy {
   }
 
   /** Returns the name in lower case if the sink matches fields to columns without regard to case. */
-  #folded(name: string): string {
+  #normalizedName(name: string): string {
     return this.#context.settings.get("iceberg.tables.schema-case-insensitive") ? name.toLowerCase() : name;
   }
 
@@ -68,7 +69,9 @@ class LakeCopy implements TableCopy {
    * function that turns the column's stored values into cells.
    */
   #match({ schema }: View, column: ComparedColumn): Match | string {
-    const field = schema.fields.find((one) => this.#folded(recordNameOf(one)) === this.#folded(column.field));
+    const field = schema.fields.find(
+      (one) => this.#normalizedName(recordNameOf(one)) === this.#normalizedName(column.field),
+    );
     if (field === undefined) return "the copy has no such column";
     const cellOf = storedCellOf(field.type, column.exactSchema, column.schema);
     return cellOf === null ? `the copy's column has the type ${kindOfType(field.type)}` : { field, cellOf };
@@ -83,9 +86,9 @@ class LakeCopy implements TableCopy {
 
   /** The table's columns that are not among these fields. */
   async otherFields(fields: readonly string[]): Promise<readonly string[]> {
-    const known = new Set(fields.map((name) => this.#folded(name)));
-    const own = (await this.#load())?.schema.fields.map(recordNameOf) ?? [];
-    return own.filter((name) => !known.has(this.#folded(name)));
+    const sourceNames = new Set(fields.map((name) => this.#normalizedName(name)));
+    const columnNames = (await this.#load())?.schema.fields.map(recordNameOf) ?? [];
+    return columnNames.filter((name) => !sourceNames.has(this.#normalizedName(name)));
   }
 
   /**
@@ -118,8 +121,8 @@ class LakeCopy implements TableCopy {
   async offsets({ id, name }: { readonly name: string; readonly id: string }): Promise<ReadonlyMap<number, number>> {
     const prefix = `${name}/${id}/`;
     const view = await this.#load();
-    const own = [...(view?.progress.offsets ?? [])].filter(([input]) => input.startsWith(prefix));
-    return new Map(own.map(([input, offset]) => [Number(input.slice(prefix.length)), offset]));
+    const ofTopic = [...(view?.progress.offsets ?? [])].filter(([input]) => input.startsWith(prefix));
+    return new Map(ofTopic.map(([input, offset]) => [Number(input.slice(prefix.length)), offset]));
   }
 
   async close(): Promise<void> {

@@ -69,20 +69,20 @@ export function storedCellOf(type: Type, exact: Schema, sent: Schema): CellOf | 
 
 /**
  * Converts a stored value for comparison with a schemaless document, such as one of MongoDB. Structs and maps become
- * Maps by name, and decimals become Decimals. So do timestamps, whose stored microseconds are read as milliseconds with
- * three decimal places.
+ * Maps by name, and decimals become Decimals. A timestamp, which is stored in microseconds, becomes a Decimal that
+ * counts milliseconds.
  */
 function documentOf(type: Type, value: unknown): unknown {
   if (value === null) return null;
   const children = childrenOf(type);
-  const last = children.at(-1)?.type;
+  const itemType = children.at(-1)?.type;
   switch (kindOfType(type)) {
     case "struct":
       return new Map(children.map((child, at) => [recordNameOf(child), documentOf(child.type, (value as Row)[at])]));
     case "map":
-      return new Map((value as Row[]).map(([name, item]) => [String(name), documentOf(last!, item)]));
+      return new Map((value as Row[]).map(([name, item]) => [String(name), documentOf(itemType!, item)]));
     case "list":
-      return (value as Row).map((item) => documentOf(last!, item));
+      return (value as Row).map((item) => documentOf(itemType!, item));
     case "decimal":
       return new Decimal(value as bigint, parametersOf(type as string)[1]!);
     case "timestamp":

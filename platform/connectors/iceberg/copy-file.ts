@@ -1,4 +1,4 @@
-// Hands the rows of one data file to `blum verify`.
+// Hands the rows of one data file to `blum verify`, as cells: values in the form in which they are compared.
 import type { Cell, RowsRequest, WriteCell } from "@blumfeld/connect";
 import { type Field, type FileColumn, openColumns, type Store } from "@blumfeld/iceberg";
 import type { CellOf } from "../compare/cells.ts";
@@ -31,29 +31,32 @@ export async function readFile(
   const { onRow, signal } = request;
   const fields = matches.map(({ field }) => field);
   const { columns, parts } = await openColumns(store, file, { type: "struct", fields }, former);
-  // A cell is a value in the form that is compared. A shortcut writes it straight from the file's bytes, and returns
-  // false for a value that it cannot handle. A negative `start` below means a null, or that there is no shortcut.
+  // A shortcut writes a cell straight from the file's bytes, and returns false for a value that it cannot handle.
   const shortcuts = columns.map(
     ({ stored }, at) => stored && shortcutOf(fields[at]!.type, request.columns[at]!.exactSchema, stored),
   );
-  // These functions run for each cell. `at` is the position of a requested column, and all lists have an entry for it.
-  let row = 0;
-  const cell = (at: number): Cell => {
-    const value = columns[at]!.value(row);
+  // `onRow` gets these two functions, which read the current row. `at` is the index of a requested column.
+  let rowInPart = 0;
+  const cellAt = (at: number): Cell => {
+    const value = columns[at]!.value(rowInPart);
     return value === null ? null : matches[at]!.cellOf(value);
   };
-  const write: WriteCell = (at, writer) => {
-    const shortcut = shortcuts[at] ?? null;
-    const start = shortcut === null ? -1 : columns[at]!.stored!.starts[row]!;
-    if (start < 0 || !shortcut!(start, writer)) writer.cell(cell(at));
+  const writeCellAt: WriteCell = (at, writer) => {
+    const shortcut = shortcuts[at];
+    if (shortcut) {
+      // The offset of the value's bytes is negative for a null.
+      const byteOffset = columns[at]!.stored!.starts[rowInPart]!;
+      if (byteOffset >= 0 && shortcut(byteOffset, writer)) return;
+    }
+    writer.cell(cellAt(at));
   };
-  // `cell` and `write` read the variable `row`, which this loop sets. `start` is the part's first row in the file.
-  const handOver = (start: number, count: number): void => {
-    for (row = 0; row < count; row++) if (deleted[start + row] !== 1) onRow(cell, write);
+  const handOverPart = (firstRow: number, rowCount: number): void => {
+    for (rowInPart = 0; rowInPart < rowCount; rowInPart++)
+      if (deleted[firstRow + rowInPart] !== 1) onRow(cellAt, writeCellAt);
   };
   for await (const { count, start } of parts) {
     signal.throwIfAborted();
-    handOver(start, count);
+    handOverPart(start, count);
   }
   return columns;
 }

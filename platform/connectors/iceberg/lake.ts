@@ -58,13 +58,12 @@ const machineKeys: Place = {
   name: "aws:credentials",
 };
 /** Writes a URL so that two spellings of one address are equal. */
-const sameAddress = (url: string): string => url.replace("//localhost:", "//127.0.0.1:").replace(/\/+$/, "");
+const normalizedAddress = (url: string): string => url.replace("//localhost:", "//127.0.0.1:").replace(/\/+$/, "");
 
 /**
- * Connects to the catalog that the configuration names, or to the one that the worker offers. Only the latter gets the
- * login of the writer's owner. Each location that a table names is checked with `requirePlace` before it is used. The
- * owner is the user on whose behalf the connector or job runs, and `requirePlace` rejects if they may not reach a file,
- * a host or the machine's AWS keys. Returns the catalog's client and all else that a table's writer needs.
+ * Connects to the catalog that the configuration names, or else to the one that the worker offers. Returns the
+ * catalog's client and all else that a table's writer needs. The *owner* is the user on whose behalf the connector or
+ * job runs. `worker.requirePlace` rejects if they may not reach a file, a host or the machine's AWS keys.
  */
 export async function openLake(
   config: Config,
@@ -72,23 +71,25 @@ export async function openLake(
   logger: Logger,
   use: "read" | "write" = "write",
 ): Promise<OpenedLake> {
-  const own = optionsBelow(config, "iceberg.catalog.");
+  const options = optionsBelow(config, "iceberg.catalog.");
   const offered = worker?.catalog() ?? null;
-  const uri = own.uri || offered?.url;
+  const uri = options.uri || offered?.url;
   if (uri === undefined)
     throw new TableProblem(
       `there is no catalog; set ${setting}, or start one beside this service: blum start --with connect,catalog`,
     );
   // The owner's login is sent only to the worker's own catalog, and only if the user has set no login, headers, prefix
   // or certificates. With such settings, it could reach somebody else.
-  const hasOwnLogin = Object.keys(own).some((name) =>
+  const hasConnectionOptions = Object.keys(options).some((name) =>
     /^(token$|credential|rest\.|ssl\.|header\.(?!x-iceberg)|prefix)/i.test(name),
   );
   const workerCatalog =
-    offered !== null && sameAddress(uri) === sameAddress(offered.url) && !hasOwnLogin ? offered : null;
+    offered !== null && normalizedAddress(uri) === normalizedAddress(offered.url) && !hasConnectionOptions
+      ? offered
+      : null;
   // Without keys of their own, signed requests use the AWS keys of the worker's machine, which needs a permission.
-  const isSigned = /true|sigv4/i.test(`${own["rest.sigv4-enabled"]} ${own["rest.auth.type"]}`);
-  if (isSigned && !(own["rest.access-key-id"] && own["rest.secret-access-key"]))
+  const isSigned = /true|sigv4/i.test(`${options["rest.sigv4-enabled"]} ${options["rest.auth.type"]}`);
+  if (isSigned && !(options["rest.access-key-id"] && options["rest.secret-access-key"]))
     await worker?.requirePlace(machineKeys);
   const tls = workerCatalog?.truststore
     ? tlsFrom({ "ssl.truststore.location": workerCatalog.truststore }, "")
@@ -98,28 +99,10 @@ export async function openLake(
     const authorization = await workerCatalog?.authorization();
     return client.fetch(url, authorization ? { ...init, headers: { ...init.headers, authorization } } : init);
   };
-  const rest = new RestCatalog({ ...own, uri: workerCatalog?.url ?? uri }, fetch);
+  const rest = new RestCatalog({ ...options, uri: workerCatalog?.url ?? uri }, fetch);
   const stores = new Stores();
-  const storeOf = ({ metadata, propertiesFor }: CatalogTable) => {
-    // The folders in buckets that were checked already. A local file is checked at each use.
-    const allowed = new Set<string>();
-    return stores.open(async (location) => {
-      // Only the user or the operator decides whether the machine's role is asked for keys.
-      const provider = { "client.credentials-provider": own["client.credentials-provider"] ?? "" };
-      const properties = { ...propertiesFor(location), ...(workerCatalog === null && provider) };
-      // Blumfeld's catalog has chosen the table's location, and has checked the owner's permission on the table.
-      const isVouchedFor =
-        workerCatalog !== null &&
-        isBelow(location, metadata.location) &&
-        !Object.keys(own).some((name) => /^(s3|client)\./.test(name));
-      const stored = storedLocation(location, properties);
-      if (!isVouchedFor && !allowed.has(posix.dirname(stored))) {
-        for (const place of placesOf(stored, properties, use)) await worker?.requirePlace(place);
-        if (localPath(stored) === null) allowed.add(posix.dirname(stored));
-      }
-      return properties;
-    });
-  };
+  const isWorkerCatalog = workerCatalog !== null;
+  const storeOf = (table: CatalogTable) => checkedStore(stores, table, { options, isWorkerCatalog, worker, use });
   return {
     catalog: {
       load: (name) => rest.load(name).then((table) => table && { metadata: table.metadata, store: storeOf(table) }),
@@ -139,9 +122,46 @@ export async function openLake(
   };
 }
 
+interface StoreAccess {
+  /** The settings below `iceberg.catalog.`, without that prefix. */
+  readonly options: Properties;
+  /** Whether the catalog is the one that the worker offers, and has got the owner's login. */
+  readonly isWorkerCatalog: boolean;
+  readonly worker: Pick<SinkWorker, "requirePlace"> | undefined;
+  readonly use: "read" | "write";
+}
+
 /**
- * Returns what the writer's owner needs permission for in order to use a location. For a local path, that is the file.
- * For a bucket, it is the host, and also the machine's AWS keys if `properties` has no keys.
+ * Opens the store for a table's files. Before a location is used, `requirePlace` checks that the writer's owner may
+ * reach its file or host, unless the worker's own catalog has done that. `options` are the user's catalog settings.
+ */
+function checkedStore(
+  stores: Stores,
+  { metadata, propertiesFor }: CatalogTable,
+  { isWorkerCatalog, options, use, worker }: StoreAccess,
+) {
+  // A folder in a bucket is checked once. A local file is checked at each use.
+  const checkedFolders = new Set<string>();
+  const hasStorageOptions = Object.keys(options).some((name) => /^(s3|client)\./.test(name));
+  // With this property, the machine's role is asked for keys. So a foreign catalog's value is replaced by the user's.
+  const userProvider = { "client.credentials-provider": options["client.credentials-provider"] ?? "" };
+  return stores.open(async (location) => {
+    const properties = { ...propertiesFor(location), ...(!isWorkerCatalog && userProvider) };
+    // The worker's catalog has chosen the table's location, and has checked the owner's permission on the table.
+    const isCheckedByCatalog = isWorkerCatalog && isBelow(location, metadata.location) && !hasStorageOptions;
+    const stored = storedLocation(location, properties);
+    if (!isCheckedByCatalog && !checkedFolders.has(posix.dirname(stored))) {
+      for (const place of placesOf(stored, properties, use)) await worker?.requirePlace(place);
+      if (localPath(stored) === null) checkedFolders.add(posix.dirname(stored));
+    }
+    return properties;
+  });
+}
+
+/**
+ * Returns what the writer's owner needs permission for in order to use a location. For a local path, that is the file,
+ * and a writer must also be permitted to read it. For a bucket, it is the host, and also the machine's AWS keys if
+ * `properties` has no keys.
  */
 function placesOf(location: string, properties: Properties, use: "read" | "write"): Place[] {
   const path = localPath(location);

@@ -40,19 +40,23 @@ const sizeOf = ({ first, waiting }: Queue): number => waiting.length - first;
 const isLoneTombstone = ({ position, record }: PositionedRecord): boolean => position === null && record.value === null;
 
 /**
- * Whether one record is to be applied before another. Their positions in the database's log decide, and at the same
- * position a truncate is first. Otherwise their timestamps decide, and at last their partitions' numbers. A lone
- * tombstone is one whose deletion the task has not seen, so that it has no position.
+ * Whether one record is to be applied before another. The first of these rules that tells them apart decides:
+ *
+ * 1. The earlier position in the database's log is first. At the same position, a truncate is first.
+ * 2. The earlier timestamp is first.
+ * 3. A lone tombstone is first. It has no position, because its deletion was read before a restart of the task, and so
+ *    came before all records that still wait.
+ * 4. The lower partition is first.
  */
 function isBefore(one: PositionedRecord, other: PositionedRecord): boolean {
   const order = orderOf(one.position, other.position);
   if (order !== null && order !== 0) return order < 0;
   if (order === 0 && isTruncate(one.record) !== isTruncate(other.record)) return isTruncate(one.record);
   const timeDifferenceMs = (one.record.timestamp ?? 0) - (other.record.timestamp ?? 0);
-  // After a restart, a tombstone lacks the position of its deletion, which came before all records that still wait.
-  if (timeDifferenceMs === 0 && isLoneTombstone(one) && other.position !== null) return true;
-  if (timeDifferenceMs === 0 && isLoneTombstone(other) && one.position !== null) return false;
-  return (timeDifferenceMs || one.record.original.partition - other.record.original.partition) < 0;
+  if (timeDifferenceMs !== 0) return timeDifferenceMs < 0;
+  if (isLoneTombstone(one) && other.position !== null) return true;
+  if (isLoneTombstone(other) && one.position !== null) return false;
+  return one.record.original.partition < other.record.original.partition;
 }
 
 export class LogOrder {
@@ -85,17 +89,17 @@ export class LogOrder {
   }
 
   /**
-   * Takes the records of a `put`, and returns those whose turn has come. It ignores records that it has had. Only
-   * topics with several partitions have to ask whether a partition has unread records, which might come first.
+   * Takes the records of a `put`, and returns those whose turn has come. It ignores records that it has had. In a topic
+   * with several partitions, it first asks which of them have unread records, because these might come first.
    */
   async next(records: readonly SinkRecord[]): Promise<PositionedRecord[]> {
     for (const record of records) this.#add(record);
-    const busy = [...this.#topics.values()]
+    const topicsWithRecords = [...this.#topics.values()]
       .map((queues) => [...queues.values()])
       .filter((queues) => queues.some((queue) => sizeOf(queue) > 0));
-    await this.#findUnread(busy.filter((queues) => queues.length > 1).flat());
+    await this.#findUnread(topicsWithRecords.filter((queues) => queues.length > 1).flat());
     const ready: PositionedRecord[] = [];
-    for (const queues of busy) {
+    for (const queues of topicsWithRecords) {
       merge(queues, ready);
       for (const queue of queues) this.#trimQueue(queue);
     }

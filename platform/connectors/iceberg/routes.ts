@@ -17,26 +17,26 @@ export function router({
   const field = settings.get("iceberg.tables.route-field");
   if (!field) return () => tables;
   const patterns = tables.map((table) => javaRegExp(tableOption(config, table, "route-regex"), { isWhole: true }));
-  // A tombstone has no value, so it can be routed only by its key. That is needed only in tables with keys, and only if
-  // nothing else deletes the row. If records name their operation, a record for the deletion has come before the
-  // tombstone. They do so with `cdc-field`, and in Debezium's envelopes, which a route field in `source.` or `after.` implies.
-  const needsTombstones =
-    isKeyed(settings) && !settings.get("iceberg.tables.cdc-field") && !/^(source|after)\./.test(field);
+  const isDynamic = tables.length === 0;
+  // A route field in `source.` or `after.` implies Debezium's envelopes, which name their operation.
+  const recordsNameOperation = Boolean(settings.get("iceberg.tables.cdc-field")) || /^(source|after)\./.test(field);
+  // Where records name their operation, a deletion has come before each tombstone. Otherwise the tombstone itself must
+  // delete the row, and is routed by its key.
+  const needsTombstones = isKeyed(settings) && !recordsNameOperation;
   const isRoutedByRow = isKeyed(settings) && field.startsWith("after.");
   return ({ key, value }) => {
     if (value === null && !needsTombstones) return [];
     // The envelope of a deletion has its row in `before`.
     const isDeletion = isKeyed(settings) && isEnvelope(value) && value.op === "d";
     const route = valueAt(value ?? key, isDeletion ? field.replace(/^after\./, "before.") : field);
-    // A value without the field matches none of the configured tables' patterns, and is skipped like any other that
-    // matches none. Below, a missing field is an error in two cases: with dynamic routing, which has no other way to
-    // name a table, and in a tombstone's key, where skipping would leave a row undeleted.
-    if (route === null && value !== null && tables.length > 0) return [];
+    // Dynamic routing has no other way to name a table, and skipping a tombstone would leave its row undeleted.
+    const isRouteRequired = isDynamic || value === null;
+    if (route === null && !isRouteRequired) return [];
     if (route === null)
       throw new DataError(
         `the ${value === null ? "key of the tombstone" : "value"} has no field ${field}, which names its table`,
       );
-    if (tables.length > 0) return tables.filter((_, at) => patterns[at]!.test(String(route)));
+    if (!isDynamic) return tables.filter((_, at) => patterns[at]!.test(String(route)));
     const name = String(route).toLowerCase();
     if (!isTableName(name)) throw new DataError(`the field ${field} does not name a table; it must be NAMESPACE.TABLE`);
     if (isRoutedByRow) requireSameTable(value, field, name);

@@ -16,9 +16,13 @@ export function rowRemovals({ settings }: Pick<Context, "settings">): (record: S
   if (!field || !isKeyed(settings) || settings.get("iceberg.tables.dynamic-enabled")) return () => null;
   return (record) => {
     const { value } = record;
-    if (!isEnvelope(value))
-      return cdcField && namesRemoval(value, cdcField) && valueAt(value, field) === null ? record : null;
+    if (!isEnvelope(value)) {
+      const isUnroutedRemoval = cdcField && namesRemoval(value, cdcField) && valueAt(value, field) === null;
+      return isUnroutedRemoval ? record : null;
+    }
+    // Debezium's envelope has the row in `after`. Only a route field in it lets a row move between tables.
     if (!field.startsWith("after.")) return null;
+    // For the other tables, an update ("u") becomes the deletion ("d") of the updated row.
     if (value.op === "u") return { ...record, value: { ...value, op: "d", before: value.after, after: null } };
     return namesRemoval(value, "op") ? record : null;
   };

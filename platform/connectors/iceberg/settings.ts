@@ -124,8 +124,8 @@ export function sinkProblems(settings: SinkSettings, config: Config): ConfigProb
   const isDynamic = settings.get("iceberg.tables.dynamic-enabled");
   const isRouted = Boolean(settings.get("iceberg.tables.route-field"));
   const hasTables = tables.length > 0;
-  if (isDynamic === hasTables)
-    add("iceberg.tables", "or iceberg.tables.dynamic-enabled=true must be set, but not both");
+  const hasBothOrNeither = isDynamic === hasTables;
+  if (hasBothOrNeither) add("iceberg.tables", "or iceberg.tables.dynamic-enabled=true must be set, but not both");
   if (isDynamic && !isRouted)
     add("iceberg.tables.route-field", "is missing; name the field that has each record's table");
   for (const table of tables) {

@@ -54,12 +54,13 @@ export class TableKey {
   }
 
   /**
-   * The fields of the record's key. A key of MongoDB has the field `id` for the column `_id`, unless the row has an
-   * `id` of its own that is the key.
+   * The names of the columns that the record's key stands for, which usually are its fields. But a key of MongoDB,
+   * which is `{ id }`, stands for the column `_id`, unless the row has a field `id` with the key's value.
    */
-  #fieldsOfKey(schema: Schema, { key: { value: key }, value }: Change): string[] {
+  #fieldsOfKey(schema: Schema, { key: { value: key }, value: row }: Change): string[] {
     if (!isDocumentKey(key) || this.columnOf(schema, "_id") === undefined) return isFields(key) ? Object.keys(key) : [];
-    const hasOwnId = isFields(value) ? String(value.id) === String(key.id) : this.columnOf(schema, "id") !== undefined;
-    return [hasOwnId ? "id" : "_id"];
+    // Without a row, as in a deletion, it is enough that the table has a column `id`.
+    const isColumnId = isFields(row) ? String(row.id) === String(key.id) : this.columnOf(schema, "id") !== undefined;
+    return [isColumnId ? "id" : "_id"];
   }
 }

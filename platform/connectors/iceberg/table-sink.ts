@@ -58,6 +58,9 @@ export interface Handling {
   readonly onGuess?: RetypedTable["onGuess"] | undefined;
 }
 
+/** A lenient conversion lets a column take values of another kind, such as a number as a string. */
+type ConversionMode = "strict" | "lenient";
+
 const headerOf = ({ headers }: SinkRecord, wanted: string) => headers.find(({ name }) => name === wanted);
 
 export class TableSink {
@@ -75,7 +78,7 @@ export class TableSink {
    * The values of the rows that were deleted for a change of their key. Such a change is a deletion and an insertion,
    * and the insertion lacks the large values.
    */
-  readonly #moved = new RecentMap<string, ReadonlyMap<number, unknown>>(100);
+  readonly #rowsDeletedForKeyChange = new RecentMap<string, ReadonlyMap<number, unknown>>(100);
   #index: IndexStore | null = null;
   /** Null until a record needs them, and again when they may have changed. */
   #keyIds: readonly number[] | null = null;
@@ -148,13 +151,13 @@ export class TableSink {
       await this.writer.table.load();
       return this.writer.renew();
     }
-    const { config, connector: writer, settings } = this.#context;
+    const { config, connector, settings } = this.#context;
     const properties = {
       ...optionsBelow(config, "iceberg.table.write-props."),
       ...optionsBelow(config, "iceberg.tables.write-props."),
     };
     const table = await Table.open(
-      { name: this.name, branch: this.#option("commit-branch") || "main", writer, properties },
+      { name: this.name, branch: this.#option("commit-branch") || "main", writer: connector, properties },
       this.#lake,
     );
     if (table === null) return;
@@ -171,7 +174,7 @@ export class TableSink {
   async create(record: SinkRecord, change: Change, samples: readonly unknown[]): Promise<void> {
     const partitionBy = this.#option("partition-by");
     const struct = firstSchema(change, this.rules, samples, partitionBy);
-    // A record that will be refused must not decide the columns.
+    // This conversion throws for a record that would be refused, because such a record must not decide the columns.
     const convert = rowConverter(struct, change.schema, { ...this.rules, keepsEmptyLists: false, onUnknown() {} });
     convert(change.value);
     const schema = withIdentifiers(struct, this.#isKeyed ? this.#key.idsIn(struct, change) : []);
@@ -195,7 +198,7 @@ export class TableSink {
    */
   apply(record: SinkRecord, change: Change, hooks: TaskHooks, handling: Handling = {}): Promise<void> | null {
     try {
-      const work = this.#applyAsItIs(record, change, hooks, false);
+      const work = this.#applyWithoutRetyping(record, change, hooks, "strict");
       return work?.catch((error: unknown) => this.#retypeAndApply(error, record, change, hooks, handling)) ?? null;
     } catch (error) {
       return this.#retypeAndApply(error, record, change, hooks, handling);
@@ -265,9 +268,8 @@ export class TableSink {
   }
 
   /**
-   * Gives an empty table the columns of this row. `keyNames`: the new key, or null if the table keeps its own. It does
-   * nothing if the schema may not evolve or is right already. The conversion of rows is never called, because there are
-   * none.
+   * Gives an empty table the columns of this row, unless its schema may not evolve or is right already. The key columns
+   * are those that the settings name, or else `keyNames`, or else the table's present identifier fields.
    */
   async renew(change: Change, keyNames: readonly string[] | null, hooks: TaskHooks): Promise<void> {
     if (!this.rules.isEvolving) return;
@@ -280,8 +282,9 @@ export class TableSink {
       if (missing !== undefined) throw new DataError(`the rows lack the key column ${missing}; name other key columns`);
       return withIdentifiers(struct, ids as number[]);
     };
-    const content = (one: Schema) => [one.fields, one["identifier-field-ids"] ?? []];
-    if (isDeepStrictEqual(content(schemaFor(this.metadata)), content(currentSchema(this.metadata)))) return;
+    const columnsAndKey = (schema: Schema) => [schema.fields, schema["identifier-field-ids"] ?? []];
+    if (isDeepStrictEqual(columnsAndKey(schemaFor(this.metadata)), columnsAndKey(currentSchema(this.metadata)))) return;
+    // `convert` is never called, because the table has no rows.
     await this.#reshape(
       change,
       hooks,
@@ -295,7 +298,7 @@ export class TableSink {
    * called if the database may have converted its own values differently.
    */
   retype(column: Field, type: Type, change: Change, hooks: TaskHooks, onGuess: () => void): Promise<boolean> {
-    return this.#retyper.retype(this.#retyped(change, hooks, onGuess), column, type);
+    return this.#retyper.retype(this.#viewForRetyper(change, hooks, onGuess), column, type);
   }
 
   async close(isIndexTrusted: boolean): Promise<void> {
@@ -363,10 +366,16 @@ export class TableSink {
 
   /**
    * Applies a change, and evolves the schema if it needs new or wider columns. Throws a DataError if the change does
-   * not fit even so. With `isLenient`, columns also take values of another kind, such as a number as a string. Returns
-   * a promise only if there is something to wait for.
+   * not fit even so. If `mode` is "lenient", columns also take values of another kind, such as a number as a string.
+   * Returns a promise only if there is something to wait for.
    */
-  #applyAsItIs(record: SinkRecord, change: Change, hooks: TaskHooks, isLenient: boolean): Promise<void> | null {
+  #applyWithoutRetyping(
+    record: SinkRecord,
+    change: Change,
+    hooks: TaskHooks,
+    mode: ConversionMode,
+  ): Promise<void> | null {
+    const isLenient = mode === "lenient";
     const writer = this.#writer;
     // JSON that was decoded straight into the table's columns takes a fast path, if that decoding is still valid.
     const json = change.json === undefined || isLenient ? null : this.#jsonRows.renewed(change.json);
@@ -380,7 +389,7 @@ export class TableSink {
       writer.delete(key);
     } else {
       const row = (isLenient ? this.#lenientRows : this.#rows).rowOf(change);
-      if (row === null) return this.#evolveFor(record, change, hooks, isLenient);
+      if (row === null) return this.#evolveFor(record, change, hooks, mode);
       // The source omits large values that an update has not changed, so they must come from the former row.
       if (this.#isKeyed && row.includes(unchanged)) return this.#addPartial(record, row);
       writer.add(row);
@@ -392,32 +401,43 @@ export class TableSink {
 
   /**
    * Tries a change again that did not fit, after giving columns other types where the settings allow that. Otherwise it
-   * throws `error` again. Columns may be widened, or as a last resort become strings. A list column that has had only
-   * empty lists may get the type of its first element. A late change, from before others that were applied already, may
-   * have the columns' former types, and is converted leniently.
+   * throws `error` again. There are three reasons to try:
+   *
+   * - A column may be widened, or as a last resort become a string.
+   * - A list column that has had only empty lists, and was taken for strings, may get the type of its first element.
+   * - A late change, from before others that were applied already, may have the columns' former types.
    */
   async #retypeAndApply(error: unknown, record: SinkRecord, change: Change, hooks: TaskHooks, handling: Handling) {
     if (!(error instanceof DataError) || change.operation !== "write" || !this.rules.isEvolving) throw error;
     const { settings } = this.#context;
-    const isFollowing = this.#isKeyed && settings.get("iceberg.tables.follow-source-enabled");
     const { kind, schema } = change;
-    // Falling back to strings is not right for two kinds of records. A database's row with a schema says exactly which
-    // type the column needs. In plain JSON without a schema, one stray value must not turn a whole column into strings.
-    const isRowWithoutSchema = kind === "row" && schema === null;
-    const isOtherWithSchema = kind !== "row" && schema !== null;
-    const mayUseStrings = isFollowing && (kind === "document" || isRowWithoutSchema || isOtherWithSchema);
+    const mayUseStrings = this.#mayFallBackToStrings(change);
     const mayWiden = mayUseStrings || (kind === "plain" && settings.get("iceberg.tables.json-types-enabled"));
-    const mayBeFirstElement = this.rules.keepsEmptyLists === true && schema === null;
-    if (!mayWiden && !mayBeFirstElement && !handling.isLate) throw error;
+    const mayTypeEmptyLists = this.rules.keepsEmptyLists === true && schema === null;
+    if (!mayWiden && !mayTypeEmptyLists && !handling.isLate) throw error;
     // A list of strings is a guess only in a table that the sink has created. In any other, a person has chosen that
     // type.
-    if (mayBeFirstElement && this.isOwn)
-      await this.#retyper.typeEmptyLists(this.#retyped(change, hooks), change, hooks.samples());
+    if (mayTypeEmptyLists && this.isOwn)
+      await this.#retyper.typeEmptyLists(this.#viewForRetyper(change, hooks), change, hooks.samples());
     if (mayWiden) {
-      const table = this.#retyped(change, hooks, handling.onGuess);
+      const table = this.#viewForRetyper(change, hooks, handling.onGuess);
       await this.#retyper.widenFor(table, change, hooks.samples(), mayUseStrings);
     }
-    await this.#applyAsItIs(record, change, hooks, mayUseStrings || mayBeFirstElement || handling.isLate === true);
+    const isLenient = mayUseStrings || mayTypeEmptyLists || handling.isLate === true;
+    await this.#applyWithoutRetyping(record, change, hooks, isLenient ? "lenient" : "strict");
+  }
+
+  /**
+   * Whether a column that cannot hold this change's value may become a column of strings. A change's `kind` is "row" if
+   * it comes from a database's table, "document" if it comes from MongoDB, and otherwise "plain".
+   */
+  #mayFallBackToStrings({ kind, schema }: Change): boolean {
+    if (!this.#isKeyed || !this.#context.settings.get("iceberg.tables.follow-source-enabled")) return false;
+    if (kind === "document") return true;
+    // A database's row with a schema says exactly which type the column needs.
+    if (kind === "row") return schema === null;
+    // In plain JSON without a schema, one stray value must not turn a whole column into strings.
+    return schema !== null;
   }
 
   /**
@@ -425,7 +445,7 @@ export class TableSink {
    * database's row may retype a key column. `onGuess` is told if stored values are converted in a way that the database
    * may have done differently.
    */
-  #retyped(change: Change, hooks: TaskHooks, onGuess: RetypedTable["onGuess"] = () => {}): RetypedTable {
+  #viewForRetyper(change: Change, hooks: TaskHooks, onGuess: RetypedTable["onGuess"] = () => {}): RetypedTable {
     const keyIds = this.#keyIds ?? [];
     const reshape = (plan: (metadata: TableMetadata) => Reshaping | null) =>
       this.#reshape(change, hooks, plan, this.keyNames);
@@ -453,13 +473,13 @@ export class TableSink {
   }
 
   /** Evolves the table's schema for a change, and then applies it. */
-  async #evolveFor(record: SinkRecord, change: Change, hooks: TaskHooks, isLenient: boolean): Promise<void> {
-    const rows = isLenient ? this.#lenientRows : this.#rows;
+  async #evolveFor(record: SinkRecord, change: Change, hooks: TaskHooks, mode: ConversionMode): Promise<void> {
+    const rows = mode === "lenient" ? this.#lenientRows : this.#rows;
     const plan = (metadata: TableMetadata) => rows.evolved(metadata, change, hooks.samples());
     if (plan(this.#writer.metadata) === null)
       throw new DataError("the value has fields for which no column can be made; give them one type");
     await this.#writer.evolve(plan);
-    await this.#applyAsItIs(record, change, hooks, isLenient);
+    await this.#applyWithoutRetyping(record, change, hooks, mode);
   }
 
   /** The values of a key's present row, by column id. Undefined if it has none. */
@@ -473,23 +493,24 @@ export class TableSink {
   /** Deletes a row whose key changes, and keeps its values for the insertion that follows. */
   async #deleteForKeyChange(key: Row): Promise<void> {
     const values = await this.#valuesOf(key);
-    if (values !== undefined) this.#moved.set(this.#writer.identityOf(key), values);
+    if (values !== undefined) this.#rowsDeletedForKeyChange.set(this.#writer.identityOf(key), values);
     this.#writer.delete(key);
   }
 
   /**
    * Writes a row in which the source has omitted large values that did not change, marked as `unchanged`. If the row's
-   * key has changed, they come from the old key's row, or from `#moved` if that was deleted already. Otherwise the
+   * key has changed, they come from the old key's row, which is remembered if it was deleted already. Otherwise the
    * writer takes them from this key's former row. Throws a DataError if there is none.
    */
   async #addPartial(record: SinkRecord, row: Row): Promise<void> {
     const writer = this.#writer;
     const { fields } = currentSchema(writer.metadata);
-    const header = headerOf(record, "__debezium.oldkey");
-    const oldKey = header && this.#rows.keyOf(header);
-    const former = oldKey && ((await this.#valuesOf(oldKey)) ?? this.#moved.get(writer.identityOf(oldKey)));
-    if (former !== undefined)
-      writer.add(row.map((value, at) => (value === unchanged ? (former.get(fields[at]!.id) ?? null) : value)));
+    const oldKeyHeader = headerOf(record, "__debezium.oldkey");
+    const oldKey = oldKeyHeader && this.#rows.keyOf(oldKeyHeader);
+    const oldKeyValues =
+      oldKey && ((await this.#valuesOf(oldKey)) ?? this.#rowsDeletedForKeyChange.get(writer.identityOf(oldKey)));
+    if (oldKeyValues !== undefined)
+      writer.add(row.map((value, at) => (value === unchanged ? (oldKeyValues.get(fields[at]!.id) ?? null) : value)));
     else {
       const hasFormer = await writer.hasFormer(row);
       if (!hasFormer)

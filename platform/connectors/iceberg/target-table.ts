@@ -25,7 +25,7 @@ export interface Input {
 }
 
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
-const snapshotsQuietMax = 8000;
+const snapshotsWithoutNoticeMax = 8000;
 
 export class TargetTable {
   readonly sink: TableSink;
@@ -58,11 +58,11 @@ export class TargetTable {
   followed({ name, partitionCount, topic }: Input, inputs: () => readonly Input[]): FollowedTopic {
     let followed = this.#followed.get(topic);
     if (followed !== undefined) return followed;
-    const prefix = name.replace(/\d+$/, "");
-    const inputNames = new Set(inputs().map((one) => one.name));
+    const topicPrefix = name.replace(/\d+$/, "");
+    const inputNames = new Set(inputs().map((other) => other.name));
     // Offsets for partitions of this topic that this task does not read show that another task writes the table too.
-    const isShared = [...this.offsets.keys()].some((one) => one.startsWith(prefix) && !inputNames.has(one));
-    const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((one) => one === topic);
+    const isShared = [...this.offsets.keys()].some((other) => other.startsWith(topicPrefix) && !inputNames.has(other));
+    const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((other) => other === topic);
     const marks = Object.hasOwn(this.#marks, topic) ? this.#marks[topic]! : {};
     followed = new FollowedTopic(this.#context, this.sink, topic, marks, { partitionCount, isShared, isOnlyTopic });
     this.#followed.set(topic, followed);
@@ -85,8 +85,8 @@ export class TargetTable {
   }
 
   /**
-   * Makes the notices agree with the table. Call it when all that the task has taken is committed. It also loads the
-   * state of the topics that have had no record yet, so that their outdated notices are withdrawn.
+   * Makes the notices agree with the table. Call it when all that the task has taken is committed. Topics with
+   * stored marks get their `FollowedTopic` first, so that their outdated notices go even if no record has come.
    */
   async settle(inputs: readonly Input[]): Promise<void> {
     for (const input of inputs) if (Object.hasOwn(this.#marks, input.topic)) this.followed(input, () => inputs);
@@ -101,8 +101,8 @@ export class TargetTable {
     if (writer === null || notices === undefined) return;
     const { metadata, properties } = writer.table.view;
     const subject = `snapshots ${table}`;
-    const isMany = metadata.snapshots.length > snapshotsQuietMax && !(snapshotsMaxProperty in properties);
-    const text = `The table ${table} has more than ${snapshotsQuietMax} snapshots, so its commits get slow and will fail at last. Give the connector ${connector} the option iceberg.tables.write-props.${snapshotsMaxProperty}=1000, which expires all but that many.`;
+    const isMany = metadata.snapshots.length > snapshotsWithoutNoticeMax && !(snapshotsMaxProperty in properties);
+    const text = `The table ${table} has more than ${snapshotsWithoutNoticeMax} snapshots, so its commits get slow and will fail at last. Give the connector ${connector} the option iceberg.tables.write-props.${snapshotsMaxProperty}=1000, which expires all but that many.`;
     if (isMany && !this.#hasRaisedSnapshotNotice) await notices.raise({ subject, kind: "doubtful", text, table });
     if (!isMany && notices.list().some((one) => one.subject === subject)) await notices.withdraw(subject);
     this.#hasRaisedSnapshotNotice = isMany;
@@ -117,16 +117,16 @@ export class TargetTable {
   }
 
   /**
-   * Drops what is not committed, and reads the table's offsets and marks again. The followed topics are dropped too, to
-   * be made again from these marks. With `isNew`, the table was missing until now, and those that have no marks stay.
+   * Drops what is not committed, and reads the table's offsets and marks again. Each `FollowedTopic` is dropped too,
+   * and is made again from its marks when it is needed. `wasMissing` says that the table did not exist until now.
    */
-  async reset(nowMs: number, isNew = false): Promise<void> {
+  async reset(nowMs: number, { wasMissing = false } = {}): Promise<void> {
     await this.drop();
     await this.sink.reset();
     this.#beganMs = nowMs;
     this.#committedMs = nowMs;
-    // A new table keeps the followed topics, because they know the records that were refused before it existed.
-    if (!isNew) this.#followed.clear();
+    // A new table keeps those without marks, because they know the records that were refused before it existed.
+    if (!wasMissing) this.#followed.clear();
     if (this.sink.writer === null) return;
     const { marks, offsets, starts } = this.#progress();
     this.offsets = new Map(offsets);
@@ -140,7 +140,7 @@ export class TargetTable {
    * unless the offsets have advanced. If they have advanced only by records for the task's other tables, one is due
    * just once an hour, so that an idle table does not collect empty snapshots.
    */
-  async seal(inputs: readonly Input[], nowMs: number, isOnlyTable: boolean, isForced = false): Promise<void> {
+  async seal(inputs: readonly Input[], nowMs: number, { isForced = false, isOnlyTable = false }): Promise<void> {
     // An input is omitted if the table has no offset for it yet and nothing was read from it.
     const ranges = this.#offsetRanges(inputs).filter(({ end, expected, start }) => expected !== null || end > start);
     const isAhead = ranges.some(({ end, expected }) => end !== expected);
@@ -191,12 +191,12 @@ export class TargetTable {
   isMaintainedBy(inputs: readonly Input[]): boolean {
     if (this.sink.writer === null) return false;
     const { offsets } = this.#progress();
-    const isFirst = ({ name, partition }: Input): boolean => {
+    const isLowestPartition = ({ name, partition }: Input): boolean => {
       for (let lower = 0; lower < partition; lower++)
         if (offsets.has(name.replace(/\d+$/, String(lower)))) return false;
       return offsets.has(name);
     };
-    return inputs.some(isFirst);
+    return inputs.some(isLowestPartition);
   }
 
   /**

@@ -51,7 +51,7 @@ export class IcebergSinkTask implements SinkTask {
   /** By topic and partition. */
   #inputs = new Map<string, Input[]>();
   /** Null if rows are only appended, in any order. */
-  readonly #order: LogOrder | null;
+  readonly #logOrder: LogOrder | null;
   /** The dead letters of this `put`. The offsets may pass a refused record only when its dead letter is stored. */
   readonly #deadLetters: Promise<void>[] = [];
   /** Records that the worker could not convert, until their turn has come. */
@@ -61,7 +61,7 @@ export class IcebergSinkTask implements SinkTask {
   #hasFailed = false;
 
   /**
-   * Tables with keys get upserts and deletions, for which `#order` puts the records into the order of the database's
+   * Tables with keys get upserts and deletions, for which `#logOrder` puts the records into the order of the database's
    * log; other tables only get rows appended. If there is one table and no field has to be read to route a record or to
    * find its operation, JSON can be decoded straight into the columns of that table, `#onlySink`.
    */
@@ -73,7 +73,7 @@ export class IcebergSinkTask implements SinkTask {
     this.#route = router(context);
     this.#removalOf = rowRemovals(context);
     this.#changeOf = isKeyed(settings) ? (record) => keyedChange(record, cdcField) : appended;
-    this.#order = isKeyed(settings) ? new LogOrder(context) : null;
+    this.#logOrder = isKeyed(settings) ? new LogOrder(context) : null;
     for (const name of settings.get("iceberg.tables"))
       this.#targets.set(name, new TargetTable(new TableSink(name, context, lake), context));
     const isWhole = this.#targets.size === 1 && cdcField === "" && !settings.get("iceberg.tables.route-field");
@@ -118,22 +118,22 @@ export class IcebergSinkTask implements SinkTask {
 
   /** Called for a record that the worker could not convert. Tables with keys will report that they lack its change. */
   skipped({ offset, partition, topic }: SinkRecord["original"], reason: string): void {
-    if (this.#order !== null) this.#skipped.push({ topic, partition, offset, reason });
+    if (this.#logOrder !== null) this.#skipped.push({ topic, partition, offset, reason });
   }
 
   /**
-   * Returns the tables' offsets, so that the group's lag is theirs. `taken` has the offsets that the worker has handed
-   * over. A partition whose records still wait in `#order`, which merges partitions into the database's order, does not
-   * advance. A task that is stopping, or has no worker, commits first.
+   * Returns the offsets that all tables have stored, so that the group's lag is that of the tables. `taken` has the
+   * offsets up to which the worker has read. A task that is stopping, or has no worker, commits first.
    */
   async preCommit(taken: ReadonlyMap<TopicPartition, number>): Promise<ReadonlyMap<TopicPartition, number>> {
     const { signal, worker } = this.#context;
     const inputOf = ({ partition, topic }: TopicPartition) => this.#inputs.get(topic)?.[partition];
-    // The worker also counts the records that a converter has refused or a transform has dropped.
+    // `taken` also covers records that never reached `put`, because a converter refused them or a transform dropped
+    // them. Each input moves past these, unless `#logOrder` still holds back records of its partition.
     if (this.#state === "writing")
       for (const [partition, offset] of taken) {
         const input = inputOf(partition);
-        if (input !== undefined && !this.#order?.holds(partition)) advance(input, offset, offset);
+        if (input !== undefined && !this.#logOrder?.holds(partition)) advanceTo(input, offset);
       }
     if (worker === undefined) await this.#commit();
     else if (signal.aborted) await this.close();
@@ -198,10 +198,6 @@ export class IcebergSinkTask implements SinkTask {
   /**
    * Drops what is not committed, reads the tables again, and seeks to the first record that any table lacks. `unread`
    * has the records of this `put`, which are not taken.
-   *
-   * A table may have no offset for a partition yet. It then begins at 0 if the topic was deleted and created again.
-   * Otherwise it begins at the first of these that is known: the offset that this task has last stored, the group's
-   * committed offset, or the lowest of the unread records and the offsets at which the tables once began.
    */
   async #rewind(unread: readonly SinkRecord[]): Promise<void> {
     const { settings, worker } = this.#context;
@@ -213,43 +209,31 @@ export class IcebergSinkTask implements SinkTask {
         this.#requireAutoCreate(target, TableProblem);
     }
     const described = await this.#describe(partitions);
-    const ofGroup = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
-    const known = [
+    const groupOffsets = (partitions.length > 0 && (await worker?.committed(partitions))) || [];
+    const knownNames = [
       ...this.#allInputs.map(({ name }) => name),
       ...targets.flatMap(({ offsets }) => [...offsets.keys()]),
     ];
     const inputs = new Map<string, Input[]>();
-    for (const [at, place] of partitions.entries()) {
-      const { partition, topic } = place;
+    for (const [at, topicPartition] of partitions.entries()) {
+      const { partition, topic } = topicPartition;
       const { name, partitionCount } = described[at]!;
-      const former = this.#inputs.get(topic)?.[partition];
-      // Names are `TOPIC/TOPIC_ID/PARTITION`, so a known name with the same topic and another id shows a recreated
-      // topic.
-      const withSameTopicId = name.replace(/\d+$/, "");
-      const isRecreated =
-        !known.includes(name) && known.some((one) => one.startsWith(`${topic}/`) && !one.startsWith(withSameTopicId));
-      const isOwn = (other: TopicPartition): boolean => other.topic === topic && other.partition === partition;
-      // A record that a converter has refused must come again too, or no notice would name it.
-      const firstUnread = lowest([
-        unread.find(({ original }) => isOwn(original))?.original.offset,
-        this.#skipped.find(isOwn)?.offset,
-      ]);
-      const stored = former?.name === name ? former.stored : null;
-      const earliest = lowest([firstUnread, ...targets.map(({ starts }) => starts.get(name))]);
-      // This is where a table without an offset begins. With dynamic routing, a record may name such a table at any
-      // time.
-      const fallback = isRecreated ? 0 : (stored ?? ofGroup[at] ?? earliest);
+      // A table without an offset for the partition begins here.
+      const defaultStart = isOfRecreatedTopic(topic, name, knownNames)
+        ? 0
+        : this.#defaultStartOf({ name, partition, topic }, groupOffsets[at] ?? null, unread);
       const start = lowest([
-        settings.get("iceberg.tables.dynamic-enabled") ? fallback : null,
-        ...targets.map(({ offsets }) => offsets.get(name) ?? fallback),
+        ...targets.map(({ offsets }) => offsets.get(name) ?? defaultStart),
+        // With dynamic routing, a record may name a further table without an offset at any time.
+        settings.get("iceberg.tables.dynamic-enabled") ? defaultStart : null,
       ]);
-      if (start !== null) this.#context.seek(place, start);
+      if (start !== null) this.#context.seek(topicPartition, start);
       const ofTopic = inputs.get(topic) ?? [];
       ofTopic[partition] = { topic, partition, name, partitionCount, start, stored: start, position: start };
       inputs.set(topic, ofTopic);
     }
     this.#inputs = inputs;
-    this.#order?.reset(partitions);
+    this.#logOrder?.reset(partitions);
     this.#skipped = [];
     await this.#settle();
     this.#state = "writing";
@@ -257,12 +241,36 @@ export class IcebergSinkTask implements SinkTask {
     this.#commitDueMs = this.#lake.clock.monotonicMs() + withJitter(this.#intervalMs * 0.75, this.#lake.random, 1 / 3);
   }
 
+  /**
+   * Where a table begins to read a partition for which it has no offset yet. That is the first of these that is known:
+   *
+   * 1. the offset that this task has last stored;
+   * 2. the group's committed offset;
+   * 3. the lowest of the first record that is not taken and the offsets at which the tables once began.
+   */
+  #defaultStartOf(
+    { name, partition, topic }: Pick<Input, "name" | "partition" | "topic">,
+    groupOffset: number | null,
+    unread: readonly SinkRecord[],
+  ): number | null {
+    const formerInput = this.#inputs.get(topic)?.[partition];
+    const lastStored = formerInput?.name === name ? formerInput.stored : null;
+    const isOfPartition = (other: TopicPartition): boolean => other.topic === topic && other.partition === partition;
+    const earliest = lowest([
+      unread.find(({ original }) => isOfPartition(original))?.original.offset,
+      // A record that a converter has refused must come again too, or no notice would name it.
+      this.#skipped.find(isOfPartition)?.offset,
+      ...[...this.#targets.values()].map(({ starts }) => starts.get(name)),
+    ]);
+    return lastStored ?? groupOffset ?? earliest;
+  }
+
   get #intervalMs(): number {
     return this.#context.settings.get("iceberg.control.commit.interval-ms");
   }
 
   /**
-   * Applies the records whose turn has come to their tables. For tables with keys, `#order` holds records back until
+   * Applies the records whose turn has come to their tables. For tables with keys, `#logOrder` holds records back until
    * they are in the order of the database's log. `#skipped` has the records that the worker could not convert, which
    * the tables report as missing.
    */
@@ -270,10 +278,12 @@ export class IcebergSinkTask implements SinkTask {
     // Each partition's first offset is noted before anything is written, so that a failure rewinds all of them.
     for (const { original } of records) {
       const input = this.#inputOf(original);
-      followReset(input, original.offset);
-      advance(input, original.offset, 0);
+      moveBackIfReset(input, original.offset);
+      input.stored ??= original.offset;
+      input.position ??= original.offset;
     }
-    const ready = (await this.#order?.next(records)) ?? records.map((record) => ({ record, position: null }));
+    const ready = (await this.#logOrder?.next(records)) ?? records.map((record) => ({ record, position: null }));
+    // The tables infer column types from these values. Debezium's envelopes have their rows in `after`.
     const samples = (): unknown[] =>
       ready
         .map(({ record }) => parsedValue(record.value))
@@ -289,12 +299,12 @@ export class IcebergSinkTask implements SinkTask {
       for (const positioned of ready) {
         const { record } = positioned;
         const input = this.#inputOf(record.original);
-        // `advance` has given each input with records a position.
+        // The first loop has given each input with records a position.
         if (record.original.offset < input.position!) continue;
-        for (const [name, change] of this.#changesOf(positioned, input)) {
+        for (const [name, routed] of this.#recordsByTable(positioned, input)) {
           const target = this.#targets.get(name) ?? (await this.#addTarget(name));
           try {
-            const work = this.#apply(target, input, change, hooksOf(target));
+            const work = this.#apply(target, input, routed, hooksOf(target));
             if (work !== null) await work;
           } catch (error) {
             this.#onApplyError(target, input, positioned, error);
@@ -305,10 +315,10 @@ export class IcebergSinkTask implements SinkTask {
     } finally {
       await this.#awaitDeadLetters();
     }
-    // The skipped records are reported again, because a truncate above has cleared the tables' problems, although it
-    // does not repair the loss of a record that came after it.
+    // A truncate above may have cleared the tables' reports of skipped records. It does not repair the loss of those
+    // that came after it, so they are reported again.
     this.#noteSkipped();
-    this.#skipped = this.#skipped.filter((one) => this.#order?.holds(one));
+    this.#skipped = this.#skipped.filter((one) => this.#logOrder?.holds(one));
     for (const target of this.#targets.values()) if (target.isTouched) await target.announce();
     await this.#limitMemory();
   }
@@ -321,8 +331,11 @@ export class IcebergSinkTask implements SinkTask {
     while (sum(writers, (writer) => writer.heldBytes) > heldBytesMax) await writers.pop()?.write(0);
   }
 
-  /** The name of each table that a record changes, with the record or with the deletion of a row that it has moved. */
-  #changesOf(positioned: PositionedRecord, input: Input): (readonly [string, PositionedRecord])[] {
+  /**
+   * Returns pairs of a table's name and the record to apply to it. The tables that the record is routed to get the
+   * record itself. The topic's other tables get a deletion or a truncate, if the record may take rows out of them.
+   */
+  #recordsByTable(positioned: PositionedRecord, input: Input): (readonly [string, PositionedRecord])[] {
     const names = this.#tablesOf(positioned.record);
     const changes = names.map((name) => [name, positioned] as const);
     const removal = this.#removalOf(positioned.record);
@@ -354,13 +367,13 @@ export class IcebergSinkTask implements SinkTask {
         const input = this.#inputOf(skipped);
         if (skipped.offset < (target.offsets.get(input.name) ?? 0) || (isRouted && !target.follows(input))) continue;
         target.isTouched = true;
-        this.#followed(target, input)?.onSkipped(skipped);
+        this.#followedTopicOf(target, input)?.onSkipped(skipped);
       }
   }
 
   /** Null unless the tables have keys. */
-  #followed(target: TargetTable, input: Input): FollowedTopic | null {
-    return this.#order && target.followed(input, () => this.#allInputs);
+  #followedTopicOf(target: TargetTable, input: Input): FollowedTopic | null {
+    return this.#logOrder && target.followed(input, () => this.#allInputs);
   }
 
   /**
@@ -377,11 +390,12 @@ export class IcebergSinkTask implements SinkTask {
       // Only a write creates the table. A truncate of a missing table is still noted, for the order of later changes.
       return this.#create(target, record, change, hooks).then(async () => {
         if (target.sink.writer !== null) await this.#apply(target, input, positioned, hooks);
-        else if (change.operation === "truncate") await this.#followed(target, input)?.apply(positioned, change, hooks);
+        else if (change.operation === "truncate")
+          await this.#followedTopicOf(target, input)?.apply(positioned, change, hooks);
       });
     target.newestRecordMs = Math.max(target.newestRecordMs, record.timestamp ?? 0);
     // A table with keys gets its changes through the state that keeps it equal to the source's table.
-    const followed = this.#followed(target, input);
+    const followed = this.#followedTopicOf(target, input);
     return followed === null ? target.sink.apply(record, change, hooks) : followed.apply(positioned, change, hooks);
   }
 
@@ -391,14 +405,15 @@ export class IcebergSinkTask implements SinkTask {
     if (change.operation === "write")
       await target.sink.create(record, change, hooks.samples()).catch((error: unknown) => {
         const { settings } = this.#context;
-        const isOneOfMany =
+        const followsWholeDatabase =
           settings.get("iceberg.tables.dynamic-enabled") && settings.get("iceberg.tables.follow-source-enabled");
-        // A database's new table without a key must not stop its other tables.
-        throw isOneOfMany && record.key === null && error instanceof TableProblem
+        // A database's new table without a key must not stop its other tables. A DataError refuses only this record,
+        // whereas a TableProblem would fail the task.
+        throw followsWholeDatabase && record.key === null && error instanceof TableProblem
           ? new DataError(error.message)
           : error;
       });
-    await target.reset(this.#lake.clock.wallMs(), true);
+    await target.reset(this.#lake.clock.wallMs(), { wasMissing: true });
     if (target.sink.writer === null && change.operation === "write")
       throw new LakeUnavailable(`the new table ${target.sink.name} cannot be loaded yet`);
   }
@@ -435,8 +450,9 @@ export class IcebergSinkTask implements SinkTask {
    */
   #onApplyError(target: TargetTable, input: Input, positioned: PositionedRecord, error: unknown): void {
     if (!(error instanceof DataError)) throw error;
-    const isStopped = this.#followed(target, input)?.onRefused(positioned, error) ?? false;
-    // A task that fails would never get to the records that repair the table.
+    const isStopped = this.#followedTopicOf(target, input)?.onRefused(positioned, error) ?? false;
+    // Without `errors.tolerance=all`, refusing the record may fail the task. A stopped table needs the task to go on,
+    // because later records repair it.
     if (!isStopped || this.#isTolerant) this.#refuse(positioned.record, target.sink.name, error);
   }
 
@@ -465,14 +481,13 @@ export class IcebergSinkTask implements SinkTask {
 
   /**
    * Commits one table in the middle of a `put`, which is needed before its columns or its key change. The other tables
-   * are not committed, because they may already have the present record, which the offsets do not cover yet. The two
-   * arguments `true` force a batch even if none is due. Throws an OffsetMismatch, which rewinds the task, if the table
-   * has other offsets than expected.
+   * are not committed, because they may already have the present record, which the offsets do not cover yet. Throws
+   * an OffsetMismatch, which rewinds the task, if the table has other offsets than expected.
    */
   async #commitTable(target: TargetTable): Promise<void> {
     const { clock } = this.#lake;
     await this.#awaitDeadLetters();
-    await target.seal(this.#allInputs, clock.wallMs(), true, true);
+    await target.seal(this.#allInputs, clock.wallMs(), { isForced: true });
     const isCommitted = await target.commit(this.#allInputs, clock.wallMs());
     if (!isCommitted) throw new OffsetMismatch();
     target.isTouched = true;
@@ -493,10 +508,12 @@ export class IcebergSinkTask implements SinkTask {
     const targets = [...this.#targets.values()];
     this.#commitDueMs = clock.monotonicMs() + this.#intervalMs;
     if (this.#state === "writing")
-      for (const target of targets) await target.seal(inputs, clock.wallMs(), targets.length === 1);
+      for (const target of targets) await target.seal(inputs, clock.wallMs(), { isOnlyTable: targets.length === 1 });
     this.#state = "committing";
     const described = await this.#describe(inputs);
-    let offsetsMatch = described.every(({ name }, at) => name === inputs[at]!.name);
+    // An input's name includes its topic's id, and so changes if the topic is created again.
+    const areSameTopics = described.every(({ name }, at) => name === inputs[at]!.name);
+    let offsetsMatch = areSameTopics;
     for (const target of targets) offsetsMatch &&= await target.commit(inputs, clock.wallMs());
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
@@ -528,17 +545,27 @@ export class IcebergSinkTask implements SinkTask {
  * lies beyond the partition's end, so that the consumer resets its position. Each table then still skips the records
  * before its own offset.
  */
-function followReset(input: Input, offset: number): void {
+function moveBackIfReset(input: Input, offset: number): void {
   if (input.start === null || offset >= input.start) return;
   input.start = offset;
   input.stored = offset;
   input.position = offset;
 }
 
-/** Moves the input's position forward to `position`. Offsets of the input that are still unknown begin at `start`. */
-function advance(input: Input, start: number, position: number): void {
-  input.stored ??= start;
-  input.position = Math.max(input.position ?? start, position);
+/** Moves the input's position forward to `offset`. If its `stored` offset is still unknown, that begins there too. */
+function advanceTo(input: Input, offset: number): void {
+  input.stored ??= offset;
+  input.position = Math.max(input.position ?? offset, offset);
+}
+
+/**
+ * Whether the topic of an input was deleted and created again. Names are `TOPIC/TOPIC_ID/PARTITION`, so that shows as a
+ * new name whose topic is among `knownNames` with another id.
+ */
+function isOfRecreatedTopic(topic: string, name: string, knownNames: readonly string[]): boolean {
+  const topicWithId = name.replace(/\d+$/, "");
+  const hasOtherId = (other: string): boolean => other.startsWith(`${topic}/`) && !other.startsWith(topicWithId);
+  return !knownNames.includes(name) && knownNames.some(hasOtherId);
 }
 
 function lowest(offsets: readonly (number | null | undefined)[]): number | null {

@@ -5,11 +5,10 @@
 // In a resync, the source reads its whole table again. It first sends a truncate to each partition, and then the rows.
 // All these records carry the resync's id.
 //
-// A position is a change's place in the database's log, and an identity is a row's key as a string. `#high` is the
-// latest position so far, and a change before it is late. A late change must not overwrite a newer row, so the last
-// change of each key is remembered. To bound the memory, there are two generations: new entries go into `#versions`,
-// and when that is full, it replaces `#olderVersions`. `#forgotten` is the position up to which entries may have been
-// dropped in this way, and `#olderHigh` is the value that it gets when the older generation is dropped.
+// A position is a change's place in the database's log, and an identity is a row's key as a string. A change is late if
+// one with a later position has arrived before it. It must not overwrite a newer row, so the last change of each key,
+// its version, is remembered. That memory is bounded: versions up to the position `#forgottenUpTo` may have been
+// dropped.
 import type { SinkRecord } from "@blumfeld/connect";
 import { partitionOfKey } from "@blumfeld/core/protocol";
 import {
@@ -66,19 +65,19 @@ const precedes = (one: LogPosition | null, other: LogPosition | null): boolean =
 
 export class ChangeOrder {
   readonly #partitionCount: number;
-  #high: LogPosition | null;
+  #latestPosition: LogPosition | null;
   /** The latest position that each partition has delivered. */
-  readonly #highs: LogPosition[] = [];
-  #truncate: LogPosition | null;
+  readonly #latestByPartition: LogPosition[] = [];
+  #lastTruncate: LogPosition | null;
   #resyncIds: readonly string[];
-  #truncatedPartitions: readonly number[] | undefined;
-  /** By the identities of the keys. Every change that was applied and is later than `#forgotten` is in one of them. */
+  #partitionsPastTruncate: readonly number[] | undefined;
+  /** By the identities of the keys. Every applied change that is later than `#forgottenUpTo` is in one of them. */
   #versions = new Map<string, Version>();
   #olderVersions = new Map<string, Version>();
   /** The keys of the changes up to this position may no longer be known. */
-  #forgotten: LogPosition | null;
+  #forgottenUpTo: LogPosition | null;
   /** No change in `#olderVersions` is later. */
-  #olderHigh: LogPosition | null;
+  #olderVersionsUpTo: LogPosition | null;
 
   /**
    * Restores the order from the marks that were committed with the table's offsets. The keys' last changes are not
@@ -86,21 +85,21 @@ export class ChangeOrder {
    */
   constructor({ high = "", passed, readings = [], truncate = "" }: OrderMarks, partitionCount: number) {
     this.#partitionCount = partitionCount;
-    this.#high = parsePosition(high);
-    this.#truncate = parsePosition(truncate);
+    this.#latestPosition = parsePosition(high);
+    this.#lastTruncate = parsePosition(truncate);
     this.#resyncIds = readings;
-    this.#truncatedPartitions = passed;
-    this.#forgotten = this.#high;
-    this.#olderHigh = this.#high;
+    this.#partitionsPastTruncate = passed;
+    this.#forgottenUpTo = this.#latestPosition;
+    this.#olderVersionsUpTo = this.#latestPosition;
   }
 
   /** What has to be committed with the table's offsets, so that a restarted task judges changes in the same way. */
   get marks(): OrderMarks {
     return {
-      high: this.#high === null ? undefined : positionText(this.#high),
-      truncate: this.#truncate === null ? undefined : positionText(this.#truncate),
+      high: this.#latestPosition === null ? undefined : positionText(this.#latestPosition),
+      truncate: this.#lastTruncate === null ? undefined : positionText(this.#lastTruncate),
       readings: this.#resyncIds.length === 0 ? undefined : this.#resyncIds,
-      passed: this.#truncatedPartitions,
+      passed: this.#partitionsPastTruncate,
     };
   }
 
@@ -114,23 +113,23 @@ export class ChangeOrder {
 
   /** Whether a change from later in the database's log has arrived already. */
   isLate(position: LogPosition | null): boolean {
-    return precedes(position, this.#high);
+    return precedes(position, this.#latestPosition);
   }
 
   /**
-   * Whether the last truncate came after this change, so that the change must not be applied any more. That includes
-   * the rows of an earlier resync. Nothing counts as truncated in a partition that has delivered its own copy of the
-   * truncate, or in a topic with one partition, because there the offsets give the order. `#resyncIds` has the newest
-   * resync first.
+   * Whether this change is from before the last truncate, or is a row of an earlier resync, so that it must not be
+   * applied any more.
    */
   isTruncated(record: SinkRecord, position: LogPosition | null): boolean {
-    if (
-      this.#truncate === null ||
-      this.hasOnePartition ||
-      this.#truncatedPartitions?.includes(record.original.partition)
-    )
-      return false;
-    return precedes(position, this.#truncate) || this.#resyncIds.indexOf(resyncIdOf(record) ?? "") > 0;
+    if (this.#lastTruncate === null || this.hasOnePartition) return false;
+    // If the record's own partition has delivered its copy of the truncate, the record came after that.
+    if (this.#partitionsPastTruncate?.includes(record.original.partition)) return false;
+    return precedes(position, this.#lastTruncate) || this.#isEarlierResync(resyncIdOf(record) ?? "");
+  }
+
+  /** Whether the id is that of a resync before the current one. `#resyncIds` begins with the current one. */
+  #isEarlierResync(resyncId: string): boolean {
+    return this.#resyncIds.indexOf(resyncId) > 0;
   }
 
   /**
@@ -140,11 +139,12 @@ export class ChangeOrder {
   isSuperseded({ original }: SinkRecord, position: LogPosition, identity: string): boolean | null {
     const version = this.#versions.get(identity) ?? this.#olderVersions.get(identity);
     if (version !== undefined) return version.partition !== original.partition && precedes(position, version.position);
-    if (!precedes(position, this.#forgotten)) return false;
+    if (!precedes(position, this.#forgottenUpTo)) return false;
     // The key's entry may have been dropped. But if the key still hashes to this partition, its later changes come
     // through this partition too, and so follow this one.
     const { key } = original as { readonly key?: unknown };
-    return key instanceof Uint8Array && partitionOfKey(key, this.#partitionCount) === original.partition ? false : null;
+    const hashesHere = key instanceof Uint8Array && partitionOfKey(key, this.#partitionCount) === original.partition;
+    return hashesHere ? false : null;
   }
 
   /**
@@ -152,24 +152,32 @@ export class ChangeOrder {
    * already delivered a later change.
    */
   isRepeated({ original }: SinkRecord, position: LogPosition | null): boolean {
-    return this.hasOnePartition || precedes(position, this.#highs[original.partition] ?? null);
+    return this.hasOnePartition || precedes(position, this.#latestByPartition[original.partition] ?? null);
   }
 
   /**
-   * Remembers a change's position. `identity` is that of the key whose row the change has decided, or null if it was
-   * not applied.
+   * Remembers a change's position, and makes the change the version of its key. `identity` is the key whose row it has
+   * written or deleted. It is null if the change was not applied, and then the versions of all keys are forgotten.
    */
   note(record: SinkRecord, position: LogPosition | null, identity: string | null): void {
     if (position === null) return;
-    if (!this.isLate(position)) this.#high = position;
+    if (!this.isLate(position)) this.#latestPosition = position;
     if (this.hasOnePartition) return;
-    if (!this.isRepeated(record, position)) this.#highs[record.original.partition] = position;
+    if (!this.isRepeated(record, position)) this.#latestByPartition[record.original.partition] = position;
     if (identity === null) return this.forgetKeys();
     this.#versions.set(identity, { position, partition: record.original.partition, resyncId: resyncIdOf(record) });
-    // To bound the memory, a full map becomes the older one, and the former older one is forgotten.
-    if (this.#versions.size < versionsMax) return;
-    this.#forgotten = this.#olderHigh;
-    this.#olderHigh = this.#high;
+    if (this.#versions.size >= versionsMax) this.#rotateVersions();
+  }
+
+  /** Remembers the position of a change that was refused or ignored. */
+  noteUnapplied(record: SinkRecord, position: LogPosition | null): void {
+    this.note(record, position, null);
+  }
+
+  /** Bounds the memory, which has two generations of versions: the older is dropped, and the newer takes its place. */
+  #rotateVersions(): void {
+    this.#forgottenUpTo = this.#olderVersionsUpTo;
+    this.#olderVersionsUpTo = this.#latestPosition;
     this.#olderVersions = this.#versions;
     this.#versions = new Map();
   }
@@ -182,55 +190,58 @@ export class ChangeOrder {
   forgetKeys(): void {
     this.#versions.clear();
     this.#olderVersions.clear();
-    this.#forgotten = this.#high;
-    this.#olderHigh = this.#high;
+    this.#forgottenUpTo = this.#latestPosition;
+    this.#olderVersionsUpTo = this.#latestPosition;
+  }
+
+  /** Whether this truncate can be ignored, because the table has had a copy of it, or a later one. */
+  isKnownTruncate(record: SinkRecord, position: LogPosition | null): boolean {
+    if (this.hasOnePartition) return false;
+    const order = orderOf(position, this.#lastTruncate);
+    const isAtOrBeforeLast = order !== null && order <= 0;
+    const resyncId = resyncIdOf(record);
+    const currentResyncId = this.#resyncIds[0];
+    // The current id alone does not make a truncate known, because a source that begins a resync again may keep its id.
+    if (resyncId === null || resyncId === currentResyncId) return isAtOrBeforeLast;
+    return this.#isEarlierResync(resyncId);
   }
 
   /**
-   * Whether this truncate can be ignored, because the table has had it or a later one. Each partition has its own copy
-   * of a truncate. For a copy of the one that began the current resync, this also notes the partition as having
-   * delivered it.
+   * Call this for a truncate that is ignored as known. If it is a copy of the one that began the current resync, its
+   * partition is noted as having delivered that.
    */
-  isKnownTruncate(record: SinkRecord, position: LogPosition | null): boolean {
-    if (this.hasOnePartition) return false;
-    const resyncId = resyncIdOf(record);
-    const order = orderOf(position, this.#truncate);
-    if (resyncId === null) return order !== null && order <= 0;
-    // The age is 0 for the current resync, above 0 for an earlier one, and -1 for a new one.
-    const age = this.#resyncIds.indexOf(resyncId);
-    if (age !== 0) return age > 0;
-    // A source that begins a resync again may keep its id. So a truncate with the current id is new if its position is
-    // later, or cannot be compared.
-    if ((order ?? 1) > 0) return false;
-    if (order === 0)
-      this.#truncatedPartitions &&= [...new Set([...this.#truncatedPartitions, record.original.partition])];
-    return true;
+  onKnownTruncate(record: SinkRecord, position: LogPosition | null): void {
+    const isCopy = resyncIdOf(record) === this.#resyncIds[0] && orderOf(position, this.#lastTruncate) === 0;
+    if (isCopy)
+      this.#partitionsPastTruncate &&= [...new Set([...this.#partitionsPastTruncate, record.original.partition])];
   }
 
   /**
    * Returns the keys whose rows must survive a new truncate. For example, partition 1 has delivered an insert at
    * position 12, and only then does partition 0 deliver a truncate at position 10: the inserted row has to stay.
-   * Returns null if some of these keys may have been forgotten.
+   * Returns null if some of these keys may have been forgotten. `record` is the truncate.
    */
   keysKeptBy(record: SinkRecord, position: LogPosition): string[] | null {
     if (this.hasOnePartition) return [];
     const resyncId = resyncIdOf(record);
     const versions = [...new Map([...this.#olderVersions, ...this.#versions])];
+    // The changes that came through the truncate's own partition are from before it, and are never kept.
     const keysWhere = (isKept: (version: Version) => boolean): string[] =>
       versions
         .filter(([, version]) => version.partition !== record.original.partition && isKept(version))
         .map(([identity]) => identity);
-    const isUnknown = resyncId === null ? precedes(position, this.#forgotten) : this.#hasForgottenPartOf(position);
-    if (isUnknown) return null;
-    if (resyncId !== null && !versions.some(([, version]) => version.resyncId === resyncId)) {
-      // No row of this resync has come yet, so the older rows can go: the resync will bring them again. It will not
-      // bring the changes from after its start, so these are kept. They can have come through a partition that was
-      // added later and has no copy of the truncate. The time is compared too, because a restored database has old
-      // changes at high positions.
+    const mayLackKeys =
+      resyncId === null ? precedes(position, this.#forgottenUpTo) : this.#hasForgottenPartOf(position);
+    if (mayLackKeys) return null;
+    const isResyncWithoutRows = resyncId !== null && !versions.some(([, version]) => version.resyncId === resyncId);
+    if (isResyncWithoutRows) {
+      // The resync will bring all rows again, so only ordinary changes from after its start are kept. Their time must
+      // be later too, because a restored database has old changes at high positions.
       const isLater = (other: LogPosition): boolean => precedes(position, other) && other.timeUs >= position.timeUs;
       return keysWhere((version) => version.resyncId === null && isLater(version.position));
     }
-    return keysWhere((version) => (orderOf(version.position, position) ?? -1) >= 0);
+    const isAtOrAfterTruncate = (version: Version): boolean => (orderOf(version.position, position) ?? -1) >= 0;
+    return keysWhere(isAtOrAfterTruncate);
   }
 
   /**
@@ -239,10 +250,12 @@ export class ChangeOrder {
    * the resync cannot repair the table.
    */
   #hasForgottenPartOf(resyncStart: LogPosition): boolean {
-    const forgotten = this.#forgotten;
+    const forgotten = this.#forgottenUpTo;
     if (forgotten === null || forgotten.timeUs < resyncStart.timeUs) return false;
-    const order = orderOf(forgotten, resyncStart) ?? -1;
-    return order > 0 || (order === 0 && forgotten.isSnapshot);
+    const order = orderOf(forgotten, resyncStart);
+    const isAfterStart = order !== null && order > 0;
+    const isRowOfResync = order === 0 && forgotten.isSnapshot;
+    return isAfterStart || isRowOfResync;
   }
 
   /**
@@ -252,11 +265,11 @@ export class ChangeOrder {
    */
   onTruncated(record: SinkRecord, position: LogPosition | null, hasKeptRows: boolean): void {
     const resyncId = resyncIdOf(record);
-    this.#truncate = position;
-    this.#truncatedPartitions = resyncId === null ? undefined : [record.original.partition];
+    this.#lastTruncate = position;
+    this.#partitionsPastTruncate = resyncId === null ? undefined : [record.original.partition];
     if (resyncId !== null) this.#resyncIds = [...new Set([resyncId, ...this.#resyncIds])].slice(0, resyncIdsMax);
     if (hasKeptRows) return;
-    this.#high = position;
+    this.#latestPosition = position;
     this.forgetKeys();
   }
 }

@@ -3,8 +3,8 @@
 //
 // A notice is a warning that operators see until it is withdrawn, and `problems` raises them. A resync reads the
 // source's table again, beginning with a truncate. A change is late if one from later in the database's log was applied
-// before it. `#own` has the marks, the facts about this topic that are committed with the table's offsets, and `#mark`
-// updates them. A shape identifies the fields of a key or a row.
+// before it. Marks are the facts about this topic that are committed with the table's offsets. A shape identifies the
+// fields of a key or a row. The `sink` writes the table.
 import { DataError, type Schema, type SinkRecord } from "@blumfeld/connect";
 import { isFields } from "@blumfeld/connect/data";
 import { assert } from "@blumfeld/core/base";
@@ -54,7 +54,7 @@ export interface TopicAssignment {
 /** A record that a converter or a transform has refused. */
 export type Skipped = SinkRecord["original"] & { readonly reason: string };
 
-const unknownKeysMax = 20;
+const staleKeysMax = 20;
 
 /** Returns a value that is identical for records with the same fields: their schema, or else the fields' names. */
 function shapeOf({ schema, value }: { readonly schema: Schema | null; readonly value: unknown }): Schema | string {
@@ -68,12 +68,12 @@ export class FollowedTopic {
   readonly #sink: TableSink;
   readonly #assignment: TopicAssignment;
   readonly #order: ChangeOrder;
-  #own: OwnMarks;
+  #marks: OwnMarks;
   /** The shapes of the last key and the last row that were found to need nothing more. */
   #keyShape: Schema | string | null = null;
   #rowShape: Schema | string | null = null;
   /** The last record with a value, which names the source's table. */
-  #last: SinkRecord | null = null;
+  #lastRecordWithValue: SinkRecord | null = null;
 
   constructor(context: Context, sink: TableSink, topic: string, marks: TopicMarks, assignment: TopicAssignment) {
     this.problems = new Problems(context, sink.name, topic, marks.state ?? {});
@@ -81,11 +81,11 @@ export class FollowedTopic {
     this.#sink = sink;
     this.#assignment = assignment;
     this.#order = new ChangeOrder(marks.order ?? {}, assignment.partitionCount);
-    this.#own = marks.own ?? {};
+    this.#marks = marks.own ?? {};
   }
 
   get marks(): TopicMarks {
-    return { order: this.#order.marks, state: this.problems.marks, own: this.#own };
+    return { order: this.#order.marks, state: this.problems.marks, own: this.#marks };
   }
 
   /**
@@ -94,27 +94,28 @@ export class FollowedTopic {
    */
   apply(positioned: PositionedRecord, given: Change, hooks: TaskHooks): Promise<void> | null {
     const { position, record } = positioned;
-    if (record.value !== null) this.#last = record;
+    if (record.value !== null) this.#lastRecordWithValue = record;
     // A tombstone has no value that would show that it comes from MongoDB. If the topic's earlier records did, its key
     // is read as MongoDB's.
-    const isOfDocument = record.value === null && this.#own.documents !== undefined;
+    const isOfDocument = record.value === null && this.#marks.documents !== undefined;
     const change: Change = isOfDocument ? { ...given, kind: "document", key: documentKey(record.key) } : given;
     if (change.operation === "truncate") return this.#truncate(positioned, change);
     if (this.#order.isTruncated(record, position)) return null;
     // A stopped table takes nothing until a truncate. An empty one that waits for its first row has nothing to delete.
-    if (this.problems.has("stopped") || (this.#own.empty === "anew" && change.operation !== "write")) {
-      this.#order.note(record, position, null);
+    if (this.problems.has("stopped") || (this.#awaitsFirstRow && change.operation !== "write")) {
+      this.#order.noteUnapplied(record, position);
       return null;
     }
     // The change can be written without further checks if the table has not just been emptied, the change is not late,
     // and its key and its row have the same fields as the last ones that were checked.
     const isUsual =
-      this.#own.empty === undefined &&
+      this.#marks.empty === undefined &&
       change.operation !== "unknown" &&
       shapeOf(change.key) === this.#keyShape &&
       (change.kind !== "row" || change.operation !== "write" || shapeOf(change) === this.#rowShape) &&
       !this.#order.isLate(position);
-    return isUsual ? this.#write(positioned, change, hooks, false) : this.#applyUnusual(positioned, change, hooks);
+    if (isUsual) return this.#write(positioned, change, hooks, { isLate: false });
+    return this.#applyUnusual(positioned, change, hooks);
   }
 
   /**
@@ -131,7 +132,7 @@ export class FollowedTopic {
     const { offset, partition, topic } = record.original;
     const cause = `the change at offset ${offset} of ${topic}-${partition} was refused, because ${error.message}`;
     this.problems.add(isStopped ? "stopped" : "refused", cause, record);
-    this.#order.note(record, position, null);
+    this.#order.noteUnapplied(record, position);
     return isStopped;
   }
 
@@ -140,27 +141,37 @@ export class FollowedTopic {
     this.problems.add(
       "refused",
       `the record at offset ${offset} of ${topic}-${partition} was skipped: ${reason}`,
-      this.#last,
+      this.#lastRecordWithValue,
     );
   }
 
-  #mark(marks: OwnMarks): void {
-    this.#own = { ...this.#own, ...marks };
+  #updateMarks(marks: OwnMarks): void {
+    this.#marks = { ...this.#marks, ...marks };
+  }
+
+  /** Whether a truncate has emptied the table, and the next row is to decide its columns and its key. */
+  get #awaitsFirstRow(): boolean {
+    return this.#marks.empty === "anew";
   }
 
   /** Whether the table may have rows. Right after a truncate it has none, although its old files may still be there. */
   get #hasRows(): boolean {
-    return this.#own.empty === undefined && this.#sink.hasRows;
+    return this.#marks.empty === undefined && this.#sink.hasRows;
   }
 
   /**
    * Hands a change to the table, and notes it once it is written. `onGuess` reports a column whose stored values had to
    * be converted to another type. Returns a promise only if there is something to wait for.
    */
-  #write(positioned: PositionedRecord, change: Change, hooks: TaskHooks, isLate: boolean): Promise<void> | null {
+  #write(
+    positioned: PositionedRecord,
+    change: Change,
+    hooks: TaskHooks,
+    { isLate }: { readonly isLate: boolean },
+  ): Promise<void> | null {
     const work = this.#sink.apply(positioned.record, change, hooks, {
       isLate,
-      onGuess: change.kind === "row" ? (...guess) => this.#onGuess(positioned.record, ...guess) : undefined,
+      onGuess: change.kind === "row" ? (...guess) => this.#warnOfConversion(positioned.record, ...guess) : undefined,
     });
     if (work !== null) return work.then(() => this.#onWritten(positioned, change));
     this.#onWritten(positioned, change);
@@ -168,37 +179,40 @@ export class FollowedTopic {
   }
 
   /**
-   * Notes a written change's position and key. For MongoDB, it also updates the list `unknown` of the keys whose rows
-   * may be stale because an update came without its document. Writing such a key removes it from the list. An update
-   * that brings its document clears the list, because it shows that the source sends whole documents.
+   * Notes a written change's position and key. For MongoDB, it also updates the stale keys: those whose rows may be
+   * out of date because an update came without its document. The mark `documents` is "whole" once an update has brought
+   * its document, and "seen" from the topic's first document until then.
    */
   #onWritten({ position, record }: PositionedRecord, change: Change): void {
     const identity = this.#sink.lastKey;
     this.#order.note(record, position, identity);
     if (change.kind !== "document") return;
-    const { documents, unknown } = this.#own;
-    if (documents !== "whole" && operationOf(record.value) === "u") this.#setUnknown([], "whole");
-    else if (documents === undefined || unknown?.includes(identity))
-      this.#setUnknown(unknown?.filter((one) => one !== identity) ?? [], "seen");
+    const { documents, unknown: staleKeys } = this.#marks;
+    // An update that could be written has brought its document. So the source sends them, and no key counts as stale.
+    const isFirstWholeUpdate = documents !== "whole" && operationOf(record.value) === "u";
+    const isFirstDocument = documents === undefined;
+    if (isFirstWholeUpdate) this.#setStaleKeys([], "whole");
+    else if (isFirstDocument || staleKeys?.includes(identity))
+      this.#setStaleKeys(staleKeys?.filter((key) => key !== identity) ?? [], "seen");
   }
 
-  /** Stores the keys whose documents are unknown. Without any, the problem is over. */
-  #setUnknown(keys: readonly string[], documents: OwnMarks["documents"]): void {
-    this.#mark({ documents, unknown: keys.length === 0 ? undefined : keys });
+  /** Stores the keys whose updates came without documents. Without any, the problem is over. */
+  #setStaleKeys(keys: readonly string[], documents: OwnMarks["documents"]): void {
+    this.#updateMarks({ documents, unknown: keys.length === 0 ? undefined : keys });
     if (keys.length === 0) this.problems.remove("documents");
   }
 
   /**
    * Notes an update of MongoDB that lacks its document, so that the key's row may be stale. If earlier updates have
    * brought their documents, this is harmless: the source looks a document up after the update, and this one was
-   * deleted by then. Otherwise the source may never send documents, and the user is warned. Once `unknownKeysMax` keys
+   * deleted by then. Otherwise the source may never send documents, and the user is warned. Once `staleKeysMax` keys
    * are listed, the entry "others" stands for the rest.
    */
-  #onUnknown(record: SinkRecord, change: Change): void {
-    const { documents, unknown = [] } = this.#own;
+  #onUpdateWithoutDocument(record: SinkRecord, change: Change): void {
+    const { documents, unknown: staleKeys = [] } = this.#marks;
     if (documents === "whole") return;
-    const key = unknown.length < unknownKeysMax ? this.#sink.identityOf(change) : "others";
-    this.#setUnknown([...new Set([...unknown, key])], "seen");
+    const key = staleKeys.length < staleKeysMax ? this.#sink.identityOf(change) : "others";
+    this.#setStaleKeys([...new Set([...staleKeys, key])], "seen");
     const cause = "updates come without their documents; set capture.mode=change_streams_update_full at the source";
     this.problems.add("documents", `${cause}, and read the collection again`, record);
   }
@@ -207,7 +221,7 @@ export class FollowedTopic {
    * Warns that the sink has converted a column's stored values to a new type. The database may have converted its own
    * values differently, and its log does not say how. An empty table needs no warning.
    */
-  #onGuess(record: SinkRecord, column: string, from: Type, to: Type): void {
+  #warnOfConversion(record: SinkRecord, column: string, from: Type, to: Type): void {
     const cause = `the column ${column} went from ${typeText(from)} to ${typeText(to)}`;
     if (this.#hasRows)
       this.problems.add("columns", `${cause}, and the database may have converted it otherwise`, record);
@@ -219,37 +233,50 @@ export class FollowedTopic {
    */
   async #applyUnusual(positioned: PositionedRecord, change: Change, hooks: TaskHooks): Promise<void> {
     const { position, record } = positioned;
-    const sink = this.#sink;
     const isLate = this.#order.isLate(position);
     const isRow = change.kind === "row" && change.operation === "write" && isFields(change.value);
-    // In this state, a truncate has emptied the table and the next row decides its columns and its key.
-    if (this.#own.empty === "anew") await this.#renewEmptyTable(change, isRow, hooks);
-    // This is false for a repeated change that the table has had already under its former key.
-    const isNeeded = await this.#followKey(positioned, change, isLate, hooks);
-    if (!isNeeded) return;
-    if (change.operation === "unknown") return this.#onUnknown(record, change);
-    if (isLate && !this.#order.hasOnePartition) {
-      assert(position !== null, "only a change with a position can be late");
-      const isSuperseded = this.#order.isSuperseded(record, position, sink.identityOf(change));
-      // True means that the key has had a later change, and null that this is no longer known.
-      if (isSuperseded === true) return;
-      const { offset, partition, topic } = record.original;
-      const cause = `the change at offset ${offset} of ${topic}-${partition} came after later ones of other partitions`;
-      if (isSuperseded === null) this.problems.add("order", `${cause}, and may have replaced a newer row`, record);
-    }
+    if (this.#awaitsFirstRow) await this.#renewEmptyTable(change, isRow, hooks);
+    const keyOutcome = await this.#followKey(positioned, change, isLate, hooks);
+    if (keyOutcome === "skip") return;
+    // An update of MongoDB has the operation "unknown" if it lacks its document.
+    if (change.operation === "unknown") return this.#onUpdateWithoutDocument(record, change);
+    if (isLate && this.#judgeLateChange(positioned, change) === "skip") return;
     const isNewShape = isRow && shapeOf(change) !== this.#rowShape;
-    const shape = isNewShape ? await this.#followColumns(record, change, isLate, hooks) : null;
-    await this.#write(positioned, change, hooks, isLate);
-    if (change.operation === "write") this.#mark({ empty: undefined });
-    if (shape === null) return;
-    // The highest column id that the rows have had lets the next comparison tell new columns from known ones.
-    const names = new Set(Object.keys(change.value as object).map(sink.rules.nameKey));
-    const columns = currentSchema(sink.metadata).fields.filter((one) =>
-      names.has(sink.rules.nameKey(recordNameOf(one))),
-    );
-    const columnId = Math.max(this.#own.columnId ?? sink.metadata["last-column-id"], ...columns.map(({ id }) => id));
-    this.#mark({ columnId, ...shape });
+    const shapeMarks = isNewShape ? await this.#followColumns(record, change, isLate, hooks) : null;
+    await this.#write(positioned, change, hooks, { isLate });
+    if (change.operation === "write") this.#updateMarks({ empty: undefined });
+    if (shapeMarks === null) return;
+    this.#updateMarks({ columnId: this.#highestKnownColumnId(change), ...shapeMarks });
+    // Later rows of this shape need no comparison with the table, unless this one was late.
     this.#rowShape = isLate ? null : shapeOf(change);
+  }
+
+  /**
+   * Decides whether a late change is applied. It is skipped if its key has had a later change. If that is no longer
+   * known, it is applied, and a problem is noted.
+   */
+  #judgeLateChange({ position, record }: PositionedRecord, change: Change): "apply" | "skip" {
+    if (this.#order.hasOnePartition) return "apply";
+    assert(position !== null, "only a change with a position can be late");
+    const isSuperseded = this.#order.isSuperseded(record, position, this.#sink.identityOf(change));
+    if (isSuperseded !== null) return isSuperseded ? "skip" : "apply";
+    const { offset, partition, topic } = record.original;
+    const cause = `the change at offset ${offset} of ${topic}-${partition} came after later ones of other partitions`;
+    this.problems.add("order", `${cause}, and may have replaced a newer row`, record);
+    return "apply";
+  }
+
+  /**
+   * The highest id among the columns that are known once this row is written. It is stored as the mark `columnId`, by
+   * which the next comparison tells new columns from known ones. At the topic's first row, all columns are known.
+   */
+  #highestKnownColumnId(row: Change): number {
+    const { metadata, rules } = this.#sink;
+    const fieldNames = new Set(Object.keys(row.value as object).map(rules.nameKey));
+    const columnsOfRow = currentSchema(metadata).fields.filter((column) =>
+      fieldNames.has(rules.nameKey(recordNameOf(column))),
+    );
+    return Math.max(this.#marks.columnId ?? metadata["last-column-id"], ...columnsOfRow.map(({ id }) => id));
   }
 
   /**
@@ -258,19 +285,20 @@ export class FollowedTopic {
    */
   async #followColumns(record: SinkRecord, change: Change, isLate: boolean, hooks: TaskHooks) {
     const sink = this.#sink;
-    const detect = () => detectSchemaChanges(sink.metadata, this.#own, change, sink.rules, isLate);
+    const detect = () => detectSchemaChanges(sink.metadata, this.#marks, change, sink.rules, isLate);
     const { warnings, retyped } = detect();
-    // Warnings matter only if the table has older rows. At the topic's first row (`columnId` is still undefined), they
-    // are also dropped if other topics feed the table, because the columns that this row lacks may belong to these.
-    if (this.#hasRows && (this.#own.columnId !== undefined || this.#assignment.isOnlyTopic()))
+    // At the topic's first row, the columns that the row lacks may belong to other topics that feed the table.
+    const isFirstRow = this.#marks.columnId === undefined;
+    const mayBeOtherTopicsColumns = isFirstRow && !this.#assignment.isOnlyTopic();
+    if (this.#hasRows && !mayBeOtherTopicsColumns)
       for (const warning of warnings) this.problems.add("columns", warning, record);
     const mayRetype = sink.rules.isEvolving && this.#context.settings.get("iceberg.tables.follow-source-enabled");
     for (const { column, type } of retyped) {
-      const onGuess = () => this.#onGuess(record, column.name, column.type, type);
-      const isRetyped = mayRetype && (await sink.retype(column, type, change, hooks, onGuess));
+      const warn = () => this.#warnOfConversion(record, column.name, column.type, type);
+      const isRetyped = mayRetype && (await sink.retype(column, type, change, hooks, warn));
       // If every stored number fitted the new numeric type exactly, the database has the same values. In any other case
       // it may have rounded or converted them differently.
-      if (!isRetyped || !isNumber(type)) onGuess();
+      if (!isRetyped || !isNumber(type)) warn();
     }
     return detect().marks;
   }
@@ -285,67 +313,102 @@ export class FollowedTopic {
    * former columns is forgotten.
    */
   async #renewEmptyTable(change: Change, isRow: boolean, hooks: TaskHooks): Promise<void> {
-    const { isKeyFollowed = this.#sink.isOwn } = this.#own;
+    const { isKeyFollowed = this.#sink.isOwn } = this.#marks;
     const keyNames = isKeyFollowed ? this.#keyNamesOf(change) : null;
     if (isRow && this.#assignment.isOnlyTopic()) await this.#sink.renew(change, keyNames, hooks);
-    this.#mark({ empty: "truncated", columnId: undefined, odd: undefined, order: undefined });
+    this.#updateMarks({ empty: "truncated", columnId: undefined, odd: undefined, order: undefined });
   }
 
   /**
-   * Compares the record's key fields with the table's key. If the table follows them, it gets the new key; otherwise a
-   * problem is noted. Resolves with false for a change that the table has had already, under its former key.
+   * Makes the sink find the table's key columns, unless it knows them. If the table takes its key from the records, the
+   * key fields of the earlier records (the mark `key`) go before those of this change.
+   */
+  #findKeyColumns(change: Change): void {
+    this.#sink.useKeys(change, this.#marks.isKeyFollowed ? this.#marks.key : undefined);
+  }
+
+  /**
+   * Decides, at the topic's first record with key fields, whether the table takes its key from the records. It does for
+   * a database's rows if the settings name no key columns, and if a sink has created the table or its key is this one.
+   */
+  #decideWhetherKeyIsFollowed(change: Change, keyFields: readonly string[]): void {
+    const sink = this.#sink;
+    this.#updateMarks({
+      isKeyFollowed: change.kind === "row" && !sink.hasNamedKey && (sink.isOwn || sink.hasKey(keyFields)),
+    });
+  }
+
+  /** Whether the table's key changes with that of the records: no user has chosen one, and no other topic feeds it. */
+  get #mayChangeTableKey(): boolean {
+    return this.#marks.isKeyFollowed === true && !this.#sink.hasNamedKey && this.#assignment.isOnlyTopic();
+  }
+
+  /** Throws a DataError if a change without key fields shows that the source's table has lost its key. */
+  #checkKeylessChange(record: SinkRecord, change: Change): void {
+    const mayChangeTableKey = this.#mayChangeTableKey;
+    // A source may omit the key of an update or a deletion, but not that of an insert ("c") or a snapshot's row ("r").
+    if (mayChangeTableKey && /^[cr]$/.test(operationOf(record.value) ?? ""))
+      throw new DataError(
+        `the source's table has lost its key (${this.#marks.key?.join(", ")}); give it a primary key`,
+      );
+    // Later keys of the shape `#keyShape` skip this check. With null, the next one is checked again.
+    this.#keyShape = mayChangeTableKey ? null : shapeOf(change.key);
+  }
+
+  /**
+   * Compares the fields of the record's key with the table's key columns. If they differ, the table gets the new key
+   * where that is allowed, and otherwise a problem is noted. Resolves with "skip" for a repeated change that the table
+   * has had already, under its former key.
    */
   async #followKey(
     { position, record }: PositionedRecord,
     change: Change,
     isLate: boolean,
     hooks: TaskHooks,
-  ): Promise<boolean> {
+  ): Promise<"apply" | "skip"> {
     const sink = this.#sink;
-    const names = this.#keyNamesOf(change);
-    const former = this.#own.key;
-    sink.useKeys(change, this.#own.isKeyFollowed ? former : undefined);
-    if (former === undefined && names !== null)
-      this.#mark({ isKeyFollowed: change.kind === "row" && !sink.hasNamedKey && (sink.isOwn || sink.hasKey(names)) });
-    // The table takes over the records' key only if no user has chosen another, and no other topic feeds it.
-    const isFollowed = this.#own.isKeyFollowed === true && !sink.hasNamedKey && this.#assignment.isOnlyTopic();
-    if (names === null) {
-      // A source may omit the key of an update or a deletion, but not that of an insert ("c") or a snapshot's row
-      // ("r").
-      if (isFollowed && /^[cr]$/.test(operationOf(record.value) ?? ""))
-        throw new DataError(`the source's table has lost its key (${former?.join(", ")}); give it a primary key`);
-      // `#keyShape` lets later keys with the same fields skip this check. With null, the next one is checked again.
-      this.#keyShape = isFollowed ? null : shapeOf(change.key);
-      return true;
+    const keyFields = this.#keyNamesOf(change);
+    const formerKeyFields = this.#marks.key;
+    this.#findKeyColumns(change);
+    if (keyFields === null) {
+      this.#checkKeylessChange(record, change);
+      return "apply";
     }
-    const keyChange = `the records' key went from (${sink.keyNames.join(", ")}) to (${names.join(", ")})`;
-    if (isFollowed && !sink.hasKey(names)) {
-      if (isLate && this.#order.isRepeated(record, position)) return false;
+    if (formerKeyFields === undefined) this.#decideWhetherKeyIsFollowed(change, keyFields);
+    const keyChange = `the records' key went from (${sink.keyNames.join(", ")}) to (${keyFields.join(", ")})`;
+    const hasOtherFields = formerKeyFields !== undefined && String(formerKeyFields) !== String(keyFields);
+    if (this.#mayChangeTableKey && !sink.hasKey(keyFields)) {
+      if (isLate && this.#order.isRepeated(record, position)) return "skip";
       if (isLate) throw new DataError(`${keyChange} in a change that came after later ones`);
-      const obstacle = await sink.changeKey(names, hooks);
+      const obstacle = await sink.changeKey(keyFields, hooks);
       if (obstacle !== null) throw new DataError(`${keyChange}, but ${obstacle}`);
       this.#order.forgetKeys();
-    } else if (sink.coversKey(names)) this.problems.remove("key");
-    else if (former !== undefined && !isLate && String(former) !== String(names)) {
+    } else if (sink.coversKey(keyFields)) {
+      // The table's key includes all of these fields, so records with different keys get different rows.
+      this.problems.remove("key");
+    } else if (hasOtherFields && !isLate) {
       const advice = "name the new key in iceberg.tables.default-id-columns, and read the source again";
       this.problems.add("key", `${keyChange}, so rows may replace each other; ${advice}`, record);
     }
-    if (isLate) return true;
-    this.#mark({ key: names });
-    this.#keyShape = shapeOf(change.key);
-    return true;
+    if (!isLate) {
+      this.#updateMarks({ key: keyFields });
+      this.#keyShape = shapeOf(change.key);
+    }
+    return "apply";
   }
 
   /**
    * Empties the table, except for the rows of later changes. Throws a DataError if the truncate's place among the other
-   * changes is unknown.
+   * changes is unknown. `gaps` identifies the notices about records that the topic has lost and that the truncate makes
+   * obsolete.
    */
   async #truncate({ gaps = [], position, record }: PositionedRecord, change: Change): Promise<void> {
     const order = this.#order;
-    // Each partition may have a copy of a truncate; only the first is applied. `gaps` identifies the notices about
-    // records that the topic has lost, which a resync makes obsolete.
-    const isKnown = order.isKnownTruncate(record, position);
-    if (isKnown) return this.problems.onRepaired(gaps);
+    // Each partition may have a copy of a truncate; only the first is applied.
+    if (order.isKnownTruncate(record, position)) {
+      order.onKnownTruncate(record, position);
+      return this.problems.onRepaired(gaps);
+    }
     if (this.#assignment.isShared)
       throw new DataError(
         "several tasks write the topic's partitions, so a truncation cannot cover them; use the default assignor",
@@ -354,19 +417,19 @@ export class FollowedTopic {
       throw new DataError(
         "a truncation without a log position has no order among several partitions; send Debezium's envelopes",
       );
-    const kept = position === null ? [] : order.keysKeptBy(record, position);
-    if (kept === null) throw new DataError("a truncation came after later changes of other partitions");
+    const keptKeys = position === null ? [] : order.keysKeptBy(record, position);
+    if (keptKeys === null) throw new DataError("a truncation came after later changes of other partitions");
     if (this.#sink.hasRows) {
-      this.#sink.useKeys(change, this.#own.isKeyFollowed ? this.#own.key : undefined);
-      await this.#sink.truncate(kept);
+      this.#findKeyColumns(change);
+      await this.#sink.truncate(keptKeys);
     }
     // After a resync's truncate, or if the table had stopped, the next row decides the columns and the key again.
-    const isAnew = resyncIdOf(record) !== null || this.problems.has("stopped");
-    order.onTruncated(record, position, kept.length > 0);
+    const isRenewed = resyncIdOf(record) !== null || this.problems.has("stopped");
+    order.onTruncated(record, position, keptKeys.length > 0);
     this.problems.onRepaired(gaps);
-    if (kept.length > 0) return;
+    if (keptKeys.length > 0) return;
     this.problems.onEmptied();
-    this.#mark({ empty: isAnew ? "anew" : "truncated", unknown: undefined });
+    this.#updateMarks({ empty: isRenewed ? "anew" : "truncated", unknown: undefined });
     this.#keyShape = null;
     this.#rowShape = null;
     if (!this.#assignment.isOnlyTopic())

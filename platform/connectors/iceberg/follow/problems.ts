@@ -37,7 +37,7 @@ const textCharactersMax = 800;
 /**
  * These problems end when their cause does. The others describe past damage, which stays until the table is emptied.
  */
-const states: readonly ProblemType[] = ["stopped", "key", "documents"];
+const endingWithCause: readonly ProblemType[] = ["stopped", "key", "documents"];
 
 export class Problems {
   readonly #context: Context;
@@ -46,8 +46,8 @@ export class Problems {
   readonly #texts: Map<ProblemType, string>;
   /** The problems whose notices may not have been raised yet. */
   readonly #unannounced = new Set<ProblemType>();
-  #repair: string | undefined;
-  #source: string | undefined;
+  #repairCommand: string | undefined;
+  #sourceTable: string | undefined;
   #gaps: readonly string[];
   #wasEmptied: true | undefined;
 
@@ -58,8 +58,8 @@ export class Problems {
     this.#table = table;
     this.#topic = topic;
     this.#texts = new Map(Object.entries(problems) as [ProblemType, string][]);
-    this.#repair = repair;
-    this.#source = source;
+    this.#repairCommand = repair;
+    this.#sourceTable = source;
     this.#gaps = gaps;
     this.#wasEmptied = wasEmptied;
   }
@@ -70,8 +70,8 @@ export class Problems {
     const gaps = openGaps(this.#gaps, this.#context.notices);
     return {
       problems,
-      repair: problems && this.#repair,
-      source: problems && this.#source,
+      repair: problems && this.#repairCommand,
+      source: problems && this.#sourceTable,
       gaps: gaps.length === 0 ? undefined : gaps,
       wasEmptied: this.#wasEmptied,
     };
@@ -97,8 +97,9 @@ export class Problems {
    */
   add(problem: ProblemType, cause: string, record: SinkRecord | null): void {
     const former = this.#texts.get(problem);
-    const isNamed = former !== undefined && (problem !== "columns" || former.includes(cause));
-    if (!isNamed) this.#texts.set(problem, shortened(former === undefined ? cause : `${cause}; ${former}`));
+    if (former === undefined) this.#texts.set(problem, shortened(cause));
+    else if (problem === "columns" && !former.includes(cause))
+      this.#texts.set(problem, shortened(`${cause}; ${former}`));
     this.#noteSource(memberOf(record?.value, "source"));
     this.#unannounced.add(problem);
   }
@@ -142,8 +143,9 @@ export class Problems {
     const { notices } = this.#context;
     const open = new Set(notices?.list().map(({ subject }) => subject));
     for (const problem of Object.keys(kinds) as ProblemType[]) {
-      // A problem in `states` ends when its cause does. The others describe past damage, which only emptying repairs.
-      const isOver = !this.has(problem) && (states.includes(problem) || this.#wasEmptied);
+      // Some problems end when their cause does. The others describe past damage, which only emptying the table
+      // repairs.
+      const isOver = !this.has(problem) && (endingWithCause.includes(problem) || this.#wasEmptied);
       if (isOver && open.has(this.#subjectOf(problem))) await notices?.withdraw(this.#subjectOf(problem));
     }
     if (notices !== undefined && this.has("stopped")) this.#unannounced.add("stopped");
@@ -172,21 +174,21 @@ export class Problems {
     const isGuessed = !this.#context.settings.get("iceberg.tables.source-connector");
     return {
       ...notice,
-      ...(this.#repair && { repair: this.#repair }),
-      ...(isGuessed && this.#source && { resync: { topic: this.#topic, table: this.#source } }),
+      ...(this.#repairCommand && { repair: this.#repairCommand }),
+      ...(isGuessed && this.#sourceTable && { resync: { topic: this.#topic, table: this.#sourceTable } }),
     };
   }
 
   /**
-   * Remembers the source's table and the command that reads it again. Only an envelope names its table, and only a
-   * topic of envelopes gets the truncate that begins a resync.
+   * Remembers the source's table and the command that reads it again. `source` is the field of that name in Debezium's
+   * envelope. Other records name no table, and their topics get no truncate that would begin a resync.
    */
   #noteSource(source: unknown): void {
     const table = sourceTableOf(source);
     const connector = this.#context.settings.get("iceberg.tables.source-connector") || memberOf(source, "name");
     if (table === null || typeof connector !== "string") return;
-    this.#source = table;
-    this.#repair = `blum resync ${shellWord(connector)} ${shellWord(table)}`;
+    this.#sourceTable = table;
+    this.#repairCommand = `blum resync ${shellWord(connector)} ${shellWord(table)}`;
   }
 }
 

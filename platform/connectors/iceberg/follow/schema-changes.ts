@@ -20,6 +20,20 @@ export interface ShapeMarks {
   readonly order?: readonly string[] | undefined;
 }
 
+/** A row and the table that it is compared with. The keys of the maps are names as `nameKey` normalizes them. */
+interface Comparison {
+  readonly fields: ReadonlyMap<string, RowField>;
+  readonly columns: ReadonlyMap<string, Field>;
+  /** The differences that earlier rows have shown: the mark `odd`. */
+  readonly earlierDifferences: ReadonlyMap<string, string>;
+  /** Whether this is the first row of the topic that is compared with the table. */
+  readonly isFirstRow: boolean;
+  /** Whether the sink may add columns. */
+  readonly isEvolving: boolean;
+  /** Whether an earlier row has had the field, or the table has had its column before the uncommitted records. */
+  readonly isKnown: (key: string) => boolean;
+}
+
 export interface SchemaChanges {
   /** The marks for the table as it is now. */
   readonly marks: Pick<ShapeMarks, "odd" | "order">;
@@ -41,7 +55,7 @@ interface RowField {
 /**
  * Describes the fields of a row for comparison with the table's columns. Without a schema, only their names are known.
  * `mayBeFilled` says that adding such a column may have given the database's older rows a value, as it does for a
- * required column or one with a default.
+ * required column or one with a default. `text` is the type as a string, such as `long (io.debezium.time.MicroTime)`.
  */
 function fieldsOf({ schema, value }: Change, rules: TableRules): RowField[] {
   if (schema === null)
@@ -65,7 +79,7 @@ const isWidening = (have: Type, want: Type): boolean =>
  * Returns the names that have moved toward the end, compared with their order in `former`. From `a, b, c` to `a, c, b`,
  * that is `b`. A column that was dropped and added again shows in this way. Names that `former` lacks are ignored.
  */
-function movedBack(names: readonly string[], former: readonly string[]): string[] {
+function movedTowardEnd(names: readonly string[], former: readonly string[]): string[] {
   const places = new Map(former.map((name, at) => [name, at]));
   const moved: string[] = [];
   let highest = -1;
@@ -78,76 +92,150 @@ function movedBack(names: readonly string[], former: readonly string[]): string[
 }
 
 /**
+ * Indexes the row's fields and the table's columns by name, and reads what the stored marks say of earlier rows.
+ * `columnId` is the highest id among the columns that those rows have known. At the first row it is undefined, and all
+ * columns count as known.
+ */
+function comparisonOf(
+  metadata: TableMetadata,
+  { columnId, odd = {} }: ShapeMarks,
+  change: Change,
+  rules: TableRules,
+): Comparison {
+  const { isEvolving, nameKey } = rules;
+  const columns = new Map(currentSchema(metadata).fields.map((column) => [nameKey(recordNameOf(column)), column]));
+  const fields = new Map(fieldsOf(change, rules).map((field) => [nameKey(field.name), field]));
+  const earlierDifferences = new Map(Object.entries(odd));
+  const isKnown = (key: string): boolean => {
+    if (earlierDifferences.has(key)) return true;
+    const column = columns.get(key);
+    return column !== undefined && (columnId === undefined || column.id <= columnId);
+  };
+  return { fields, columns, earlierDifferences, isFirstRow: columnId === undefined, isEvolving, isKnown };
+}
+
+/**
+ * Says how a field differs from its column: "unstored" if it has no column and gets none, or else the field's type as
+ * a string (`text`) if that is not the column's. Null if there is no difference.
+ */
+function differenceOf({ text, type }: RowField, column: Field | undefined, isEvolving: boolean): string | null {
+  if (column !== undefined) return text === typeText(column.type) ? null : text;
+  if (type === null || !isEvolving) return "unstored";
+  // The field is about to get a column of its type. `text` differs from that only if it has the unit of a time.
+  return text === typeText(type) ? null : text;
+}
+
+/**
+ * Returns the warning for a field that is seen for the first time, or null if the older rows are right without it.
+ * `hasDroppedColumn` says that the same row lacks a former column, which may have been renamed to this field.
+ */
+function newFieldWarning(
+  { mayBeFilled, name, type }: RowField,
+  { isEvolving, isFirstRow }: Comparison,
+  hasDroppedColumn: boolean,
+): string | null {
+  const getsColumn = type !== null && isEvolving;
+  if (isFirstRow && !getsColumn) return null;
+  if (!isEvolving) return `the new column ${name} is not stored without iceberg.tables.evolve-schema-enabled`;
+  if (!mayBeFilled && !hasDroppedColumn) return null;
+  return `the column ${name} is new, and older rows have null where the database may have a value`;
+}
+
+/**
+ * Finds what has happened to a field that was seen before. Returns a warning about the older rows, or the type that
+ * its column needs now, or neither. `text` is the field's type as a string. For a time that is stored as a number, it
+ * ends with the unit in parentheses.
+ */
+function knownFieldChange(
+  key: string,
+  { name, text, type }: RowField,
+  { columns, earlierDifferences, isFirstRow }: Comparison,
+): { readonly warning?: string; readonly retype?: SchemaChanges["retyped"][number] } {
+  // This is "gone" if the last row has lacked the field, and that row's type of it if that was not the column's.
+  const earlierDifference = earlierDifferences.get(key);
+  if (earlierDifference === "gone")
+    return { warning: `the column ${name} was added again, and older rows have its former values` };
+  const column = columns.get(key);
+  if (column === undefined || type === null || isFirstRow) return {};
+  const columnText = typeText(column.type);
+  const earlierText = earlierDifference ?? columnText;
+  if (text === earlierText) return {};
+  const fitsColumn = text === columnText || isWidening(column.type, type);
+  if (fitsColumn) {
+    const hadUnit = earlierDifference?.includes(" (");
+    return hadUnit ? { warning: `the column ${name} has another type, and older rows have the former unit` } : {};
+  }
+  const differsOnlyInUnit = typeText(type) === columnText;
+  if (differsOnlyInUnit)
+    return { warning: `the column ${name} has the new type ${text}, and older rows have the former unit` };
+  return { retype: { column, type } };
+}
+
+/**
+ * Warns of the fields that have moved toward the end of the row. A column that is dropped and added again between two
+ * changes shows only in this way. `earlierOrder` is the order of the last row's fields, if that was not the columns'
+ * order. The returned `order` says the same of this row.
+ */
+function compareOrder(
+  { columns, earlierDifferences, fields, isFirstRow, isKnown }: Comparison,
+  earlierOrder: ShapeMarks["order"],
+): { readonly warnings: string[]; readonly order: ShapeMarks["order"] } {
+  const keys = [...fields.keys()];
+  const moved = isFirstRow ? [] : movedTowardEnd(keys.filter(isKnown), earlierOrder ?? [...columns.keys()]);
+  const warnings = moved
+    .filter((key) => !earlierDifferences.has(key))
+    .map((key) => `the column ${fields.get(key)!.name} has moved, and may have been added again`);
+  const columnsThenNewFields = [...new Set([...columns.keys(), ...keys])];
+  const isInColumnOrder = movedTowardEnd(keys, columnsThenNewFields).length === 0;
+  return { warnings, order: isInColumnOrder ? undefined : keys };
+}
+
+/**
  * Compares the fields of a row with the table's columns. Returns warnings about older rows, the columns that need
- * another type, and the marks to store for the next call. A late row (`isLate`) may be from before an ALTER TABLE, so
- * only its fields that were never seen count.
+ * another type, and the *marks* to pass to the next call. These remember how the row differs from the table (`odd`) and
+ * the order of its fields (`order`), so that each change is reported once.
  *
- * In the marks, `odd` has the differences that were seen already, so that each is reported once: "gone" for a column
- * that the rows lack, "unstored" for a field without a column, or else the field's differing type. `columnId` is the
- * highest id among the known columns. It is undefined at the topic's first row, when all columns count as known.
- * `isEvolving` says that the sink may add columns.
+ * A late row, which arrives after newer ones, may be from before an ALTER TABLE. So only those of its fields count that
+ * were never seen.
  */
 export function detectSchemaChanges(
   metadata: TableMetadata,
-  { columnId, odd: known = {}, order }: ShapeMarks,
+  marks: ShapeMarks,
   change: Change,
   rules: TableRules,
   isLate: boolean,
 ): SchemaChanges {
-  const { isEvolving, nameKey } = rules;
-  const isFirst = columnId === undefined;
-  const former = new Map(Object.entries(known));
-  const odd = new Map(isLate ? former : []);
-  const columns = new Map(currentSchema(metadata).fields.map((one) => [nameKey(recordNameOf(one)), one]));
-  /** Whether an earlier row has had the field, or the table has had its column before the uncommitted records. */
-  const isKnown = (key: string): boolean =>
-    former.has(key) || (columns.get(key)?.id ?? Infinity) <= (columnId ?? 2 ** 31);
-  const fields = new Map(fieldsOf(change, rules).map((one) => [nameKey(one.name), one]));
-  const gone = isLate ? [] : [...columns].filter(([key]) => !fields.has(key) && isKnown(key));
-  const lost = gone.filter(([key]) => former.get(key) !== "gone" && (isEvolving || !isFirst));
-  const warnings = lost.map(
-    ([, { name }]) => `the column ${name} was dropped or renamed, and older rows still have it`,
-  );
+  const comparison = comparisonOf(metadata, marks, change, rules);
+  const { columns, earlierDifferences, fields, isEvolving, isFirstRow, isKnown } = comparison;
+  const differences = new Map(isLate ? earlierDifferences : []);
+  const warnings: string[] = [];
   const retyped: SchemaChanges["retyped"] = [];
-  for (const [key] of gone) odd.set(key, "gone");
-  for (const [key, { mayBeFilled, name, text, type }] of fields) {
-    if (isLate && isKnown(key)) continue;
-    const column = columns.get(key);
-    const knownDifference = former.get(key);
-    const stored = column === undefined ? type && typeText(type) : typeText(column.type);
-    const getsNoColumn = type === null || !isEvolving;
-    if (column === undefined && getsNoColumn) odd.set(key, "unstored");
-    else if (text !== null && text !== stored) odd.set(key, text);
-    if (!isKnown(key)) {
-      if (isFirst && getsNoColumn) continue;
-      if (!isEvolving)
-        warnings.push(`the new column ${name} is not stored without iceberg.tables.evolve-schema-enabled`);
-      else if (mayBeFilled || lost.length > 0)
-        warnings.push(`the column ${name} is new, and older rows have null where the database may have a value`);
-      continue;
-    }
-    if (knownDifference === "gone") {
-      warnings.push(`the column ${name} was added again, and older rows have its former values`);
-      continue;
-    }
-    const hasSameType = text === (knownDifference ?? stored);
-    if (column === undefined || type === null || isFirst || hasSameType) continue;
-    // The field's type has changed. If the column still holds it, older rows are wrong only if the unit of a time has
-    // changed, which `text` shows in parentheses. Otherwise the column needs another type.
-    if (text === stored || isWidening(column.type, type)) {
-      const hadUnit = knownDifference?.includes(" (");
-      if (hadUnit) warnings.push(`the column ${name} has another type, and older rows have the former unit`);
-    } else if (typeText(type) === stored)
-      warnings.push(`the column ${name} has the new type ${text}, and older rows have the former unit`);
-    else retyped.push({ column, type });
+
+  const absentColumns = isLate ? [] : [...columns].filter(([key]) => !fields.has(key) && isKnown(key));
+  for (const [key, { name }] of absentColumns) {
+    differences.set(key, "gone");
+    const isNewlyDropped = earlierDifferences.get(key) !== "gone" && (isEvolving || !isFirstRow);
+    if (isNewlyDropped) warnings.push(`the column ${name} was dropped or renamed, and older rows still have it`);
   }
-  // A column that is dropped and added again between two changes shows only by its new place, at the end.
-  const names = change.schema === null || isLate ? [] : [...fields.keys()];
-  const moved = isFirst ? [] : movedBack(names.filter(isKnown), order ?? [...columns.keys()]);
-  for (const key of moved)
-    if (!former.has(key)) warnings.push(`the column ${fields.get(key)!.name} has moved, and may have been added again`);
-  const isInOrder = movedBack(names, [...new Set([...columns.keys(), ...names])]).length === 0;
-  const newOrder = isInOrder ? undefined : names;
-  const marks = { odd: odd.size === 0 ? undefined : Object.fromEntries(odd), order: isLate ? order : newOrder };
-  return { marks, warnings, retyped };
+  const hasDroppedColumn = warnings.length > 0;
+
+  for (const [key, field] of fields) {
+    if (isLate && isKnown(key)) continue;
+    const difference = differenceOf(field, columns.get(key), isEvolving);
+    if (difference !== null) differences.set(key, difference);
+    if (isKnown(key)) {
+      const { retype, warning } = knownFieldChange(key, field, comparison);
+      if (warning !== undefined) warnings.push(warning);
+      if (retype !== undefined) retyped.push(retype);
+    } else {
+      const warning = newFieldWarning(field, comparison, hasDroppedColumn);
+      if (warning !== null) warnings.push(warning);
+    }
+  }
+
+  const odd = differences.size === 0 ? undefined : Object.fromEntries(differences);
+  if (isLate) return { marks: { odd, order: marks.order }, warnings, retyped };
+  if (change.schema === null) return { marks: { odd, order: undefined }, warnings, retyped };
+  const { order, warnings: orderWarnings } = compareOrder(comparison, marks.order);
+  return { marks: { odd, order }, warnings: [...warnings, ...orderWarnings], retyped };
 }

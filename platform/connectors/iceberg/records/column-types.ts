@@ -47,7 +47,7 @@ const databaseTypes: Readonly<Record<string, string>> = {
 /** Iceberg's decimals have at most 38 digits, so a number with a larger scale is stored as a string. */
 const decimalType = (scale: number): string => (scale > 38 ? "string" : `decimal(38, ${Math.max(0, scale)})`);
 /** A list with the one field, or an empty list if its type is unknown. */
-const fieldsOf = (name: string, type: Type | null, required: boolean): Field[] =>
+const fieldIfTyped = (name: string, type: Type | null, required = false): Field[] =>
   type === null ? [] : [{ id: 0, name, required, type }];
 
 /**
@@ -78,7 +78,7 @@ export function typeOfSchema(schema: Schema, rules: TypeRules, depth = 0): Type 
   if (schema.parameters?.["connect.decimal.precision"] === "0") return databaseTypes.variableDecimal!;
   if (isLogical(schema)) return plainTypes[schema.name!] ?? decimalType(Number(schema.parameters?.scale ?? 0));
   const child = (name: string, inner: Schema) =>
-    fieldsOf(name, typeOfSchema(inner, rules, depth + 1), !inner.isOptional && !rules.isAllOptional);
+    fieldIfTyped(name, typeOfSchema(inner, rules, depth + 1), !inner.isOptional && !rules.isAllOptional);
   switch (schema.type) {
     case "struct":
       return nested(
@@ -101,7 +101,8 @@ const isoPattern = /^\d{4}-\d\d-\d\d(T\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(Z|[+-]\d
  */
 function typeOfString(text: string): string {
   const [whole, time, zone] = isoPattern.exec(text) ?? [];
-  if (whole === undefined || (readIsoNanos(text) ?? 1n) % 1000n !== 0n) return "string";
+  const nanos = whole === undefined ? null : readIsoNanos(text);
+  if (nanos === null || nanos % 1000n !== 0n) return "string";
   if (time === undefined) return "date";
   return zone === undefined ? "timestamp" : "timestamptz";
 }
@@ -138,17 +139,18 @@ export function typeOfValue(
   if (Array.isArray(value)) {
     const elements = [value, ...samples.filter(Array.isArray)].flat();
     const typeOfElement = (element: unknown) => typeOfValue(element, elements, rules, depth + 1);
-    const shown = typeOfElement(mergedValue(value));
+    const ownElementType = typeOfElement(mergedValue(value));
     // An empty list shows no element type. With `keepsEmptyLists`, the samples decide, or else it is taken for strings.
-    const element = shown ?? (rules.keepsEmptyLists ? (typeOfElement(mergedValue(elements)) ?? "string") : null);
-    return nested("list", fieldsOf("element", element, false));
+    const element =
+      ownElementType ?? (rules.keepsEmptyLists ? (typeOfElement(mergedValue(elements)) ?? "string") : null);
+    return nested("list", fieldIfTyped("element", element));
   }
   if (value instanceof Map) return typeOfValue(Object.fromEntries(value), [], rules, depth);
   if (!isFields(value)) return null;
   const structs = samples.filter(isFields);
   const field = (name: string): Field[] => {
-    const ofField = structs.map((other) => fieldOf(other, name));
-    return fieldsOf(name, typeOfValue(value[name], ofField, rules, depth + 1), false);
+    const samplesOfField = structs.map((other) => fieldOf(other, name));
+    return fieldIfTyped(name, typeOfValue(value[name], samplesOfField, rules, depth + 1));
   };
   return nested("struct", Object.keys(value).flatMap(field));
 }
@@ -164,9 +166,9 @@ function mergedValue(values: readonly unknown[]): unknown {
   if (!isFields(first)) return first;
   const byName = new Map<string, unknown[]>();
   for (const [name, value] of values.filter(isFields).flatMap(Object.entries)) {
-    const known = byName.get(name);
-    if (known === undefined) byName.set(name, [value]);
-    else known.push(value);
+    const valuesSoFar = byName.get(name);
+    if (valuesSoFar === undefined) byName.set(name, [value]);
+    else valuesSoFar.push(value);
   }
-  return Object.fromEntries([...byName].map(([name, some]) => [name, mergedValue(some)]));
+  return Object.fromEntries([...byName].map(([name, valuesOfField]) => [name, mergedValue(valuesOfField)]));
 }

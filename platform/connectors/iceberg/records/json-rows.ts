@@ -82,8 +82,8 @@ export class JsonRows {
   decode(bytes: Buffer): DecodedJson | null {
     const cells = this.#cells;
     if (cells === null) return null;
-    const number = cells.decodedCount++;
-    const row = number % decodedRowsMax;
+    const recordNumber = cells.decodedCount++;
+    const row = recordNumber % decodedRowsMax;
     if (!cells.decoder.decode(bytes, 0, bytes.length, row)) return null;
     const { columns } = cells.decoder;
     const { fields } = this.schema;
@@ -92,8 +92,9 @@ export class JsonRows {
     for (let at = 0; at < columns.length; at++) {
       const { numbers, states, type } = columns[at]!;
       const state = states[row]!;
-      // Such a state means that the field is null or missing.
-      if (state < cellStates.value) {
+      const isNullOrMissing = state < cellStates.value;
+      if (isNullOrMissing) {
+        // The decoder's columns after those of the schema are for fields that the table does not store.
         if (at < fields.length && fields[at]!.required) return null;
       } else if (type.kind === "double") {
         if (!isPlainDouble(numbers[row]!)) return null;
@@ -101,12 +102,14 @@ export class JsonRows {
         type.kind === "json" ||
         (type.kind === "text" && (this.#isKeyed || state === cellStates.escapedText))
       ) {
+        // Nested JSON and a string with escapes cannot be stored as they are. In a table with keys, every string is
+        // looked at, because it may be a source's placeholder for an unchanged value.
         converted ??= new Array(columns.length);
         converted[at] = this.#convert(cells.decoder, at, row, bytes);
         if (converted[at] === undefined) return null;
       }
     }
-    return new DecodedJson(bytes, cells, number, row, converted);
+    return new DecodedJson(bytes, cells, recordNumber, row, converted);
   }
 
   /**
@@ -120,8 +123,8 @@ export class JsonRows {
   }
 
   /**
-   * Adds the fields of a parsed value that have no column to the decoder. From then on, they do not keep a record from
-   * being decoded.
+   * Tells the decoder about those fields of a parsed value that have no column. It gives up on a record with a field
+   * that it does not know, so this lets later records with these fields take the fast path.
    */
   learn(value: unknown): void {
     if (this.#cells === null || !isFields(value)) return;
@@ -142,9 +145,11 @@ export class JsonRows {
     const { nameKey } = this.#rules;
     const name = recordNameOf(field);
     const type = (typeof field.type === "string" && cellTypes[field.type]) || anyJson;
-    // `nameKey` shows whether case is ignored. The decoder can ignore it only in names of printable ASCII without
-    // quotes and backslashes. Any other name in another case is an unknown field to it, so that the record is parsed.
-    return { name, type, ignoresCase: nameKey("A") === nameKey("a") && /^[ !#-[\]-~]*$/.test(name) };
+    const tableIgnoresCase = nameKey("A") === nameKey("a");
+    // The decoder can ignore case only in names of printable ASCII without quotes and backslashes. If a record spells
+    // any other name in another case, the decoder does not know the field, and the record is parsed.
+    const isPlainAscii = /^[ !#-[\]-~]*$/.test(name);
+    return { name, type, ignoresCase: tableIgnoresCase && isPlainAscii };
   }
 
   #compile(fields: readonly ColumnField[]): JsonCells | null {
@@ -170,6 +175,7 @@ export class JsonRows {
       if (this.#rules.isPlaceholder?.(value)) return undefined;
       if (convert === undefined) this.#rules.onUnknown(name, value);
       const converted = convert === undefined ? null : convert(value);
+      // Both calls above set `#hasNewField` if they meet a field for which the table is to get a column.
       return this.#hasNewField ? undefined : converted;
     } catch (error) {
       // The usual path meets the same error again, and reports it as the converter's or the sink's.

@@ -54,19 +54,19 @@ export function firstSchema(
   partitionBy: string,
 ): Schema {
   const { fields } = wantedType(data, rules, samples);
-  const untyped = new Map<string, Field>();
+  const guessedColumns = new Map<string, Field>();
   for (const { column: name, transform } of parsePartitionBy(partitionBy)) {
-    if (data.schema !== null || !isFields(data.value) || fields.some((one) => one.name === name)) continue;
-    // Another record may show the type. If none does, the field must at least be there as a null.
-    const other = samples.filter(isFields).find((one) => fieldOf(one, name) !== null);
-    if (other === undefined && data.value[name] !== null) continue;
-    const seen =
-      other && wantedType({ schema: null, value: other }, rules, samples).fields.find((one) => one.name === name);
-    const type = /^(year|month|day|hour)$/.test(transform) ? "timestamptz" : (seen?.type ?? "string");
-    untyped.set(name, { id: 0, name, required: false, type });
+    const isNamedSo = (field: Field): boolean => field.name === name;
+    if (data.schema !== null || !isFields(data.value) || fields.some(isNamedSo)) continue;
+    const sample = samples.filter(isFields).find((value) => fieldOf(value, name) !== null);
+    // No column is made up for a field that is neither in a sample nor, as a null, in the first value.
+    if (sample === undefined && data.value[name] !== null) continue;
+    const sampleField = sample && wantedType({ schema: null, value: sample }, rules, samples).fields.find(isNamedSo);
+    const type = /^(year|month|day|hour)$/.test(transform) ? "timestamptz" : (sampleField?.type ?? "string");
+    guessedColumns.set(name, { id: 0, name, required: false, type });
   }
   let lastId = 0;
-  const struct = renumbered({ type: "struct", fields: [...fields, ...untyped.values()] }, () => ++lastId);
+  const struct = renumbered({ type: "struct", fields: [...fields, ...guessedColumns.values()] }, () => ++lastId);
   return { ...withDistinctNames(struct as StructType, 0), "schema-id": 0 };
 }
 
@@ -98,25 +98,29 @@ export function renewedSchema(
   samples: readonly unknown[],
 ): Schema {
   const { nameKey } = rules;
-  const columns = new Map(currentSchema(metadata).fields.map((one) => [nameKey(recordNameOf(one)), one]));
-  const wanted = new Map(wantedType(data, rules, samples).fields.map((one) => [one.name, one]));
+  const unmatchedColumns = new Map(
+    currentSchema(metadata).fields.map((column) => [nameKey(recordNameOf(column)), column]),
+  );
+  const wantedByName = new Map(wantedType(data, rules, samples).fields.map((column) => [column.name, column]));
   let lastId = metadata["last-column-id"];
-  const names = data.schema === null ? Object.keys(data.value as object) : [...wanted.keys()];
+  const names = data.schema === null ? Object.keys(data.value as object) : [...wantedByName.keys()];
   const fields = names.flatMap((name): Field[] => {
-    const have = columns.get(nameKey(name));
-    const want = wanted.get(name);
-    columns.delete(nameKey(name));
-    // With a schema, the names are those of `wanted`, so `want` exists.
-    const isSame = (column: Field): boolean =>
-      data.schema === null ? fits(column, data, rules) : typeText(column.type) === typeText(want!.type);
-    if (have !== undefined && (isPinned(metadata, have) || isSame(have)))
-      return [{ ...have, required: have.required && want?.required === true }];
-    return want === undefined ? [] : [{ ...want, id: ++lastId, type: renumbered(want.type, () => ++lastId) }];
+    const oldColumn = unmatchedColumns.get(nameKey(name));
+    const wantedColumn = wantedByName.get(name);
+    unmatchedColumns.delete(nameKey(name));
+    // With a schema, the names are those of `wantedByName`, so `wantedColumn` exists.
+    const stillFits = (column: Field): boolean =>
+      data.schema === null ? fits(column, data, rules) : typeText(column.type) === typeText(wantedColumn!.type);
+    if (oldColumn !== undefined && (isPinned(metadata, oldColumn) || stillFits(oldColumn)))
+      return [{ ...oldColumn, required: oldColumn.required && wantedColumn?.required === true }];
+    return wantedColumn === undefined
+      ? []
+      : [{ ...wantedColumn, id: ++lastId, type: renumbered(wantedColumn.type, () => ++lastId) }];
   });
-  const pinned = [...columns.values()].filter((one) => isPinned(metadata, one));
+  const pinnedWithoutField = [...unmatchedColumns.values()].filter((column) => isPinned(metadata, column));
   const struct: StructType = {
     type: "struct",
-    fields: [...fields, ...pinned.map((one) => ({ ...one, required: false }))],
+    fields: [...fields, ...pinnedWithoutField.map((column) => ({ ...column, required: false }))],
   };
   return { ...withDistinctNames(struct, metadata["last-column-id"]), "schema-id": nextSchemaId(metadata) };
 }

@@ -47,7 +47,10 @@ function doubleOf(value: unknown): number | undefined {
   if (typeof value === "bigint") return BigInt(Number(value)) === value ? Number(value) : undefined;
   if (value === "NaN" || value === "Infinity" || value === "-Infinity") return Number(value);
   const decimal = decimalOf(value);
-  return decimal && unscaledOf(decimal.toNumber(), decimal.scale) === decimal.unscaled ? decimal.toNumber() : undefined;
+  if (decimal === undefined) return undefined;
+  const double = decimal.toNumber();
+  const hasSameDigits = unscaledOf(double, decimal.scale) === decimal.unscaled;
+  return hasSameDigits ? double : undefined;
 }
 
 /** The value as a float. Undefined if that would lose digits; 0.1 fits, because the float is printed as 0.1 again. */
@@ -64,9 +67,9 @@ function floatOf(value: unknown): number | undefined {
  * column's unit, which is days or microseconds.
  */
 function timeConverter(type: string, schema: Schema | null): Convert {
-  const unit = type === "date" ? dayNanos : 1000n;
+  const columnUnitNanos = type === "date" ? dayNanos : 1000n;
   const bits = type === "date" ? 32 : 64;
-  const givenUnit = meaningOf(schema)?.unitNanos ?? (type === "date" ? dayNanos : 1_000_000n);
+  const valueUnitNanos = meaningOf(schema)?.unitNanos ?? (type === "date" ? dayNanos : 1_000_000n);
   const nanosOf = (value: unknown): bigint | null => {
     if (typeof value === "string") {
       const isTimeOfDay = /^-?\d+:/.test(value);
@@ -76,17 +79,17 @@ function timeConverter(type: string, schema: Schema | null): Convert {
     if (count === undefined) return null;
     return value instanceof Date
       ? count * 1_000_000n + BigInt((value as { nanosOfMs?: number }).nanosOfMs ?? 0)
-      : count * givenUnit;
+      : count * valueUnitNanos;
   };
   // Iceberg has no infinite dates or times. They are stored as the ends of the type's range, which DuckDB reads as
   // infinity.
   const highest = 2n ** BigInt(bits - 1) - 1n;
   return (value) => {
     const nanos = nanosOf(value);
-    if (nanos === null || nanos % unit !== 0n || (type === "time" && (nanos < 0n || nanos >= dayNanos)))
-      return undefined;
+    if (nanos === null || nanos % columnUnitNanos !== 0n) return undefined;
+    if (type === "time" && (nanos < 0n || nanos >= dayNanos)) return undefined;
     let count: bigint | undefined;
-    if (infinityOf(nanos) === undefined) count = integerOf(nanos / unit, bits);
+    if (infinityOf(nanos) === undefined) count = integerOf(nanos / columnUnitNanos, bits);
     else count = nanos < 0n ? -highest : highest;
     return type === "date" ? asNumber(count) : count;
   };

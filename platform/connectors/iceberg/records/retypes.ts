@@ -107,7 +107,7 @@ function timestampText(micros: bigint): string {
  */
 function plainOf(type: Type, stored: unknown): unknown {
   if (stored === null) return null;
-  // A list has the first of these, and a map both.
+  // A list's only child is its element. A map's children are its key and its value.
   const [first, second] = childrenOf(type);
   switch (kindOf(type)) {
     case "int":

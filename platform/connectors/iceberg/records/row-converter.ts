@@ -53,10 +53,10 @@ export function fieldConverter(
   rules: RowRules,
 ): Convert {
   const convert = converter(type, schema, path, rules);
-  const absent = schema?.isOptional === false ? (schema.defaultValue ?? null) : null;
+  const defaultValue = schema?.isOptional === false ? (schema.defaultValue ?? null) : null;
   const column = typeof type === "string" ? type : kindOf(type);
   return (given) => {
-    const value = given ?? absent;
+    const value = given ?? defaultValue;
     if (value === null && !required) return null;
     if (value === null)
       throw new DataError(
@@ -89,18 +89,21 @@ function converter(type: Type, schema: Schema | null, path: string, rules: RowRu
   }
   if (type.type === "struct") return structConverter(type, schema, `${path}.`, rules);
   const children = childrenOf(type);
-  const item = fieldConverter(children.at(-1)!, schema?.valueSchema ?? null, `${path}[]`, rules);
+  const convertItem = fieldConverter(children.at(-1)!, schema?.valueSchema ?? null, `${path}[]`, rules);
   if (type.type === "list") {
     // The column may be a list of strings only because its first lists were empty. Other elements are refused then, so
     // that the caller can correct its type.
     const mayBeGuess = rules.keepsEmptyLists && !rules.isLenient && schema === null && children[0]!.type === "string";
-    return (value) => (Array.isArray(value) && !(mayBeGuess && value.some(isNoString)) ? value.map(item) : undefined);
+    return (value) => {
+      if (!Array.isArray(value)) return undefined;
+      return mayBeGuess && value.some(isNoString) ? undefined : value.map(convertItem);
+    };
   }
-  const key = fieldConverter(children[0]!, schema?.keySchema ?? null, `${path}.key`, rules);
+  const convertKey = fieldConverter(children[0]!, schema?.keySchema ?? null, `${path}.key`, rules);
   return (value) => {
     if (!(value instanceof Map) && !isFields(value)) return undefined;
     const entries = value instanceof Map ? [...value] : Object.entries(value);
-    return entries.map((entry) => [key(entry[0]), item(entry[1])]);
+    return entries.map((entry) => [convertKey(entry[0]), convertItem(entry[1])]);
   };
 }
 
@@ -112,19 +115,19 @@ function converter(type: Type, schema: Schema | null, path: string, rules: RowRu
 function structConverter({ fields }: StructType, schema: Schema | null, prefix: string, rules: RowRules): Convert {
   const { nameKey } = rules;
   const isPlaceholder = prefix === "" ? rules.isPlaceholder : undefined;
-  const places = new Map(fields.map((field, at) => [nameKey(recordNameOf(field)), at]));
+  const columnIndexes = new Map(fields.map((field, at) => [nameKey(recordNameOf(field)), at]));
   const schemas = new Map(schema?.fields?.map((field) => [nameKey(field.name), field.schema]));
   const converters = fields.map((field) => {
     const name = recordNameOf(field);
     return fieldConverter(field, schemas.get(nameKey(name)) ?? schema?.valueSchema ?? null, prefix + name, rules);
   });
-  const empty = fields.map((): unknown => null);
+  const nullRow = fields.map((): unknown => null);
   return (given) => {
     const value: unknown = given instanceof Map ? Object.fromEntries(given) : given;
     if (!isFields(value)) return undefined;
-    const row = empty.slice();
+    const row = nullRow.slice();
     for (const name in value) {
-      const at = places.get(nameKey(name));
+      const at = columnIndexes.get(nameKey(name));
       const member = value[name] ?? null;
       if (member === null) continue;
       if (at === undefined) rules.onUnknown(prefix + name, member);

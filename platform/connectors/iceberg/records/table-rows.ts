@@ -62,10 +62,10 @@ export function fits(column: Field, { schema, value }: SchemaAndValue, rules: Ro
 }
 
 /** Returns a function that calls `prepare` once for each schema and caches the result, also for no schema (null). */
-function prepared<Prepared>(prepare: (schema: Schema | null) => Prepared): (schema: Schema | null) => Prepared {
-  const known = perSchema(prepare);
-  const without = prepare(null);
-  return (schema) => (schema === null ? without : known(schema));
+function cachedBySchema<Prepared>(prepare: (schema: Schema | null) => Prepared): (schema: Schema | null) => Prepared {
+  const forSchema = perSchema(prepare);
+  const forNoSchema = prepare(null);
+  return (schema) => (schema === null ? forNoSchema : forSchema(schema));
 }
 
 /** Whether a key has only the field `id`, as the keys of MongoDB's records do. The document calls that field `_id`. */
@@ -75,10 +75,10 @@ export const isDocumentKey = (key: unknown): key is { readonly id: unknown } =>
 export class TableRows {
   readonly #metadata: TableMetadata;
   readonly #rules: TableRules;
-  readonly #rows: (schema: Schema | null) => (value: unknown) => Row;
-  readonly #keys: (schema: Schema | null) => (value: unknown) => Row;
+  readonly #rowConverterFor: (schema: Schema | null) => (value: unknown) => Row;
+  readonly #keyConverterFor: (schema: Schema | null) => (value: unknown) => Row;
   /** The records' schemas that are known to need no change of the table. */
-  readonly #fitting = new WeakSet<Schema>();
+  readonly #fittingSchemas = new WeakSet<Schema>();
   /** The key columns in a row, and in a key by itself. */
   readonly #keyInRow: readonly Column[];
   readonly #keyColumns: readonly Column[];
@@ -99,8 +99,8 @@ export class TableRows {
     };
     this.#metadata = metadata;
     this.#rules = rules;
-    this.#rows = prepared((schema) => rowConverter(type, schema, { ...rules, onUnknown }));
-    this.#keys = prepared((schema) =>
+    this.#rowConverterFor = cachedBySchema((schema) => rowConverter(type, schema, { ...rules, onUnknown }));
+    this.#keyConverterFor = cachedBySchema((schema) =>
       rowConverter(keyType, schema, { nameKey: rules.nameKey, isEvolving: false, onUnknown() {} }),
     );
     this.#keyInRow = columnsOf(type).filter(({ id }) => keyIds.includes(id));
@@ -122,14 +122,14 @@ export class TableRows {
   rowOf(data: SchemaAndValue): Row | null {
     const { schema, value } = data;
     const needsChange = (): boolean => this.#rules.isEvolving && this.evolved(this.#metadata, data, []) !== null;
-    if (schema !== null && !this.#fitting.has(schema)) {
+    if (schema !== null && !this.#fittingSchemas.has(schema)) {
       if (needsChange()) return null;
-      this.#fitting.add(schema);
+      this.#fittingSchemas.add(schema);
     }
     this.#hasNewField = false;
     let row: Row;
     try {
-      row = this.#rows(schema)(value);
+      row = this.#rowConverterFor(schema)(value);
     } catch (error) {
       if (schema === null && needsChange()) return null;
       throw error;
@@ -149,6 +149,7 @@ export class TableRows {
   evolved(metadata: TableMetadata, data: SchemaAndValue, samples: readonly unknown[]): TableSchema | null {
     const rules = { ...this.#rules, isInferred: data.schema === null, onUnknown() {} };
     const schema = evolvedSchema(metadata, wantedType(data, rules, samples), rules);
+    // The value is converted only so that this throws if it does not fit.
     if (schema !== null) rowConverter(bounded(schema), data.schema, rules)(data.value);
     return schema;
   }
@@ -157,8 +158,8 @@ export class TableRows {
   keyOf({ schema, value }: SchemaAndValue): Row {
     // The key of a MongoDB record has the field `id`, which is the value of the document's column `_id`.
     if (this.#keyNames.join() === "_id" && isDocumentKey(value)) return this.keyOf({ schema: null, value: value.id });
-    if (isFields(value) || value instanceof Map) return withKey(this.#keys(schema)(value), this.#keyColumns);
-    return withKey(this.#keys(null)({ [this.#keyNames[0]!]: value }), this.#keyColumns);
+    if (isFields(value) || value instanceof Map) return withKey(this.#keyConverterFor(schema)(value), this.#keyColumns);
+    return withKey(this.#keyConverterFor(null)({ [this.#keyNames[0]!]: value }), this.#keyColumns);
   }
 }
 
