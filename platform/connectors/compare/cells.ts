@@ -104,8 +104,8 @@ function anyNumberCell(value: unknown, scale = 0): string {
   if (typeof value === "string" || value instanceof Decimal) return numberCell(String(value));
   if (value instanceof JsonNumber) return numberCell(value.text);
   // What is left is Debezium's decimal without a fixed scale: a struct with the scale and the bytes.
-  const { scale: digits, value: bytes } = value as { readonly scale?: unknown; readonly value?: unknown };
-  return bytes instanceof Uint8Array ? anyNumberCell(Decimal.fromBytes(bytes, Number(digits))) : invalidCell(value);
+  const { scale: ownScale, value: bytes } = value as { readonly scale?: unknown; readonly value?: unknown };
+  return bytes instanceof Uint8Array ? anyNumberCell(Decimal.fromBytes(bytes, Number(ownScale))) : invalidCell(value);
 }
 
 /** So many digits tell all floats of 32 bits apart. */
@@ -113,15 +113,16 @@ const floatDigitsMax = 9;
 
 /**
  * Returns the cell of a 32-bit float: the fewest digits that identify it. A copy may hold the float as a double or a
- * decimal, such as 0.10000000149011612 for 0.1, and must get the same cell. So a number is shortened if it equals a
- * float exactly, or has at most `floatDigitsMax` digits. Any other number keeps its digits, and so shows as different.
+ * decimal, such as 0.10000000149011612 for 0.1, and must get the same cell. A number that cannot have come from a float
+ * keeps all its digits, and so shows as different.
  */
 function floatCell(value: unknown, scale?: number): string {
   const cell = anyNumberCell(value, scale);
   const number = Number(cell);
   const float = Math.fround(Number(cell));
-  const isFloat = number === float || number === Number(number.toPrecision(floatDigitsMax));
-  if (!Number.isFinite(float) || !isFloat) return cell;
+  const isExactFloat = number === float;
+  const mayBePrintedFloat = number === Number(number.toPrecision(floatDigitsMax));
+  if (!Number.isFinite(float) || !(isExactFloat || mayBePrintedFloat)) return cell;
   for (let digits = 1; ; digits++) {
     const short = Number(float.toPrecision(digits));
     if (Math.fround(short) === float) return anyNumberCell(short);
@@ -198,19 +199,20 @@ const microsFinite = 8_000_000_000_000_000_000n;
  */
 function timeCellOf(kind: Kind, { unitNanos = 1000n }: Storage): CellOf {
   const cellUnitNanos = kind === "date" ? dayNanos : 1000n;
-  const bound = kind === "date" ? daysFinite : microsFinite;
-  const highest = unitNanos === dayNanos ? 2n ** 31n - 1n : 2n ** 63n - 1n;
+  const finiteBound = kind === "date" ? daysFinite : microsFinite;
+  const storedTypeMax = unitNanos === dayNanos ? 2n ** 31n - 1n : 2n ** 63n - 1n;
   return (value) => {
     let nanos: bigint | null = null;
     if (typeof value === "bigint" || (typeof value === "number" && Number.isInteger(value))) {
       // Fast path: the count already has the cell's unit, and is too small to stand for infinity.
-      if (unitNanos === cellUnitNanos && value < bound && value > -bound) return String(value);
+      if (unitNanos === cellUnitNanos && value < finiteBound && value > -finiteBound) return String(value);
       // The lake stores infinity as the ends of the type's range.
-      if (value >= highest || value <= -highest) return value > 0 ? "infinity" : "-infinity";
+      if (value >= storedTypeMax || value <= -storedTypeMax) return value > 0 ? "infinity" : "-infinity";
       nanos = BigInt(value) * unitNanos;
     } else if (typeof value === "string") nanos = nanosOfText(value);
     if (nanos === null) return invalidCell(value);
-    return infinityOf(nanos) ?? (nanos % cellUnitNanos === 0n ? String(nanos / cellUnitNanos) : invalidCell(value));
+    const isWholeUnits = nanos % cellUnitNanos === 0n;
+    return infinityOf(nanos) ?? (isWholeUnits ? String(nanos / cellUnitNanos) : invalidCell(value));
   };
 }
 

@@ -14,11 +14,10 @@ export function comparedColumns(config: Config, table: Table, exact: Table, skip
   const legacyAdjustment = lowerCaseSetting("sanitize.field.names") === "true" ? "avro" : "none";
   const adjustment = (lowerCaseSetting("field.name.adjustment.mode") || legacyAdjustment) as NameAdjustment;
   return table.columns.flatMap((column, at): ComparedColumn[] => {
-    // `texts` has the connector's rules that rewrite a string column, such as masking and truncating.
-    const { isIncluded, texts } = rules.of(table.id, column);
+    const { isIncluded, texts: maskingRules } = rules.of(table.id, column);
     const { name, type } = column;
     if (!isIncluded) skipped.set(name, "the source connector's settings exclude it");
-    else if (texts.length > 0 && column.isText) skipped.set(name, "the source connector masks or truncates it");
+    else if (maskingRules.length > 0 && column.isText) skipped.set(name, "the source connector masks or truncates it");
     else if (column.isHidden && !skipped.has(name)) skipped.set(name, "records have no type for it");
     if (skipped.has(name)) return [];
     const exactSchema = exact.columns[at]!.type.schema;
@@ -31,8 +30,9 @@ export function comparedColumns(config: Config, table: Table, exact: Table, skip
 const lookupsMax = 20_000;
 
 /**
- * Returns the wanted values of the first key column as a list for SQL's `IN`. Returns null if the whole table has to be
- * read, because no values are named, there are too many, or they are not all integers.
+ * Returns the wanted values of the first key column (`firstCells`) as a list for SQL's `IN`.
+ * Returns null if the whole table has to be read, because no values are named, there are too many, or they are not all
+ * integers.
  */
 export function integersOf({ firstCells: cells = [] }: RowsRequest): string | null {
   const isLookup =

@@ -82,6 +82,7 @@ export function generatorOf(type: Type, random: () => number): Generator {
   const plain = plainGenerator(node, hints, random);
   // With `options`, or the symbols of an enum, each value is drawn from that list.
   const options = hints.options ?? node.symbols;
+  // The size of such a value is estimated as the mean length of the options in JSON.
   const size = options === undefined ? plain.size : JSON.stringify(options).length / Math.max(1, options.length);
   if (size > sizeMax)
     throw new Error(
@@ -242,6 +243,7 @@ const backReferenceType = 6;
 function patternLength(token: Token, before = 0): number {
   const { max = 1, min = 0, options, stack, type, value } = token;
   if (type === backReferenceType) return before;
+  // A repetition, such as `a{2,5}`, has the repeated part as its `value`.
   if (typeof value === "object") {
     const repeats = Number.isFinite(max) ? max : min + repeatsMax;
     return repeats * Math.max(1, patternLength(value, before));

@@ -37,9 +37,9 @@ async function planOf(own: SettingsOf<typeof settings>, random: () => number) {
   const file = own.get("schema.filename");
   const quickstart = quickstarts.get(name.toLowerCase());
   if (name !== "" && !quickstart) throw new Error(`there is no quickstart ${name}; there are ${names}`);
-  const root =
+  const avroSchema =
     quickstart?.schema ?? JSON.parse(file ? (await readFile(file, "utf8")).trim() : own.get("schema.string"));
-  const generator = generatorOf(root, random);
+  const generator = generatorOf(avroSchema, random);
   const keyName = own.get("schema.keyfield") || quickstart?.key;
   const key = generator.schema.fields?.find((field) => field.name === keyName);
   if (keyName && !key) throw new Error(`the schema has no field ${keyName}; correct schema.keyfield`);
@@ -99,6 +99,7 @@ async function startTask(context: SourceTaskContext<typeof settings>): Promise<S
       if (waitMs >= pollMsMax) return [];
       const intervalMsMax = own.get("max.interval");
       dueMs = performance.now() + Math.random() * intervalMsMax;
+      // Without an interval, records come in whole batches.
       const length = intervalMsMax > 0 ? 1 : Math.min(batchRecordsMax, countMax - recordCount);
       return Array.from({ length }, nextRecord);
     },

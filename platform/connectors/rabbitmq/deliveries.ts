@@ -29,10 +29,10 @@ export async function subscribe(
   queues: readonly string[],
   subscription: Subscription,
 ): Promise<void> {
-  // A prefetch count applies to all consumers that begin after it is set. So the changes of the count are chained in
-  // `steps`, and begin only when every queue has its first consumer.
+  // A prefetch count applies to all consumers that begin after it is set. So the changes of the count run one after
+  // another, and begin only when every queue has its first consumer.
   let onAllSubscribed = (): void => {};
-  let steps = new Promise<void>((resolve) => {
+  let prefetchChanges = new Promise<void>((resolve) => {
     onAllSubscribed = resolve;
   });
   const raisePrefetch = async (queue: string, consumerTag: string): Promise<void> => {
@@ -48,7 +48,9 @@ export async function subscribe(
       if (!isAccepted || message === null) return;
       if (!isOneAtATime || returnCountOf(message) > returnsHarmlessMax) return;
       isOneAtATime = false;
-      steps = steps.then(() => raisePrefetch(queue, message.fields.consumerTag!)).catch(subscription.onError);
+      prefetchChanges = prefetchChanges
+        .then(() => raisePrefetch(queue, message.fields.consumerTag!))
+        .catch(subscription.onError);
     });
   }
   onAllSubscribed();

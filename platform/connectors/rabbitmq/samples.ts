@@ -36,13 +36,13 @@ export async function* samplesOf(
   login: string,
   signal: AbortSignal,
 ): AsyncGenerator<Message> {
-  const name = createHash("sha256").update(`${login}\n${queue}`).digest("hex");
+  const cacheKey = createHash("sha256").update(`${login}\n${queue}`).digest("hex");
   const { messageCount } = await channel.checkQueue(queue);
-  const known = remembered.get(name);
+  const earlier = remembered.get(cacheKey);
   // If the queue has fewer messages than it had then, somebody has consumed the remembered ones.
-  if (known !== undefined && messageCount >= known.messageCount && performance.now() < known.untilMs)
-    return yield* known.messages;
-  remembered.delete(name);
+  if (earlier !== undefined && messageCount >= earlier.messageCount && performance.now() < earlier.untilMs)
+    return yield* earlier.messages;
+  remembered.delete(cacheKey);
   const fresh: Remembered = { messages: [], messageCount, untilMs: performance.now() + rememberedMs };
   let bytes = 0;
   await channel.prefetch(1);
@@ -52,7 +52,7 @@ export async function* samplesOf(
     if (bytes < rememberedBytesMax) fresh.messages.push(message);
     bytes += message.content.length;
     // Only a quorum queue reports how often a message has come back, so this shows that deliveries are counted.
-    if (returnCountOf(message) > 0) remembered.set(name, fresh);
+    if (returnCountOf(message) > 0) remembered.set(cacheKey, fresh);
     if (remembered.size > rememberedQueuesMax) remembered.delete(remembered.keys().next().value!);
     yield message;
   }

@@ -64,7 +64,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
   /** The notices of the messages that are close to the delivery limit, by their delivery tags. */
   const limitNotices = new Map<unknown, NoticeInit>();
   /** The subjects of the notices whose messages Kafka now has. The next poll withdraws them. */
-  const repaired: string[] = [];
+  const subjectsToWithdraw: string[] = [];
   const arrival = new Change();
   let failure: string | null = null;
   /**
@@ -102,9 +102,9 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
         await arrival.wait(Math.min(1000, settings.get("backoff.time.ms")), signal);
       const records = waiting.splice(0, settings.get("batch.size"));
       // Warn of each message that is close to the delivery limit and not in Kafka yet. Then withdraw the warnings about
-      // those that have reached Kafka since the last poll, which `committed` has listed in `repaired`.
+      // those that have reached Kafka since the last poll.
       for (const notice of [...limitNotices.values()]) await notices?.raise(notice);
-      const withdrawn = repaired.splice(0);
+      const withdrawn = subjectsToWithdraw.splice(0);
       for (const subject of withdrawn) await notices?.withdraw(subject);
       // A failure is thrown only after the messages that came before it have been handed to the worker.
       if (failure !== null && records.length === 0) throw new Error(failure);
@@ -116,7 +116,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       if (!connection.isUsable()) return;
       connection.channel.ack({ fields: sourceOffset } as unknown as Message);
       const notice = limitNotices.get(sourceOffset.deliveryTag);
-      if (notice !== undefined) repaired.push(notice.subject);
+      if (notice !== undefined) subjectsToWithdraw.push(notice.subject);
       limitNotices.delete(sourceOffset.deliveryTag);
     },
     close: connection.close,

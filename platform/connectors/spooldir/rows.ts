@@ -47,11 +47,11 @@ async function layoutOf(path: string, settings: CsvSettings): Promise<[delimiter
   const head: string = (await texts.next()).value;
   await texts.return(null);
   const skipped = settings.get("csv.skip.lines");
-  const code = settings.get("csv.separator.char");
+  const separatorCode = settings.get("csv.separator.char");
   const lines = head.split(/\r\n?|\n/).slice(skipped);
   const named = /^"?sep=(.)"?$/i.exec(lines[0] ?? "")?.[1];
   if (named !== undefined) return [named, skipped + 1];
-  if (code > 0) return [String.fromCharCode(code), skipped];
+  if (separatorCode > 0) return [String.fromCharCode(separatorCode), skipped];
   // Quoted cells are blanked out, because they may have any delimiter and line breaks.
   const [first = ""] = lines
     .join("\n")
@@ -167,11 +167,11 @@ function checkQuotes(row: string, options: Options): void {
 /** Yields the text of each object. The objects follow each other, or are the elements of an array. */
 async function* jsonObjects(path: string, settings: FolderSettings): AsyncGenerator<string> {
   /** The beginning of the present object, from earlier pieces of the file. */
-  let open = "";
+  let objectSoFar = "";
   /** How many objects are open. */
   let depth = 0;
   /** How many arrays are open around the objects. */
-  let arrays = 0;
+  let arrayDepth = 0;
   let isInString = false;
   let isEscaped = false;
   for await (const text of textOf(path, settings.get("file.charset"))) {
@@ -187,19 +187,20 @@ async function* jsonObjects(path: string, settings: FolderSettings): AsyncGenera
       } else if (depth === 0) {
         if (!/[\s,[\]]/.test(char))
           throw new Error(`invalid JSON: ${char} is outside of an object; write an object for each record`);
-        arrays += Number(char === "[") - Number(char === "]");
+        arrayDepth += Number(char === "[") - Number(char === "]");
       } else if (char === '"') isInString = true;
       else if (char === "}") {
         depth--;
         if (depth > 0) continue;
-        yield open + text.slice(start, at + 1);
-        open = "";
+        yield objectSoFar + text.slice(start, at + 1);
+        objectSoFar = "";
       }
     }
-    if (depth > 0) open += text.slice(start);
-    if (open.length > rowCharsMax) throw new Error(`an object has more than ${rowCharsMax} characters; split it`);
+    if (depth > 0) objectSoFar += text.slice(start);
+    if (objectSoFar.length > rowCharsMax)
+      throw new Error(`an object has more than ${rowCharsMax} characters; split it`);
   }
-  if (depth > 0 || arrays !== 0)
+  if (depth > 0 || arrayDepth !== 0)
     throw new Error("invalid JSON: the file ends too early; set file.minimum.age.ms if it was still being written");
 }
 

@@ -19,9 +19,15 @@ export function parseSchema(text: string): Schema | null {
     const type = String(schema.type).toLowerCase();
     if (!/^(int(8|16|32|64)|float(32|64)|boolean|string)$/.test(type) && schema.name !== logicalNames.decimal)
       throw new Error(`${field} has the type ${schema.type}; use STRING, BOOLEAN, a number or a time`);
-    const own = { ...schema, type, isOptional: schema.isOptional === true } as Schema;
-    const hasDefault = own.defaultValue !== undefined && own.defaultValue !== null;
-    return [field, { ...own, defaultValue: hasDefault ? scalarOf(String(own.defaultValue), own) : undefined }];
+    const fieldSchema = { ...schema, type, isOptional: schema.isOptional === true } as Schema;
+    const hasDefault = fieldSchema.defaultValue !== undefined && fieldSchema.defaultValue !== null;
+    return [
+      field,
+      {
+        ...fieldSchema,
+        defaultValue: hasDefault ? scalarOf(String(fieldSchema.defaultValue), fieldSchema) : undefined,
+      },
+    ];
   });
   return struct(Object.fromEntries(fields), { name });
 }

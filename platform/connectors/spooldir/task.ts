@@ -35,9 +35,9 @@ const long = schemaOf("int64");
 const statOf = (path: string) => lstatSync(path, { throwIfNoEntry: false });
 /**
  * For how many scans of the folder a file that was written there must be unchanged, unless `file.minimum.age.ms` is
- * set. `whole` is for a file that ends with a whole row, and `cut` for one that may end in the middle of a row.
+ * set. That depends on whether the file ends with a whole row.
  */
-const quietScans = { whole: 10, cut: 24 };
+const quietScans = { ifRowIsWhole: 10, ifRowMayBeCut: 24 };
 const pollMsMax = 1000;
 
 /** The first invalid row of a file, counted from 1, and what is wrong with it. */
@@ -55,31 +55,31 @@ export class FolderTask implements SourceTask {
   readonly #context: Context;
   readonly #rowsOf: Reader;
   readonly #batches = this.#watch();
-  readonly #open = new OpenFiles();
-  readonly #finished: FinishedFiles;
+  readonly #openFiles = new OpenFiles();
+  readonly #finishedFiles: FinishedFiles;
   /** How many polled records Kafka does not have yet. */
-  #unwritten = 0;
+  #unconfirmedCount = 0;
 
   constructor(context: Context, rowsOf: Reader) {
     this.#context = context;
     this.#rowsOf = rowsOf;
-    this.#finished = new FinishedFiles(context.notices);
+    this.#finishedFiles = new FinishedFiles(context.notices);
   }
 
   /** Returns the next batch, and counts its records until `committed` says that Kafka has them. */
   async poll(): Promise<SourceRecord[]> {
     const records = (await this.#batches.next()).value ?? [];
-    this.#unwritten += records.length;
+    this.#unconfirmedCount += records.length;
     return records;
   }
 
   committed(): void {
-    this.#unwritten--;
+    this.#unconfirmedCount--;
   }
 
   async close(): Promise<void> {
     await this.#batches.return();
-    await this.#finished.close();
+    await this.#finishedFiles.close();
   }
 
   /**
@@ -91,25 +91,26 @@ export class FolderTask implements SourceTask {
     const pattern = namePattern(settings.get("input.file.pattern"));
     const scanMs = Math.min(pollMsMax, settings.get("empty.poll.wait.ms"));
     /** The versions of the files that were read and are still in the folder. They are skipped until they change. */
-    const done = new Map<string, string>();
+    const readVersions = new Map<string, string>();
     let polledMs = performance.now();
     for (;;) {
       const files = await listFiles(settings.get("input.path"), pattern);
-      for (const [path, version] of done) {
+      for (const [path, version] of readVersions) {
         if (version === versionOf(files.get(path))) files.delete(path);
-        else done.delete(path);
+        else readVersions.delete(path);
       }
       // A file is ready if it is quiet, which means unchanged for long enough, and nobody has it open for writing.
       const quiet = new Map<string, Stats>();
       for (const [path, stats] of files) if (await this.#isQuiet(path, stats, scanMs)) quiet.set(path, stats);
-      const open = await this.#open.among(quiet);
+      const beingWritten = await this.#openFiles.among(quiet);
       for (const [path, stats] of quiet) {
-        if (open.has(path) || !isUnchanged(path, stats)) continue;
+        if (beingWritten.has(path) || !isUnchanged(path, stats)) continue;
         yield* this.#handle(path, stats);
-        if (statOf(path)?.ino === stats.ino) done.set(path, versionOf(stats));
+        const isStillInFolder = statOf(path)?.ino === stats.ino;
+        if (isStillInFolder) readVersions.set(path, versionOf(stats));
       }
       // This warns if a file has grown after it was moved or deleted, because its writer was not done.
-      await this.#finished.check();
+      await this.#finishedFiles.check();
       await sleep(systemTimers, scanMs, signal);
       // If a file is about to be ready, this scans again within the same poll, for up to `pollMsMax`.
       const hasTimeForScan = performance.now() + scanMs < polledMs + pollMsMax;
@@ -128,8 +129,9 @@ export class FolderTask implements SourceTask {
     const { config, isDryRun, settings } = this.#context;
     const ageMs = Math.abs(Date.now() - stats.mtimeMs);
     if (config["file.minimum.age.ms"] !== undefined) return ageMs >= settings.get("file.minimum.age.ms");
-    if (isDryRun === true || !isWrittenInPlace(stats) || ageMs >= quietScans.cut * scanMs) return true;
-    return ageMs >= quietScans.whole * scanMs && statOf(path) !== undefined && endsWithWholeRow(path, stats);
+    if (isDryRun === true || !isWrittenInPlace(stats)) return true;
+    if (ageMs >= quietScans.ifRowMayBeCut * scanMs) return true;
+    return ageMs >= quietScans.ifRowIsWhole * scanMs && statOf(path) !== undefined && endsWithWholeRow(path, stats);
   }
 
   /** Yields the records of one file, waits until Kafka has them, and then finishes the file or gives it up. */
@@ -138,7 +140,7 @@ export class FolderTask implements SourceTask {
     const failure = yield* this.#read(path, stats);
     if (isDryRun && failure !== null) throw new RecordFailure(failure.message);
     if (isDryRun) return;
-    while (this.#unwritten > 0) {
+    while (this.#unconfirmedCount > 0) {
       await sleep(systemTimers, 10, signal);
       yield [];
     }
@@ -191,7 +193,7 @@ export class FolderTask implements SourceTask {
     if (policy === "NONE") return;
     // A file that was written in the folder, and not renamed into it, may have a writer that has only paused. So it is
     // watched for a while after it has left, and the user is warned if it still grows.
-    if (isWrittenInPlace(stats)) await this.#finished.add(path, stats.size);
+    if (isWrittenInPlace(stats)) await this.#finishedFiles.add(path, stats.size);
     if (policy === "DELETE") return await rm(path);
     const dateFolder = policy === "MOVE" ? "" : stats.mtime.toISOString().slice(0, 10);
     await move(path, join(settings.get("finished.path"), dateFolder));

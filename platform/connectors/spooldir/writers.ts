@@ -52,9 +52,9 @@ export class OpenFiles {
   async among(files: ReadonlyMap<string, Stats>): Promise<ReadonlySet<string>> {
     this.#links = new Map([...this.#links].filter(([path, link]) => writesTo(link, files.get(path))));
     // A process in a container has other paths, but the same name for the file.
-    const unknown = [...files.keys()].filter((path) => !this.#links.has(path));
-    const pathsByName = new Map(unknown.map((path) => [basename(path), path]));
-    const entries = unknown.length === 0 ? [] : (ifVisible(() => readdirSync("/proc")) ?? []);
+    const pathsToSearch = [...files.keys()].filter((path) => !this.#links.has(path));
+    const pathsByName = new Map(pathsToSearch.map((path) => [basename(path), path]));
+    const entries = pathsToSearch.length === 0 ? [] : (ifVisible(() => readdirSync("/proc")) ?? []);
     for (const pid of entries.filter((entry) => /^\d+$/.test(entry))) {
       for (const descriptor of ifVisible(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
         const link = `/proc/${pid}/fd/${descriptor}`;
@@ -115,7 +115,7 @@ export class FinishedFiles {
 
   /**
    * Warns the user if the watched file at this index has grown since it was read, because those rows were never sent.
-   * The file is not watched any more after that, or if `isLast`.
+   * The file is not watched any more after that warning, or if this is its last check.
    */
   async #check(at: number, isLast: boolean): Promise<void> {
     const { bytes, handle, path } = this.#files[at]!;

@@ -52,7 +52,7 @@ export class CaptureState {
   #known: KnownTables | null = null;
   #emptied: readonly TableId[] = [];
   /** `#known` in its stored form, which is kept so that it is compressed only when it changes. */
-  #knownText: string | undefined;
+  #compressedKnown: string | undefined;
 
   /** Restores the state from the connector's stored source offset. A connector without an offset starts empty. */
   constructor(offset: Position | null) {
@@ -61,7 +61,7 @@ export class CaptureState {
     if (typeof tables === "string") {
       const stored = decompress(tables) as { tables: [string, KnownTable][]; facts: KnownTables["facts"] };
       this.#known = { tables: new Map(stored.tables), facts: stored.facts };
-      this.#knownText = tables;
+      this.#compressedKnown = tables;
     }
     if (typeof readings === "string") {
       const [planned, ended, attemptCount, emptied = []] = decompress(readings) as StoredReadings;
@@ -92,7 +92,7 @@ export class CaptureState {
     const before = this.#known && JSON.stringify([[...this.#known.tables], this.#known.facts]);
     if (before === JSON.stringify([kept, facts])) return false;
     this.#known = { tables: new Map(kept), facts };
-    this.#knownText = compress({ tables: kept, facts });
+    this.#compressedKnown = compress({ tables: kept, facts });
     return true;
   }
 
@@ -117,7 +117,7 @@ export class CaptureState {
   fields(): Position {
     const hasReadings = this.attemptCount + this.planned.length > 0;
     return {
-      ...(this.#knownText !== undefined && { [tablesField]: this.#knownText }),
+      ...(this.#compressedKnown !== undefined && { [tablesField]: this.#compressedKnown }),
       ...(hasReadings && { [readingsField]: compress([this.planned, this.#ended, this.attemptCount, this.#emptied]) }),
     };
   }

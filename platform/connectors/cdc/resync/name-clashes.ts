@@ -26,9 +26,9 @@ export function nameClashes(
   const foldedTopicOf = (id: TableId): string => (isAutomatic ? topicOf(id).toLowerCase() : topicOf(id));
   const groups = groupBy(tables, foldedTopicOf);
   const clashes = [...new Set(concerned.map(foldedTopicOf))].map((topic) => groups.get(topic) ?? []);
-  const strategy =
+  const strategyAdvice =
     isAutomatic || unicodeStrategy === undefined ? "" : `, or set topic.naming.strategy=${unicodeStrategy}`;
-  const nextStep = `Rename one of them or leave it out${strategy}.`;
+  const nextStep = `Rename one of them or leave it out${strategyAdvice}.`;
   // `staleRows` makes a loss, here about the table's "name". A shared topic certainly mixes rows. Names that differ
   // only by case do so only in some sinks, so that loss is "doubtful".
   const lossOf = (id: TableId, others: readonly TableId[]): Loss => {

@@ -97,7 +97,7 @@ export class Resyncs implements TableResyncs {
   #attached: { readonly source: TableSource; readonly stop: AbortController } | null = null;
   #active: Active | null = null;
   /** The ids of readings whose end Kafka has not stored yet. */
-  readonly #unstored = new Set<string>();
+  readonly #unstoredEnds = new Set<string>();
   /**
    * The planned readings that will send the effect of their table's changes anyway, by the tables' topics. Some of
    * these changes are dropped meanwhile; see `#divert`.
@@ -134,7 +134,7 @@ export class Resyncs implements TableResyncs {
     this.detach();
     this.#attached = { source, stop: new AbortController() };
     // A crash may have come between the end of a reading and the withdrawal of its notice.
-    for (const ended of this.#state.ended) if (ended.state === "done") this.#withdrawInProgress(ended);
+    for (const ended of this.#state.ended) if (ended.state === "done") this.#withdrawReadingNotice(ended);
     this.#startNext();
   }
 
@@ -152,38 +152,40 @@ export class Resyncs implements TableResyncs {
    * before the next change of these tables is added to the queue.
    */
   async report({ joined = [], known, losses = [] }: Findings): Promise<void> {
-    const { notices, queue } = this.#options;
     const before = this.#state.known;
-    // `joined` has the tables that are new in the capture. Some of them have returned: they were captured earlier.
-    const wanted = joined.filter((id) => this.#wantsRows(id));
-    const returned = wanted.filter((id) => before?.tables.get(tableText(id))?.shape === null);
-    const allLosses = [...losses, ...returned.map(returnedLoss)];
-    // A table that has joined needs only its rows (`true`). With automatic resyncs, the loop below adds a truncate
-    // record where that is possible.
-    const plans = new Map(wanted.map((id) => [tableText(id), plannedReading(id, true, "joined")]));
     const current = known ?? before;
+    // `joined` has the tables that are new in the capture. Some of them have returned: they were captured earlier.
+    const joinedToRead = joined.filter((id) => this.#wantsRows(id));
+    const returned = joinedToRead.filter((id) => before?.tables.get(tableText(id))?.shape === null);
+    const allLosses = [...losses, ...returned.map(returnedLoss)];
+
+    const readings = new Map(
+      joinedToRead.map((id) => [tableText(id), plannedReading(id, { cause: "joined", isRowsOnly: true })]),
+    );
+    // With automatic resyncs, the tables with losses are read too, and each reading gets a truncate record if it can.
     if (this.isAutomatic) {
       const repairable = allLosses.filter(({ isBlocked }) => !isBlocked).map(({ table }) => table);
-      for (const name of new Set([...plans.keys(), ...repairable])) {
+      for (const name of new Set([...readings.keys(), ...repairable])) {
         const table = current?.tables.get(name);
         if (table === undefined) continue;
-        // Where no truncate record can be sent, the present rows repair at least a part of the loss.
         const canTruncate = (await this.#obstacleOf(table.id, current)) === null;
-        if (canTruncate) plans.set(name, plannedReading(table.id, false, "loss"));
-        else if (table.shape !== null && !plans.has(name)) plans.set(name, plannedReading(table.id, true, "loss"));
+        // Without a truncate record, the present rows of a captured table repair at least a part of the loss.
+        const needsRows = table.shape !== null && !readings.has(name);
+        if (canTruncate || needsRows)
+          readings.set(name, plannedReading(table.id, { cause: "loss", isRowsOnly: !canTruncate }));
       }
     }
-    const added = capturedIn(known).filter((id) => !before?.tables.get(tableText(id))?.shape);
-    for (const loss of [...allLosses, ...wanted.map(joinedLoss), ...this.#clashesOf(added, current)])
-      notices.lose(loss);
+
+    const newlyCaptured = capturedIn(known).filter((id) => !before?.tables.get(tableText(id))?.shape);
+    for (const loss of [...allLosses, ...joinedToRead.map(joinedLoss), ...this.#clashesOf(newlyCaptured, current)])
+      this.#options.notices.lose(loss);
     // A program that embeds the connector has no `destinations`. It gets the notices, but no table is read again.
-    if (this.#options.destinations !== undefined) for (const planned of plans.values()) this.#plan(planned);
+    if (this.#options.destinations !== undefined) for (const planned of readings.values()) this.#plan(planned);
+
     const hasChanged = known === undefined ? false : this.#state.remember(known);
-    const isFirstReport = before === null && queue.lastOffset !== null;
-    // Losses and plans are stored at once. Other changes of the state can wait for the next record.
-    if (isFirstReport || plans.size > 0 || allLosses.length > 0) void this.#save();
-    // A mark without a callback puts the state into the offset of the next record that is sent.
-    else if (hasChanged) this.#marks.add(this.#records.partition, this.#state.fields(), null);
+    const isFirstReport = before === null && this.#options.queue.lastOffset !== null;
+    if (isFirstReport || readings.size > 0 || allLosses.length > 0) void this.#save();
+    else if (hasChanged) this.#saveWithNextRecord();
     this.#startNext();
   }
 
@@ -201,7 +203,7 @@ export class Resyncs implements TableResyncs {
       const message = `Rows that are gone cannot be removed from the copies of ${tableText(id)}, because ${obstacle.reason}. Either ${obstacle.remedy}, or send only the present rows with --rows-only.`;
       return { reason: "impossible", message };
     }
-    const planned = this.#plan(plannedReading(id, isRowsOnly, "request"));
+    const planned = this.#plan(plannedReading(id, { cause: "request", isRowsOnly }));
     const stored = this.#save().then(() => true);
     this.#startNext();
     if ((await within(systemTimers, storeMsMax, stored)) === true) return this.#progressOf(planned);
@@ -215,7 +217,7 @@ export class Resyncs implements TableResyncs {
    */
   list(): readonly ResyncProgress[] {
     const shown = (ended: ResyncProgress): ResyncProgress =>
-      this.#unstored.has(ended.id) ? { ...ended, state: "reading" } : ended;
+      this.#unstoredEnds.has(ended.id) ? { ...ended, state: "reading" } : ended;
     return [...this.#state.ended.map(shown), ...this.#state.planned.map((planned) => this.#progressOf(planned))];
   }
 
@@ -276,23 +278,23 @@ export class Resyncs implements TableResyncs {
     const emptied = this.#state.emptied.find((id) => tableText(id) === name);
     if (emptied !== undefined) return emptied;
     const names = (found.length > 1 ? found : [...tables.values()]).map(({ id }) => tableText(id));
-    const some = names.slice(0, 10).join(", ") + (names.length > 10 ? ` and ${names.length - 10} more` : "");
+    const examples = names.slice(0, 10).join(", ") + (names.length > 10 ? ` and ${names.length - 10} more` : "");
     const problem = found.length > 1 ? `Several tables are called ${name}` : `The connector reads no table ${name}`;
-    return { reason: "unknown", message: `${problem}. Name one of these: ${some}` };
+    return { reason: "unknown", message: `${problem}. Name one of these: ${examples}` };
   }
 
   /** Returns why a truncate record of this table must not be sent, or null if it may be. */
   async #obstacleOf(id: TableId, known = this.#state.known): Promise<Obstacle | null> {
     const records = this.#records;
-    const own = records.topicOf(id);
-    const topics = new Map<string, string>();
+    const ownTopic = records.topicOf(id);
+    const topicsOfOthers = new Map<string, string>();
     for (const [name, other] of known?.tables ?? []) {
       const topic = records.topicOf(other.id);
       // A table that is no longer captured, and whose name led to the same topic, is ignored: its rows should go.
-      const hasLeft = other.shape === null && topic === own;
-      if (name !== tableText(id) && !hasLeft) topics.set(name, topic);
+      const hasLeft = other.shape === null && topic === ownTopic;
+      if (name !== tableText(id) && !hasLeft) topicsOfOthers.set(name, topic);
     }
-    return obstacleOf(records.sampleTruncate(id), topics, this.#options.destinations);
+    return obstacleOf(records.sampleTruncate(id), topicsOfOthers, this.#options.destinations);
   }
 
   /** Returns the losses for those of the `concerned` tables that share a topic with another, and for these others. */
@@ -310,10 +312,10 @@ export class Resyncs implements TableResyncs {
     const existing = state.planned.findLast(({ table }) => tableText(table) === name);
     let planned = wanted;
     if (existing !== undefined && this.#canMerge(existing, wanted)) {
-      // The existing reading is replaced if it lacks a truncate record that is wanted. It is also replaced to get the
-      // cause `loss`, which keeps the table's changes from being sent before that truncate record.
-      const isSufficient = wanted.isRowsOnly || (!existing.isRowsOnly && wanted.cause !== "loss");
-      planned = isSufficient ? existing : { ...wanted, id: existing.id };
+      const addsTruncate = !wanted.isRowsOnly && existing.isRowsOnly;
+      // The cause `loss` must be taken over, because it keeps the table's changes from being sent before the truncate.
+      const truncatesForLoss = !wanted.isRowsOnly && wanted.cause === "loss";
+      planned = addsTruncate || truncatesForLoss ? { ...wanted, id: existing.id } : existing;
       state.planned = state.planned.with(state.planned.indexOf(existing), planned);
     } else state.planned = [...state.planned, wanted];
     this.#updateDetour();
@@ -340,6 +342,11 @@ export class Resyncs implements TableResyncs {
   /** Resolves when Kafka has the present state. */
   #save(): Promise<void> {
     return new Promise((resolve) => this.#marks.add(this.#records.partition, this.#state.fields(), resolve));
+  }
+
+  /** Puts the present state into the offset of the next record that is sent. Nobody waits for Kafka to store it. */
+  #saveWithNextRecord(): void {
+    this.#marks.add(this.#records.partition, this.#state.fields(), null);
   }
 
   /** Describes a planned reading for users. It counts as `waiting` until it holds back changes for its snapshot. */
@@ -414,19 +421,19 @@ export class Resyncs implements TableResyncs {
     this.#forgetIfGone(ended);
     this.#active = null;
     // The reading is shown as ended, and its notice is withdrawn, only when Kafka has stored the new state.
-    this.#unstored.add(ended.id);
+    this.#unstoredEnds.add(ended.id);
     void this.#save().then(() => {
-      this.#unstored.delete(ended.id);
+      this.#unstoredEnds.delete(ended.id);
       if (error !== null) return;
       logger?.info({ table, rows: ended.rows }, "a table was read again");
-      this.#withdrawInProgress(ended);
+      this.#withdrawReadingNotice(ended);
     });
     this.#updateDetour();
     this.#startNext();
   }
 
   /** Withdraws the notice that a table is being read again, unless a later reading of the table exists. */
-  #withdrawInProgress({ id, isRowsOnly, table }: ResyncProgress): void {
+  #withdrawReadingNotice({ id, isRowsOnly, table }: ResyncProgress): void {
     const isLast = this.list().findLast((each) => each.table === table)?.id === id;
     if (!isLast) return;
     this.#options.notices.repair(table, "rows", aboutReading);
@@ -447,10 +454,9 @@ export class Resyncs implements TableResyncs {
   }
 
   /**
-   * Call this when the planned or the running readings have changed. It notes by topic which planned readings make
-   * changes from the log unnecessary, because they will send their effect anyway (`#covering`). The queue's `detour`
-   * hook passes changes through `#divert` only while there is such a reading or a running one, so changes usually cost
-   * nothing extra.
+   * Call this when the planned or the running readings have changed. It installs `#divert` as the queue's `detour`, the
+   * hook that may hold back or drop changes from the log, but only while a reading needs that. A running reading does,
+   * and so does a *covering* one: a planned reading that replaces changes of its table, as it will send their effect.
    */
   #updateDetour(): void {
     const records = this.#openedRecords;
@@ -482,6 +488,7 @@ export class Resyncs implements TableResyncs {
       const isSentNow = active.reading.onChange(record, records, bytes / records.length);
       if (isSentNow) passed.push(record);
     }
+    // Each `room` is a promise while the queue, or the reading's list of held changes, is full.
     const room = this.#options.queue.push(passed, bytes);
     return active?.reading.room ?? room;
   }
@@ -497,7 +504,10 @@ export class Resyncs implements TableResyncs {
   }
 }
 
-function plannedReading(table: TableId, isRowsOnly: boolean, cause: PlannedReading["cause"]): PlannedReading {
+function plannedReading(
+  table: TableId,
+  { cause, isRowsOnly }: Pick<PlannedReading, "cause" | "isRowsOnly">,
+): PlannedReading {
   return { id: randomUUID(), table, isRowsOnly, cause };
 }
 

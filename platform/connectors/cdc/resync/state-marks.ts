@@ -25,9 +25,9 @@ export class StateMarks {
   }
 
   /**
-   * Queues a change of the state behind the records that are queued already. With `onStored`, the worker stores the
-   * state at once, unless the connector has no offset yet. `onStored` is called when that is done. The mark is a
-   * placeholder record that repeats the latest offset.
+   * Queues a change of the state behind the records that are queued already. `fields` is the new state. If
+   * `onStored` is given, the worker stores the state at once (provided that the connector has an offset), and
+   * `onStored` is called afterwards. If it is null, the state is stored with the next record.
    */
   add(partition: Position, fields: Position, onStored: (() => void) | null): void {
     const mark = positionRecord({ partition }, this.#queue.lastOffset ?? noOffset);

@@ -107,7 +107,7 @@ export class TableReading {
   }
 
   /**
-   * Step 2: sets the test for whether the snapshot already contains a change, and drops the held changes that it does.
+   * Step 2: sets the test for whether the snapshot already contains a change, and drops such changes if they are held.
    * If the log was paused because too many were held, it resumes. The caller then waits until the log is read up to the
    * snapshot.
    */
@@ -151,7 +151,7 @@ export class TableReading {
    */
   onChange(record: SourceRecord, group: readonly SourceRecord[], bytes: number): boolean {
     if (this.#options.isRowsOnly && record.key !== null) {
-      const passes = this.#trackKey(record);
+      const passes = this.#admitInRowsOnly(record);
       if (passes) return true;
     }
     if (this.#isInSnapshot?.(record, group) === true) return false;
@@ -201,7 +201,7 @@ export class TableReading {
    * values and no earlier change has sent its row, because the copies may not have that row yet. The key of a change
    * that is sent goes into `#changedKeys`, so that the snapshot's older row for it is skipped.
    */
-  #trackKey(change: SourceRecord): boolean {
+  #admitInRowsOnly(change: SourceRecord): boolean {
     const key = textOf(change.key);
     if (!this.#changedKeys.has(key) && lacksValues(change, this.#options.placeholder)) {
       this.#heldKeys.add(key);
@@ -213,8 +213,8 @@ export class TableReading {
   }
 
   /**
-   * Whether a held update is obsolete, because a later change of its key was sent while it waited. `#trackKey` has then
-   * removed the key from `#heldKeys`. That happens only in a rows-only reading.
+   * Whether a held update is obsolete, because a later change of its key was sent while it waited. `#admitInRowsOnly`
+   * has then removed the key from `#heldKeys`. That happens only in a rows-only reading.
    */
   #isOvertaken({ key }: SourceRecord): boolean {
     return this.#options.isRowsOnly && key !== null && !this.#heldKeys.has(textOf(key));

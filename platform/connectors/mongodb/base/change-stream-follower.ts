@@ -86,10 +86,10 @@ export class ChangeStreamFollower implements SourceTask {
   readonly #plan: FollowPlan;
   readonly #logger: Logger;
   /** The batch that is being read ahead. */
-  #next: Promise<IteratorResult<SourceRecord[]> | { error: unknown }> | null = null;
+  #nextBatch: Promise<IteratorResult<SourceRecord[]> | { error: unknown }> | null = null;
   /** The resume token of the last event that was read. Null until the first connection, if the plan has none. */
   #token: string | null;
-  #notice: string | null = null;
+  #statusText: string | null = null;
   #isSplitting = false;
   #isClosed = false;
 
@@ -103,25 +103,25 @@ export class ChangeStreamFollower implements SourceTask {
   /** Returns the next batch, or no records if it is not ready within `pollWaitMs`. */
   async poll(): Promise<SourceRecord[]> {
     const readAhead = () => this.batches.next().catch((error: unknown) => ({ error }));
-    this.#next ??= readAhead();
+    this.#nextBatch ??= readAhead();
     let timer: NodeJS.Timeout | undefined;
-    const result = await Promise.race([
-      this.#next,
+    const outcome = await Promise.race([
+      this.#nextBatch,
       new Promise<null>((resolve) => {
         timer = setTimeout(resolve, pollWaitMs, null);
       }),
     ]);
     clearTimeout(timer);
-    if (result === null) return [];
-    if ("error" in result) throw result.error;
+    if (outcome === null) return [];
+    if ("error" in outcome) throw outcome.error;
     // The task has nothing more to read. The pause keeps the worker from polling in a busy loop.
-    if (result.done) return sleep(systemTimers, pollWaitMs).then(() => []);
-    this.#next = readAhead();
-    return result.value;
+    if (outcome.done) return sleep(systemTimers, pollWaitMs).then(() => []);
+    this.#nextBatch = readAhead();
+    return outcome.value;
   }
 
   report() {
-    return { notice: this.#notice, measures: [] };
+    return { notice: this.#statusText, measures: [] };
   }
 
   async close(): Promise<void> {
@@ -166,8 +166,8 @@ export class ChangeStreamFollower implements SourceTask {
             { cause: error },
           );
         if (!isTransient(error)) throw error;
-        this.#notice = `MongoDB is unavailable (${error.message}); the task keeps trying`;
-        this.#logger.warn({}, this.#notice);
+        this.#statusText = `MongoDB is unavailable (${error.message}); the task keeps trying`;
+        this.#logger.warn({}, this.#statusText);
         await sleep(systemTimers, retryWaitMs);
       }
     }
@@ -214,7 +214,7 @@ export class ChangeStreamFollower implements SourceTask {
       let reply = await run({ aggregate: coll || 1, ...command, cursor: { batchSize: 0 } });
       while (!this.#isClosed) {
         // The server has responded, so the task's status no longer says that it is unavailable.
-        this.#notice = null;
+        this.#statusText = null;
         const cursor = new RawBson(reply.cursor);
         const id = Long.fromBigInt(cursor.get("id")!.int64);
         const documents = cursor.get("nextBatch")?.map((each) => each) ?? [];
@@ -276,8 +276,9 @@ export class ChangeStreamFollower implements SourceTask {
     // The documents are read as of this time or later, and as a majority of the replica set has them. So the copy has
     // every write before the token, and none that an election can undo.
     const { operationTime } = await this.#client.db("admin").command({ ping: 1 });
-    // Each document waits for the next one, because the plan has to know which one is the last.
-    let held: { readonly document: RawBson; readonly namespace: Namespace } | null = null;
+    // A document becomes records only when the next one is read, because the plan is told the next one's namespace, or
+    // null for the last document.
+    let previous: { readonly document: RawBson; readonly namespace: Namespace } | null = null;
     const { scope } = this.#plan;
     const listed = scope.coll === "" ? (await this.collections()).filter(({ type }) => type === "collection") : [scope];
     for (const namespace of listed.map(({ coll, db }) => ({ db, coll }))) {
@@ -286,16 +287,17 @@ export class ChangeStreamFollower implements SourceTask {
       for await (const documents of this.documents(namespace, pipeline, operationTime)) {
         const records: SourceRecord[] = [];
         for (const document of documents) {
-          if (held !== null) records.push(...this.#plan.copied(held.document, held.namespace, token, namespace));
-          held = { document, namespace };
+          if (previous !== null)
+            records.push(...this.#plan.copied(previous.document, previous.namespace, token, namespace));
+          previous = { document, namespace };
         }
         if (records.length > 0) yield records;
       }
     }
-    if (held !== null) yield this.#plan.copied(held.document, held.namespace, token, null);
+    if (previous !== null) yield this.#plan.copied(previous.document, previous.namespace, token, null);
   }
 
-  /** Yields the records for each batch of the change stream, and moves the token behind it. */
+  /** Yields the records for each batch of the change stream, and then advances the token past that batch. */
   async *#stream(): AsyncGenerator<SourceRecord[]> {
     const plan = this.#plan;
     let offsetSentMs = performance.now();
@@ -307,12 +309,12 @@ export class ChangeStreamFollower implements SourceTask {
         if (event === null) continue;
         // The server gives every event its resume token as `_id`.
         const eventToken = event.get("_id")!.get("_data")!.text;
-        const result = plan.changed(event, eventToken, this.#knownToken);
+        const recordsOrDeferred = plan.changed(event, eventToken, this.#knownToken);
         // The plan returns a function instead of records if the event must wait until all earlier records are taken.
-        if (Array.isArray(result)) records.push(...result);
+        if (Array.isArray(recordsOrDeferred)) records.push(...recordsOrDeferred);
         else {
           if (records.length > 0) yield records;
-          records = await result();
+          records = await recordsOrDeferred();
         }
         this.#token = eventToken;
       }

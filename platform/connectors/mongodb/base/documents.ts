@@ -75,6 +75,7 @@ function checkNumber(tag: string, text: string): void {
         `the ${tag} ${text.slice(0, 40)} is not an integer of ${bits} bits; write it as $numberDecimal`,
       );
   }
+  // `Number` reads "" as 0 and "1x" as NaN, whereas `parseFloat` gives NaN and 1. They agree on a valid number.
   if (tag === "$numberDouble" && text !== "NaN" && Number(text) !== Number.parseFloat(text))
     throw new DataError(`the ${tag} ${text.slice(0, 40)} is not a number; write it as in 1.5`);
 }

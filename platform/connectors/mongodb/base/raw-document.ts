@@ -33,8 +33,8 @@ const fixedSizes: Readonly<Record<number, number>> = {
 };
 
 /**
- * Helps to find where a BSON value ends, for the types that begin with a length. Returns how many bytes a value of this
- * type has in addition to that length.
+ * Some BSON values begin with a 32-bit length. Returns how many bytes of a value of this type that length does not
+ * count. The value's whole size is the sum of the two.
  */
 function uncountedBytes(type: number): number {
   if (type === BSONType.object || type === BSONType.array || type === BSONType.javascriptWithScope) return 0;

@@ -42,21 +42,24 @@ export async function capturedTables(context: Context): Promise<CapturedTables> 
 
 /** Lists the collections that the connector's settings choose. Views and the server's own collections never count. */
 async function capturedIds(client: MongoClient, { settings }: Context): Promise<TableId[]> {
-  const [target = "", ...path] = settings.get("capture.target").split(".");
-  const hasDatabase = nameFilter(settings.get("database.include.list"), settings.get("database.exclude.list"));
-  const hasCollection = nameFilter(settings.get("collection.include.list"), settings.get("collection.exclude.list"));
-  const databases = target
-    ? [{ name: target }]
+  const [targetDatabase = "", ...targetCollectionParts] = settings.get("capture.target").split(".");
+  const isDatabaseChosen = nameFilter(settings.get("database.include.list"), settings.get("database.exclude.list"));
+  const isCollectionChosen = nameFilter(
+    settings.get("collection.include.list"),
+    settings.get("collection.exclude.list"),
+  );
+  const databases = targetDatabase
+    ? [{ name: targetDatabase }]
     : (await client.db().admin().listDatabases({ nameOnly: true })).databases;
   const options = { nameOnly: true, authorizedCollections: true, readPreference: "primary" } as const;
   const ids: TableId[] = [];
   for (const { name: namespace } of databases) {
-    if (/^(admin|config|local)$/.test(namespace) || !hasDatabase(namespace)) continue;
+    if (/^(admin|config|local)$/.test(namespace) || !isDatabaseChosen(namespace)) continue;
     const collections = await client.db(namespace).listCollections({}, options).toArray();
     for (const { name, type = "collection" } of collections) {
       if (type !== "collection" || name.startsWith("system.")) continue;
-      const isInScope = path.length === 0 || name === path.join(".");
-      if (isInScope && hasCollection(`${namespace}.${name}`)) ids.push({ namespace, name });
+      const isInScope = targetCollectionParts.length === 0 || name === targetCollectionParts.join(".");
+      if (isInScope && isCollectionChosen(`${namespace}.${name}`)) ids.push({ namespace, name });
     }
   }
   return ids;
@@ -97,7 +100,7 @@ async function openCollection(client: MongoClient, { settings }: Context, id: Ta
     if (name !== undefined && types.has(name))
       skipped.set(name, `the source connector's settings exclude ${below.length === 0 ? "it" : "a part of it"}`);
   return {
-    columns: [...types].filter(([name]) => !skipped.has(name)).map(([name, own]) => fieldColumn(name, own)),
+    columns: [...types].filter(([name]) => !skipped.has(name)).map(([name, typeNames]) => fieldColumn(name, typeNames)),
     columnOf: (field) => fieldColumn(field, []),
     key: ["_id"],
     skipped,

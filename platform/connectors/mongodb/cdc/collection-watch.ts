@@ -53,10 +53,11 @@ export class CollectionWatch {
     const { isCaptured, resyncs } = this.#options;
     this.noticeUnwatchable(listed);
     const before = resyncs.known();
-    const change = settingChangeOf(before, resyncs.rowSettings);
-    const kept = capturedIn(before).filter((id) => isCaptured(namespaceOfTable(id)));
-    const losses = change === null ? [] : kept.flatMap((id) => settingLosses(change, id));
-    // With the same settings, the change stream tells of each collection that has come since.
+    const settingChange = settingChangeOf(before, resyncs.rowSettings);
+    const stillCaptured = capturedIn(before).filter((id) => isCaptured(namespaceOfTable(id)));
+    const losses = settingChange === null ? [] : stillCaptured.flatMap((id) => settingLosses(settingChange, id));
+    // If the settings that choose the collections are the same, the server's list is not needed: the change stream will
+    // tell of each collection that was created meanwhile.
     if (before?.facts.choice === this.#facts.choice && !isSnapshot)
       return resyncs.report({ known: { ...before, facts: this.#facts }, losses });
     const tables = this.#tables();
@@ -74,9 +75,12 @@ export class CollectionWatch {
    */
   noticeUnwatchable(listed: readonly ListedCollection[]): void {
     const { config, isCaptured, notices } = this.#options;
-    const isNamed = Boolean(config["collection.include.list"]?.trim()) || config["capture.target"]?.includes(".");
+    const settingsNameCollections =
+      Boolean(config["collection.include.list"]?.trim()) || config["capture.target"]?.includes(".");
     const names = listed
-      .filter((each) => (each.type === "timeseries" || (each.type === "view" && isNamed)) && isCaptured(each))
+      .filter(
+        (each) => (each.type === "timeseries" || (each.type === "view" && settingsNameCollections)) && isCaptured(each),
+      )
       .map((each) => tableText(idOf(each)));
     const text = `MongoDB sends no changes of time series collections and views, so no topic has the documents of ${names.join(", ")}. Leave them out with collection.include.list or collection.exclude.list.`;
     notices.set("unwatchable", names.length === 0 ? null : text);
@@ -86,7 +90,7 @@ export class CollectionWatch {
     return Boolean(this.#options.resyncs.known()?.tables.get(`${db}.${coll}`)?.shape);
   }
 
-  /** Call this before the first change of a collection that is not known. The change stream has all its documents. */
+  /** Remembers a new collection, before its first change. It need not be read, as the stream has all its documents. */
   onCreated(namespace: Namespace): Promise<void> {
     const id = idOf(namespace);
     const tables = this.#tables().set(tableText(id), { id, shape: captured });

@@ -52,8 +52,8 @@ async function read(parts: ResyncParts, namespace: Namespace, reading: TableRead
   await waitForLogEnd(parts, reading.signal);
   reading.hold();
   const { localTime = new Date() } = await client.db("admin").command({ hello: 1 });
-  // A record's place in the log is its time and `source.ord`, which counts the changes within a second. The documents
-  // get `ord` 0, so the position is the beginning of the next second, and this waits until that has passed.
+  // The position must be a whole second: a place in the log is a second and a counter within it (`source.ord`), and the
+  // documents' records get the counter 0. So the server's next second is chosen, and this waits until it has begun.
   const nowMs = (localTime as Date).getTime();
   const timeMs = (Math.floor(nowMs / 1000) + 1) * 1000;
   await sleep(systemTimers, timeMs - nowMs + settleMs, reading.signal);

@@ -162,8 +162,8 @@ export class MongodbReader implements ChangeReader {
     const capture = settings.get("capture.mode").toLowerCase();
     const isLookup = /lookup/i.test(settings.get("capture.mode.full.update.type"));
     // An offset with `initsync` is from a snapshot that was interrupted.
-    const hasNoSnapshot = from === null || Boolean(from.initsync);
-    const needsSnapshot = mode === "always" || (mode.startsWith("initial") && hasNoSnapshot);
+    const lacksFinishedSnapshot = from === null || Boolean(from.initsync);
+    const needsSnapshot = mode === "always" || (mode.startsWith("initial") && lacksFinishedSnapshot);
     let copyOffset: Position | undefined;
     return {
       scope: this.#scope,

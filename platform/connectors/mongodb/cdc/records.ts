@@ -180,8 +180,8 @@ export class DocumentRecords {
    * them.
    */
   #format({ coll, db }: Namespace) {
-    const known = this.#formats.get(`${db}.${coll}`);
-    if (known !== undefined) return known;
+    const cached = this.#formats.get(`${db}.${coll}`);
+    if (cached !== undefined) return cached;
     const topic = this.names.ofTable({ namespace: db, name: coll });
     const name = (end: string) => ({ name: adjustedName(`${topic}.${end}`, this.#adjustment) });
     const source = { ...this.#source.schema, name: "io.debezium.connector.mongo.Source" };

@@ -7,7 +7,7 @@ import { splitPatterns } from "../../cdc/choice/patterns.ts";
 const portable = /^(?:[\w.*+?|()^$-]|\\[.\-$dw]|\[\^?[\w.-]+\]|\{\d+(?:,\d*)?\})*$/;
 const changeTypes = ["insert", "update", "replace", "delete"];
 /** The expressions for the names that the `database.*` and the `collection.*` lists match. */
-const inputs = { database: "$ns.db", collection: { $concat: ["$ns.db", ".", "$ns.coll"] } };
+const nameExpressions = { database: "$ns.db", collection: { $concat: ["$ns.db", ".", "$ns.coll"] } };
 
 /**
  * Turns the include and exclude lists for databases and collections into a `$match` stage for the change stream. A list
@@ -15,11 +15,12 @@ const inputs = { database: "$ns.db", collection: { $concat: ["$ns.db", ".", "$ns
  * itself anyway. Events that change no document, such as `rename`, always pass.
  */
 export function serverFilter(config: Config): object[] {
-  const conditions = Object.entries(inputs).flatMap(([part, input]) =>
+  const conditions = Object.entries(nameExpressions).flatMap(([part, input]) =>
     (["include", "exclude"] as const).flatMap((verb) => {
       const patterns = splitPatterns(config[`${part}.${verb}.list`]);
       const arePortable = patterns.every((each) => portable.test(each) && !each.includes("(?"));
       if (patterns.length === 0 || !arePortable) return [];
+      // As in Java, a pattern must match the whole name. `\z` is its end.
       const regex = { $literal: `^(?:${patterns.map((each) => `(?:${each})`).join("|")})\\z` };
       const matches = { $regexMatch: { input, regex, options: "i" } };
       return [verb === "include" ? matches : { $not: [matches] }];

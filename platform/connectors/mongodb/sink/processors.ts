@@ -20,10 +20,10 @@ function projected(value: unknown, paths: readonly Path[], isAllowList: boolean)
   const kept: Doc = new Map();
   for (const [name, inner] of value as Doc) {
     const matching = paths.filter(([first]) => first === name || first === "*" || first === "**");
-    // A field is named if a path ends at it, and is then kept or removed whole. In an allow list, a final `*` does not
-    // count as that: it keeps the fields of this level, but none of the fields nested in them.
-    const isNamed = matching.some(([first, next]) => next === undefined && !(isAllowList && first === "*"));
-    if (isNamed) {
+    // A path that ends at this field keeps or removes it whole. The exception is a final `*` in an allow list, which
+    // keeps the fields of this level, but none of the fields nested in them.
+    const isListedWhole = matching.some(([first, next]) => next === undefined && !(isAllowList && first === "*"));
+    if (isListedWhole) {
       if (isAllowList) kept.set(name, inner);
     } else if (matching.length > 0) {
       const pathsBelow = matching.map((path) => path.slice(1));
@@ -57,12 +57,13 @@ type Naming = (path: string, name: string) => string;
 /** Renames the fields of the document at `path`, and of those nested in it. Throws if two fields get the same name. */
 export function withRenamedFields(document: Doc, path: string, naming: Naming): Doc {
   const fields = [...document].map(([name, value]) => {
-    const next = naming(`${path}.${name}`, name);
-    return [next, value instanceof Map ? withRenamedFields(value, `${path}.${name}`, naming) : value] as const;
+    const newName = naming(`${path}.${name}`, name);
+    return [newName, value instanceof Map ? withRenamedFields(value, `${path}.${name}`, naming) : value] as const;
   });
-  const result = new Map(fields);
-  if (result.size < fields.length) throw new DataError(`two fields of ${path} get the same name; change field.renamer`);
-  return result;
+  const renamed = new Map(fields);
+  if (renamed.size < fields.length)
+    throw new DataError(`two fields of ${path} get the same name; change field.renamer`);
+  return renamed;
 }
 
 /**
@@ -78,9 +79,10 @@ export function namingOf(kind: "mapping" | "regexp", settings: SinkSettings): Na
     throw new Error(`each object of ${setting} needs the strings ${members.join(", ")}`);
   });
   if (kind === "mapping") return (path, name) => rules.find(([old]) => old === path)?.[1] ?? name;
+  // A rule's `regexp` chooses the paths that it applies to. In their names, it replaces `pattern` by `replace`.
   const edits = rules.map(([paths, pattern, replacement]) => ({
     paths: javaRegExp(paths, { isWhole: true }),
     edit: javaReplacer(pattern, replacement, { isGlobal: true, isForRemoteInput: true }),
   }));
-  return (path, name) => edits.reduce((last, { edit, paths }) => (paths.test(path) ? edit(last) : last), name);
+  return (path, name) => edits.reduce((edited, { edit, paths }) => (paths.test(path) ? edit(edited) : edited), name);
 }

@@ -94,8 +94,8 @@ export const sinkSettings = definePluginSettings({
 export const chainOf = (text: string): string[] => commaList(text);
 
 /**
- * Checks that `post.processor.chain` fits the other settings. The original ignores a projection or a renamer whose
- * class is not in the chain, and writes all fields. Here that is refused.
+ * Checks that `post.processor.chain` fits the other settings. MongoDB's Java sink ignores a projection or a renamer
+ * whose class is not in the chain, and writes all fields. Here that is refused.
  */
 export function chainProblems(settings: SettingsOf<typeof sinkSettings>): ConfigProblem[] {
   const name = "post.processor.chain";
@@ -128,8 +128,10 @@ function projectionComplaints(settings: SettingsOf<typeof sinkSettings>, part: "
   const type = settings.get(`${part}.projection.type`).toLowerCase();
   const isForId = settings.get("document.id.strategy").toLowerCase().includes(`partial${part}`);
   const hasAnyProjector = chain.includes(`${part}projector`);
-  const lacksProjector = hasAnyProjector ? !chain.includes(`${type}${part}projector`) : type !== "none" && !isForId;
-  if (lacksProjector) complaints.push(`needs the projector that ${part}.projection.type=${type} names`);
+  const needsProjector = hasAnyProjector || (type !== "none" && !isForId);
+  const hasProjectorOfType = chain.includes(`${type}${part}projector`);
+  if (needsProjector && !hasProjectorOfType)
+    complaints.push(`needs the projector that ${part}.projection.type=${type} names`);
   const idType = settings.get(`document.id.strategy.partial.${part}.projection.type`) || type;
   if (isForId && /none/i.test(idType))
     complaints.push(`makes ids of a projection; set document.id.strategy.partial.${part}.projection.type`);

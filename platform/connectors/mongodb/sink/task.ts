@@ -68,8 +68,8 @@ export class MongoSinkTask implements SinkTask {
 
   /** Returns the settings for a topic, which `topic.override.*` may change, and the function that makes its writes. */
   #planOf(topic: string): Plan {
-    const known = this.#plans.get(topic);
-    if (known !== undefined) return known;
+    const cached = this.#plans.get(topic);
+    if (cached !== undefined) return cached;
     const settings = settingsOfTopic(this.#context.config, topic);
     const plan = { settings, writesOf: writePlanner(settings) };
     this.#plans.set(topic, plan);
@@ -85,7 +85,7 @@ export class MongoSinkTask implements SinkTask {
     const batches: Batch[] = [];
     for (const record of records) {
       const { topic } = record;
-      let last = batches.at(-1);
+      let openBatch = batches.at(-1);
       const { settings, writesOf } = this.#planOf(topic);
       const itemsMax = Math.min(settings.get("max.batch.size") || statementsMax, statementsMax);
       try {
@@ -98,12 +98,12 @@ export class MongoSinkTask implements SinkTask {
             batch.command === command &&
             batch.items.length < itemsMax &&
             batch.bytes + bytes <= commandBytesMax;
-          if (last === undefined || !fits(last)) {
-            last = { topic, settings, command, items: [], bytes: 0 };
-            batches.push(last);
+          if (openBatch === undefined || !fits(openBatch)) {
+            openBatch = { topic, settings, command, items: [], bytes: 0 };
+            batches.push(openBatch);
           }
-          last.items.push({ record, statement });
-          last.bytes += bytes;
+          openBatch.items.push({ record, statement });
+          openBatch.bytes += bytes;
         }
       } catch (error) {
         await refuse(this.#context, record, (error as Error).message);

@@ -31,7 +31,7 @@ function equalityFilter(fields: Doc): Doc {
 }
 
 const byId = (id: unknown): Doc => new Map([["_id", id]]);
-const update = (key: Doc, change: unknown, upsert = true): Write => ({
+const update = (key: Doc, change: unknown, { upsert = true } = {}): Write => ({
   command: "update",
   statement: { q: equalityFilter(key), u: change, upsert },
 });
@@ -57,14 +57,16 @@ const isPlaceholder = placeholderTest("__debezium_unavailable_value");
 function replace(key: Doc, document: Doc, row: unknown): Write {
   for (const name of document.keys())
     if (name.startsWith("$")) throw new DataError(`the field ${name} begins with $; rename it`);
-  const given = [...(isFields(row) ? Object.entries(row) : []), ...document];
-  const unchanged = given.filter(([name, value]) => document.has(name) && isPlaceholder(value)).map(([name]) => name);
+  const fieldsOfBothForms = [...(isFields(row) ? Object.entries(row) : []), ...document];
+  const unchanged = fieldsOfBothForms
+    .filter(([name, value]) => document.has(name) && isPlaceholder(value))
+    .map(([name]) => name);
   if (unchanged.length === 0) return update(key, document);
   // Each such field takes its stored value. If there is none, it gets the placeholder, which shows what is missing.
-  const kept = new Map(
+  const storedValues = new Map(
     unchanged.map((name) => [name, { $ifNull: [{ $getField: { $literal: name } }, { $literal: document.get(name) }] }]),
   );
-  return update(key, [{ $replaceWith: { $mergeObjects: [{ _id: "$_id" }, { $literal: document }, kept] } }]);
+  return update(key, [{ $replaceWith: { $mergeObjects: [{ _id: "$_id" }, { $literal: document }, storedValues] } }]);
 }
 
 function providedId(document: Doc | null, what: string): unknown {
@@ -248,12 +250,12 @@ const eventFormats: Readonly<Record<string, EventFormat>> = {
  * missing.
  */
 function partialUpdates(key: Doc, description: Doc): Write[] {
-  const cuts = ((description.get("truncatedArrays") ?? []) as Doc[]).map((cut) => ({
-    $push: { [String(cut.get("field"))]: { $each: [], $slice: cut.get("newSize") ?? cut.get("size") } },
+  const truncations = ((description.get("truncatedArrays") ?? []) as Doc[]).map((array) => ({
+    $push: { [String(array.get("field"))]: { $each: [], $slice: array.get("newSize") ?? array.get("size") } },
   }));
   const $set = documentOf(description.get("updatedFields") ?? new Map(), "updatedFields");
   const $unset = new Map(((description.get("removedFields") ?? []) as string[]).map((name) => [name, ""]));
-  return [...cuts, { $set, $unset }].map((change) => update(key, change, false));
+  return [...truncations, { $set, $unset }].map((change) => update(key, change, { upsert: false }));
 }
 
 /**
@@ -273,8 +275,8 @@ function changeWrites(format: EventFormat, record: SinkRecord, event: Doc): Writ
   const document = subdocument(event, documentField);
   // For a row of a SQL table, the key columns form the `_id`, and are not stored a second time.
   if (isRow) for (const column of (id as Doc).keys()) document.delete(column);
-  const row = isFields(record.value) ? record.value[documentField] : null;
-  return [replace(byId(id), document, row)];
+  const unconverted = isFields(record.value) ? record.value[documentField] : null;
+  return [replace(byId(id), document, unconverted)];
 }
 
 /**

@@ -55,7 +55,7 @@ const plainSchemas: Readonly<Record<number, Schema>> = {
  * Returns a number of any BSON type as a string. A date or a timestamp gives its milliseconds since the epoch, and any
  * other value gives undefined.
  */
-function digitsOf(value: RawBson): string | undefined {
+function numericTextOf(value: RawBson): string | undefined {
   if (value.type === BSONType.double) return String(value.bytes.readDoubleLE());
   if (value.type === BSONType.decimal) return String(new Decimal128(value.bytes));
   if (value.type === BSONType.timestamp) return String(value.timestamp.t * 1000);
@@ -124,7 +124,7 @@ function converted(value: RawBson, schema: Schema, style: JsonStyle, path: strin
   if (value.type === BSONType.array) return schema.type === "array" ? value.map(item) : undefined;
   if (value.type === BSONType.bool) return schema.type === "boolean" ? value.bytes[0] === 1 : undefined;
   if (value.type === BSONType.binData) return schema.type === "bytes" ? value.binary : undefined;
-  if (value.type !== BSONType.object) return numberOf(digitsOf(value), schema);
+  if (value.type !== BSONType.object) return numberOf(numericTextOf(value), schema);
   if (schema.type === "map") return new Map(value.map((inner, name) => [name, item(inner)] as const));
   const members = new Map(value.map((inner, name) => [name, inner] as const));
   return (

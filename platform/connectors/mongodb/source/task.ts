@@ -45,8 +45,8 @@ function formatOf(
   let schema = avro ? registeredData("AVRO", avro, []).schemaOf(null)! : defaultSchemas[part];
   return (document) => {
     // An inferred schema replaces the last one only if it differs, because converters cache by object identity.
-    const own = infers ? inferSchema([document]) : schema;
-    if (!isDeepStrictEqual(own, schema)) schema = own;
+    const schemaOfDocument = infers ? inferSchema([document]) : schema;
+    if (!isDeepStrictEqual(schemaOfDocument, schema)) schema = schemaOfDocument;
     return { schema, value: dataOf(document, schema, style) };
   };
 }
@@ -77,6 +77,7 @@ function idDocumentOf(event: RawBson, wantsDocumentKey: boolean): RawBson {
 
 /** Returns the options for `$changeStream`, without those that are not set. */
 function streamOptionsOf({ settings }: Context): FollowPlan["streamOptions"] {
+  // The settings ignore case, so each value is looked up in `images`, the valid values, to get its spelling.
   const spelled = (given: string) => images.find((each) => each.toLowerCase() === given.toLowerCase());
   const options = {
     fullDocument: settings.get("publish.full.document.only")
@@ -153,7 +154,7 @@ export async function startSourceTask(context: Context): Promise<SourceTask> {
     "startup.mode.copy.existing.pipeline",
     settings.get("startup.mode.copy.existing.pipeline"),
   );
-  const copied = javaRegExp(settings.get("startup.mode.copy.existing.namespace.regex"));
+  const copiedNamespaces = javaRegExp(settings.get("startup.mode.copy.existing.namespace.regex"));
   const mode = settings.get("startup.mode").toLowerCase();
   const wantsCopy = mode ? mode === "copy_existing" : settings.get("copy.existing");
   // Offsets have the field `copy` until the last existing document is sent.
@@ -182,7 +183,7 @@ export async function startSourceTask(context: Context): Promise<SourceTask> {
       sourceOffset: offsetOf(token),
     }),
     copyPipeline(ns) {
-      if (!copied.test(`${ns.db}.${ns.coll}`)) return null;
+      if (!copiedNamespaces.test(`${ns.db}.${ns.coll}`)) return null;
       // Each document is made to look like the event of its insert, so that the user's pipeline applies to it too.
       const newRoot = {
         _id: { _id: "$_id", copyingData: true },
