@@ -118,7 +118,7 @@ export interface ResolvedProducerOptions {
   readonly retryBackoffMsMax: number;
   readonly codec: Codec | null;
   readonly compressionLevel: number | undefined;
-  readonly compressedLaterBytesMin: number;
+  readonly compressedAsyncBytesMin: number;
   readonly partitioner: "default" | "round-robin" | Partitioner;
   readonly partitionerAdaptive: boolean;
   readonly preferredRack: string | null;
@@ -188,7 +188,7 @@ function resolveTransaction(options: ProducerOptions, blockMsMax: number): Trans
  * Batches of at least this size are compressed on the thread pool. For 64 KiB of JSON, compression on the event loop blocks it for 1.2 ms with gzip and 0.2 ms
  * with zstd; with the thread pool, for 0.24 and 0.04 ms. For smaller batches, handing them to the thread pool costs as much as it saves.
  */
-const compressedLaterBytesMin = 64 * 1024;
+const compressedAsyncBytesMin = 64 * 1024;
 
 export function resolveProducerOptions(options: ProducerOptions): ResolvedProducerOptions {
   checkOptionNames(options, producerOptionNames);
@@ -230,7 +230,7 @@ export function resolveProducerOptions(options: ProducerOptions): ResolvedProduc
     codec: resolveCodec(options),
     compressionLevel: options.compressionLevel,
     // The thread pool takes real time, so with simulated time every batch is compressed on the event loop.
-    compressedLaterBytesMin: options.ports?.timers === undefined ? compressedLaterBytesMin : Number.POSITIVE_INFINITY,
+    compressedAsyncBytesMin: options.ports?.timers === undefined ? compressedAsyncBytesMin : Number.POSITIVE_INFINITY,
     partitioner: options.partitioner ?? "default",
     partitionerAdaptive: options.partitionerAdaptive ?? true,
     preferredRack: preferredRackOf(options),
