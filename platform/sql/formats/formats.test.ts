@@ -67,7 +67,7 @@ describe("the format json", () => {
   });
 
   test("says what is wrong with a record, or leaves it out", () => {
-    expect(() => open({ format: "json" }, orders).read('{"id":"x"}')).toThrow('id: "x"} is not a valid BIGINT');
+    expect(() => open({ format: "json" }, orders).read('{"id":"x"}')).toThrow('id: "x" is not a valid BIGINT');
     expect(() => open({ format: "json" }, orders).read('{"id":1')).toThrow("invalid JSON");
     const lenient = open({ format: "json", options: { "ignore-parse-errors": "true" } }, orders);
     expect(lenient.read('{"id":"x","price":"2"}')).toEqual([[null, 200, null, null]]);

@@ -56,3 +56,19 @@ test("values that lose nothing are not counted", () => {
   expect(read("json", '{"id": 12.0, "paid": "FALSE", "price": null, "box": {"sizes": [1e3]}}').changed).toEqual([]);
   expect(read("csv", ",true,,").changed).toEqual([]);
 });
+
+test.each([
+  ["1234567890123456789.0", 1234567890123456789n, false],
+  ["1.234567890123456789e18", 1234567890123456789n, false],
+  ["9007199254740993.5", 9007199254740993n, true],
+  ["-9223372036854775808.9", -9223372036854775808n, true],
+  ["1e18", 1000000000000000000n, false],
+  ["0.99999999999999999999", 0, true],
+  ["-1e-400", 0, true],
+  ["0e400", 0, false],
+  ["-9223372036854775809", null, true],
+  ["1e400", null, true],
+])("json reads the whole part of %s from its digits", (number, id, isCounted) => {
+  const { changed, rows } = read("json", `{"id": ${number}}`);
+  expect([rows[0]![0], changed.length > 0]).toEqual([id, isCounted]);
+});

@@ -1,5 +1,5 @@
 // Makes functions that read values of SQL types from JSON text, as Flink's format `json` does.
-import { integerOfBytes } from "@blumfeld/core/java";
+import { decimalParts, integerOfBytes } from "@blumfeld/core/java";
 import type { JsonCursor } from "@blumfeld/core/json";
 import { type Json, readJson, writeJson } from "@blumfeld/core/json";
 import { SqlError } from "../../errors.ts";
@@ -35,8 +35,10 @@ export class BadValue extends Error {
 /** Reads a value from the text of a JSON string, number or boolean. Undefined: the text does not fit the type. */
 type ReadText = (text: string) => Value | undefined;
 
+/** The beginning of the value at `from`, for a message. If the cursor has passed the value, the text ends with it. */
 const shown = (cursor: JsonCursor, from: number): string => {
-  const text = cursor.text.slice(from, from + 60).trim();
+  const passed = cursor.text.slice(from, Math.min(cursor.at, from + 60)).trim();
+  const text = passed === "" ? cursor.text.slice(from, from + 60).trim() : passed;
   return text.length < 60 ? text : `${text}…`;
 };
 
@@ -67,6 +69,23 @@ export const integerRanges: Readonly<Record<string, readonly [Whole, Whole]>> = 
   INTERVAL_TIME: [int64Min, int64Max],
 };
 
+/** No integer type has more digits. */
+const integerDigitsMax = 19;
+
+/**
+ * Takes the whole part of a number such as `1.5e18` from its digits, because a double would round it. Null if it is too
+ * large for any integer type.
+ */
+function splitAtPoint(text: string): { readonly integer: bigint; readonly hasFraction: boolean } | null {
+  const parts = decimalParts(text);
+  if (parts === null) return null;
+  const digits = parts.digits.replace(/^0+/, "");
+  const pointAt = digits === "" ? 0 : Math.max(0, digits.length - parts.fractionLength + parts.exponent);
+  if (pointAt > integerDigitsMax) return null;
+  const magnitude = BigInt(digits.slice(0, pointAt).padEnd(pointAt, "0"));
+  return { integer: parts.isNegative ? -magnitude : magnitude, hasFraction: /[1-9]/.test(digits.slice(pointAt)) };
+}
+
 /** Reads integers. For INT and BIGINT, the fraction of a JSON number is cut off as in Flink, and counted. A JSON string must have an integer. */
 function integerReader(type: SqlType, options: JsonReadOptions, column: string): ReadJson {
   const [min, max] = integerRanges[type.kind]!;
@@ -76,9 +95,10 @@ function integerReader(type: SqlType, options: JsonReadOptions, column: string):
   const readText = fromScalar(type, slow);
   const countCut = changeCounter(options.table, column, type, "its whole part");
   const cut: ReadText = (text) => {
-    const number = Number(text);
-    const value = inRange(Math.trunc(number) + 0);
-    if (value !== undefined && value !== number) countCut(text);
+    const parts = splitAtPoint(text);
+    if (parts === null) return undefined;
+    const value = inRange(whole(parts.integer));
+    if (value !== undefined && parts.hasFraction) countCut(text);
     return value;
   };
   const readNumber = fromScalar(type, (text) => slow(text) ?? cut(text));
