@@ -166,8 +166,13 @@ export class JsonScanner {
       // Both numbers are exact, so the division rounds once, as `Number` does.
       const size = this.#digits / powersOfTen[this.#fractionDigitCount]!;
       column.numbers[row] = this.bytes[start] === minus ? -size : size;
-    } else column.numbers[row] = Number(this.bytes.toString("latin1", start, end));
-    return end;
+      return end;
+    }
+    const value = Number(this.bytes.toString("latin1", start, end));
+    column.numbers[row] = value;
+    // Some readers refuse a number that only rounding makes whole, such as 0.99999999999999999999 or 1e-400.
+    const mayBeRounded = this.#digits > Number.MAX_SAFE_INTEGER || value === 0;
+    return mayBeRounded && Number.isInteger(value) ? handOver : end;
   }
 
   text(start: number, column: Column, row: number): number {

@@ -68,10 +68,22 @@ function refusesChange(converter: RunningConverter, bytes: Buffer | null): boole
     converter.toData(bytes, context);
     return false;
   } catch (error) {
-    if (/needs a value of the type|more than 64 bits/.test(String(error))) return true;
+    if (/needs a value of the type|more than 64 bits|would become|text follows the end/.test(String(error)))
+      return true;
     throw error;
   }
 }
+
+test.each([
+  [{}, '{"schema":{"type":"int8"},"payload":1}'],
+  [{ "schema.content": '{"type":"boolean"}' }, "true"],
+  [{ "schemas.enable": "false" }, '{"id":1}'],
+])("JsonConverter with %j refuses a record with two values, unless it is to act like Java's", (config, json) => {
+  const toData = (more: object, text: string) =>
+    make({ class: "JsonConverter", config: { ...config, ...more } } as Line).toData(Buffer.from(text), context);
+  expect(() => toData({}, `${json}\n${json}`)).toThrow("text follows the end of the JSON value");
+  expect(toData({ "blumfeld.coercion.enabled": "true" }, `${json}\n${json}`)).toEqual(toData({}, json));
+});
 
 test.each([
   ["int8", "300"],

@@ -94,7 +94,7 @@ function withSchemas(options: JsonOptions, fixedSchema: Schema | null, cacheSize
     toData(bytes) {
       if (bytes === null) return { schema: null, value: null };
       if (fixed === null) return envelopes.read(bytes);
-      return { schema: fixed.schema, value: readWith(fixed.read, decodeUtf8(bytes)) };
+      return { schema: fixed.schema, value: readWith(fixed.read, decodeUtf8(bytes), options.isStrict) };
     },
   };
 }
@@ -130,9 +130,9 @@ function written(schema: Schema, value: unknown, write: (value: unknown) => stri
 }
 
 /** Parses JSON with the fast parser, which rounds long numbers. If the schema needs all digits of a number, parses the text again with the exact parser. */
-function readWith(read: JsonReader, text: string): unknown {
+function readWith(read: JsonReader, text: string, isStrict: boolean): unknown {
   try {
-    return read(parseLoosely(text));
+    return read(parseLoosely(text, isStrict));
   } catch (error) {
     if (error !== inexactNumber) throw error;
     return read(parseExactly(text));

@@ -86,7 +86,7 @@ export class EnvelopeReader {
 
   #readWhole(text: string): SchemaAndValue {
     try {
-      return this.#fromEnvelope(parseLoosely(text), text, true);
+      return this.#fromEnvelope(parseLoosely(text, this.#options.isStrict), text, true);
     } catch (error) {
       if (error !== inexactNumber) throw error;
       return this.#fromEnvelope(parseExactly(text), text, false);

@@ -46,6 +46,11 @@ test("a date becomes a time or a string again, and a time refuses a string that 
   ]);
 });
 
+test("a long column refuses a double whose value is not what its JSON says", async () => {
+  const lab = await sink({}, ['{"n":1}', '{"n":1.2345678901234568e18}', '{"n":1e18}']);
+  expect([await lab.rows(), lab.deadLetters.length]).toEqual([[[1n], [10n ** 18n]], 1]);
+});
+
 test.each([
   ["numbers", ["[]", "null", "[1,2]"], [[], null, [1n, 2n]]],
   ["objects", ["[]", "[null]", '[{"n":1}]'], [[], [null], [[1n]]]],

@@ -26,16 +26,21 @@ function exactNumber(text: string): bigint | Decimal {
   }
 }
 
+/** Producers written in C often send the zero byte that ends a string. */
+const onlyPadding = /^[\s\0]*$/;
+
 /**
- * Parses the first value of a text and ignores what follows, as Java's JSON library does. Integers are bigints, others Decimals. Throws a DataError with
- * the position if there is no value, or if something other than white space follows a number, as in 2024-02-29.
+ * Parses the first value of a text. Integers are bigints, others Decimals. Throws a DataError with the position if there
+ * is no value, or if something other than white space follows a number, as in 2024-02-29. Text after any other value is
+ * refused if `isStrict`, and is otherwise ignored, as in Java's JSON library.
  */
-export function parseExactly(text: string): Json {
+export function parseExactly(text: string, isStrict = false): Json {
   const cursor = new JsonCursor(text, rules);
   try {
     const value = readJson(cursor, shape) as Json;
     const isNumber = typeof value === "bigint" || value instanceof Decimal;
     if (isNumber && !/[ \t\r\n]/.test(text[cursor.at] ?? " ")) cursor.end();
+    if (isStrict && !onlyPadding.test(text.slice(cursor.at))) cursor.end();
     return value;
   } catch (error) {
     throw error instanceof JsonProblem ? new DataError(`invalid JSON: ${error.message}`) : error;
@@ -50,29 +55,31 @@ export function endOfJson(text: string, start: number): number {
   return cursor.at;
 }
 
-/** Matches a number that JSON.parse does not read exactly, or that it reads as an integer although it is written with a fraction or an exponent. */
-const inexact = /[:,[]\s*-?(?:\d{16}|\d+(?:[eE]|\.(?:\d{15}|\d*0(?!\d)|\d+[eE])))/;
+/**
+ * Matches a number that JSON.parse does not read exactly, or that it reads as an integer although it is written with a
+ * fraction or an exponent. The last alternative is for long numbers close to an integer, such as 99999999999999.9999.
+ */
+const inexact = /[:,[]\s*-?(?:\d{16}|\d+(?:[eE]|\.(?:\d{15}|\d*0(?!\d)|\d+[eE]|[09]\d*(?<=[\d.]{17}))))/;
 
 /**
  * Parses JSON text. Safe integers and short fractions become values of type number. For all others the result of `parseExactly` is used, which keeps every
  * digit.
  */
-export function parseJson(text: string): Json {
+export function parseJson(text: string, isStrict = false): Json {
   const first = text.charCodeAt(0);
   const isNested = first === 0x7b || first === 0x5b;
-  return isNested && !inexact.test(text) ? parseLoosely(text) : parseExactly(text);
+  return isNested && !inexact.test(text) ? parseLoosely(text, isStrict) : parseExactly(text, isStrict);
 }
 
 /**
  * Parses with JSON.parse, which rounds numbers of more than 15 digits. Only for callers that look for such numbers themselves, and use `parseExactly` if there
  * are any.
  */
-export function parseLoosely(text: string): Json {
+export function parseLoosely(text: string, isStrict = false): Json {
   try {
     return JSON.parse(text) as Json;
   } catch {
-    // JSON.parse also fails if more text follows the value. The exact parser ignores such text. If the value itself is wrong, the exact parser throws an error
-    // that says where.
-    return parseExactly(text);
+    // JSON.parse also fails if more text follows the value. The exact parser decides about that, and its errors say where the problem is.
+    return parseExactly(text, isStrict);
   }
 }

@@ -47,6 +47,29 @@ function mapToJson(map: ReadonlyMap<unknown, unknown>, depth: number): string {
   return `[${entries.map((pair) => plainToJson(pair, depth + 1)).join(",")}]`;
 }
 
+/** The digits of a number without sign, point, exponent and surrounding zeros. */
+const significantDigits = (text: string): string => text.replace(/e.*|\D/g, "").replace(/^0+|0+$/g, "");
+
+/** The most digits that `toPrecision` prints. */
+const precisionMax = 100;
+
+/**
+ * Returns the nearest double. A fraction may be rounded, but a number is refused if it would become another whole
+ * number or infinite, because a sink would store that as an exact integer. A double that was printed with more digits
+ * than it needs, as by `%.17g`, is still that double.
+ */
+function checkedDouble(decimal: Decimal): number {
+  const double = decimal.toNumber();
+  if (Number.isFinite(double) && !Number.isInteger(double)) return double;
+  const digits = significantDigits(String(decimal.unscaled));
+  const prints = [String(double), double.toPrecision(Math.min(Math.max(digits.length, 1), precisionMax))];
+  if (prints.some((text) => significantDigits(text) === digits)) return double;
+  const shown = decimal.toJavaString().slice(0, 60);
+  throw new DataError(
+    `the number ${shown} would become ${double}, because it is read as a double; write it as an integer or a string`,
+  );
+}
+
 /** Converts parsed JSON to data without a schema, and reuses its objects. Integers become bigints; all other numbers stay numbers. */
 function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unknown {
   switch (typeof json) {
@@ -62,7 +85,7 @@ function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unkn
       return json ?? null;
   }
   if (json === null) return null;
-  if (json instanceof Decimal) return json.toNumber();
+  if (json instanceof Decimal) return isStrict ? checkedDouble(json) : json.toNumber();
   if (depth > jsonDepthMax) throw new DataError(`the JSON is nested in more than ${jsonDepthMax} levels`);
   if (Array.isArray(json)) return json.map((each) => jsonToPlain(each, isStrict, depth + 1));
   const fields = json as Fields;
@@ -73,8 +96,8 @@ function jsonToPlain(json: Json | undefined, isStrict: boolean, depth = 0): unkn
   return fields;
 }
 
-/** Reads JSON as data without a schema. Throws a DataError if the text is not JSON, or an integer exceeds 64 bits. */
+/** Reads JSON as data without a schema. Throws a DataError unless the text is one JSON value whose numbers all fit. */
 export const plainFromJson = (text: string): unknown => readPlain(text, true);
 
-/** Without `isStrict`, such an integer wraps as in Java. */
-export const readPlain = (text: string, isStrict = false): unknown => jsonToPlain(parseJson(text), isStrict);
+/** Without `isStrict`, an integer of more than 64 bits wraps, any number is rounded, and further text is ignored, as in Java. */
+export const readPlain = (text: string, isStrict = false): unknown => jsonToPlain(parseJson(text, isStrict), isStrict);

@@ -38,6 +38,16 @@ function integerOf(value: unknown, bits: number): bigint | undefined {
   return integer !== undefined && BigInt.asIntN(bits, integer) === integer ? integer : undefined;
 }
 
+/**
+ * A value without a schema as a long. The double 1.2345678901234568e18 is really 1234567890123456768, which is not what
+ * its JSON says, so it does not fit.
+ */
+function plainLongOf(value: unknown): bigint | undefined {
+  const integer = integerOf(value, 64);
+  const isLargeDouble = typeof value === "number" && !Number.isSafeInteger(value);
+  return isLargeDouble && integer !== unscaledOf(value, 0) ? undefined : integer;
+}
+
 const asNumber = (integer: bigint | undefined): number | undefined =>
   integer === undefined ? undefined : Number(integer);
 
@@ -152,6 +162,7 @@ export function primitiveConverter(type: string, schema: Schema | null): Convert
       const bytes = bytesOf(value);
       return bytes?.length === size ? bytes : undefined;
     };
+  if (kind === "long" && schema === null) return plainLongOf;
   if (kind !== "decimal") return plain[kind] ?? (() => undefined);
   const bound = 10n ** BigInt(size);
   return (value) => {

@@ -64,6 +64,10 @@ export function fieldConverter(
       );
     const converted = convert(value);
     if (converted !== undefined) return converted;
+    if (column === "string" && typeof value === "string")
+      throw new DataError(
+        `the field ${path} has half of a surrogate pair, which UTF-8 cannot store; its producer has probably cut the text within an emoji`,
+      );
     throw new DataError(
       `the field ${path} has the type ${typeName(value, schema)}, and its column has the type ${column}, which cannot hold this value exactly; cast the field, or give it another name`,
     );
