@@ -63,6 +63,17 @@ function batchQueryOf(
   };
 }
 
+/**
+ * Whether PostgreSQL has refused one of these keys, because it is too large for the integer type of its column. No row
+ * has such a key. The message must quote the key, since a view's own arithmetic can fail with the same SQLSTATE.
+ */
+function isKeyOutOfRange(error: unknown, keys: readonly SqlValue[]): boolean {
+  const message = error instanceof Error ? error.message : "";
+  const isQuoted = (key: SqlValue): boolean =>
+    (typeof key === "number" || typeof key === "bigint") && message.includes(`"${key}"`);
+  return message.endsWith("(SQLSTATE 22003)") && keys.some(isQuoted);
+}
+
 export class JdbcLookUp implements LookUp {
   readonly #options: JdbcTable;
   readonly #host: ConnectorHost;
@@ -127,7 +138,7 @@ export class JdbcLookUp implements LookUp {
 
   async #queryKey(key: readonly unknown[]): Promise<readonly Row[]> {
     const values = key.map((value, at) => this.#parameters[at]!(value as Value));
-    const rows = await this.#query(this.#keyQuery, values);
+    const rows = (await this.#query(this.#keyQuery, values)) ?? [];
     this.#remember(key, rows);
     return rows;
   }
@@ -160,8 +171,10 @@ export class JdbcLookUp implements LookUp {
     }
     if (this.#batchQuery === null) return null;
     const values = Array.from({ length: batchKeysMax }, (_, at) => missing[at] ?? missing[0]!);
+    const batchRows = await this.#query(this.#batchQuery, values);
+    if (batchRows === null) return null;
     const rowsByText = new Map<Value, Row[]>(missing.map((key) => [String(key), []]));
-    for (const row of await this.#query(this.#batchQuery, values)) {
+    for (const row of batchRows) {
       const rows = rowsByText.get(row.at(-1)!);
       if (rows === undefined) {
         // The column has values such as '05' or 5.00, and only the database knows which keys they equal.
@@ -199,7 +212,8 @@ export class JdbcLookUp implements LookUp {
     return found;
   }
 
-  async #query({ columns, sql }: Query, values: readonly SqlValue[]): Promise<readonly Row[]> {
+  /** Returns null if the database refuses one of the values as too large for its column. */
+  async #query({ columns, sql }: Query, values: readonly SqlValue[]): Promise<readonly Row[] | null> {
     for (let retry = 0; ; retry++) {
       // A lookup that still waits when its job ends must not connect again, because nobody would close that connection.
       if (this.#isClosed) throw new SqlError("run", "the job has ended before its lookup");
@@ -212,6 +226,7 @@ export class JdbcLookUp implements LookUp {
       } catch (error) {
         await this.#disconnect();
         this.#session = null;
+        if (isKeyOutOfRange(error, values)) return null;
         if (retry >= this.#options.lookUpRetriesMax) throw error;
         await sleep(this.#host.timers, retryMs);
       }
