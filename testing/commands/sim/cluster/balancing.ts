@@ -2,7 +2,7 @@
 // the controllers' metadata, and nothing that the planner has worked out.
 import { Balancer } from "@blumfeld/balancer/service/balancer.ts";
 import { balancerTopic, type FinishedMove, stateRecord } from "@blumfeld/balancer/state";
-import { type Admin, Producer } from "@blumfeld/client";
+import { Admin, Producer } from "@blumfeld/client";
 import { removedBy } from "@blumfeld/core/balance";
 import { configResourceType, type MetadataImage } from "@blumfeld/core/controller";
 import { InvariantBroken, type SimWorld } from "../world.ts";
@@ -37,6 +37,7 @@ export class Balancing implements Load {
   private busyAtMs = 0;
   private isFinishing = false;
   private isSettled = false;
+  private hasElected = false;
 
   constructor(parts: BalancingParts) {
     this.parts = parts;
@@ -59,6 +60,7 @@ export class Balancing implements Load {
     const watch = (): void => {
       const image = this.parts.faults().newestImage();
       if (image !== null) this.watch(image);
+      if (image !== null && this.isFinishing) this.giveUpOnDeadReplicas(image);
       world.at(watchMs, null, watch);
     };
     watch();
@@ -158,6 +160,31 @@ export class Balancing implements Load {
         if (replicas.length - addingReplicas.length < replicaCount)
           throw new InvariantBroken(`${name}-${index} has lost a replica before it had the new one: ${replicas}`);
       }
+  }
+
+  /**
+   * A partition waits for a replica that is known to be complete, even if its broker is dead. That happens if the other
+   * replicas were out of sync or have crashed. Only an operator can end the wait, with `blum cluster elect --unclean`.
+   */
+  private giveUpOnDeadReplicas(image: MetadataImage): void {
+    const { clients, nodes, world } = this.parts;
+    if (this.hasElected) return;
+    const isDead = (id: number): boolean =>
+      nodes.some((node) => node.id === id && node.fate === "dies" && node.isAbsent);
+    const areOthersBack = nodes.every(({ id, isAbsent }) => isAbsent || image.cluster.isActive(id));
+    const waiting = [...image.topics.byName.values()].flatMap(({ name: topic, partitions }) =>
+      [...partitions.entries()]
+        .filter(([, { elr, isr }]) => isr.length === 0 && elr.length > 0 && elr.every(isDead))
+        .map(([partition]) => ({ topic, partition })),
+    );
+    if (!areOthersBack || waiting.length === 0) return;
+    this.hasElected = true;
+    world.trace.add(`an operator elects leaders for ${waiting.length} partitions that wait for a dead broker`);
+    clients.run("operator", async (options, process) => {
+      process.isKillable = false;
+      await using admin = new Admin(options);
+      await admin.electLeaders("unclean", waiting);
+    });
   }
 
   private misplaced(image: MetadataImage): string | null {
