@@ -3,7 +3,7 @@
 // and the later ones are shut down normally. The next broker must always show the same data. After that, Blumfeld opens
 // the directories that Apache Kafka left (testing/golden/protocol/data-dirs), and what it shows is compared with what
 // Kafka's clients saw.
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -77,7 +77,7 @@ export async function runDataDirs(options: Options): Promise<ClientReport> {
         nodeId: 1,
         clusterId,
         logDirectories: [dataDir],
-        metadataDirectory: dataDir,
+        metadataDirectory: String(more["metadata.log.dir"] ?? dataDir),
         standalone: null,
         metadataVersion: metadataVersionOfKafka(version),
       });
@@ -110,11 +110,17 @@ export async function runDataDirs(options: Options): Promise<ClientReport> {
 /**
  * Starts a broker of the kind `holder` in the directory, and then one of the other kind, which must refuse to start because of the lock. Returns an empty
  * string if the second broker refused, otherwise what happened instead.
+ *
+ * A combined node of Apache Kafka runs its controller before it takes the lock of the log directory. If the metadata log is in that directory, both brokers
+ * write to it, and Kafka may fail on that first. So each broker has a metadata directory of its own here.
  */
 async function turnedAway(start: Start, holder: Make, dataDir: string): Promise<string> {
-  const broker = await start(holder, dataDir, {});
+  const broker = await start(holder, dataDir, { "metadata.log.dir": `${dataDir}-metadata` });
   try {
-    const second = await start(holder === "ours" ? "kafka" : "ours", dataDir, {}).catch(String);
+    const metadataDir = `${dataDir}-other-metadata`;
+    cpSync(`${dataDir}-metadata/meta.properties`, join(metadataDir, "meta.properties"));
+    const other = holder === "ours" ? "kafka" : "ours";
+    const second = await start(other, dataDir, { "metadata.log.dir": metadataDir }).catch(String);
     if (typeof second === "string") return second.includes(".lock") ? "" : second.slice(0, logTailBytesMax);
     await second.stop(0);
     return "both run";
