@@ -130,7 +130,7 @@ function written(schema: Schema, value: unknown, write: (value: unknown) => stri
 }
 
 /** Parses JSON with the fast parser, which rounds long numbers. If the schema needs all digits of a number, parses the text again with the exact parser. */
-function readWith(read: JsonReader, text: string, isStrict: boolean): unknown {
+function readWith(read: JsonReader, text: string, isStrict = false): unknown {
   try {
     return read(parseLoosely(text, isStrict));
   } catch (error) {

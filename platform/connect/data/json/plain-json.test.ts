@@ -10,7 +10,7 @@ test.each([
   "0.99999999999999999999",
   "1e400",
   "-1e-400",
-])("%s is refused, because it would become another whole number or infinite", (number) => {
+])("%s is refused, because it would become another integer or infinite", (number) => {
   expect(() => plainFromJson(`{"n":${number}}`)).toThrow(`would become ${Number(number)}`);
   expect(readPlain(`[${number}]`)).toEqual([Number(number)]);
 });

@@ -54,8 +54,8 @@ const significantDigits = (text: string): string => text.replace(/e.*|\D/g, "").
 const precisionMax = 100;
 
 /**
- * Returns the nearest double. A fraction may be rounded, but a number is refused if it would become another whole
- * number or infinite, because a sink would store that as an exact integer. A double that was printed with more digits
+ * Returns the nearest double. A fraction may be rounded, but a number is refused if it would become another
+ * integer or infinite, because a sink would store that as an exact integer. A double that was printed with more digits
  * than it needs, as by `%.17g`, is still that double.
  */
 function checkedDouble(decimal: Decimal): number {
