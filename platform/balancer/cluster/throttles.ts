@@ -1,7 +1,8 @@
 // Sets and removes the balancer's replication throttles (KIP-73), and leaves an operator's alone.
 //
 // The balancer's values carry a mark, so any instance can tell them apart without knowing who set them or when: a rate
-// ends in `rateMark`, and a topic's list names a broker that cannot exist for each partition that the balancer has added.
+// ends in `rateMark`, and each partition that the balancer adds to a topic's list gets an entry with an impossible
+// broker id.
 import { type Admin, type ConfigAlteration, type ConfigChange, type ConfigEntry, KafkaError } from "@blumfeld/client";
 import { addedBy, type Move, targetsOf } from "@blumfeld/core/balance";
 import { groupByTopic } from "@blumfeld/core/base";

@@ -1,5 +1,5 @@
 // The routes of Iceberg's REST API for namespaces, which group tables. A name is a list of levels, such as `["shop",
-// "eu"]`. Permissions exist only on tables, so one on a namespace means one on `NAMESPACE.*`, and the `require…`
+// "eu"]`. Permissions exist only on tables, so a namespace needs the permission on `NAMESPACE.*`. The `require…`
 // methods of a call reject if the user lacks it. `call.announce` tells the audit log what is about to change.
 // `write` stores records in the catalog's topic, where a null value deletes the entry.
 import { isStringMap, type Properties } from "@blumfeld/iceberg/format";

@@ -1,4 +1,5 @@
-// Plans the import of a ksqlDB service: our commands for what still lives there, and how each query continues.
+// Plans the import of a ksqlDB service: the commands that recreate its streams, tables and queries in Blumfeld, and
+// how each query continues.
 import { assert } from "@blumfeld/core/base";
 import { schemaText } from "../base/columns.ts";
 import { errorText, SqlError } from "../base/errors.ts";

@@ -263,10 +263,13 @@ function plannedTopic(
       };
     },
   );
-  // A topic or partitions that came after the last checkpoint count only if they have records before the moment.
   const writtenCount = partitions.findLastIndex((_, partition) => scan.endOf(partitionKey(number, partition)) >= 0) + 1;
+  // A topic that the earlier checkpoint lacks may be younger than the moment, unless it has records from before that.
+  // If there is no earlier checkpoint, that cannot be told, and the topic is restored.
   if (!before.topics.has(number) && writtenCount === 0 && !isBeforeFirstCheckpoint) return [];
-  const partitionCount = writtenCount > topic.partitionCount ? partitions.length : topic.partitionCount;
+  // The topic may have grown between the checkpoints. A record in an added partition shows that it had by the moment.
+  const hadGrown = writtenCount > topic.partitionCount;
+  const partitionCount = hadGrown ? partitions.length : topic.partitionCount;
   return [{ ...topic, partitionCount, partitions: partitions.slice(0, partitionCount) }];
 }
 

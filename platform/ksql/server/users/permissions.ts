@@ -203,7 +203,8 @@ export class Permissions {
   async requireControl(user: User, query: PersistentQuery): Promise<void> {
     const { rights } = this.#context;
     const owner = query.owner?.name ?? null;
-    // With ALL, the refusal must not name a query that the user cannot see.
+    // Only an administrator may control another user's query without being able to see it. This refusal does not name
+    // the query, because a statement such as TERMINATE ALL would otherwise reveal it.
     if (owner !== user.name && (await this.filter(user, "describe", [query], topicsOf)).length === 0)
       return rights.requireAdministrator(user, "change a query of another user whose topics they may not describe");
     await rights.require(user, { operation: "alter", type: "job", name: query.id }, { owner });
