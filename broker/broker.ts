@@ -51,7 +51,7 @@ import { Router } from "./session/router.ts";
 import { TieredStorage } from "./tiering/tiered-storage.ts";
 
 /** How often the deadlines of waiting requests are checked: a request may time out this many milliseconds late. */
-export const requestWheelTickMs = 5;
+const requestWheelTickMs = 5;
 
 export interface BrokerOptions {
   readonly config: BrokerConfig;

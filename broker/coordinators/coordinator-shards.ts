@@ -27,7 +27,7 @@ import type { PartitionManager, PartitionObserver } from "../partition/partition
 import { loadShard } from "./shard-loader.ts";
 
 /** How many due timers of one coordinator partition are handled before the event loop can do other work. */
-export const dueTimersPerTurnMax = 500;
+const dueTimersPerTurnMax = 500;
 
 export interface CoordinatorShardsParts {
   readonly partitions: PartitionManager;

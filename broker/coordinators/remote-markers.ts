@@ -7,7 +7,7 @@ import { markerLane, shardRequestMsMax } from "./shard-address.ts";
 import type { Marker } from "./transaction-markers.ts";
 
 /** The most markers in one WriteTxnMarkers request. */
-export const markersPerRequestMax = 2_000;
+const markersPerRequestMax = 2_000;
 
 interface Asked {
   readonly marker: Marker;

@@ -6,11 +6,11 @@ import { type Offset, parseControlKey, type RecordBatchView, RecordCursor, whole
 import type { Partition } from "../partition/partition.ts";
 
 /** How many bytes of the log are read at a time when a coordinator loads its state. */
-export const loadSliceBytesMax = mebibyte;
+const loadSliceBytesMax = mebibyte;
 /** How long loading may block the event loop before it pauses for other work. */
-export const loadStallMsMax = 15;
+const loadStallMsMax = 15;
 /** The largest size in bytes that a batch may have after decompression when a coordinator loads it. With a larger batch, loading fails. */
-export const loadBatchBytesMax = 64 * mebibyte;
+const loadBatchBytesMax = 64 * mebibyte;
 
 interface LoadPorts {
   readonly clock: Clock;

@@ -14,9 +14,9 @@ import type { CoordinatorShards } from "./coordinator-shards.ts";
  * Old records of `__share_group_state` are deleted only if there are at least this many, plus two for each share partition. New snapshots must be written
  * before a deletion, and for fewer records these would cost more than the deletion saves.
  */
-export const prunedCountMin = 100;
+const prunedCountMin = 100;
 /** How many snapshots of share partitions are written at the same time. */
-export const snapshotsPerTurnMax = 500;
+const snapshotsPerTurnMax = 500;
 
 type PrunerContext = CoordinatorShards<ShareStateShard, ShareCoordinatorRecord, never>;
 type Runtime = NonNullable<ReturnType<PrunerContext["shardAt"]>>;

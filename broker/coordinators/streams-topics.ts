@@ -7,7 +7,7 @@ import type { ControllerOrigin } from "../base/interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 
 /** How many failures to create a topic are kept; beyond that the oldest is dropped. */
-export const topicFailureCountMax = 1000;
+const topicFailureCountMax = 1000;
 
 interface Failure {
   readonly reason: string;

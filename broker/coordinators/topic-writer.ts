@@ -5,7 +5,7 @@ import { ownOrigin } from "../controller/requests/controller-requests.ts";
 import type { BrokerParts } from "../parts.ts";
 import { type AddressParts, addressOfPartition, shardLane, shardRequestMsMax } from "./shard-address.ts";
 
-export const topicCreationMsMax = 30_000;
+const topicCreationMsMax = 30_000;
 
 export type TopicWriterParts = AddressParts &
   Pick<BrokerParts, "clock" | "controllerChannel" | "logger"> & {

@@ -9,7 +9,7 @@ import { type AddressParts, addressOfPartition } from "./shard-address.ts";
 import type { Marker, TransactionMarkers } from "./transaction-markers.ts";
 
 /** The pause before a marker is tried again. */
-export const markerRetryMs = 100;
+const markerRetryMs = 100;
 
 /** The part of the transaction coordinator that has recorded whether the transaction commits or aborts, and that has to know when all markers are written. */
 export interface DecidingShard {

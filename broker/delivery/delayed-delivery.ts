@@ -7,7 +7,7 @@ import type { PartitionManager, PartitionObserver } from "../partition/partition
 import { PartitionDelivery } from "./partition-delivery.ts";
 
 /** How often partitions are checked for changed topic settings, and for segments that retention wants to delete. */
-export const lookIntervalMs = 10_000;
+const lookIntervalMs = 10_000;
 
 export interface DelayedDeliveryParts {
   readonly partitions: PartitionManager;

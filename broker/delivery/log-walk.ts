@@ -4,7 +4,7 @@ import type { PartitionLog } from "@blumfeld/core/log";
 import { isOldMessage, offsetOf, RecordBatchView, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 
 /** How many bytes of the log are read at a time. */
-export const walkSliceBytes = mebibyte;
+const walkSliceBytes = mebibyte;
 
 /**
  * Reads the batches of the log that begin at offset `from` or later and before `upTo`: up to `bytesMax` bytes, but at least one batch. Null if there are none.

@@ -33,7 +33,7 @@ export interface DeliveryBounds {
   readonly walkBytesMax: number;
 }
 
-export const deliveryBoundsDefault: DeliveryBounds = {
+const deliveryBoundsDefault: DeliveryBounds = {
   checkpointBytes: 16 * mebibyte,
   walkBytesMax: 256 * mebibyte,
 };

@@ -3,15 +3,15 @@
 import { assertRising, mebibyte } from "@blumfeld/core/base";
 
 /** Only buffers of at least this size are kept for reuse. Node.js takes smaller ones from a pool of its own, and the garbage collector frees them. */
-export const pooledResponseBytesMin = 16 * 1024;
-export const pooledResponseBytesMax = 64 * mebibyte;
+const pooledResponseBytesMin = 16 * 1024;
+const pooledResponseBytesMax = 64 * mebibyte;
 /**
  * How many bytes of unused buffers are kept for reuse. This is enough for one response of the size that Kafka's `fetch.max.bytes` allows by default. With a new
  * buffer for each response, the throughput would be half as high.
  */
-export const keptResponseBytesMax = 64 * mebibyte;
+const keptResponseBytesMax = 64 * mebibyte;
 /** How many bytes all unsent responses together may take up. Above this limit, each further fetch gets a single batch. */
-export const givenResponseBytesMax = 512 * mebibyte;
+const givenResponseBytesMax = 512 * mebibyte;
 assertRising({ pooledResponseBytesMin, pooledResponseBytesMax, keptResponseBytesMax, givenResponseBytesMax });
 
 export class ResponseBuffers {

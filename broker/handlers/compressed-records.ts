@@ -14,7 +14,7 @@ export const decompressTurnMsMax = 10;
  */
 export const handOverMs = 0.03;
 /** How many batches the thread pool decompresses in parallel: each may take `decompressedRecordsBytesMax` bytes, and the pool has other work too. */
-export const decompressAsyncCountMax = 2;
+const decompressAsyncCountMax = 2;
 
 /** The decompressed records. Undefined if they were not decompressed: the log then checks the batch itself, and reports what is wrong with it. */
 export type Decompressed = Buffer | undefined;

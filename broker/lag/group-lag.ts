@@ -12,9 +12,9 @@ export const lagPartitionCountMax = 10_000;
  * The maximum number of cached timestamps. The cache has the timestamp of the record that a group reads next, so the log is not read again while the group's
  * committed offset stays the same.
  */
-export const lagCacheCountMax = 20_000;
+const lagCacheCountMax = 20_000;
 /** How long the computation of the lag may block the event loop before it pauses for other work. */
-export const lagStallMsMax = 10;
+const lagStallMsMax = 10;
 
 export interface PartitionLag {
   readonly topic: string;

@@ -21,14 +21,14 @@ export interface NextRecord {
 }
 
 /** How many bytes of the log are read at a time to find batch headers. */
-export const headerReadBytes = 4096;
+const headerReadBytes = 4096;
 /**
  * If the committed offset is followed by more transaction markers than this, with no record between them, the search stops. The lag in seconds is then taken
  * from the last marker's timestamp.
  */
-export const markersInARowMax = 1000;
+const markersInARowMax = 1000;
 /** A batch that is larger than this when decompressed is not read. The lag in seconds is then taken from the batch's largest timestamp. */
-export const decompressedBatchBytesMax = 64 * mebibyte;
+const decompressedBatchBytesMax = 64 * mebibyte;
 
 /**
  * Finds the first record that a consumer would get if it started at offset `from`. Searches only below offset `end`. Null if there are only transaction

@@ -13,7 +13,7 @@ import type { ControllerChannel, ControllerOrigin } from "../base/interfaces.ts"
 type NewTopic = RequestOf<typeof ApiKey.CreateTopics>["topics"][number];
 
 /** The topic's settings: for a coordinator's topic from that coordinator's settings, for others from this broker's defaults. */
-export function automaticTopic(settings: BrokerSettings, name: string): NewTopic {
+function automaticTopic(settings: BrokerSettings, name: string): NewTopic {
   const topic = (numPartitions: number, replicationFactor: number, configs: Record<string, string>): NewTopic => ({
     name,
     numPartitions,

@@ -5,7 +5,7 @@
 /** An early write needs so many partitions with records. Fewer stay in the cache anyway. */
 export const earlyPartitionsMin = 32;
 /** Writes wait if more than this share of the batches are not their partition's first in a round. */
-export const repeatedShareMax = 1 / 8;
+const repeatedShareMax = 1 / 8;
 /** The share is that of about so many of the latest batches. */
 export const rememberedBatchCount = 4096;
 

@@ -5,7 +5,7 @@ import type { LogManager } from "@blumfeld/core/log";
 import type { TopicPartition } from "@blumfeld/core/model";
 
 /** How long the deletion of logs may block the event loop at a time. */
-export const removingMsMax = 25;
+const removingMsMax = 25;
 
 export interface LogRemovalsParts {
   readonly clock: Clock;

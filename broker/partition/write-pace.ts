@@ -9,7 +9,7 @@ import { assertRising, type Clock, type Disk } from "@blumfeld/core/base";
 import { PoolCost } from "./pool-cost.ts";
 
 /** Shorter waits are ignored, because the system reports a thread's CPU time only in steps of a few milliseconds. */
-export const blockedWriteMs = 5;
+const blockedWriteMs = 5;
 /**
  * A directory is slow if its writes waited for longer than this within `paceWindowMs`, all together. A healthy disk has
  * several waits of 10 ms in a row.
@@ -19,10 +19,10 @@ export const slowWriteMs = 50;
  * With many writes the limit rises to what the thread pool would cost in that time, but not beyond this. Longer waits
  * would endanger the node's heartbeats.
  */
-export const toleratedWaitMsMax = 500;
+const toleratedWaitMsMax = 500;
 /** The thread pool is cheap while it takes at most this much of each second. That is about 8,000 small writes. */
-export const cheapPoolMs = 250;
-export const paceWindowMs = 1_000;
+const cheapPoolMs = 250;
+const paceWindowMs = 1_000;
 /** A slow directory is written on the event loop again when it has not been slow for this long. */
 export const calmMs = 5_000;
 /**
@@ -30,10 +30,10 @@ export const calmMs = 5_000;
  * would cost another stall. So caution lasts for this long if the event loop stalls within `relapseMs` of an
  * earlier stall. One stall is not enough: a healthy disk has them too, and the thread pool needs much more CPU time.
  */
-export const longCalmMs = 180_000;
+const longCalmMs = 180_000;
 /** A longer wait is a stall. */
-export const stalledWriteMs = 100;
-export const relapseMs = 30_000;
+const stalledWriteMs = 100;
+const relapseMs = 30_000;
 /**
  * How old the reading of the thread's CPU time may be at the beginning of a write: for `calmMs` after a long write, and
  * otherwise. A reading costs a system call, and an old one makes a wait look shorter than it was.

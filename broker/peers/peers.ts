@@ -48,8 +48,8 @@ export interface Peers {
  * connections (lanes) to each node.
  */
 export const peerLinkCountMax = 1_024;
-export const peerReconnectMsMin = 50;
-export const peerReconnectMsMax = 1_000;
+const peerReconnectMsMin = 50;
+const peerReconnectMsMax = 1_000;
 /** Kafka's defaults of `socket.connection.setup.timeout.ms`, `….max.ms` and `request.timeout.ms`. */
 export const peerTimesDefault: PeerTimes = { setupMs: 10_000, setupMsMax: 30_000, requestMsMax: 30_000 };
 

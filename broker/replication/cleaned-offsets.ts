@@ -9,8 +9,8 @@ import { agreedCleanedOffset, type CleanedOffsetReport } from "@blumfeld/core/re
 import type { PeerAddress, Peers } from "../peers/peers.ts";
 
 /** The other brokers are asked every log.cleaner.backoff.ms, but within these bounds. */
-export const askIntervalMsMin = 250;
-export const askIntervalMsMax = 15_000;
+const askIntervalMsMin = 250;
+const askIntervalMsMax = 15_000;
 const askTimeoutMs = 10_000;
 const lane = "compaction";
 

@@ -9,10 +9,10 @@ import { anonymousPrincipal } from "../base/security-interfaces.ts";
 import type { Partition } from "../partition/partition.ts";
 
 /** The pause before the directories are reported again, after a refusal or while the broker is not registered. */
-export const assignmentRetryMs = 500;
-export const assignmentRequestMsMax = 30_000;
+const assignmentRetryMs = 500;
+const assignmentRequestMsMax = 30_000;
 /** The most replicas in one AssignReplicasToDirs request, as in Kafka. */
-export const assignmentsPerRequestMax = 2_250;
+const assignmentsPerRequestMax = 2_250;
 
 export interface DirectoryAssignmentsParts {
   readonly nodeId: number;

@@ -21,7 +21,7 @@ import type { SavedRecords, SetAside } from "./set-aside.ts";
  * replica.fetch.backoff.ms. Usually the leader has just not received the latest metadata yet. A longer first wait would then delay the first acknowledgement in
  * a new topic.
  */
-export const refusalRetryMsMin = 20;
+const refusalRetryMsMin = 20;
 /** The pause before a replica tries again to truncate its log. A log that is being written on the thread pool cannot be truncated at the same time. */
 export const busyLogRetryMs = 20;
 

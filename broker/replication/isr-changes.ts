@@ -9,10 +9,10 @@ import { anonymousPrincipal } from "../base/security-interfaces.ts";
 import type { Partition } from "../partition/partition.ts";
 
 /** The pause before a change of the in-sync replicas is sent to the controller again. */
-export const isrRetryMs = 50;
-export const isrRequestMsMax = 30_000;
+const isrRetryMs = 50;
+const isrRequestMsMax = 30_000;
 /** The most partitions in one AlterPartition request. More partitions need several requests. */
-export const isrRequestPartitionsMax = 5_000;
+const isrRequestPartitionsMax = 5_000;
 
 export interface IsrChangesParts {
   readonly nodeId: number;

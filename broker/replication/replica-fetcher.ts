@@ -48,7 +48,7 @@ export interface ReplicaFetcherParts {
 }
 
 /** If the replication quota holds back a partition, the fetcher tries again after this time. */
-export const throttledRetryMs = 100;
+const throttledRetryMs = 100;
 
 /** After this many bytes from the bucket, other requests get their turn. */
 const turnBytesMax = 256 * 1024;

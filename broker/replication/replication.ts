@@ -25,7 +25,7 @@ import { SetAside } from "./set-aside.ts";
 import { Throttles } from "./throttles.ts";
 import { UnreachableLeaders } from "./unreachable-leaders.ts";
 
-export const rackAwareSelectorClass = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+const rackAwareSelectorClass = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
 export interface ReplicationParts {
   readonly nodeId: number;

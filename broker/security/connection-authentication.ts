@@ -12,7 +12,7 @@ import { type SaslServer, type SaslStep, saslTokenBytesMax } from "@blumfeld/cor
 import type { Principal } from "../base/security-interfaces.ts";
 
 /** The shortest time between two logins on one connection. If a client logs in again sooner, it gets error 34 (ILLEGAL_SASL_STATE), as in Kafka. */
-export const reauthenticationIntervalMsMin = 1000;
+const reauthenticationIntervalMsMin = 1000;
 
 export interface SaslMechanisms {
   /** For each mechanism, by its name: a function that creates the server's side of one login. */

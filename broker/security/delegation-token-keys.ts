@@ -16,7 +16,7 @@ import {
 
 const stretch = promisify(pbkdf2);
 /** The limit for cached keys; beyond it the oldest are dropped. */
-export const tokenKeysMax = 10_000;
+const tokenKeysMax = 10_000;
 
 export class DelegationTokenKeys {
   private readonly parts: {

@@ -39,7 +39,7 @@ import type { Router } from "./router.ts";
 const pipelinedMax = 64;
 
 /** While more bytes than this wait to be sent, the connection's next request is not handled. */
-export const unsentBytesHigh = mebibyte;
+const unsentBytesHigh = mebibyte;
 
 export interface SessionOptions {
   readonly id: number;

@@ -5,9 +5,9 @@ import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blum
 import { decompressedRecordsBytesMax, type PartitionLog } from "@blumfeld/core/log";
 import { offsetOf, type RecordBatchView, RecordCursor, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 
-export const copyReadBytesMax = mebibyte;
+const copyReadBytesMax = mebibyte;
 /** How many bytes one call may decompress to copy records for dead letters. The batch that reaches this limit is still copied, and the call ends after it. */
-export const copyDecompressedBytesMax = 16 * mebibyte;
+const copyDecompressedBytesMax = 16 * mebibyte;
 
 export interface RecordCopy {
   readonly key: Buffer | null;

@@ -2,7 +2,7 @@
 import { TopicWriter, type TopicWriterParts } from "../coordinators/topic-writer.ts";
 
 /** How many reads of source records may run at the same time, for all share partitions together. */
-export const deadLetterReadCountMax = 4;
+const deadLetterReadCountMax = 4;
 
 export class DeadLetterTopics {
   private readonly writer: TopicWriter;

@@ -13,9 +13,9 @@ import { type FoundCopies, type RecordCopy, recordCopies } from "./dead-letter-c
 import type { DeadLetterTopics } from "./dead-letter-topics.ts";
 
 /** The limits for one batch of dead letters: their number, and the size in bytes. */
-export const deadLettersPerBatchMax = 500;
-export const deadLetterBatchBytesMax = mebibyte;
-export const deadLetterRetryMsMin = 100;
+const deadLettersPerBatchMax = 500;
+const deadLetterBatchBytesMax = mebibyte;
+const deadLetterRetryMsMin = 100;
 export const deadLetterRetryMsMax = 10_000;
 
 /** The share partition whose records become dead letters. */

@@ -88,7 +88,7 @@ export class ShareBroker {
 }
 
 /** The first error in a partition's acknowledgements; null if they are valid. */
-export function acknowledgementProblem(
+function acknowledgementProblem(
   batches: readonly WireAcknowledgement[],
   { typeMax, isRenewAck }: AcknowledgeRules,
 ): string | null {

@@ -20,8 +20,8 @@ import type { ShareSessionItem } from "./share-session.ts";
  * A share fetch reads at most this much from one partition at a time, unless the member's minimum is larger. A poll rarely needs more, and unused reads are
  * wasted.
  */
-export const shareReadBytesMax = mebibyte;
-export const shareFetchWaitMsMax = 300_000;
+const shareReadBytesMax = mebibyte;
+const shareFetchWaitMsMax = 300_000;
 const acquireModeRecordLimit = 1;
 const noBytes = Buffer.alloc(0);
 

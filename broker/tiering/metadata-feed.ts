@@ -7,13 +7,13 @@ import { iterateBatches, type LogRecord } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
 
-export const feedWaitMsMax = 500;
-export const feedRetryMs = 250;
+const feedWaitMsMax = 500;
+const feedRetryMs = 250;
 /**
  * The most bytes that a Fetch response may have when this broker reads the metadata of remote segments, for one partition and in total. A batch of that
  * metadata has only a few hundred bytes.
  */
-export const feedBytesMax = mebibyte;
+const feedBytesMax = mebibyte;
 const requestMsMax = 10_000;
 const decompressedBytesMax = 16 * mebibyte;
 const latest = -1n;

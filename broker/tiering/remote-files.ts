@@ -131,7 +131,7 @@ export class RemoteFiles {
   }
 }
 
-export function pieceBytesOf({ sizeBytes }: RemoteSegment, piece: number): number {
+function pieceBytesOf({ sizeBytes }: RemoteSegment, piece: number): number {
   return Math.max(0, Math.min(remotePieceBytes, sizeBytes - piece * remotePieceBytes));
 }
 

@@ -5,7 +5,7 @@ import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { ReplicationThrottle } from "@blumfeld/core/replication";
 
 /** While a transfer waits because of the rate limit, it checks this often whether it may begin. */
-export const paceRetryMs = 50;
+const paceRetryMs = 50;
 
 export interface PaceParts {
   readonly settings: BrokerSettings;

@@ -24,12 +24,12 @@ import type { RemoteFiles } from "./remote-files.ts";
 import type { RemoteLogMetadata } from "./remote-log-metadata.ts";
 
 /** How many further pieces of a segment are read in advance, before any fetch needs them. */
-export const piecesAhead = 2;
+const piecesAhead = 2;
 /**
  * A fetch may have to wait for the metadata of remote segments, or for room in the queue of remote reads. No event says when this wait is over, so the fetch is
  * woken after this time and tries again.
  */
-export const lookAgainMs = 50;
+const lookAgainMs = 50;
 
 export interface RemoteReadsParts {
   readonly files: RemoteFiles;

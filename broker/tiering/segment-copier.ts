@@ -31,7 +31,7 @@ import type { Partition } from "../partition/partition.ts";
 import { publishMsMax, type RemoteLogMetadata } from "./remote-log-metadata.ts";
 
 /** How many segments of one partition are copied at most before other partitions get their turn. */
-export const segmentsPerRoundMax = 64;
+const segmentsPerRoundMax = 64;
 
 /**
  * Thrown if a copy is aborted because the broker stops or no longer leads the partition. The local log stays as it is, and the next leader copies the segment.

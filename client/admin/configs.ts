@@ -18,7 +18,7 @@ export const configResourceTypes = { topic: 2, broker: 4, brokerLogger: 8, clien
 export type ConfigResourceType = keyof typeof configResourceTypes;
 
 /** The places that a setting's value can come from, by their numbers in the protocol. */
-export const configSources = {
+const configSources = {
   1: "dynamic-topic",
   2: "dynamic-broker",
   3: "dynamic-default-broker",

@@ -83,7 +83,7 @@ export interface PlanOptions {
 export type Deviations = ReadonlyMap<number, readonly number[]>;
 
 /** The rules that keep data safe, the most urgent first. */
-export const safetyRules = ["replace", "spread", "drain", "disk"] as const;
+const safetyRules = ["replace", "spread", "drain", "disk"] as const;
 export const rules = [...safetyRules, "load", "size", "count", "leaders"] as const;
 export type Rule = (typeof rules)[number];
 

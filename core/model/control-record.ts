@@ -30,7 +30,7 @@ const typeNames: readonly ControlRecordType[] = [
   "kraftVoters",
 ];
 
-export const controlKeyBytes = 4;
+const controlKeyBytes = 4;
 const controlKeyVersion = 0;
 const endTxnMarkerVersion = 0;
 const endTxnMarkerBytes = 6;

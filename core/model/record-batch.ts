@@ -36,7 +36,7 @@ export const batchLogOverheadBytes = 12;
  * The smallest valid value of the length field: that of a message with magic 0 without key and value. Old logs contain such messages, and code that iterates
  * over a log must accept their length to find what comes next.
  */
-export const batchLengthMin = 14;
+const batchLengthMin = 14;
 export const batchMagic = 2;
 
 export const attributeBits = {
@@ -98,7 +98,7 @@ export function batchIsControl(buffer: Buffer, position: number): boolean {
   return (buffer[position + batchAt.attributes + 1]! & attributeBits.control) !== 0;
 }
 
-export function batchHasDeleteHorizon(buffer: Buffer, position: number): boolean {
+function batchHasDeleteHorizon(buffer: Buffer, position: number): boolean {
   return (buffer[position + batchAt.attributes + 1]! & attributeBits.deleteHorizon) !== 0;
 }
 

@@ -19,7 +19,7 @@ import {
 import { RecordProblem, type RecordProblemCode } from "./record-problem.ts";
 
 /** The smallest record body: attributes, two deltas, key length, value length and header count, one byte each. */
-export const recordBodyBytesMin = 6;
+const recordBodyBytesMin = 6;
 
 const noBytes = Buffer.alloc(0);
 const two28 = 0x1000_0000;

@@ -4,7 +4,7 @@
  * The most characters that a topic's name may have. A partition's folder name is the topic, `-`, the partition and, during deletion, a suffix. This limit keeps
  * it within 255 bytes.
  */
-export const topicNameCharactersMax = 249;
+const topicNameCharactersMax = 249;
 
 const topicNamePattern = /^[a-zA-Z0-9._-]+$/;
 

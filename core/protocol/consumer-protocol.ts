@@ -13,7 +13,7 @@ import {
 } from "./generated/data/consumer-protocol.ts";
 
 /** The newest version of the subscription and of the assignment, which always have the same versions. */
-export const consumerProtocolVersionMax = 3;
+const consumerProtocolVersionMax = 3;
 
 /** Reads the version before the body, and returns the version with which to decode the body. */
 function readVersion(reader: ByteReader): number {

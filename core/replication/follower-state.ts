@@ -2,7 +2,7 @@
 // passes in the time.
 
 /** The fetch offset of a follower that has not fetched from this leader yet. */
-export const followerOffsetNone = -1;
+const followerOffsetNone = -1;
 /** The broker epoch of a follower that did not send one, because its fetch has a version below 15 or comes from a tool. */
 export const brokerEpochNone = -1;
 

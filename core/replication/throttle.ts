@@ -2,8 +2,8 @@
 // a quiet time is allowed. Gets the time from its caller and never waits itself.
 
 /** Kafka's defaults for replication.quota.window.num and replication.quota.window.size.seconds. */
-export const throttleSampleCount = 11;
-export const throttleSampleMs = 1_000;
+const throttleSampleCount = 11;
+const throttleSampleMs = 1_000;
 
 export class ReplicationThrottle {
   /** The highest allowed rate. There is no limit until one is set. */

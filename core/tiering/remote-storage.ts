@@ -59,7 +59,7 @@ export interface RemoteStorage {
   close(): void;
 }
 
-export const remoteFileSuffixes = [
+const remoteFileSuffixes = [
   ".log",
   ".index",
   ".timeindex",

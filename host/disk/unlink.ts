@@ -12,7 +12,7 @@ import { mebibyte } from "@blumfeld/core/base";
  */
 const releaseLaterBytesMin = mebibyte;
 /** The most descriptors that may wait to be closed on the thread pool. If there are already so many, the next file is deleted synchronously. */
-export const releaseCountMax = 64;
+const releaseCountMax = 64;
 
 export class Unlinker {
   private waiting: number[] = [];

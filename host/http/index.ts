@@ -26,9 +26,9 @@ export interface HttpListener {
 }
 
 /** The longest wait for a request's headers, and for the next request on an idle connection. */
-export const httpHeadersMsMax = 5_000;
-export const httpIdleMsMax = 30_000;
-export const httpConnectionCountMax = 64;
+const httpHeadersMsMax = 5_000;
+const httpIdleMsMax = 30_000;
+const httpConnectionCountMax = 64;
 
 /**
  * Sends one part per turn of the event loop, and only after the previous part has been sent. So a slow reader does not cause copies of the parts to pile up in

@@ -22,7 +22,7 @@ const containerNames = ["host.docker.internal", "host.containers.internal"];
 export const isProbePath = (path: string): boolean => path === "/live" || path === "/health";
 
 /** The name in a `Host` header: in lower case, and without the port, the brackets of IPv6, and a final dot. */
-export function hostNameOf(host: string): string {
+function hostNameOf(host: string): string {
   const lower = host.trim().toLowerCase();
   return isIP(lower) === 6 ? lower : lower.replace(/\.?(:\d*)?$/, "").replace(/^\[(.*)\]$/, "$1");
 }

@@ -10,7 +10,7 @@ export type BrokerLogLevel = (typeof logLevels)[number];
 export const rootLogger = "root";
 
 /** The names of Kafka's loggers that operators use most. The corresponding parts of this broker log under the same names. */
-export const loggerNames = [
+const loggerNames = [
   rootLogger,
   "kafka",
   "kafka.controller",

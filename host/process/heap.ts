@@ -19,7 +19,7 @@ export interface Heap {
 const youngShareMax = 0.05;
 
 /** The value of `--max-old-space-size` among Node's options, in bytes; null if it is not among them. */
-export function oldSpaceBytesIn(options: string): number | null {
+function oldSpaceBytesIn(options: string): number | null {
   const last = [...options.matchAll(/--max[-_]old[-_]space[-_]size[= ](\d+)/g)].at(-1);
   return last === undefined || Number(last[1]) === 0 ? null : Number(last[1]) * mebibyte;
 }

@@ -11,7 +11,7 @@ const delayMsMax = 0x7fff_ffff;
  * A callback at the end of a turn of the event loop may queue further callbacks, which run right after it, in another round of the same turn. If that happens
  * more often than this, it may be an endless loop, so sockets are served before the next round.
  */
-export const turnEndRoundsMax = 100;
+const turnEndRoundsMax = 100;
 
 let waiting: (() => void)[] = [];
 let isScheduled = false;

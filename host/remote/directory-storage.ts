@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { type Disk, DiskError, type DiskFile, mebibyte } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 
-export const copyPieceBytes = mebibyte;
+const copyPieceBytes = mebibyte;
 const unfinished = ".part";
 
 export class DirectoryStorage implements RemoteStorage {

@@ -6,7 +6,7 @@ import { mebibyte } from "@blumfeld/core/base";
 import { FileDisk } from "../disk/index.ts";
 
 /** The largest file that is read. No key file is larger than this. */
-export const secretFileBytesMax = mebibyte;
+const secretFileBytesMax = mebibyte;
 
 /** Reads the file as text. Throws the system's error, or an error if the file is larger than `secretFileBytesMax`. */
 export function readSecretFile(path: string): string {

@@ -7,7 +7,7 @@ import { tlsContexts } from "../transport/tls-context.ts";
 import { type SecurityProblem, type SettingText, tlsFiles, tlsMaterialFrom, tlsSettingNames } from "./tls-material.ts";
 
 /** When a certificate's file was replaced, new connections get the new certificate after this time at the latest. */
-export const fileCheckMs = 2_000;
+const fileCheckMs = 2_000;
 
 export interface TlsSourceParts {
   readonly text: SettingText;

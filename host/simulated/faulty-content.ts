@@ -3,7 +3,7 @@
 import type { Random } from "@blumfeld/core/base";
 
 /** The size of a disk sector in bytes. A crash keeps a sector, loses it, or leaves it partly written. */
-export const sectorBytes = 512;
+const sectorBytes = 512;
 
 type Change =
   | { readonly kind: "write"; readonly position: number; readonly bytes: Buffer }

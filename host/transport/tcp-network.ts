@@ -28,7 +28,7 @@ import { TlsAcceptor } from "./tls-acceptor.ts";
 import { dialOptions, peerOf } from "./tls-context.ts";
 
 /** How many connections may wait to be accepted: Kafka's default for socket.listen.backlog.size. */
-export const backlogDefault = 50;
+const backlogDefault = 50;
 
 export class TcpNetwork implements Network, ConnectionContext {
   readonly limits: TcpLimits;

@@ -63,7 +63,7 @@ function documentedFindings(file: string, text: string | null, what: string, nam
 }
 
 /** The names of all metrics that shipped code registers. */
-export function metricNames(files: readonly SourceFile[]): string[] {
+function metricNames(files: readonly SourceFile[]): string[] {
   const names = new Set<string>();
   for (const { path, text } of files) {
     if (

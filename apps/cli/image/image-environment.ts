@@ -25,7 +25,7 @@ export function variablesOfFile(path: string): Environment {
 }
 
 /** Before Kafka 3, a broker could have a host and a port instead of listeners, and many files still say so. */
-export function withHostAndPort(given: Environment): Environment {
+function withHostAndPort(given: Environment): Environment {
   const variable = (name: string): string | undefined => given[`KAFKA_CFG_${name}`] || given[`KAFKA_${name}`];
   // Kubernetes sets KAFKA_PORT to a URL if a service is called `kafka`.
   const portIn = (name: string): string | undefined => /^\d+$/.exec(variable(name) ?? "")?.[0];

@@ -15,7 +15,7 @@ export function clientOf(io: CliIo, flags: ShellFlags): KsqlClient {
 export const execute = (client: KsqlClient, statement: string) =>
   client.execute(statement).catch((error: unknown) => Promise.reject(ksqlFailure(statement, error)));
 
-export async function persistentQueries(client: KsqlClient): Promise<readonly QueryDescription[]> {
+async function persistentQueries(client: KsqlClient): Promise<readonly QueryDescription[]> {
   const [entity] = await execute(client, "SHOW QUERIES EXTENDED;");
   const all = entity?.["@type"] === "query_descriptions" ? entity.queryDescriptions : [];
   return all.filter(({ queryType }) => queryType === "PERSISTENT");

@@ -14,7 +14,7 @@ interface ShellCommand {
 
 const any = Number.POSITIVE_INFINITY;
 
-export const shellCommands = {
+const shellCommands = {
   cat: { summary: "show what files hold", usage: "cat path…", arguments: [1, any], isLook: true },
   cd: { summary: "go to a folder, or to the root", usage: "cd [folder]", arguments: [0, 1], isLook: false },
   exit: { summary: "leave", usage: "exit", arguments: [0, 0], isLook: false },

@@ -17,7 +17,7 @@ import type { ControllerParts } from "../listener/controller-parts.ts";
 import { requireClusterOperation } from "./require-cluster.ts";
 
 /** The requests that a broker may forward. Any other is refused, whatever the principal's rights. */
-export const forwardableKeys: ReadonlySet<ApiKey> = new Set<ApiKey>([
+const forwardableKeys: ReadonlySet<ApiKey> = new Set<ApiKey>([
   ...[ApiKey.CreateTopics, ApiKey.DeleteTopics, ApiKey.CreateAcls, ApiKey.DeleteAcls, ApiKey.AlterConfigs],
   ...[ApiKey.CreatePartitions, ApiKey.CreateDelegationToken, ApiKey.RenewDelegationToken],
   ...[ApiKey.ExpireDelegationToken, ApiKey.ElectLeaders, ApiKey.IncrementalAlterConfigs],

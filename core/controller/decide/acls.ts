@@ -13,7 +13,7 @@ import { matchesAclFilter, PatternType } from "./acl-filter.ts";
 import { type DecideContext, type Decision, DecisionRefused, decisionOf, type Refusal, refusal } from "./decision.ts";
 
 /** The maximum number of records that one request about ACLs may write; Kafka's limit. */
-export const aclRecordsPerRequestMax = 10_000;
+const aclRecordsPerRequestMax = 10_000;
 /** The only valid name of a resource of the type CLUSTER. */
 const clusterName = "kafka-cluster";
 const clusterType = 4;

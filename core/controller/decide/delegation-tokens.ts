@@ -27,7 +27,7 @@ const noTimeMs = -1;
 /** The maximum number of expired tokens that one call of `removeExpiredTokens` removes. */
 const sweptTokensMax = 1_000;
 
-export const tokenPrincipalText = ({ name, principalType }: TokenPrincipal): string => `${principalType}:${name}`;
+const tokenPrincipalText = ({ name, principalType }: TokenPrincipal): string => `${principalType}:${name}`;
 
 /** The token's secret, which a client uses to log in. */
 export function delegationTokenHmac(secretKey: string, tokenId: string): Buffer {

@@ -20,7 +20,7 @@ export interface ConfigResource {
   readonly name: string;
 }
 
-export function configResourceKey(type: number, name: string): ConfigResourceKey {
+function configResourceKey(type: number, name: string): ConfigResourceKey {
   return `${type}:${name}`;
 }
 

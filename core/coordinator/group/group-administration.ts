@@ -24,7 +24,7 @@ export type DescribedGroup = DescribeGroupsResponseInit["groups"][number];
  * The most tombstones that one step of the check for expired offsets and groups writes, in one batch. If there are more, the next step writes them a little
  * later.
  */
-export const expiredRecordCountMax = 10_000;
+const expiredRecordCountMax = 10_000;
 /**
  * One step of the check for expired offsets and groups ends when it has looked at about this many of them. A step blocks Node's event loop, so the check is
  * divided into many.

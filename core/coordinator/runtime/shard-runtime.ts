@@ -56,7 +56,7 @@ interface Gathering {
 }
 
 /** If the records of a timer could not be written, the timer runs again after this time. Kafka's value. */
-export const refusedTimerRetryMs = 500;
+const refusedTimerRetryMs = 500;
 
 const recordOverheadBytes = 32;
 const batchHeaderBytes = 61;

@@ -39,7 +39,7 @@ import {
 import type { TransactionShardPorts, TransactionTimer } from "./transaction-config.ts";
 
 /** How many expired transactional ids are removed in one step. The others follow immediately afterwards. */
-export const idsExpiredPerDecisionMax = 500;
+const idsExpiredPerDecisionMax = 500;
 const expiryKey = "id-expiry";
 const flexibleValueFrom = 1;
 
@@ -359,7 +359,7 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
 }
 
 /** How soon an abort after a timeout is tried again if it could not be written. */
-export const abortRetryMs = 10_000;
+const abortRetryMs = 10_000;
 const nothing: TransactionDecision<void> = { records: [], answer: undefined };
 const needsProducerId: TransactionDecision<ProducerAnswer> = { records: [], answer: { kind: "needs-producer-id" } };
 const concurrent: ProducerAnswer = { kind: "refused", errorCode: ErrorCode.CONCURRENT_TRANSACTIONS };

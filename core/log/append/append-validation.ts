@@ -41,9 +41,9 @@ import type { AppendRefused, RecordError } from "../base/outcomes.ts";
  * The number is well above 1 because Java's client limits a batch by its estimated compressed size. So the decompressed records of an ordinary batch may be
  * several times as large as max.message.bytes. Most other clients limit a batch before they compress it.
  */
-export const decompressedRatioMax = 16;
+const decompressedRatioMax = 16;
 /** Whatever max.message.bytes is, a batch may always have `decompressedBytesMin` bytes of decompressed records, and never more than `decompressedBytesMax`. */
-export const decompressedBytesMin = 16 * mebibyte;
+const decompressedBytesMin = 16 * mebibyte;
 export const decompressedBytesMax = 256 * mebibyte;
 assertRising({ decompressedBytesMin, decompressedBytesMax });
 

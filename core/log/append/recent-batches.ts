@@ -1,7 +1,7 @@
 // The positions of the active segment's last batches, so that a fetch at the log's end need not read batch headers from the file. A ring buffer, created by the
 // first append and cleared by a roll.
 
-export const recentBatchCountMax = 64;
+const recentBatchCountMax = 64;
 
 /** The fields of a batch are side by side, so that adding one touches a single cache line. */
 const fieldAt = { baseOffset: 0, lastOffset: 1, position: 2, sizeBytes: 3 } as const;

@@ -4,7 +4,7 @@ import type { Clock, Timers } from "../../base/index.ts";
 /** How long compaction may block the event loop at a time. A produce request may have to wait this much longer than on an idle node. */
 export const cleanerSliceMsMax = 0.2;
 /** The log cleaner measures how many bytes compaction reads and writes, and compares them with the rate limit, over periods of at least this length. */
-export const throttlePeriodMs = 300;
+const throttlePeriodMs = 300;
 /** While compaction waits because of the rate limit, it checks at this interval whether the limit has changed. */
 export const throttleLookMs = 100;
 

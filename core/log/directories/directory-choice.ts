@@ -7,7 +7,7 @@ import type { LogDirectory } from "./log-directory.ts";
 /**
  * AlterReplicaLogDirs may request a directory for a replica that does not exist yet. This many such requests are kept; beyond that, the oldest are forgotten.
  */
-export const preferredDirectoriesMax = 100_000;
+const preferredDirectoriesMax = 100_000;
 
 export class DirectoryChoice {
   private readonly directories: readonly LogDirectory[];

@@ -9,9 +9,9 @@ import type { BackgroundTimers } from "./background-timers.ts";
 /** How long after a partition's creation its first segment file is created. Nobody waits for this file, so it is not created at once. */
 export const firstFileDelayMs = 500;
 /** How long the creation of first segment files may block the event loop at a time. */
-export const firstFilesMsMax = 10;
+const firstFilesMsMax = 10;
 /** After `firstFilesMsMax`, the creation of first segment files pauses for this long. */
-export const firstFilesPauseMs = 20;
+const firstFilesPauseMs = 20;
 
 const nothing = Buffer.alloc(0);
 

@@ -26,9 +26,9 @@ import type { LoadProgress, LogManagerOptions } from "./log-manager-options.ts";
 import { FoldersAhead, inLanes, turnsBetween } from "./many-logs.ts";
 
 /** How long opening logs may block the event loop at a time. Only a single log that takes longer may exceed this. */
-export const loadMsMax = 50;
+const loadMsMax = 50;
 /** The time between two lines of log output about the progress of recovery. */
-export const recoveryLineMs = 5_000;
+const recoveryLineMs = 5_000;
 /** Kafka's default of num.recovery.threads.per.data.dir. */
 const recoveringLogsMaxDefault = 2;
 /**

@@ -18,7 +18,7 @@ import { type ProducerBatch, producerBatchCountMax } from "./producer-row.ts";
  * How many of the log's newest bytes are searched for a producer's latest batches. This is enough for five batches of the default maximum size, even if other
  * producers have written as many bytes in between. Only batch headers are read.
  */
-export const recallBytesMax = 10 * mebibyte;
+const recallBytesMax = 10 * mebibyte;
 
 /**
  * Restores what the log knows about the last five batches of each producer. Only the newest `recallBytesMax` bytes of the log are searched, so older batches

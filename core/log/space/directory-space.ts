@@ -6,7 +6,7 @@ import type { LogSpace, SpaceOutlook, Writer } from "../base/log-space.ts";
 import { FillRate, type FillSample } from "./fill-rate.ts";
 import { ReserveFile } from "./reserve-file.ts";
 
-export const reserveFileBytesMax = 32 * mebibyte;
+const reserveFileBytesMax = 32 * mebibyte;
 /** The reserve's file is written only when less than this is free, which spares most developers' machines the work. */
 export const reserveFileFreeBytesMax = 8192 * mebibyte;
 /** After a refused batch, producers stay refused for this long unless a batch of that size fits. */

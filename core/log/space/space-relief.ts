@@ -8,8 +8,8 @@ import type { DelayedRemoval } from "../retention/delayed-removal.ts";
 import { evictableSegment } from "../retention/log-retention.ts";
 
 /** Retention looks at every log, so it is applied only in one of this many runs. */
-export const runsPerRetention = 5;
-export const evictionsPerRunMax = 256;
+const runsPerRetention = 5;
+const evictionsPerRunMax = 256;
 
 export interface SpaceReliefParts {
   readonly directory: string;

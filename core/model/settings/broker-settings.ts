@@ -267,7 +267,7 @@ export function isSecretBrokerSetting(name: string): boolean {
 }
 
 /** Whether the setting's value must be hidden: true for secrets, and for settings without a definition, because they may be secrets. */
-export function isSensitiveBrokerSetting(name: string): boolean {
+function isSensitiveBrokerSetting(name: string): boolean {
   for (const synonym of [name, ...brokerSynonyms(name)]) {
     const definition = definitionOf(dynamicBrokerDefinitions, synonym);
     if (definition !== undefined) return isSensitive(definition);

@@ -14,7 +14,7 @@ export function snapshotFileName(id: SnapshotId): string {
   return `${String(id.endOffset).padStart(20, "0")}-${String(id.epoch).padStart(10, "0")}${snapshotSuffix}`;
 }
 
-export function parseSnapshotFileName(name: string): SnapshotId | null {
+function parseSnapshotFileName(name: string): SnapshotId | null {
   const match = snapshotName.exec(name);
   if (match === null) return null;
   return { endOffset: Number(match[1]), epoch: Number(match[2]) };

@@ -8,7 +8,7 @@ export interface ServiceResource extends ResourcePattern<"topic" | "group" | "tr
   readonly isReadable?: boolean;
 }
 
-export const defaultAuditTopic = "audit-log";
+const defaultAuditTopic = "audit-log";
 export const defaultSecretsTopic = "_secrets";
 export const defaultKsqlServiceId = "default_";
 

@@ -24,7 +24,7 @@ export interface StoredQuotas {
 }
 
 /** The most clients that a node tracks at the same time, for each type of quota. */
-export const quotaClientCountMax = 20_000;
+const quotaClientCountMax = 20_000;
 
 /**
  * How long the debt of a client is remembered after its last change, as in Kafka. A client has a debt if it has created and deleted partitions faster than its

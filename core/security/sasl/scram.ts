@@ -24,7 +24,7 @@ export const scramIterationsMin = 4096;
  * The most iterations that a client accepts, four times the most that Kafka's brokers store. Without this limit a malicious server could keep the
  * client's CPU busy.
  */
-export const scramIterationsAskedMax = 4 * 16_384;
+const scramIterationsAskedMax = 4 * 16_384;
 
 export interface ScramKeys {
   readonly salt: Buffer;

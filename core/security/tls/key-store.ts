@@ -37,7 +37,7 @@ export function readPemStore(text: string, keyPassword: string | null): KeyStore
 }
 
 /** Decrypts a private key: returns it as unencrypted PEM (PKCS#8). Throws KeyStoreProblem if the password is wrong or the key is damaged. */
-export function privateKeyOf(pem: string, password: string | null): string {
+function privateKeyOf(pem: string, password: string | null): string {
   try {
     const key = createPrivateKey({ key: pem, format: "pem", passphrase: password ?? "" });
     return key.export({ type: "pkcs8", format: "pem" }).toString();

@@ -22,7 +22,7 @@ const errorBits = 0xffff_0000;
 /** GSS_C_INDEFINITE: requests credentials with the longest possible lifetime. */
 const longest = 0xffff_ffff;
 /** The most calls on other threads at a time; further ones wait. The package koffi refuses more than 256. */
-export const callsAsideMax = 64;
+const callsAsideMax = 64;
 const statusOfCall = 1;
 const statusOfMechanism = 2;
 /** The texts that Kerberos returns if it has no reason for an error, as for an invalid token. */

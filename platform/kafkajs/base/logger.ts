@@ -6,7 +6,7 @@ import { logLevel } from "./constants.ts";
 const labels = { error: "ERROR", warn: "WARN", info: "INFO", debug: "DEBUG" } as const;
 
 /** Writes one JSON line per entry to the console method of its level. */
-export const consoleLogCreator: logCreator = () => (entry: LogEntry) => {
+const consoleLogCreator: logCreator = () => (entry: LogEntry) => {
   const { label, level, log, namespace } = entry;
   const message = namespace === "" ? log.message : `[${namespace}] ${log.message}`;
   const line = JSON.stringify({ level: label, ...log, message });

@@ -10,7 +10,7 @@ export const nameText = (name: string): string =>
 
 export const stringText = (value: string): string => `'${value.replaceAll("'", "''")}'`;
 
-export function typeNodeText(node: TypeNode): string {
+function typeNodeText(node: TypeNode): string {
   if (node.kind === "known") return typeText(node.type);
   if (node.kind === "named") return nameText(node.name);
   if (node.kind === "array") return `ARRAY<${typeNodeText(node.element)}>`;

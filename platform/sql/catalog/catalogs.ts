@@ -61,7 +61,7 @@ export interface Catalog {
 }
 
 export const defaultCatalogName = "default_catalog";
-export const defaultDatabaseName = "default_database";
+const defaultDatabaseName = "default_database";
 
 export const pathText = (path: readonly string[]): string => path.map(quotedName).join(".");
 export const keyOf = (path: readonly string[]): string => path.map(quotedName).join(".");

@@ -19,7 +19,7 @@ export interface StoredParts {
 }
 
 export type PartKind = "operators" | "sources" | "sinks";
-export const partKinds = ["operators", "sources", "sinks"] as const satisfies readonly PartKind[];
+const partKinds = ["operators", "sources", "sinks"] as const satisfies readonly PartKind[];
 
 export type JobShapes = Readonly<Record<PartKind, readonly StateShape[]>>;
 

@@ -17,7 +17,7 @@ export const bitmapType = plain("BITMAP");
 export const charType = (length: number): SqlType => ({ kind: "CHAR", length, nullable: true });
 export const varcharType = (length: number): SqlType => ({ kind: "VARCHAR", length, nullable: true });
 export const binaryType = (length: number): SqlType => ({ kind: "BINARY", length, nullable: true });
-export const varbinaryType = (length: number): SqlType => ({ kind: "VARBINARY", length, nullable: true });
+const varbinaryType = (length: number): SqlType => ({ kind: "VARBINARY", length, nullable: true });
 export const stringType = varcharType(unbounded);
 export const bytesType = varbinaryType(unbounded);
 

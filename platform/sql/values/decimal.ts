@@ -33,7 +33,7 @@ export function cutScale(value: Whole, from: number, to: number): Whole {
 }
 
 /** The nearest integer to `left / right`; a half is rounded away from zero. `right` is not 0. */
-export function roundedQuotient(left: Whole, right: Whole): Whole {
+function roundedQuotient(left: Whole, right: Whole): Whole {
   if (typeof left === "number" && typeof right === "number" && Math.abs(right) < 2 ** 52) {
     const remainder = left % right;
     const quotient = (left - remainder) / right;

@@ -53,7 +53,7 @@ export function printerOf(type: SqlType, options: PrintOptions): Printer {
 export const hexOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("hex");
 
-export const utf8Of = (bytes: Uint8Array): string =>
+const utf8Of = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 
 function localPrinter(precision: number, zone: TimeZone): Printer {

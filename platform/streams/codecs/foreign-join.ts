@@ -7,7 +7,7 @@ import { int32Of, requireBytes } from "./reading.ts";
 /**
  * In a join by a foreign key, the left table's side sends subscriptions to the right table's side. These are the instructions that a subscription can have.
  */
-export const subscriptionInstructions = [
+const subscriptionInstructions = [
   "DELETE_KEY_NO_PROPAGATE",
   "DELETE_KEY_AND_PROPAGATE",
   "PROPAGATE_NULL_IF_NO_FK_VAL_AVAILABLE",

@@ -16,7 +16,7 @@ export interface RandomOutcome {
   readonly found: readonly string[];
 }
 
-export function tableProgram(builder: StreamsBuilder, chance: Chance): RandomProgram {
+function tableProgram(builder: StreamsBuilder, chance: Chance): RandomProgram {
   const tables = new RandomTables(builder, chance);
   const { expected, table, text: description } = tables.table(1 + chance.below(3));
   table

@@ -14,7 +14,7 @@ export const recordsPerCodec = 200;
 /** The records' timestamp. It is the same in every run, so that what is read can be compared between runs. */
 const timeMs = Date.UTC(2026, 0, 1);
 const segmentBytes = "1048576";
-export const encryptionKeys = `first=${Buffer.alloc(32, 1).toString("base64")},second=${Buffer.alloc(32, 2).toString("base64")}`;
+const encryptionKeys = `first=${Buffer.alloc(32, 1).toString("base64")},second=${Buffer.alloc(32, 2).toString("base64")}`;
 
 const topics: readonly Client.NewTopic[] = [
   ...codecs.map((codec) => ({ name: `codec-${codec}`, partitions: 2 })),

@@ -20,7 +20,7 @@ export interface PlugInFiles {
  */
 export type PlugInTemplate = (name: string, constant: string) => PlugInFiles;
 
-export const plugInKinds = {
+const plugInKinds = {
   source: sourceFiles,
   sink: sinkFiles,
   transform: transformFiles,

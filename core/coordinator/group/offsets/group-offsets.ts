@@ -83,7 +83,7 @@ export interface OffsetDeleteAnswer {
 const consumerProtocolCommitFrom = 9;
 
 /** The maximum size in bytes of the tombstones that one call writes for deleted topics: well below the largest batch of the internal topic. */
-export const deletionBytesMax = 256 * 1024;
+const deletionBytesMax = 256 * 1024;
 /** The size in bytes of a tombstone without the names in it. */
 const tombstoneBytes = 48;
 

@@ -14,7 +14,7 @@ export const formatVersion = "3.5.0.Final";
  * - `first_in_data_collection` and `last_in_data_collection`: the first and the last row of a table in an ordinary snapshot.
  * - `true`: any other row of an ordinary snapshot.
  */
-export const snapshotMarks = [
+const snapshotMarks = [
   "true",
   "first",
   "first_in_data_collection",

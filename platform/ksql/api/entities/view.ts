@@ -26,7 +26,7 @@ export function stateOf({ states }: Pick<QueryFacts, "states">): QueryState {
   return (["ERROR", "PAUSED", "RUNNING"] as const).find((state) => all.includes(state)) ?? "UNRESPONSIVE";
 }
 
-export function statusCountOf({ states }: Pick<QueryFacts, "states">): Record<string, number> {
+function statusCountOf({ states }: Pick<QueryFacts, "states">): Record<string, number> {
   const counts: Record<string, number> = {};
   for (const state of Object.values(states)) counts[state] = (counts[state] ?? 0) + 1;
   return counts;

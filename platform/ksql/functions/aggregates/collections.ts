@@ -5,7 +5,7 @@ import { type AggregateCall, type Aggregator, aggregate, aggregating } from "../
 import { arrayOf, T } from "../base/signature.ts";
 import { distinctOf, sameOf } from "../values/order.ts";
 
-export const histogramKeysMax = 1000;
+const histogramKeysMax = 1000;
 
 /**
  * Implements COLLECT_LIST and COLLECT_SET. The state is the array of the values, and those beyond the limit are

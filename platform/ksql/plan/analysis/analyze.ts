@@ -116,7 +116,7 @@ function checkClauses({ at, emit, having, partitionBy, window }: Query, aggregat
 type CallKind = "aggregate" | "table";
 
 /** The calls of aggregate or table functions in an expression, the outer ones first. */
-export const callsIn = (expression: Expression, kind: CallKind, { functions }: PlanEnvironment) =>
+const callsIn = (expression: Expression, kind: CallKind, { functions }: PlanEnvironment) =>
   nodesOf(expression).filter(
     (node): node is ExpressionOf<"call"> => node.kind === "call" && functions.kindOf(node.name) === kind,
   );

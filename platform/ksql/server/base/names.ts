@@ -19,7 +19,7 @@ export const applicationIdOf = (serviceId: string, queryId: string): string => `
 export const stagingTopicOf = (applicationId: string): string => `${applicationId}-Rebuild-topic`;
 /** The members of a query's group have this client id as long as they write to the staging topic. */
 export const stagingSuffix = "-staging";
-export const pushPrefixOf = (serviceId: string): string => `${prefixOf(serviceId)}transient_`;
+const pushPrefixOf = (serviceId: string): string => `${prefixOf(serviceId)}transient_`;
 
 /**
  * Returns the id of a push query's Streams application. The user's name comes first, so that one prefix ACL gives a

@@ -30,7 +30,7 @@ const decidedByServer =
 const loginOrAddress = /^(?:[a-z.]+\.)?(sasl\.|ssl\.|security\.protocol$|bootstrap\.servers$)/;
 
 /** Returns a setting's name without the prefix `ksql.streams.`. */
-export const bareName = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
+const bareName = (name: string): string => (name.startsWith(prefix) ? name.slice(prefix.length) : name);
 
 /** Whether a request may change this setting for its own queries. */
 export const isPerQuery = (name: string): boolean =>

@@ -5,7 +5,7 @@ import { Catalog } from "../../catalog/catalog.ts";
 import type { Command } from "../../catalog/command.ts";
 
 /** The highest version that this server reads. */
-export const commandVersion = 2;
+const commandVersion = 2;
 
 /**
  * Returns the lowest version that can express the command. A server of an older release thus stops at a command that it

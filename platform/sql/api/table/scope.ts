@@ -39,7 +39,7 @@ export function planned<Result>(work: () => Result): Result {
 export const columnsOf = ({ runner }: TableScope, query: QueryNode): readonly PlanColumn[] =>
   planned(() => runner.session.columns(query) as readonly PlanColumn[]);
 
-export const runBody = ({ runner }: TableScope, body: StatementBody, text: string): Execution =>
+const runBody = ({ runner }: TableScope, body: StatementBody, text: string): Execution =>
   planned(() => runner.run({ ...body, at, text }));
 
 export const runQuery = (scope: TableScope, query: QueryNode): Execution =>

@@ -30,7 +30,7 @@ export function wrapInteger(value: Whole, kind: string): Whole {
  * Converts a floating point number to an integer as Java does: numbers beyond the range become the nearest number in it, and NaN becomes 0. For TINYINT and
  * SMALLINT, the number is converted to INT first, and then loses its higher bits.
  */
-export function floatToInteger(value: number, kind: string): Whole {
+function floatToInteger(value: number, kind: string): Whole {
   if (Number.isNaN(value)) return 0;
   const cut = Math.trunc(value) + 0;
   if (kind === "BIGINT") {

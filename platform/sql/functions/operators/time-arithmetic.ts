@@ -90,7 +90,7 @@ function shiftedTimestamp(precision: number, isMonths: boolean, sign: number): I
   };
 }
 
-export function msPlusMonths(ms: number, months: number): number {
+function msPlusMonths(ms: number, months: number): number {
   const days = Math.floor(ms / dayMs);
   return addMonths(days, months) * dayMs + (ms - days * dayMs);
 }

@@ -57,7 +57,7 @@ interface Attempt {
 
 const end = -1;
 /** One watermark can release any number of elements, so the job's own check of its state might come too late. */
-export const openMatchesMax = 100_000;
+const openMatchesMax = 100_000;
 
 const firstNumberOf = ({ taken }: Attempt): number => taken[0]![1];
 

@@ -36,7 +36,7 @@ export interface PatternSteps {
 }
 
 /** The most steps that a pattern may have. `B{1000}` has 1,000 steps. */
-export const patternStepCountMax = 10_000;
+const patternStepCountMax = 10_000;
 
 /** A part of the pattern: the steps that it can begin with, in the order in which they are tried, and those that it can end with. */
 interface Part {

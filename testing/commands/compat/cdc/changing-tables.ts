@@ -7,7 +7,7 @@ import type { CountedRow } from "./rebuilt-tables.ts";
 import type { WrittenRecord } from "./shown-records.ts";
 
 export const loadDatabase = "changing";
-export const loadTables: readonly string[] = ["one", "two", "three"];
+const loadTables: readonly string[] = ["one", "two", "three"];
 const keyCount = 200;
 const seed = 20_261_224;
 

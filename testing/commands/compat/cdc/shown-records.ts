@@ -98,7 +98,7 @@ function compare(one: readonly bigint[], other: readonly bigint[]): number {
 }
 
 /** Replaces the ids and times in rows of the signal table, because the connector chooses these itself and they differ in each run. */
-export function maskSignal(value: unknown): unknown {
+function maskSignal(value: unknown): unknown {
   if (typeof value === "string")
     return value
       .replaceAll(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, "<uuid>")

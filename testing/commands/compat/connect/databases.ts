@@ -38,7 +38,7 @@ export function postgresqlProgram(name: string): string {
     return name;
   }
 }
-export const mariadbProgram = "/usr/sbin/mariadbd";
+const mariadbProgram = "/usr/sbin/mariadbd";
 
 export const requirePostgresql = (): Promise<void> =>
   requireProgram(postgresqlProgram("postgres"), ["--version"], "postgresql");

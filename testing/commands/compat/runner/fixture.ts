@@ -42,8 +42,8 @@ export type FixtureTopic = {
   records: number[];
 };
 
-export const fixtureSeed = 8231;
-export const fixturePartitions = 2;
+const fixtureSeed = 8231;
+const fixturePartitions = 2;
 /**
  * The size of the largest test record. It is below the default message.max.bytes of brokers and clients, with room for the rest of the batch. The clients' own
  * checks test records of whole MiBs.

@@ -7,7 +7,7 @@ import { cacheDir, cached, requireTool } from "./cache.ts";
 import { type RunningBroker, runningBroker } from "./kafka.ts";
 import { freePort, mustRun, startService } from "./process.ts";
 
-export const tansuVersion = "0.6.0";
+const tansuVersion = "0.6.0";
 const buildMsMax = 60 * 60_000;
 
 async function tansuCommand(): Promise<string> {

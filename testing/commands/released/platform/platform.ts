@@ -6,7 +6,7 @@ import type { Ending } from "../nodes.ts";
 import type { Site, Stored } from "./site.ts";
 
 /** The file with the lines that describe each kind of stored data. */
-export const linesFile = "lines.json";
+const linesFile = "lines.json";
 
 /**
  * Calls `work` for all kinds side by side. Waits for all even if one fails, so that none starts a process after the
