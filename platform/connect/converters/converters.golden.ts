@@ -85,6 +85,19 @@ test.each([
   expect(toData({ "blumfeld.coercion.enabled": "true" }, `${json}\n${json}`)).toEqual(toData({}, json));
 });
 
+test("JsonConverter refuses a fraction in an integer field even if a double would lose it", () => {
+  const schema = '{"type":"int64"}';
+  const envelope = (payload: string) => Buffer.from(`{"schema":${schema},"payload":${payload}}`);
+  const withEnvelopes = make({ class: "JsonConverter", config: {} } as Line);
+  const withFixedSchema = make({ ...({ class: "JsonConverter" } as Line), config: { "schema.content": schema } });
+  for (const number of ["0.99999999999999999999", "99999999999999.9999"]) {
+    expect(() => withEnvelopes.toData(envelope(number), context)).toThrow("needs a value of the type");
+    expect(() => withFixedSchema.toData(Buffer.from(number), context)).toThrow("needs a value of the type");
+    // After this record the converter knows the schema, and parses only the payloads.
+    expect(withEnvelopes.toData(envelope("1"), context).value).toBe(1n);
+  }
+});
+
 test.each([
   ["int8", "300"],
   ["int32", '"5"'],

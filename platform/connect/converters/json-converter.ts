@@ -12,7 +12,7 @@ import { checkValue } from "../data/check-value.ts";
 import { DataError } from "../data/data-error.ts";
 import { NormalJson } from "../data/json/normal-json.ts";
 import type { JsonOptions } from "../data/json/options.ts";
-import { parseExactly, parseLoosely } from "../data/json/parse-json.ts";
+import { mayRoundToInteger, parseExactly, parseLoosely } from "../data/json/parse-json.ts";
 import { plainToJson, readPlain } from "../data/json/plain-json.ts";
 import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-plan.ts";
 import { schemaFromText, schemaToJson } from "../data/json/schema-json.ts";
@@ -131,6 +131,7 @@ function written(schema: Schema, value: unknown, write: (value: unknown) => stri
 
 /** Parses JSON with the fast parser, which rounds long numbers. If the schema needs all digits of a number, parses the text again with the exact parser. */
 function readWith(read: JsonReader, text: string, isStrict = false): unknown {
+  if (isStrict && mayRoundToInteger(text)) return read(parseExactly(text, isStrict));
   try {
     return read(parseLoosely(text, isStrict));
   } catch (error) {

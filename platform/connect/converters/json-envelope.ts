@@ -3,7 +3,7 @@
 import type { SchemaAndValue } from "../api/conversion.ts";
 import { DataError } from "../data/data-error.ts";
 import type { JsonOptions } from "../data/json/options.ts";
-import { endOfJson, type Json, parseExactly, parseLoosely } from "../data/json/parse-json.ts";
+import { endOfJson, type Json, mayRoundToInteger, parseExactly, parseLoosely } from "../data/json/parse-json.ts";
 import { readPlain } from "../data/json/plain-json.ts";
 import { inexactNumber, type JsonReader, jsonReader } from "../data/json/read-plan.ts";
 import { schemaFromJson } from "../data/json/schema-json.ts";
@@ -76,6 +76,7 @@ export class EnvelopeReader {
   }
 
   #payload({ read }: KnownSchema, payload: Json, text: string): unknown {
+    if (this.#options.isStrict && mayRoundToInteger(text)) return read(parseExactly(text));
     try {
       return read(payload);
     } catch (error) {
@@ -85,6 +86,8 @@ export class EnvelopeReader {
   }
 
   #readWhole(text: string): SchemaAndValue {
+    if (this.#options.isStrict && mayRoundToInteger(text))
+      return this.#fromEnvelope(parseExactly(text, true), text, false);
     try {
       return this.#fromEnvelope(parseLoosely(text, this.#options.isStrict), text, true);
     } catch (error) {

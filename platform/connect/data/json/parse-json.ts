@@ -61,6 +61,17 @@ export function endOfJson(text: string, start: number): number {
  */
 const inexact = /[:,[]\s*-?(?:\d{16}|\d+(?:[eE]|\.(?:\d{15}|\d*0(?!\d)|\d+[eE]|[09]\d*(?<=[\d.]{17}))))/;
 
+/** Matches a long number whose fraction begins with 0 or 9, and captures all of it. */
+const nearInteger = /\.[09]\d*(?<=[\d.]{17})(?<=(\d+\.\d+))/g;
+
+/** Whether the text may have a fraction that JSON.parse rounds to an integer, such as 0.99999999999999999999. */
+export function mayRoundToInteger(text: string): boolean {
+  nearInteger.lastIndex = 0;
+  for (let match = nearInteger.exec(text); match !== null; match = nearInteger.exec(text))
+    if (Number.isInteger(Number(match[1]))) return true;
+  return false;
+}
+
 /**
  * Parses JSON text. Safe integers and short fractions become values of type number. For all others the result of `parseExactly` is used, which keeps every
  * digit.
