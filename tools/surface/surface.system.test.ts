@@ -86,11 +86,17 @@ const startsOfFormat3 = [
   "ksql sink option KAFKA_TOPIC",
   "role operator alter job:",
   "permission write table",
+  "script bench",
+];
+const startsOfFormat4 = [
+  ...["backup", "restore", "standby", "notice", "team", "secret", "ksql rebuild"].map((name) => `command ${name}`),
+  "script check",
 ];
 
 test.each([
   ...startsOfFormat2.map((start) => ["90a4e0ac", start]),
   ...startsOfFormat3.map((start) => ["d10b260e", start]),
+  ...startsOfFormat4.map((start) => ["8dd1ecf7f", start]),
 ])("the release %s has a line `%s…`, whose loss is reported", (release, start) => {
   const lines = promised.get(`${release}.txt`)!;
   const line = lines.find((each) => each.startsWith(start));

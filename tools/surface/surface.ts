@@ -1,5 +1,6 @@
 // Lists everything that users can rely on, one sorted line each: commands, exports with their types, settings, metrics,
-// HTTP routes, environment variables, Connect's plug-ins, roles, and the functions and options of SQL and of ksqlDB.
+// HTTP routes, environment variables, Connect's plug-ins, roles, npm scripts, and the functions and options of SQL and
+// of ksqlDB.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
@@ -8,6 +9,7 @@ import { commandLines } from "./commands.ts";
 import { ksqlLines } from "./ksql.ts";
 import { permissionLines } from "./permissions.ts";
 import { pluginLines } from "./plugins.ts";
+import { scriptLines } from "./scripts.ts";
 import { serviceLines } from "./services.ts";
 import { sqlSettingLines } from "./sql-settings.ts";
 import { sqlTableLines } from "./sql-tables.ts";
@@ -36,6 +38,7 @@ export async function linesWithoutExports(root: string): Promise<string[]> {
     ...(await sqlSettingLines()),
     ...ksqlLines(),
     ...permissionLines(),
+    ...scriptLines(root),
   ];
 }
 
