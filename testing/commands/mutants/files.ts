@@ -3,6 +3,10 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
+import { importersByFile } from "../ci/import-graph.ts";
+import type { TestIndex } from "./nearest-tests.ts";
+
+export const shippedFolders: readonly string[] = ["core", "host", "broker", "client", "platform", "apps"];
 
 const testSuffix = /\.(test|golden|sim)\.ts$/;
 const slowTest = /\.(system|long)\.test\.ts$/;
@@ -21,6 +25,13 @@ export function sourceFiles(paths: readonly string[]): string[] {
 export function testFiles(paths: readonly string[]): string[] {
   const isWanted = (file: string) => testSuffix.test(file) && (!slowTest.test(file) || paths.includes(file));
   return [...new Set(paths.flatMap(filesAt))].filter(isWanted);
+}
+
+/** All quick tests that can share a process, and what imports what. */
+export function testIndex(isChanged: TestIndex["isChanged"]): TestIndex {
+  const replacesModules = (file: string) => /\bvi\.(mock|doMock|resetModules)\(/.test(readFileSync(file, "utf8"));
+  const tests = testFiles(["."]).filter((file) => !replacesModules(file));
+  return { tests, importers: importersByFile(process.cwd(), filesBelow(".")), isChanged };
 }
 
 export function folderOf(path: string): string {

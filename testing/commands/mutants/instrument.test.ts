@@ -1,11 +1,20 @@
 import ts from "typescript";
 import { expect, test } from "vitest";
+import { everyLine } from "./changed-lines.ts";
 import { instrument } from "./instrument.ts";
 import { Switches } from "./switches.ts";
+import { typedSources } from "./typed-sources.ts";
+
+/** The export makes the source a module, as the project's files are. */
+function instrumented(source: string, isWanted = everyLine) {
+  const ending = "\nexport {};";
+  const { mutants, text } = instrument(typedSources(new Map([["some.ts", source + ending]]))[0]!, 7, isWanted);
+  return { mutants, text: text.replace(ending, "") };
+}
 
 /** Returns the result of `subject(...args)` for the code as it is, and for each mutant by its change. */
 function results(source: string, ...args: unknown[]): Record<string, unknown> {
-  const { mutants, text } = instrument("some.ts", source, 7);
+  const { mutants, text } = instrumented(source);
   const script = ts.transpile(text, { target: ts.ScriptTarget.ES2023 });
   const resultWith = (id: number | null): unknown => {
     const switches = new Switches();
@@ -23,6 +32,9 @@ test("a condition, its parts and its bounds are changed one at a time", () => {
     "`a < 1 || b === undefined` as false": "no",
     "`a < 1` as false": "no",
     "`a < 1` with <=": "yes",
+    "`1` as `2` in `a < 1`": "yes",
+    "`'yes'` as `\"yes~\"` in `a < 1 || b === undefined ? 'yes' : 'no'`": "no",
+    "`'no'` as `\"no~\"` in `a < 1 || b === undefined ? 'yes' : 'no'`": "no~",
     "`b === undefined` as false": "no",
   });
 });
@@ -39,7 +51,48 @@ test("statements are removed, and operators keep their precedence", () => {
     "`sum += a - each * 2;` removed": 2,
     "`a - each * 2` with +": 24,
     "`each * 2` with /": 16.5,
+    "`2` as `3` in `Math.min(a, 2)`": 13,
+    "`1` as `2` in `[1, 2]`": 10,
+    "`2` as `3` in `[1, 2]`": 10,
+    "`2` as `3` in `each * 2`": 9,
+    "`a` as `sum` in `a - each * 2`": 0,
+    "`each` as `sum` in `each * 2`": 2,
+    "`sum` as `a` in `return sum;`": 8,
   });
+});
+
+test("a variable or a field is mistaken only for one of its type that has a value", () => {
+  const source = `function subject(from: string, range: { name: string; low: number; high: number }) {
+    const to = from.toUpperCase();
+    return { to, bound: range.low };
+  }`;
+  expect(results(source, "a", { low: 1, high: 2 })).toEqual({
+    none: { to: "A", bound: 1 },
+    "`to` as `from` in `{ to, bound: range.low }`": { to: "a", bound: 1 },
+    "`range.low` as `range.high` in `bound: range.low`": { to: "A", bound: 2 },
+  });
+});
+
+test("arguments are swapped, an optional one is forgotten, and a named constant changes where it is used", () => {
+  const source = `const countMax = 2 * 5;
+  const listOf: (first: number, second?: number) => unknown = Array.of;
+  function subject(count: number) { return listOf(count, countMax); }`;
+  expect(results(source, 1)).toEqual({
+    none: [1, 10],
+    "`count` swapped with `countMax`": [10, 1],
+    "`countMax` as `countMax + 1` in `listOf(count, countMax)`": [1, 11],
+    "`countMax` as `undefined` in `listOf(count, countMax)`": [1, undefined],
+  });
+  expect(instrumented(source, (line) => line === 1).mutants).toMatchObject([
+    { line: 1, change: expect.stringContaining("countMax + 1") },
+  ]);
+});
+
+test("targets of assignments, sentences, addresses and what is deleted get no wrong value", () => {
+  const source = `function subject(a: string, b: string, c: number, d: number) {
+    return [([a, b] = []), ({ a } = {}), c++, rmSync(join(a, "b")), "it is late", "127.0.0.1"];
+  }`;
+  expect(instrumented(source).mutants).toEqual([]);
 });
 
 test("messages, assertions and code outside of functions stay as they are", () => {
@@ -49,16 +102,17 @@ test("messages, assertions and code outside of functions stay as they are", () =
     this.logger.warn({ next: a + 1 }, "next");
     throw new Error(a > 1 ? "many" : "one");
   }`;
-  expect(instrument("some.ts", source, 0)).toEqual({ text: source, mutants: [] });
+  expect(instrumented(source)).toEqual({ text: source, mutants: [] });
 });
 
 test("keys tell equal changes apart, and stay the same when code moves", () => {
   const source = "class Some {\n  twice() {\n    this.step();\n    this.step();\n  }\n}";
-  const keysOf = (text: string) => instrument("some.ts", text, 0).mutants.map(({ key }) => key);
+  const keysOf = (text: string) => instrumented(text).mutants.map(({ key }) => key);
   expect(keysOf(source)).toEqual([
     "some.ts twice: `this.step();` removed",
     "some.ts twice: `this.step();` removed (2)",
   ]);
   expect(keysOf(`// A comment.\n\n${source}`)).toEqual(keysOf(source));
-  expect(instrument("some.ts", source, 0).mutants.map(({ line }) => line)).toEqual([3, 4]);
+  expect(instrumented(source).mutants.map(({ line }) => line)).toEqual([3, 4]);
+  expect(instrumented(source, (line) => line === 4).mutants.map(({ key }) => key)).toEqual(keysOf(source).slice(1));
 });

@@ -1,6 +1,9 @@
 // Finds the mutants of a source file, and rewrites the file so that it contains all of them, each behind a switch
 // (switches.ts). The file is then compiled and loaded once, however many mutants are tried. No line moves.
 import ts from "typescript";
+import type { LineFilter } from "./changed-lines.ts";
+import type { TypedSource } from "./typed-sources.ts";
+import { swappableArguments, wrongValuesFor } from "./wrong-values.ts";
 
 export interface Mutant {
   readonly id: number;
@@ -93,61 +96,118 @@ function excerptOf(node: ts.Node): string {
   return `\`${text.length > excerptLengthMax ? `${text.slice(0, excerptLengthMax)}…` : text}\``;
 }
 
-/** Returns the file's text with switches, and its mutants, whose ids count up from `firstId`. */
-export function instrument(file: string, text: string, firstId: number): { text: string; mutants: Mutant[] } {
-  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
-  const mutants: Mutant[] = [];
-  const keyCounts = new Map<string, number>();
+/** The code around a value that tells a reader which of its uses is meant. */
+function contextOf(node: ts.Node): ts.Node {
+  const saysLittle = (each: ts.Node) => ts.isTemplateSpan(each) || ts.isShorthandPropertyAssignment(each);
+  return saysLittle(node.parent) ? node.parent.parent : node.parent;
+}
 
-  const add = (node: ts.Node, how: string): number => {
-    const change = `${excerptOf(node)} ${how}`;
-    const key = `${file} ${functionNameAround(node)}: ${change}`;
-    const count = (keyCounts.get(key) ?? 0) + 1;
-    keyCounts.set(key, count);
-    const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-    const id = firstId + mutants.length;
-    mutants.push({ id, file, line, change, key: count === 1 ? key : `${key} (${count})` });
-    return id;
-  };
+class Instrumenter {
+  readonly mutants: Mutant[] = [];
+  readonly #typed: TypedSource;
+  readonly #firstId: number;
+  readonly #isWanted: LineFilter;
+  readonly #keyCounts = new Map<string, number>();
 
-  const withChildren = (node: ts.Node, printChild: (child: ts.Node) => string = print): string => {
+  constructor(typed: TypedSource, firstId: number, isWanted: LineFilter) {
+    this.#typed = typed;
+    this.#firstId = firstId;
+    this.#isWanted = isWanted;
+  }
+
+  withChildren(node: ts.Node, printChild = (child: ts.Node): string => this.#print(child)): string {
+    const { source } = this.#typed;
     let printed = "";
     let position = node === source ? 0 : node.getStart();
     ts.forEachChild(node, (child) => {
-      printed += text.slice(position, child.getStart()) + printChild(child);
+      printed += source.text.slice(position, child.getStart()) + printChild(child);
       position = child.end;
     });
-    return printed + text.slice(position, node.end);
-  };
+    return printed + source.text.slice(position, node.end);
+  }
 
-  const withOwnMutant = (node: ts.Node, isCondition: boolean): string => {
-    if (isRemovable(node)) return `{ if (!__mutants.isOn(${add(node, "removed")})) ${withChildren(node)} }`;
+  #lineOf(node: ts.Node): number {
+    return this.#typed.source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
+  }
+
+  /** Returns the new mutant's id, or null unless the line of `node` or of `related` is wanted. */
+  #add(node: ts.Node, how: string, related = node): number | null {
+    const { file } = this.#typed;
+    const change = `${excerptOf(node)} ${how}`;
+    const key = `${file} ${functionNameAround(node)}: ${change}`;
+    // Mutants on other lines count too, so that a key does not depend on which lines are wanted.
+    const count = (this.#keyCounts.get(key) ?? 0) + 1;
+    this.#keyCounts.set(key, count);
+    const line = [this.#lineOf(node), this.#lineOf(related)].find(this.#isWanted);
+    if (line === undefined) return null;
+    const id = this.#firstId + this.mutants.length;
+    this.mutants.push({ id, file, line, change, key: count === 1 ? key : `${key} (${count})` });
+    return id;
+  }
+
+  #print(node: ts.Node): string {
+    if (isMessage(node)) return node.getText();
+    if (functionNameAround(node) === null) return this.withChildren(node);
+    const constants = constantsFor(node).map((text) => ({ text, id: this.#add(node, `as ${text}`) }));
+    const wrongValues = wrongValuesFor(node, this.#typed.checker).map(({ declaration, text }) => ({
+      text,
+      id: this.#add(node, `as \`${text}\` in ${excerptOf(contextOf(node))}`, declaration),
+    }));
+    const switches = [...constants, ...wrongValues]
+      .filter(({ id }) => id !== null)
+      .map(({ id, text }) => `__mutants.isOn(${id}) ? ${text} : `);
+    const own = this.#withOwnMutant(node, constants.length > 0) ?? this.withChildren(node);
+    if (switches.length === 0) return own;
+    const name = ts.isShorthandPropertyAssignment(node.parent) ? `${node.getText()}: ` : "";
+    return `${name}(${switches.join("")}(${own}))`;
+  }
+
+  /** Null if the node has no mutant besides those that replace it. */
+  #withOwnMutant(node: ts.Node, isCondition: boolean): string | null {
+    if (isRemovable(node)) {
+      const id = this.#add(node, "removed");
+      return id === null ? null : `{ if (!__mutants.isOn(${id})) ${this.withChildren(node)} }`;
+    }
     const operator = operatorOf(node) ?? "";
     const other = otherOperators[operator];
     if (ts.isBinaryExpression(node) && other !== undefined && !isText(node)) {
-      const id = add(node, `with ${other}`);
-      const operands = withChildren(node, (child) => (child === node.operatorToken ? "," : print(child)));
+      const id = this.#add(node, `with ${other}`, node.operatorToken);
+      if (id === null) return null;
+      const operands = this.withChildren(node, (child) => (child === node.operatorToken ? "," : this.#print(child)));
       return `__mutants.compute(${id}, "${operator}", "${other}", ${operands})`;
     }
     const isNegation = ts.isPrefixUnaryExpression(node) && node.operator === Kind.ExclamationToken;
     const isLiteral = node.kind === Kind.TrueKeyword || node.kind === Kind.FalseKeyword;
     const isBoolean = isNegation || operator === "===" || operator === "!==" || isLiteral;
-    if (isBoolean && !isCondition && !ts.isWhileStatement(node.parent))
-      return `__mutants.negate(${add(isLiteral ? node.parent : node, "negated")}, ${withChildren(node)})`;
+    if (isBoolean && !isCondition && !ts.isWhileStatement(node.parent)) {
+      const id = this.#add(isLiteral ? node.parent : node, "negated", node);
+      return id === null ? null : `__mutants.negate(${id}, ${this.withChildren(node)})`;
+    }
+    return this.#withOppositeExtreme(node) ?? this.#withSwappedArguments(node);
+  }
+
+  #withOppositeExtreme(node: ts.Node): string | null {
     const extreme = ts.isPropertyAccessExpression(node) ? /^Math\.(min|max)$/.exec(node.getText())?.[1] : undefined;
-    if (extreme === undefined) return withChildren(node);
+    if (extreme === undefined) return null;
     const opposite = extreme === "min" ? "max" : "min";
-    return `Math[__mutants.isOn(${add(node.parent, `with ${opposite}`)}) ? "${opposite}" : "${extreme}"]`;
-  };
+    const id = this.#add(node.parent, `with ${opposite}`);
+    return id === null ? null : `Math[__mutants.isOn(${id}) ? "${opposite}" : "${extreme}"]`;
+  }
 
-  const print = (node: ts.Node): string => {
-    if (isMessage(node)) return node.getText();
-    if (functionNameAround(node) === null) return withChildren(node);
-    const constants = constantsFor(node);
-    if (constants.length === 0) return withOwnMutant(node, false);
-    const switches = constants.map((constant) => `__mutants.isOn(${add(node, `as ${constant}`)}) ? ${constant} : `);
-    return `(${switches.join("")}(${withOwnMutant(node, true)}))`;
-  };
+  #withSwappedArguments(node: ts.Node): string | null {
+    const [first, second] = swappableArguments(node, this.#typed.checker) ?? [];
+    if (first === undefined || second === undefined) return null;
+    const id = this.#add(first, `swapped with ${excerptOf(second)}`, second);
+    if (id === null) return null;
+    return this.withChildren(node, (child) => {
+      if (child === first) return `...__mutants.swap(${id}, ${this.#print(child)}`;
+      return child === second ? `${this.#print(child)})` : this.#print(child);
+    });
+  }
+}
 
-  return { text: withChildren(source), mutants };
+/** Returns the file's text with switches, and the mutants of the wanted lines, whose ids count up from `firstId`. */
+export function instrument(typed: TypedSource, firstId: number, isWanted: LineFilter) {
+  const instrumenter = new Instrumenter(typed, firstId, isWanted);
+  return { text: instrumenter.withChildren(typed.source), mutants: instrumenter.mutants };
 }

@@ -25,4 +25,6 @@ export interface RunResponse {
   readonly tests: readonly TestCoverage[];
   /** The mutants that ran only while the file's imports were loaded. */
   readonly reachedByLoading: readonly number[];
+  /** How much of its heap's limit the process uses, from 0 to 1. */
+  readonly heapShare: number;
 }

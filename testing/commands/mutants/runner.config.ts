@@ -3,6 +3,7 @@
 import { connect } from "node:net";
 import { performance } from "node:perf_hooks";
 import { createInterface } from "node:readline";
+import { getHeapStatistics } from "node:v8";
 import { collectTests, getFn, startTests, type Task, type Test, type VitestRunner } from "@vitest/runner";
 import { TestRunner, vi } from "vitest";
 import { portVariable, type RunRequest, type RunResponse, type TestCoverage } from "./messages.ts";
@@ -81,7 +82,9 @@ export default class MutantRunner extends TestRunner {
     switches.active = null;
     switches.reached = null;
     vi.useRealTimers();
+    const heap = getHeapStatistics();
     return {
+      heapShare: heap.used_heap_size / heap.heap_size_limit,
       failure: this.#trouble ?? firstFailure(result!),
       tests: tests.map((test) => ({ ...test, reached: [...new Set([...test.reached, ...outsideTests])] })),
       reachedByLoading: [...byLoading].filter((id) => !outsideTests.has(id)),

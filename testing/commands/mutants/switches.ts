@@ -32,6 +32,10 @@ export class Switches {
     return this.isOn(id) ? !value : value;
   }
 
+  swap(id: number, first: unknown, second: unknown): unknown[] {
+    return this.isOn(id) ? [second, first] : [first, second];
+  }
+
   compute(id: number, operator: string, other: string, left: number, right: number): number | boolean {
     return operations[this.isOn(id) ? other : operator]!(left, right);
   }

@@ -1,14 +1,18 @@
 // Starts Vitest's workers on the instrumented sources, and sends them requests. Vite's server stays in this process, so
 // a worker that replaces a crashed one gets the modules without compiling them again.
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { createVitest, type Vitest } from "vitest/node";
+import { briefRunFlags } from "../../support/brief-runs.ts";
 import { plainExports } from "../../support/plain-exports.ts";
+import { plainImports } from "../../support/plain-imports.ts";
 import { portVariable, type RunRequest, type RunResponse } from "./messages.ts";
 
-const heapMegabytesMax = 1500;
+const heapMegabytesMax = 2500;
 const hookTimeoutMs = 15_000;
 
 export class TestProcess {
@@ -38,7 +42,12 @@ export class TestProcess {
     clearTimeout(timer);
     if (line !== null && line.done !== true) return JSON.parse(line.value) as RunResponse;
     this.#isAlive = false;
-    return { failure: { testId: null, message: "the process ended or hung" }, tests: [], reachedByLoading: [] };
+    return {
+      failure: { testId: null, message: "the process ended or hung" },
+      tests: [],
+      reachedByLoading: [],
+      heapShare: 0,
+    };
   }
 
   end(): void {
@@ -56,18 +65,20 @@ export class TestProcess {
 export class TestProcesses {
   readonly #vitest: Vitest;
   readonly #server: Server;
-  readonly #anyTestFile: string;
+  /** The tests' temporary folder. A process that is killed does not clean up. */
+  readonly #folder: string;
   #current: TestProcess | null = null;
   #run: Promise<unknown> = Promise.resolve();
 
-  private constructor(vitest: Vitest, server: Server, anyTestFile: string) {
+  private constructor(vitest: Vitest, server: Server, folder: string) {
     this.#vitest = vitest;
     this.#server = server;
-    this.#anyTestFile = anyTestFile;
+    this.#folder = folder;
   }
 
   /** `instrumented` has the text of each mutated file, by its absolute path. */
-  static async open(root: string, instrumented: ReadonlyMap<string, string>, anyTestFile: string) {
+  static async open(root: string, instrumented: ReadonlyMap<string, string>) {
+    const folder = mkdtempSync(join(tmpdir(), "mutants-"));
     const server = createServer({ noDelay: true }).listen(0, "127.0.0.1");
     await once(server, "listening");
     const options = {
@@ -78,8 +89,8 @@ export class TestProcesses {
       reporters: [{}],
       setupFiles: ["testing/support/test-setup.ts"],
       runner: join(import.meta.dirname, "runner.config.ts"),
-      env: { [portVariable]: String((server.address() as AddressInfo).port) },
-      execArgv: [`--max-old-space-size=${heapMegabytesMax}`],
+      env: { [portVariable]: String((server.address() as AddressInfo).port), TMPDIR: folder },
+      execArgv: [...briefRunFlags, "--disable-warning=KafkaClientWarning", `--max-old-space-size=${heapMegabytesMax}`],
       // The runner finds tests that hang by itself.
       testTimeout: 0,
       hookTimeout: hookTimeoutMs,
@@ -87,16 +98,17 @@ export class TestProcesses {
       onConsoleLog: () => false,
     };
     const mutantsPlugin = { name: "blumfeld:mutants", load: (id: string) => instrumented.get(id) ?? null };
-    const vitest = await createVitest("test", options, { plugins: [mutantsPlugin, plainExports] });
+    const vitest = await createVitest("test", options, { plugins: [mutantsPlugin, plainImports, plainExports] });
     await vitest.standalone();
-    return new TestProcesses(vitest, server, anyTestFile);
+    return new TestProcesses(vitest, server, folder);
   }
 
   async current(): Promise<TestProcess> {
     if (this.#current?.isAlive === true) return this.#current;
     await this.#run;
     const connected = once(this.#server, "connection") as Promise<[Socket]>;
-    const specification = this.#vitest.getRootProject().createSpecification(this.#anyTestFile);
+    // Vitest starts a worker only for a file. The runner never loads this one.
+    const specification = this.#vitest.getRootProject().createSpecification(import.meta.filename);
     this.#run = this.#vitest.runTestSpecifications([specification]);
     const started = await Promise.race([connected, this.#run.then(() => null)]);
     if (started === null) throw new Error(`The test process did not start: ${this.#vitest.state.getUnhandledErrors()}`);
@@ -108,10 +120,16 @@ export class TestProcesses {
     return this.#current;
   }
 
+  /** Ends the current process, so that the next request gets a new one. */
+  replace(): void {
+    this.#current?.end();
+  }
+
   async close(): Promise<void> {
     this.#current?.end();
     await this.#run;
     this.#server.close();
     await this.#vitest.close();
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
   }
 }

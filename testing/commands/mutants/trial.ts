@@ -12,21 +12,30 @@ interface KnownTest extends TestCoverage {
 const baselineMsMax = 15 * 60_000;
 /** A request gets this much more than ten times its tests' usual time, because modules may have to be loaded. */
 const graceMs = 45_000;
+/** A timer may fire a little before the clock shows its time. */
+const timerSlackMs = 100;
 /** Each evaluation of a test file leaves memory behind. Near its heap's limit a process would seem to hang on any mutant. */
-const mutantsPerProcessMax = 150;
+const heapShareMax = 0.6;
+
+export class OutOfTime extends Error {}
 
 export class Trials {
+  /** Names each test file that fails without a mutant, and therefore says nothing about any. */
+  readonly failures: string[] = [];
+  readonly #leftMs: () => number;
+  readonly #learnedFiles = new Set<string>();
   readonly #processes: TestProcesses;
   readonly #testsByMutant = new Map<number, KnownTest[]>();
   readonly #allTests: KnownTest[] = [];
   readonly #reachedByLoading = new Set<number>();
-  /** Neighbouring mutants are mostly noticed by the same test. */
-  #lastNoticing: KnownTest | null = null;
+  /** By source file. Neighbouring mutants are mostly noticed by the same test. */
+  readonly #lastNoticing = new Map<string, KnownTest>();
   /** Whether the process of the last request still runs. */
   #isAlive = true;
-  #triedCount = 0;
 
-  constructor(processes: TestProcesses) {
+  /** Once `leftMs` returns 0 or less, the running test is ended, and whatever needs a test throws OutOfTime. */
+  constructor(processes: TestProcesses, leftMs: () => number) {
+    this.#leftMs = leftMs;
     this.#processes = processes;
   }
 
@@ -36,10 +45,20 @@ export class Trials {
 
   /** Runs a test file without a mutant, and learns which mutants each of its tests reaches. */
   async learn(file: string): Promise<void> {
-    const testProcess = await this.#processes.current();
+    if (this.#learnedFiles.has(file)) return;
+    this.#learnedFiles.add(file);
     const request = { file, mutant: null, usualMs: null };
-    const { failure, reachedByLoading, tests } = await testProcess.run(request, baselineMsMax);
-    if (failure !== null) throw new Error(`${file} fails without a mutant: ${failure.message}`);
+    let response = await this.#send(request, baselineMsMax);
+    if (response.failure !== null) {
+      // An earlier mutant may have damaged what the tests share.
+      this.#processes.replace();
+      response = await this.#send(request, baselineMsMax);
+    }
+    const { failure, reachedByLoading, tests } = response;
+    if (failure !== null) {
+      this.failures.push(`${file} fails without a mutant: ${failure.message}`);
+      return;
+    }
     for (const id of reachedByLoading) this.#reachedByLoading.add(id);
     for (const coverage of tests) {
       const test = { ...coverage, file };
@@ -48,30 +67,33 @@ export class Trials {
     }
   }
 
-  async verdictOn({ id }: Mutant): Promise<Verdict> {
-    if (++this.#triedCount % mutantsPerProcessMax === 0) await this.#replaceProcess();
-    const reaching = this.#testsByMutant.get(id) ?? [];
-    for (const tests of this.#rounds(reaching)) if (await this.#notices(id, tests)) return "noticed";
-    if (!this.#reachedByLoading.has(id)) return reaching.length === 0 ? "not reached" : "survived";
-    return (await this.#noticesAfterLoading(id)) ? "noticed" : "survived";
+  /** The verdict of the tests in these files, which must have been learned. */
+  async verdictOn(mutant: Mutant, files: readonly string[]): Promise<Verdict> {
+    const reaching = (this.#testsByMutant.get(mutant.id) ?? []).filter(({ file }) => files.includes(file));
+    for (const tests of this.#rounds(mutant, reaching)) if (await this.#notices(mutant, tests)) return "noticed";
+    return reaching.length === 0 ? "not reached" : "survived";
+  }
+
+  isReachedByLoading({ id }: Mutant): boolean {
+    return this.#reachedByLoading.has(id);
   }
 
   /** Groups the tests into requests: the test that noticed the last mutant, then each file's, the quickest file first. */
-  #rounds(tests: readonly KnownTest[]): KnownTest[][] {
-    const promising = tests.filter((test) => test === this.#lastNoticing);
-    const files = byFile(tests.filter((test) => test !== this.#lastNoticing));
+  #rounds({ file }: Mutant, tests: readonly KnownTest[]): KnownTest[][] {
+    const promising = tests.filter((test) => test === this.#lastNoticing.get(file));
+    const files = byFile(tests.filter((test) => !promising.includes(test)));
     return promising.length === 0 ? files : [promising, ...files];
   }
 
-  async #notices(mutant: number, tests: readonly KnownTest[], isSecondTry = false): Promise<boolean> {
-    const { failure } = await this.#run(mutant, tests);
+  async #notices(mutant: Mutant, tests: readonly KnownTest[], isSecondTry = false): Promise<boolean> {
+    const { failure } = await this.#run(mutant.id, tests);
     if (failure === null) return false;
     const noticing = tests.find(({ id }) => id === failure.testId) ?? tests[0]!;
-    this.#lastNoticing = noticing;
+    this.#lastNoticing.set(mutant.file, noticing);
     if (failure.testId === null && !this.#isAlive) return true;
     // An earlier mutant may have damaged what the tests share. Then this test fails without a mutant too.
     if ((await this.#run(null, [noticing])).failure === null) return true;
-    await this.#replaceProcess();
+    this.#processes.replace();
     if (!isSecondTry) return this.#notices(mutant, tests, true);
     const alone = await this.#run(null, [noticing]);
     if (alone.failure === null) return true;
@@ -86,30 +108,34 @@ export class Trials {
     return others.length > 0 && this.#notices(mutant, others);
   }
 
-  async #noticesAfterLoading(mutant: number): Promise<boolean> {
-    await this.#replaceProcess();
+  /** Loads the modules anew with the mutant on, and runs all tests of these files. */
+  async noticesAfterLoading({ id }: Mutant, files: readonly string[]): Promise<boolean> {
+    this.#processes.replace();
     let isNoticed = false;
-    for (const tests of byFile(this.#allTests)) {
-      isNoticed = (await this.#run(mutant, tests, true)).failure !== null;
+    for (const tests of byFile(this.#allTests.filter(({ file }) => files.includes(file)))) {
+      isNoticed = (await this.#run(id, tests, true)).failure !== null;
       if (isNoticed) break;
     }
     // The modules were loaded with the mutant.
-    await this.#replaceProcess();
+    this.#processes.replace();
     return isNoticed;
   }
 
   async #run(mutant: number | null, tests: readonly KnownTest[], loadsWithMutant = false): Promise<RunResponse> {
     const usualMs = Object.fromEntries(tests.map(({ durationMs, id }) => [id, durationMs]));
     const request: RunRequest = { file: tests[0]!.file, mutant, usualMs, loadsWithMutant };
-    const testProcess = await this.#processes.current();
-    const response = await testProcess.run(request, graceMs + 10 * durationOf(tests));
-    this.#isAlive = testProcess.isAlive;
-    return response;
+    return this.#send(request, graceMs + 10 * durationOf(tests));
   }
 
-  async #replaceProcess(): Promise<void> {
-    if (this.#isAlive) (await this.#processes.current()).end();
-    this.#isAlive = false;
+  async #send(request: RunRequest, msMax: number): Promise<RunResponse> {
+    if (this.#leftMs() <= 0) throw new OutOfTime();
+    const testProcess = await this.#processes.current();
+    const response = await testProcess.run(request, Math.min(msMax, Math.max(0, this.#leftMs()) + timerSlackMs));
+    // A process that was ended for the run's time has not noticed anything.
+    if (this.#leftMs() <= 0) throw new OutOfTime();
+    this.#isAlive = testProcess.isAlive;
+    if (response.heapShare > heapShareMax) this.#processes.replace();
+    return response;
   }
 }
 
