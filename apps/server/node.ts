@@ -115,6 +115,7 @@ export interface RunningNode {
 
 /** Starts the node. Rejects with StartRefused if the user can fix the cause. Everything opened so far is closed first. */
 export async function startNode(parts: NodeParts): Promise<RunningNode> {
+  parts.settings.paceHousekeeping(parts.ports?.timers ?? systemTimers);
   const closers: (() => void | Promise<void>)[] = [];
   const closeAll = async (): Promise<void> => {
     // If one part fails to close, close the others all the same: a lock that stays would block the next start.

@@ -2,7 +2,7 @@
 // Leaders upload new records and send pointers to them; followers read the bucket and write ordinary logs. A broker
 // without remote storage has none of this.
 
-import { sleep } from "@blumfeld/core/base";
+import { housekeepingMs, sleep } from "@blumfeld/core/base";
 import { hourMs } from "@blumfeld/core/java";
 import { isReplicatedViaBucket } from "@blumfeld/core/model/settings";
 import { HeldBackProducers } from "./held-back-producers.ts";
@@ -72,7 +72,7 @@ export class BucketReplication {
     const { clock, closing, image, keepMs, logger, nodeId, ownership, root, storage, timers } = this.parts;
     this.isSweeping = true;
     for (let pauseMs = keepMs; ; pauseMs = hourMs) {
-      await sleep(timers, pauseMs, closing.signal);
+      await sleep(timers, housekeepingMs(timers, pauseMs), closing.signal);
       if (closing.signal.aborted) return;
       if (ownership.isReadOnly) continue;
       const hasLowerBroker = [...image().brokers].some(([id, { fenced }]) => id < nodeId && !fenced);

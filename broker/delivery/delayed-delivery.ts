@@ -1,6 +1,15 @@
 // Delayed delivery on this broker: consumers see a record with the header `deliver-at` only at that time. There is one PartitionDelivery for each partition
 // that this broker leads and whose topic sets `blumfeld.delivery.delay.enable`. For all other partitions, only that setting is checked.
-import { type Clock, type Logger, type Meter, sum, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
+import {
+  type Clock,
+  housekeepingMs,
+  type Logger,
+  type Meter,
+  sum,
+  type TimerHandle,
+  type Timers,
+  within,
+} from "@blumfeld/core/base";
 import type { BatchDivider } from "@blumfeld/core/log";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager, PartitionObserver } from "../partition/partition-manager.ts";
@@ -49,7 +58,7 @@ export class DelayedDelivery implements PartitionObserver {
   }
 
   start(): void {
-    this.timer = this.parts.timers.after(lookIntervalMs, () => {
+    this.timer = this.parts.timers.after(housekeepingMs(this.parts.timers, lookIntervalMs), () => {
       for (const partition of this.parts.partitions.all()) this.of(partition)?.wake();
       if (!this.isClosed) this.start();
     });

@@ -1,7 +1,7 @@
 // Compares the bucket with the segments that the metadata counts on, for the partitions that this broker leads. It uploads
 // again what the local log still has, names the rest, and skips it only when the operator says so: a wrong prefix or a
 // share that is not mounted looks just like a loss.
-import type { Clock, Logger } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type Timers } from "@blumfeld/core/base";
 import { hourMs } from "@blumfeld/core/java";
 import {
   gapsOf,
@@ -39,6 +39,7 @@ export interface SegmentAuditParts {
   readonly failures: TieringFailures;
   readonly closing: AbortSignal;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly logger: Logger;
 }
 
@@ -71,7 +72,7 @@ export class SegmentAudit {
 
   /** Audits the partitions that were not audited for long. */
   runDue(): void {
-    for (const partition of this.led()) void this.run(partition, regularMs);
+    for (const partition of this.led()) void this.run(partition, housekeepingMs(this.parts.timers, regularMs));
   }
 
   /** Audits all partitions now. Never rejects. */

@@ -7,6 +7,7 @@ export * from "./bytes.ts";
 export { CallbackScope } from "./callback-scope.ts";
 export * from "./copy.ts";
 export * from "./group-by.ts";
+export * from "./housekeeping.ts";
 export { ownFile, requireInstalled } from "./installed.ts";
 export * from "./ip-address.ts";
 export { knownByMark } from "./known-by-mark.ts";

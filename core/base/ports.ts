@@ -20,6 +20,8 @@ export interface TimerHandle {
 }
 
 export interface Timers {
+  /** Set only in tests: the longest time between two runs of a periodic check. Read it with `housekeepingMs`. */
+  readonly housekeepingMsMax?: number | undefined;
   /** Calls back once, no earlier than `delayMs` from now. */
   after(delayMs: number, callback: () => void): TimerHandle;
   /** Calls back once, at the end of the current turn of the event loop, when all input that has already arrived has been handled. */

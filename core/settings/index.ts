@@ -4,6 +4,7 @@ export * from "./definition.ts";
 export * from "./described-setting.ts";
 export * from "./encoding-warnings.ts";
 export * from "./endpoints.ts";
+export * from "./housekeeping.ts";
 export * from "./other-options.ts";
 export * from "./parse.ts";
 export * from "./placeholders.ts";

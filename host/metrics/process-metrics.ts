@@ -3,6 +3,8 @@ import { monitorEventLoopDelay, performance } from "node:perf_hooks";
 import { openFileCount, openFileCountMax } from "../process/index.ts";
 import type { MetricRegistry } from "./meter.ts";
 
+const utilizationPeriodMs = 10_000;
+
 /** Adds the process's metrics to `registry`. Returns a function that stops the measurement. */
 export function measureProcess(registry: MetricRegistry): () => void {
   const startedSeconds = Date.now() / 1000 - process.uptime();
@@ -69,7 +71,10 @@ export function measureProcess(registry: MetricRegistry): () => void {
 
 function measureUtilization(registry: MetricRegistry): () => void {
   const marks = [performance.eventLoopUtilization(), performance.eventLoopUtilization()];
-  const timer = setInterval(() => marks.splice(0, 2, marks[1]!, performance.eventLoopUtilization()), 10_000).unref();
+  const timer = setInterval(
+    () => marks.splice(0, 2, marks[1]!, performance.eventLoopUtilization()),
+    utilizationPeriodMs,
+  ).unref();
   registry.gauge(
     "nodejs_eventloop_utilization",
     "Share of the last 10 to 20 seconds in which the event loop was busy, from 0 to 1.",

@@ -41,6 +41,13 @@ function runTurnEnd(): void {
 }
 
 export const systemTimers: Timers = {
+  // The environment carries the pace from a test to all processes and threads that it starts.
+  get housekeepingMsMax() {
+    const text = process.env.BLUMFELD_HOUSEKEEPING_MS ?? "";
+    if (text === "") return undefined;
+    if (/^[1-9]\d*$/.test(text)) return Number(text);
+    throw new RangeError(`BLUMFELD_HOUSEKEEPING_MS is "${text}"; set it to a whole number of at least 1, or unset it`);
+  },
   after(delayMs, callback) {
     let handle: NodeJS.Timeout;
     const start = (leftMs: number): void => {

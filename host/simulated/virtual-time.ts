@@ -27,6 +27,7 @@ const startWallMsDefault = 1_700_001_000_000;
 const quietTurnsMin = 2;
 
 export class VirtualTime<Owner extends TimedProcess = TimedProcess> implements Clock, Timers {
+  readonly housekeepingMsMax = systemTimers.housekeepingMsMax;
   readonly #queue = new EventQueue<Owner>();
   #wallOffsetMs: number;
   #atMs = startMs;
@@ -94,6 +95,7 @@ export class VirtualTime<Owner extends TimedProcess = TimedProcess> implements C
 
   timersOf(owner: Owner): Timers {
     return {
+      housekeepingMsMax: this.housekeepingMsMax,
       after: (delayMs, callback) => this.at(delayMs, owner, callback),
       atTurnEnd: (callback) =>
         this.atTurnEnd(() => {

@@ -12,6 +12,7 @@ import { declarationFindings } from "./declarations.ts";
 import { dependencyFindings } from "./dependencies.ts";
 import type { Finding, SourceFile } from "./finding.ts";
 import { houseFindings } from "./house.ts";
+import { housekeepingFindings } from "./housekeeping.ts";
 import { importFindings } from "./imports.ts";
 import { installLineFindings } from "./install-lines.ts";
 import { parserFindings } from "./parsers.ts";
@@ -45,6 +46,7 @@ const findings: Finding[] = [
   ...files.flatMap(patternFindings),
   ...files.flatMap(waitFindings),
   ...files.flatMap(sleepFindings),
+  ...files.flatMap(housekeepingFindings),
   ...files.flatMap(declarationFindings),
   ...files.flatMap(parserFindings),
   ...files.flatMap((file) => houseFindings(file, [`${root}/`, `${homedir()}/`])),

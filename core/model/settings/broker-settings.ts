@@ -1,9 +1,12 @@
 // The settings of a running node: those of its properties file, overridden by the cluster's dynamic settings. Returns typed values and, for
 // DescribeConfigs, the source of each value. Reads neither the file nor the metadata: the caller passes in both.
+
+import type { HousekeepingPace } from "../../base/index.ts";
 import {
   checkValue,
   type DescribedSetting,
   definitionOf,
+  housekeepingInterval,
   isSensitive,
   looksSecret,
   type PairSource,
@@ -22,6 +25,7 @@ import {
   brokerDefinitions,
   dynamicBrokerDefinitions,
 } from "./definitions.ts";
+import { housekeepingSettings } from "./housekeeping-settings.ts";
 import { layOutNode, type NodeLayout } from "./node-rules.ts";
 import { brokerSynonyms } from "./synonyms.ts";
 import { type TopicSettings, topicSettingsOf } from "./topic-settings.ts";
@@ -78,6 +82,7 @@ export class BrokerSettings {
   /** The names of dynamic settings that are stored in the metadata but ignored, because the broker cannot use their values. */
   #unusable: ReadonlySet<string> = new Set();
   readonly #dynamicValues = new Map<string, SettingValue>();
+  readonly #housekeepingIntervals = new Map<string, number>();
   readonly #listeners = new Set<(changed: ReadonlySet<string>) => void>();
 
   constructor(given: Settings<BrokerDefinitions>, shape: NodeLayout) {
@@ -85,10 +90,16 @@ export class BrokerSettings {
     this.shape = shape;
   }
 
+  /** Makes the intervals of periodic checks that are not set follow the pace. DescribeConfigs still shows their defaults. */
+  paceHousekeeping(pace: HousekeepingPace): void {
+    for (const name of housekeepingSettings)
+      this.#housekeepingIntervals.set(name, housekeepingInterval(pace, this.given, name));
+  }
+
   /** The current value. If several settings have the same meaning (log.retention.ms, .minutes, .hours), the caller decides which one counts. */
   get<N extends BrokerSettingName>(name: N): ValueOf<DynamicDefinitions[N]> {
-    const dynamic = this.#dynamicValues.get(name);
-    if (dynamic !== undefined) return dynamic as ValueOf<DynamicDefinitions[N]>;
+    const override = (this.#dynamicValues.has(name) ? this.#dynamicValues : this.#housekeepingIntervals).get(name);
+    if (override !== undefined) return override as ValueOf<DynamicDefinitions[N]>;
     if (Object.hasOwn(brokerDefinitions, name)) return this.given.get(name as never) as ValueOf<DynamicDefinitions[N]>;
     return dynamicBrokerDefinitions[name].defaultValue as ValueOf<DynamicDefinitions[N]>;
   }

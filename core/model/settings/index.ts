@@ -7,6 +7,7 @@ export * from "./broker-settings.ts";
 export * from "./definitions.ts";
 export * from "./demotion.ts";
 export * from "./dynamic-changes.ts";
+export { housekeepingSettings } from "./housekeeping-settings.ts";
 export * from "./node-rules.ts";
 export * from "./synonyms.ts";
 export * from "./topic-rules.ts";

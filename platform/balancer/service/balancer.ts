@@ -111,7 +111,7 @@ export class Balancer {
         if (!isClaimed) await unlessAborted(table.claimWrites(), signal);
         isClaimed = true;
         // Settings that operators have stored in the topic override those of the file.
-        const tuning = tuningOf({ ...settings, ...Object.fromEntries(state.setting) });
+        const tuning = tuningOf({ ...settings, ...Object.fromEntries(state.setting) }, timers);
         waitMs = await unlessAborted(loop.step(tuning), signal);
         this.trouble = null;
       } catch (error) {

@@ -1,10 +1,12 @@
 // The balancer's settings. Those that are stored in its topic override those of its file.
 import { type PlanOptions, planDefaults, type ThrottleBounds } from "@blumfeld/core/balance";
+import type { HousekeepingPace } from "@blumfeld/core/base";
 import { starRegExp } from "@blumfeld/core/java";
 import {
   atLeast,
   between,
   high,
+  housekeepingInterval,
   int,
   list,
   long,
@@ -106,7 +108,7 @@ export function settingProblems(texts: SettingTexts): readonly SettingProblem[] 
 }
 
 /** Parses the settings. Throws if one is invalid. */
-export function tuningOf(texts: SettingTexts): Tuning {
+export function tuningOf(texts: SettingTexts, pace: HousekeepingPace = {}): Tuning {
   const parsed = parseSettings(balancerSettings, texts);
   if (!parsed.ok) throw new Error(parsed.problems[0]!.message);
   const { settings } = parsed;
@@ -123,7 +125,7 @@ export function tuningOf(texts: SettingTexts): Tuning {
     brokerDownMs: settings.get("broker.down.ms"),
     diskPercentMax: settings.get("disk.percent.max"),
     imbalancePercent: settings.get("imbalance.percent"),
-    intervalMs: settings.get("interval.ms"),
+    intervalMs: housekeepingInterval(pace, settings, "interval.ms"),
     loadWindowMs: settings.get("load.window.ms"),
     cooldownMs: settings.get("partition.rest.ms"),
     movesMax: settings.get("moves.max"),

@@ -1,6 +1,8 @@
 // MirrorCheckpointConnector: writes checkpoints, which say at which offsets the consumer groups of the source cluster go on at the target. The connector
 // watches the groups; its tasks translate the offsets.
 import { type ConnectorContext, defineSource, type StartedConnector } from "@blumfeld/connect";
+import { housekeepingInterval } from "@blumfeld/core/settings";
+import { systemTimers } from "@blumfeld/host/process";
 import { spread } from "./assignment.ts";
 import { assignedGroups, MirrorCheckpointTask } from "./checkpoint-task.ts";
 import { choiceFrom } from "./choice.ts";
@@ -50,12 +52,16 @@ async function watchGroups(context: ConnectorContext<typeof checkpointSettings>)
     throw error;
   }
   if (settings.get("refresh.groups.enabled"))
-    jobs.every(settings.get("refresh.groups.interval.seconds"), "the groups were not compared", async () => {
-      const found = await mirroredGroups(source, choice, isWanted);
-      const isSame = found.length === groups.length && found.every((group, index) => group === groups[index]);
-      groups = found;
-      if (!isSame) requestTaskReconfiguration();
-    });
+    jobs.every(
+      housekeepingInterval(systemTimers, settings, "refresh.groups.interval.seconds"),
+      "the groups were not compared",
+      async () => {
+        const found = await mirroredGroups(source, choice, isWanted);
+        const isSame = found.length === groups.length && found.every((group, index) => group === groups[index]);
+        groups = found;
+        if (!isSame) requestTaskReconfiguration();
+      },
+    );
   return {
     taskConfigs: (tasksMax) => spread(groups, tasksMax).map((own) => ({ [assignedGroups]: own.join(",") })),
     close,

@@ -1,6 +1,8 @@
 // A task of the MirrorCheckpointConnector. It writes checkpoints for its consumer groups, and sets the groups' offsets at the target if the user wants that.
 import type { Admin, Consumer } from "@blumfeld/client";
 import { type SourceRecord, type SourceTask, type SourceTaskContext, schemaOf } from "@blumfeld/connect";
+import { housekeepingInterval } from "@blumfeld/core/settings";
+import { systemTimers } from "@blumfeld/host/process";
 import { Change } from "../base/change.ts";
 import { Checkpoints, offsetsToCommit } from "./checkpoints.ts";
 import { choiceFrom, offsetSyncsPlace } from "./choice.ts";
@@ -94,10 +96,10 @@ export class MirrorCheckpointTask implements SourceTask {
 
   #begin(): void {
     const { settings } = this.#context;
-    const seconds = settings.get("emit.checkpoints.interval.seconds");
+    const seconds = housekeepingInterval(systemTimers, settings, "emit.checkpoints.interval.seconds");
     this.#jobs.every(seconds, "no checkpoints were written", () => this.#writeCheckpoints(), "now");
     if (!settings.get("sync.group.offsets.enabled")) return;
-    const syncSeconds = settings.get("sync.group.offsets.interval.seconds");
+    const syncSeconds = housekeepingInterval(systemTimers, settings, "sync.group.offsets.interval.seconds");
     this.#jobs.every(syncSeconds, "the offsets of groups were not set", () => this.#commitOffsets());
   }
 

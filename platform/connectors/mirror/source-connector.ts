@@ -1,5 +1,7 @@
 // MirrorSourceConnector: copies the records of topics from one cluster to another. The connector watches the topics; its tasks copy.
 import { type ConnectorContext, defineSource, type StartedConnector, type TopicPartition } from "@blumfeld/connect";
+import { housekeepingInterval } from "@blumfeld/core/settings";
+import { systemTimers } from "@blumfeld/host/process";
 import { partitionsText, spread } from "./assignment.ts";
 import { choiceFrom, offsetSyncsPlace } from "./choice.ts";
 import { isMirrored } from "./chosen-topics.ts";
@@ -79,17 +81,21 @@ async function watchTopics(context: ConnectorContext<typeof sourceSettings>): Pr
     throw error;
   }
   if (settings.get("refresh.topics.enabled"))
-    jobs.every(settings.get("refresh.topics.interval.seconds"), "the topics were not compared", async () => {
-      const before = partitionsText(partitions);
-      partitions = await topics.follow();
-      if (partitionsText(partitions) !== before) requestTaskReconfiguration();
-    });
+    jobs.every(
+      housekeepingInterval(systemTimers, settings, "refresh.topics.interval.seconds"),
+      "the topics were not compared",
+      async () => {
+        const before = partitionsText(partitions);
+        partitions = await topics.follow();
+        if (partitionsText(partitions) !== before) requestTaskReconfiguration();
+      },
+    );
   if (settings.get("sync.topic.configs.enabled")) {
-    const seconds = settings.get("sync.topic.configs.interval.seconds");
+    const seconds = housekeepingInterval(systemTimers, settings, "sync.topic.configs.interval.seconds");
     jobs.every(seconds, "the settings of topics were not compared", () => topics.copySettings(), "now");
   }
   if (settings.get("sync.topic.acls.enabled")) {
-    const seconds = settings.get("sync.topic.acls.interval.seconds");
+    const seconds = housekeepingInterval(systemTimers, settings, "sync.topic.acls.interval.seconds");
     jobs.every(seconds, "the access rules of topics were not compared", () => topics.copyAcls(), "now");
   }
   return {

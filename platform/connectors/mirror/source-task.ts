@@ -11,6 +11,8 @@ import {
   type TopicPartition,
   type WrittenPlace,
 } from "@blumfeld/connect";
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { ConsumerWatch } from "@blumfeld/service/notices";
 import { partitionsIn } from "./assignment.ts";
 import { offsetSyncsPlace, policyFrom } from "./choice.ts";
@@ -75,7 +77,7 @@ export class MirrorSourceTask implements SourceTask {
     const { signal } = this.#context;
     try {
       this.#consumer ??= await this.#startReading();
-      if (performance.now() - this.#markedMs >= markMs) this.#markProgress(false);
+      if (performance.now() - this.#markedMs >= housekeepingMs(systemTimers, markMs)) this.#markProgress(false);
       if (this.#held.length === 0) this.#held = await this.#consumer.poll(this.#pollMs, { signal });
       if (this.#watch?.isDue) await this.#noticeGaps(this.#watch, this.#consumer);
       const records = this.#held.map((message) => this.#recordOf(message));

@@ -1,6 +1,7 @@
 // Merges a table's files, expires its snapshots and removes orphan files, beside its writer. A failure only delays this
 // work, so it is logged and tried again later.
 
+import { housekeepingMs } from "@blumfeld/core/base";
 import { dayMs, hourMs, minuteMs } from "@blumfeld/core/java";
 import { isGcEnabled, totalsOf } from "../format/index.ts";
 import type { Table } from "../table/table.ts";
@@ -37,7 +38,7 @@ export class Maintenance {
   constructor(table: Table, mayExpire: (view: TableView) => boolean = () => true) {
     this.#mayExpire = mayExpire;
     this.#table = table;
-    this.#orphansDueMs = table.view.ports.clock.monotonicMs() + hourMs;
+    this.#orphansDueMs = table.view.ports.clock.monotonicMs() + housekeepingMs(table.view.ports.timers, hourMs);
   }
 
   /** Does what is due, unless a run is in progress. Never rejects, and the caller need not wait. */
@@ -68,14 +69,15 @@ export class Maintenance {
         const countMax = Math.max(snapshotsMax(properties), this.#keptCount) * surplusFactor;
         if (nowMs < this.#expiryDueMs && metadata.snapshots.length <= countMax) return false;
         const hasMore = await expireSnapshots(table, signal).finally(() => {
-          this.#expiryDueMs = nowMs + Math.min(10 * minuteMs, snapshotAgeMsMax(properties));
+          this.#expiryDueMs =
+            nowMs + Math.min(housekeepingMs(ports.timers, 10 * minuteMs), snapshotAgeMsMax(properties));
         });
         if (hasMore) this.#expiryDueMs = nowMs;
         else this.#keptCount = table.view.metadata.snapshots.length;
         return hasMore;
       });
     if (nowMs < this.#orphansDueMs) return;
-    this.#orphansDueMs = nowMs + dayMs;
+    this.#orphansDueMs = nowMs + housekeepingMs(ports.timers, dayMs);
     await this.#repeat("orphan files were not removed", () => removeOrphans(table, signal).then(() => false));
   }
 

@@ -1,13 +1,15 @@
 // Checks from time to time the logins and permissions of all connected clients, because they may change while a client is
 // connected. A client gets no messages of the topics that its user may not read, until the user has the permission again.
+
+import { housekeepingMs } from "@blumfeld/core/base";
 import { reason } from "../packets/reason-codes.ts";
 import type { Session } from "../session/session.ts";
 import type { Client } from "./client.ts";
 import type { Gateway } from "./gateway.ts";
 import type { ClientUser } from "./ports.ts";
 
-/** How many seconds it takes to check all clients once. */
-const roundSeconds = 5;
+/** How long it takes to check all clients once. */
+const roundMs = 5000;
 
 export class ConnectedRights {
   readonly #gateway: Gateway;
@@ -22,7 +24,8 @@ export class ConnectedRights {
 
   /** Checks some of the clients. Called every second, so that all are checked once in `roundSeconds`. */
   tick(): void {
-    const { clients } = this.#gateway;
+    const { clients, ports } = this.#gateway;
+    const roundSeconds = Math.ceil(housekeepingMs(ports.timers, roundMs) / 1000);
     if (this.#tickCount++ % roundSeconds === 0) {
       this.#left = [...clients];
       this.#countPerTick = Math.ceil(clients.size / roundSeconds);

@@ -2,7 +2,7 @@
 // requests serve for any number of users: they give the rights by topic name, and show who was deleted and whose
 // permissions have to be asked for again. The brokers still decide about their own topics and groups.
 import { type Acl, type Admin, KafkaError } from "@blumfeld/client";
-import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { coversName, PlatformAcls, platformPattern } from "@blumfeld/core/security";
 import { RecentAnswer } from "@blumfeld/service";
 import type { NameRules } from "../topics/name-rights.ts";
@@ -67,7 +67,7 @@ export class ClusterAccess {
   /** Reads the cluster now, and from then on regularly. Rejects only if it has never been read. */
   async refresh(): Promise<void> {
     if (this.#isClosed) return;
-    this.#timer ??= this.#parts.timers.after(readEveryMs, () => {
+    this.#timer ??= this.#parts.timers.after(housekeepingMs(this.#parts.timers, readEveryMs), () => {
       this.#timer = null;
       this.refresh().catch((err: unknown) => this.#parts.logger.warn({ err }, "the cluster's ACLs cannot be read yet"));
     });

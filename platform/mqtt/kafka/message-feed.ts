@@ -1,7 +1,8 @@
 // Reads the Kafka topics with messages, from their present ends on, for all clients of the gateway together. It reads only committed records, because messages
 // of QoS 2 are written in transactions.
 import { type ClientOptions, Consumer, type MessageBatch } from "@blumfeld/client";
-import { type Clock, type Logger, mebibyte, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, mebibyte, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { Places } from "../base/places.ts";
 import type { RecordBatch } from "../gateway/ports.ts";
 import { FeedPace } from "./feed-pace.ts";
@@ -17,8 +18,9 @@ export interface MessageFeedOptions {
 }
 
 /** How often the metadata is renewed, and how often it is searched for new partitions. So they are found within 30 s. */
-export const partitionCheckMsOf = ({ metadataAgeMsMax = 15_000 }: ClientOptions): number =>
-  Math.min(15_000, metadataAgeMsMax);
+export const partitionCheckMsOf = ({
+  metadataAgeMsMax = housekeepingMs(systemTimers, 15_000),
+}: ClientOptions): number => Math.min(15_000, metadataAgeMsMax);
 const fetchBytesMax = 8 * mebibyte;
 
 export class MessageFeed {

@@ -1,6 +1,6 @@
 // The Kafka users of MQTT clients. The cluster checks their logins, says what they may read and write, and sets their quotas.
 import type { Admin } from "@blumfeld/client";
-import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { QuotasImage, quotaEntityKey } from "@blumfeld/core/controller";
 import { RateQuotas } from "@blumfeld/core/security";
 import type { ScramMechanism, LoginExchange as ServiceExchange, User } from "@blumfeld/service";
@@ -114,7 +114,11 @@ export class Users implements UserParts {
       this.#isQuotaFailureLogged = true;
     }
     for (const [key, { usedMs }] of this.#known) if (this.nowMs() - usedMs > unusedMsMax) this.#known.delete(key);
-    if (!this.#isClosed) this.#timer = this.#options.timers.after(quotasReadMs, () => void this.followQuotas());
+    if (!this.#isClosed)
+      this.#timer = this.#options.timers.after(
+        housekeepingMs(this.#options.timers, quotasReadMs),
+        () => void this.followQuotas(),
+      );
   }
 
   use(operation: Operation, user: string, clientId: string, bytes: number): number {

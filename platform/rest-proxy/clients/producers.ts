@@ -1,7 +1,7 @@
 // The producers of the proxy: one for each Kafka user, so that the cluster applies the user's own permissions and quotas. Requests of one user share the
 // producer, so that their records share batches.
 import { Producer, type ProducerOptions } from "@blumfeld/client";
-import type { Clock, Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
 import { restLimits } from "../base/limits.ts";
 
@@ -92,7 +92,7 @@ export class Producers {
   }
 
   #arm(): void {
-    this.#timer ??= this.#parts.timers.after(restLimits.producerIdleMsMax, () => {
+    this.#timer ??= this.#parts.timers.after(housekeepingMs(this.#parts.timers, restLimits.producerIdleMsMax), () => {
       this.#timer = null;
       this.#closeIdle(restLimits.producerIdleMsMax, Number.POSITIVE_INFINITY);
       if (this.#kept.size > 0) this.#arm();

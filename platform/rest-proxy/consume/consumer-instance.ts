@@ -2,7 +2,7 @@
 // time would divide the records between them.
 
 import type { CommittedOffset, RebalanceListener, TopicPartitionInput } from "@blumfeld/client";
-import { type Clock, type Logger, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
 import { javaPattern } from "@blumfeld/core/java";
 import { HttpError, type User } from "@blumfeld/service";
 import { refusal, restCodes } from "../base/errors.ts";
@@ -137,7 +137,12 @@ export class ConsumerInstance {
   async follow(): Promise<void> {
     const subscription = this.#subscription;
     const nowMs = this.parts.clock.monotonicMs();
-    if (subscription === null || !("pattern" in subscription) || nowMs - this.#matchedMs < patternMs) return;
+    if (
+      subscription === null ||
+      !("pattern" in subscription) ||
+      nowMs - this.#matchedMs < housekeepingMs(this.parts.timers, patternMs)
+    )
+      return;
     const listed = await (await this.user.admin()).listTopics();
     const topics = listed.flatMap(({ isInternal, name }) => (!isInternal && subscription.pattern(name) ? [name] : []));
     this.#matchedMs = nowMs;

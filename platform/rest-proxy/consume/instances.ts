@@ -1,6 +1,6 @@
 // The consumer instances that clients have created on this proxy. If several REST proxies run, the others do not know them. An instance is closed when nobody
 // has used it for a while, or when its user is deleted or may no longer read its topics. Each user has names of their own.
-import type { TimerHandle, Timers } from "@blumfeld/core/base";
+import { housekeepingMs, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { HttpError, type ServiceContext, type User } from "@blumfeld/service";
 import { refusal, restCodes } from "../base/errors.ts";
 import { type ConsumerInstance, type InstanceParts, notFound } from "./consumer-instance.ts";
@@ -83,7 +83,7 @@ export class Instances {
 
   #arm(): void {
     const { idleMsMax, timers } = this.#parts;
-    this.#timer ??= timers.after(Math.min(lookMsMax, idleMsMax), () => {
+    this.#timer ??= timers.after(Math.min(housekeepingMs(timers, lookMsMax), idleMsMax), () => {
       this.#timer = null;
       for (const instance of this.#instances.values()) {
         const idleMs = instance.parts.clock.monotonicMs() - instance.usedMs;

@@ -1,6 +1,6 @@
 // What the endpoints of the REST proxy share: its clients, its limits, and its settings as numbers.
 import { aclOperations } from "@blumfeld/client";
-import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, type Random, type Timers } from "@blumfeld/core/base";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
 import type { ServiceContext, User } from "@blumfeld/service";
 import { restLimits } from "../base/limits.ts";
@@ -77,7 +77,10 @@ export class RestProxy {
     this.rateLimit = rateLimitFrom(settings, clock);
     this.batchEntriesMax = settings.get("api.v3.produce.batch.maximum.entries");
     this.streamMsMax = settings.get("streaming.connection.max.duration.ms");
-    this.partitionCheckMs = Math.min(partitionCheckMsMax, clients.consumer.metadataAgeMsMax ?? partitionCheckMsMax);
+    this.partitionCheckMs = Math.min(
+      partitionCheckMsMax,
+      clients.consumer.metadataAgeMsMax ?? housekeepingMs(this.ports.timers, partitionCheckMsMax),
+    );
     this.readMsMax = settings.get("consumer.request.timeout.ms");
     this.readBytesMax = settings.get("consumer.request.max.bytes");
     this.readBytesMin = settings.get("fetch.min.bytes");

@@ -1,7 +1,7 @@
 // Decides what a user may do in a service, by the cluster's ACLs. Brokers answer for their own resources, through the
 // user's connection. The entries for the platform's resources are read with the service's connection.
 import { type Admin, aclOperations, KafkaError } from "@blumfeld/client";
-import { type Clock, type Logger, shellWord, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, shellWord, type Timers } from "@blumfeld/core/base";
 import { isAdministratorBy, PlatformAcls, type PlatformRight } from "@blumfeld/core/security";
 import { HttpError } from "../http/http-error.ts";
 import { RecentAnswer, recheckMs } from "../login/recent-answer.ts";
@@ -138,9 +138,9 @@ export class Rights {
         }
         logger.debug({ err: error, user: name }, "the cluster could not confirm a user's access");
       }
-      if (this.#watches.has(stop)) timer = timers.after(recheckMs, look);
+      if (this.#watches.has(stop)) timer = timers.after(housekeepingMs(timers, recheckMs), look);
     };
-    let timer = timers.after(recheckMs, look);
+    let timer = timers.after(housekeepingMs(timers, recheckMs), look);
     this.#watches.add(stop);
     return stop;
   }

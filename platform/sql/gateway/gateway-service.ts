@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
-import type { DiskLock } from "@blumfeld/core/base";
+import { type DiskLock, housekeepingMs } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
 import { confineRedirects } from "@blumfeld/host/http";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
@@ -124,12 +124,12 @@ async function start(
     routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
   );
   declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
-  let timer = timers.after(idleCheckMs, checkIdle);
+  let timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   function checkIdle(): void {
     sessions
       .closeIdle()
       .catch((error: unknown) => logger.warn({ err: error }, "an idle SQL session could not be closed"));
-    timer = timers.after(idleCheckMs, checkIdle);
+    timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   }
   return {
     metricsFor: async (user, text) =>

@@ -11,7 +11,7 @@
 // complete, and its last file is a *checkpoint*. The *place* is the backup's folder or bucket. A *problem* is a warning
 // that lasts as long as its cause, and a *notice* reports a loss and stays until it is dismissed.
 import type { ClientOptions } from "@blumfeld/client";
-import { type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
+import { housekeepingMs, type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
 import {
   allTopics,
@@ -305,7 +305,8 @@ export class Backup {
   async #replaceIfFilesLost(): Promise<boolean> {
     const nowMs = this.#source.clock.monotonicMs();
     const [current] = this.#writers;
-    if (current === undefined || nowMs - this.#filesCheckedMs < filesCheckMs) return false;
+    if (current === undefined || nowMs - this.#filesCheckedMs < housekeepingMs(this.#source.timers, filesCheckMs))
+      return false;
     this.#filesCheckedMs = nowMs;
     if (!(await current.hasLostFiles())) return false;
     this.#retiredBytes += current.copier.copiedBytes;

@@ -4,7 +4,7 @@
 // `target` is the standby cluster, and the follower does the copying. A *cursor* tracks the copy of one partition. A
 // *problem* is a warning in the status. A *promotion* makes the copies writable, so that clients can switch to them.
 import type { ClientOptions, KafkaError } from "@blumfeld/client";
-import { type Logger, sleep } from "@blumfeld/core/base";
+import { housekeepingMs, type Logger, sleep } from "@blumfeld/core/base";
 import {
   allTopics,
   asKafkaError,
@@ -92,9 +92,9 @@ export class Standby {
     this.#problems.set("topics", [...follower.comparison.problems, ...follower.topicProblems]);
     const loops = [
       this.#repeat("records", recordsPauseMs, () => this.#copyRecords()),
-      this.#repeat("topics", topicsPauseMs, () => this.#copyTopics()),
+      this.#repeat("topics", housekeepingMs(this.#target.timers, topicsPauseMs), () => this.#copyTopics()),
       this.#repeat("groups' offsets", groupsPauseMs, () => this.#copyGroups()),
-      this.#repeat("ACLs", aclsPauseMs, () => this.#copyAcls()),
+      this.#repeat("ACLs", housekeepingMs(this.#target.timers, aclsPauseMs), () => this.#copyAcls()),
       this.#repeat("status", reportPauseMs, () => this.#report(false)),
     ];
     this.ended = Promise.all(loops).then(() => {});
@@ -285,7 +285,7 @@ export class Standby {
    */
   async #commitChanged(groups: readonly Group[]): Promise<Map<string, KafkaError>> {
     const nowMs = this.#target.clock.monotonicMs();
-    if (nowMs - this.#recommittedMs >= recommitMs) {
+    if (nowMs - this.#recommittedMs >= housekeepingMs(this.#target.timers, recommitMs)) {
       this.#committed.clear();
       this.#recommittedMs = nowMs;
     }

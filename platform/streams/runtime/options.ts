@@ -1,5 +1,7 @@
 // The settings of a running application.
 import type { ClientOptions, PartitionOffset } from "@blumfeld/client";
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { promiseTimeoutOf, type StreamsOptions } from "../options.ts";
 import { checkOffsetReset, type OffsetReset } from "../topology/offset-reset.ts";
 import type { StreamsClients } from "./client-settings.ts";
@@ -157,7 +159,7 @@ export interface ResolvedOptions {
 
 export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory: string): ResolvedOptions {
   const { applicationId, commitIntervalMs, processingGuarantee, stateDirectory } = options;
-  const { bufferedRecordsMax = 1000, repartitionPurgeIntervalMs = 30_000 } = options;
+  const { bufferedRecordsMax = 1000, repartitionPurgeIntervalMs = housekeepingMs(systemTimers, 30_000) } = options;
   const { stateCleanupDelayMs = 600_000, streamThreads = 1, taskTimeoutMs = 300_000 } = options;
   if (!/^[\w.-]+$/.test(applicationId ?? ""))
     throw new TypeError(

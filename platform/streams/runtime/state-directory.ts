@@ -1,6 +1,7 @@
 // The folder with an application's stores on disk: a folder for each task, and in it one for each store. Beside the stores is a file with the time at which
 // this instance last had the task's whole state.
-import type { Disk, DiskLock } from "@blumfeld/core/base";
+import { type Disk, type DiskLock, housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { MemoryStore, openDiskStore, StateDamagedError, type StateStore } from "@blumfeld/state";
 import { StreamsError } from "../errors.ts";
 import type { StoreType } from "../stores/options.ts";
@@ -89,7 +90,10 @@ export class StateDirectory {
   /** Calls `markComplete` for those of these open tasks whose time on disk is more than a minute behind. */
   markOpen(tasks: readonly { readonly name: string; readonly completeMs: number | null }[]): void {
     for (const { completeMs, name } of tasks)
-      if (completeMs !== null && completeMs - (this.#marked.get(name) ?? 0) >= markEveryMs)
+      if (
+        completeMs !== null &&
+        completeMs - (this.#marked.get(name) ?? 0) >= housekeepingMs(systemTimers, markEveryMs)
+      )
         this.markComplete(name, completeMs);
   }
 

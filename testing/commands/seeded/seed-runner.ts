@@ -1,5 +1,6 @@
 // A child process that runs seeds of one check. A crash or a hang of the process is a failure of the seed that it ran.
 import { type ChildProcess, fork } from "node:child_process";
+import { eagerEnvironment } from "../../support/eager-housekeeping.ts";
 import type { SeedRequest, SeedResponse } from "./seeds-process.ts";
 
 const errorsLengthMax = 4000;
@@ -54,7 +55,8 @@ export class SeedRunner {
   }
 
   #start(): ChildProcess {
-    const child = fork(this.#program, this.#args, { execArgv: [], stdio: ["ignore", "inherit", "pipe", "ipc"] });
+    const env = { ...eagerEnvironment, ...process.env };
+    const child = fork(this.#program, this.#args, { env, execArgv: [], stdio: ["ignore", "inherit", "pipe", "ipc"] });
     this.#errors = "";
     child.stderr!.setEncoding("utf8").on("data", (text: string) => {
       this.#errors = (this.#errors + text).slice(-errorsLengthMax);

@@ -1,6 +1,7 @@
 // One simulated world from one seed: virtual time, the order of events, the faults, and a trace. Nothing waits in real time: time jumps to the next event. All
 // promise callbacks that an event causes finish before the next event, so the same seed gives the same run.
 import { type Clock, type Logger, seededRandom, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { EventQueue } from "@blumfeld/host/simulated";
 import { Trace } from "./trace.ts";
 
@@ -71,6 +72,7 @@ export class SimWorld {
 
   timersOf(owner: SimProcess): Timers {
     return {
+      housekeepingMsMax: systemTimers.housekeepingMsMax,
       after: (delayMs, callback) => this.at(delayMs, owner, callback),
       atTurnEnd: (callback) => void this.turnEnds.push({ owner, run: callback }),
       nextTurn: (callback) => void this.at(0, owner, callback),

@@ -1,5 +1,6 @@
 // A clock that a simulation moves. All work that is due runs in one loop, so a simulated hour takes as long as its work.
 import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { EventQueue } from "@blumfeld/host/simulated";
 
 export interface Process {
@@ -25,6 +26,7 @@ export class VirtualClock implements Clock {
 
   timersOf(owner: Process): Timers {
     return {
+      housekeepingMsMax: systemTimers.housekeepingMsMax,
       after: (delayMs, run) => this.at(delayMs, owner, run),
       atTurnEnd: (run) => void this.turnEnd.push({ owner, run }),
       nextTurn: (run) => void this.at(0, owner, run),

@@ -8,7 +8,7 @@ import {
   type ClusterDescription,
   type ListedGroup,
 } from "@blumfeld/client";
-import { type Logger, type Random, type TimerHandle, within } from "@blumfeld/core/base";
+import { housekeepingMs, type Logger, type Random, type TimerHandle, within } from "@blumfeld/core/base";
 import type { Failure, GroupRow, TopicNote, TopicRow } from "../../contract/index.ts";
 import { Cached, type CachedPorts } from "../base/cached.ts";
 import { CountHistory } from "../base/count-history.ts";
@@ -335,7 +335,12 @@ export class ClusterView {
           // While the cluster is away, each read lasts until its timeouts. That says nothing about how much work a read is.
           const isAway = this.awaySinceMs !== null || this.cluster.error !== null;
           if (!isAway) this.#pause.noteRead(clock.monotonicMs() - startedMs);
-          this.#plan(Math.max(idleMs < watchedMs ? watchedEveryMs : idleEveryMs, this.#pause.ms));
+          this.#plan(
+            Math.max(
+              housekeepingMs(this.parts.timers, idleMs < watchedMs ? watchedEveryMs : idleEveryMs),
+              this.#pause.ms,
+            ),
+          );
         }
       });
     });

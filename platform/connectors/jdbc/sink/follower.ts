@@ -1,6 +1,8 @@
 // Stands between the task and its writer, and makes tables follow the change records of their sources: it follows
 // truncates and new readings, leaves out changes that these have outdated, and raises notices for all the rest.
 import type { SinkRecord, TopicPartition } from "@blumfeld/connect";
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { CopyFault } from "../../base/copy-notices.ts";
 import { type CopyContext, CopyWatch, type TableChange } from "../../base/copy-watch.ts";
 import { afterTruncate, isNewTruncate, isSameTruncate } from "../../base/last-truncate.ts";
@@ -75,7 +77,10 @@ export class Follower {
 
   /** Whether `write` should be called without records, to find the truncates that other tasks have followed. */
   get isLookDue(): boolean {
-    return performance.now() - this.#lookedMs > idleLookMs && [...this.#copies.values()].some(({ shared }) => shared);
+    return (
+      performance.now() - this.#lookedMs > housekeepingMs(systemTimers, idleLookMs) &&
+      [...this.#copies.values()].some(({ shared }) => shared)
+    );
   }
 
   async write(session: Session, given: readonly SinkRecord[]): Promise<void> {

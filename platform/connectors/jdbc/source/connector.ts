@@ -2,6 +2,7 @@
 
 import { type Config, type ConnectorContext, defineSource, type StartedConnector } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
+import { housekeepingInterval } from "@blumfeld/core/settings";
 import { systemTimers } from "@blumfeld/host/process";
 import { plainTable, quoteTable, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, messageOf } from "../dialect/dialect.ts";
@@ -105,7 +106,7 @@ class TableWatch implements StartedConnector {
     const { logger, requestTaskReconfiguration, settings } = this.#context;
     const { signal } = this.#ended;
     for (;;) {
-      await sleep(systemTimers, settings.get("table.poll.interval.ms"), signal);
+      await sleep(systemTimers, housekeepingInterval(systemTimers, settings, "table.poll.interval.ms"), signal);
       if (signal.aborted) return;
       try {
         const tables = await this.#find();

@@ -4,6 +4,8 @@
 // after a drop or a rename. A `ChangeStreamFollower` reads the snapshot and the change stream from MongoDB. Its
 // `FollowPlan` has the options for that, and the callbacks that turn documents and events into records.
 import type { Position, SourceRecord, SourceTaskContext, TaskReport } from "@blumfeld/connect";
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { MongoClient } from "mongodb";
 import { NamePatterns } from "../../cdc/choice/patterns.ts";
 import { heartbeatRecord } from "../../cdc/records/heartbeats.ts";
@@ -126,7 +128,7 @@ export class MongodbReader implements ChangeReader {
           resyncs.attach({ read, fail });
         },
         onIdle: async () => {
-          if (performance.now() - listedMs < listEveryMs) return;
+          if (performance.now() - listedMs < housekeepingMs(systemTimers, listEveryMs)) return;
           listedMs = performance.now();
           watch.noticeUnwatchable(await follower.collections());
         },

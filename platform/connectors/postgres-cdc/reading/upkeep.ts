@@ -1,6 +1,8 @@
 // The regular work of a run that follows the write-ahead log: tells the database that the connector is alive, stores how far the log is read even if no table
 // changes, and watches the replication slot.
 import type { Position, TaskReport } from "@blumfeld/connect";
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { heartbeatRecord, positionRecord } from "../../cdc/index.ts";
 import { isConfirmed } from "../base/settings.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
@@ -34,7 +36,10 @@ export class Upkeep {
   readonly #outbox: Outbox | null;
   readonly #isConfirmed: boolean;
   readonly #dueMs = new Map<string, number>();
-  readonly #paces = { tables: new CheckPace(tablesCheckMs), setup: new CheckPace(setupCheckMs) };
+  readonly #paces = {
+    tables: new CheckPace(housekeepingMs(systemTimers, tablesCheckMs)),
+    setup: new CheckPace(housekeepingMs(systemTimers, setupCheckMs)),
+  };
   /** For how long the server may be silent. It is asked for an answer every `status.update.interval.ms`. */
   readonly #silenceMsMax: number;
   #heard = { bytes: 0, atMs: performance.now() };
@@ -50,7 +55,7 @@ export class Upkeep {
     this.#changes = changes;
     this.#watch = watch;
     this.#placedLsn = changes.startLsn;
-    this.#dueMs.set("setup", performance.now() + setupCheckMs);
+    this.#dueMs.set("setup", performance.now() + housekeepingMs(systemTimers, setupCheckMs));
     this.#slot = config["slot.name"] ?? "debezium";
     const outbox = (config["blumfeld.outbox.table"] ?? "").trim();
     this.#isConfirmed = isConfirmed(config);
@@ -73,11 +78,13 @@ export class Upkeep {
     try {
       if (this.#changes.isBetweenTransactions && this.#stream.isIdle && queue.recordCount < waitingMax)
         await this.#place();
-      if (this.#isDue("slot", slotCheckMs)) this.#slotFacts = await slotFacts(session, this.#slot);
+      if (this.#isDue("slot", housekeepingMs(systemTimers, slotCheckMs)))
+        this.#slotFacts = await slotFacts(session, this.#slot);
       await this.#checkIfDue("tables", () => this.#checkTables());
       // The tables come first, or a new one would be reported as missing from a publication that it is about to join.
       await this.#checkIfDue("setup", () => this.#checkTables().then(() => noticeSetup(this.#running)));
-      if (this.#outbox !== null && this.#isDue("outbox", outboxCheckMs)) await this.#outbox.clean(this.#storedLsn);
+      if (this.#outbox !== null && this.#isDue("outbox", housekeepingMs(systemTimers, outboxCheckMs)))
+        await this.#outbox.clean(this.#storedLsn);
     } finally {
       this.#isWorking = false;
     }

@@ -1,6 +1,6 @@
 // Deletes the groups, internal topics and subjects of terminated queries and of ended push queries. It works from what
 // the cluster lists, so any server finishes what a killed one has left.
-import { backoffMs, sleep } from "@blumfeld/core/base";
+import { backoffMs, housekeepingMs, sleep } from "@blumfeld/core/base";
 import { applicationIdOf, isInternalOf, pushApplicationIn } from "../base/names.ts";
 import type { CommandLog } from "../commands/command-log.ts";
 import type { ServerParts } from "./parts.ts";
@@ -62,11 +62,8 @@ export class Cleaner {
         if (!this.#isClosed) logger.warn({ err }, "what ended queries have left cannot be deleted now");
         return [];
       });
-      await sleep(
-        timers,
-        stillRunning.length === 0 ? intervalMs : backoffMs(firstRetryMs, intervalMs, retries),
-        signal,
-      );
+      const pauseMs = housekeepingMs(timers, intervalMs);
+      await sleep(timers, stillRunning.length === 0 ? pauseMs : backoffMs(firstRetryMs, pauseMs, retries), signal);
       retries = signal.aborted || stillRunning.length === 0 ? 0 : retries + 1;
     }
   }

@@ -2,7 +2,7 @@
 // or was created again, new partitions, and gaps in partitions for which its group has no offsets.
 
 import type { Admin, PartitionOffset, PositionGap, TopicDescription, TopicPartitionInput } from "@blumfeld/client";
-import { sleep, uuidZero } from "@blumfeld/core/base";
+import { housekeepingMs, sleep, uuidZero } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import type { NoticeBoard } from "@blumfeld/service/notices";
 import { InputLedger, type NoticeStore } from "@blumfeld/service/notices";
@@ -145,7 +145,7 @@ export class InputWatch {
     const { context, groupId } = this.#options;
     let wasMissing = false;
     for (let checks = 1; !signal.aborted; checks++) {
-      await sleep(context.timers, checkIntervalMs, signal);
+      await sleep(context.timers, housekeepingMs(context.timers, checkIntervalMs), signal);
       const isLastCheck = signal.aborted;
       try {
         const described = await this.#describe(isLastCheck ? lastCheckMsMax : undefined);

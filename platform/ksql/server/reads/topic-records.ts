@@ -1,7 +1,8 @@
 // Reads a topic with a consumer that has no group, for PRINT and for queries that only filter and project.
 
 import { Consumer, type ConsumerOptions, type Message, type PartitionOffset, type Serde } from "@blumfeld/client";
-import { mebibyte } from "@blumfeld/core/base";
+import { housekeepingMs, mebibyte } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { RegistryClient } from "@blumfeld/registry/client";
 import type { User } from "@blumfeld/service";
 import type { ErrorDecision, OffsetReset, UnreadableRecord } from "@blumfeld/streams";
@@ -69,13 +70,14 @@ export async function* followTopic(
   const { signal, topic, user } = reading;
   await using consumer = await consumerOf(reading);
   consumer.assign(starts.map(({ offset, partition }) => ({ topic, partition, startAt: offset })));
-  let nextCheckMs = performance.now() + partitionCheckIntervalMs;
+  const intervalMs = housekeepingMs(systemTimers, partitionCheckIntervalMs);
+  let nextCheckMs = performance.now() + intervalMs;
   for (;;) {
     signal.throwIfAborted();
-    const messages = await consumer.poll(partitionCheckIntervalMs, { signal });
+    const messages = await consumer.poll(intervalMs, { signal });
     if (messages.length > 0) yield messages;
     if (performance.now() < nextCheckMs) continue;
-    nextCheckMs = performance.now() + partitionCheckIntervalMs;
+    nextCheckMs = performance.now() + intervalMs;
     const assigned = consumer.assignment();
     // Partitions are numbered from 0 without gaps, so the new ones are those beyond the number that is assigned.
     const added = (await partitionsOf(await user.admin(), topic)).filter(

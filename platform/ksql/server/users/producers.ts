@@ -1,5 +1,6 @@
 // The producers of INSERT … VALUES: one for each login, closed when it has not been used for a while.
 import { Producer } from "@blumfeld/client";
+import { housekeepingMs } from "@blumfeld/core/base";
 import type { User } from "@blumfeld/service";
 import type { EncodedRecord } from "../../engine/index.ts";
 import type { Context } from "../base/server-settings.ts";
@@ -36,7 +37,7 @@ export class Producers {
       usedMs: 0,
     };
     this.#open.set(user, shared);
-    this.#timer ??= timers.after(idleMsMax, () => this.#closeIdle());
+    this.#timer ??= timers.after(housekeepingMs(timers, idleMsMax), () => this.#closeIdle());
     shared.sendingCount++;
     try {
       await shared.producer.send(records);
@@ -58,6 +59,7 @@ export class Producers {
       this.#open.delete(user);
       void producer.close({ timeoutMs: 0 });
     }
-    this.#timer = this.#open.size === 0 ? null : timers.after(idleMsMax, () => this.#closeIdle());
+    this.#timer =
+      this.#open.size === 0 ? null : timers.after(housekeepingMs(timers, idleMsMax), () => this.#closeIdle());
   }
 }

@@ -1,4 +1,7 @@
 // The options of the connectors `kafka` and `upsert-kafka`, with Flink's names and defaults.
+
+import { housekeepingMs } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { ConnectedTable } from "../connector.ts";
 import { hidesMetadataOption, TableOptions } from "../table-options.ts";
 import { type WatermarkOptions, watermarkOptions } from "../watermark-options.ts";
@@ -162,7 +165,7 @@ export function kafkaTableOptions(table: ConnectedTable, isUpsert: boolean): Kaf
     properties,
     start: isUpsert ? { at: "earliest" } : startOf(options, properties),
     end: endOf(options),
-    discoveryMs: options.duration("scan.topic-partition-discovery.interval", 5 * 60_000),
+    discoveryMs: options.duration("scan.topic-partition-discovery.interval", housekeepingMs(systemTimers, 5 * 60_000)),
     watermarks: watermarkOptions(options),
     key: keyFormat === null || keyFormat === "" ? null : formatChoice(options, keyFormat, "key."),
     value:

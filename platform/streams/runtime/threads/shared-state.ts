@@ -1,5 +1,6 @@
 // The folder with the state that the worker threads of an application share. The main thread locks it, and deletes what no thread needs any more.
-import type { Logger } from "@blumfeld/core/base";
+import { housekeepingMs, type Logger } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type { StateDirectory } from "../state-directory.ts";
 
 /** How often the folder is searched for state that no thread needs any more. */
@@ -22,7 +23,7 @@ export class SharedState {
     this.#options = options;
     options.directory.claim();
     const startedMs = Date.now();
-    this.#cleaning = setInterval(() => void this.#clean(startedMs), cleanEveryMs);
+    this.#cleaning = setInterval(() => void this.#clean(startedMs), housekeepingMs(systemTimers, cleanEveryMs));
   }
 
   close(): void {

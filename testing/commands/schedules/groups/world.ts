@@ -5,10 +5,11 @@
 //   - the offsets in the shard are those that were acknowledged, and none went back
 //   - no partition is owned by two members that the coordinator counts as members of the generation
 import { strict as assert } from "node:assert";
-import { seededRandom } from "@blumfeld/core/base";
+import { housekeepingMs, seededRandom } from "@blumfeld/core/base";
 import type { Decision, GroupConfig, GroupRecord, GroupShard } from "@blumfeld/core/coordinator";
-import { TestShard, TestTopics } from "@blumfeld/core/coordinator/group/test-support";
+import { groupConfigDefaults, TestShard, TestTopics } from "@blumfeld/core/coordinator/group/test-support";
 import { ErrorCode } from "@blumfeld/core/protocol";
+import { systemTimers } from "@blumfeld/host/process";
 import { lastingState } from "./lasting-state.ts";
 
 export const groupId = "g";
@@ -70,7 +71,11 @@ export class World {
       this.partitionCounts.set(name, count);
       this.topics.set(name, count);
     }
-    const options = { topics: this.topics, config, seed };
+    const offsetsRetentionCheckIntervalMs = housekeepingMs(
+      systemTimers,
+      groupConfigDefaults.offsetsRetentionCheckIntervalMs,
+    );
+    const options = { topics: this.topics, config: { offsetsRetentionCheckIntervalMs, ...config }, seed };
     this.test = TestShard.empty(options);
     this.replica = TestShard.loading(options);
   }

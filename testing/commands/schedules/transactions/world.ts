@@ -4,9 +4,11 @@
 // add the partition to the transaction. Once the coordinator has decided to commit or abort a transaction, its markers are written one by one. They are written
 // again after the coordinator has moved to another broker. Late markers of an earlier coordinator arrive too.
 import { strict as assert } from "node:assert";
+import { housekeepingMs } from "@blumfeld/core/base";
 import type { ProducerAnswer, Transaction } from "@blumfeld/core/coordinator";
 import { isEpochExhausted, TestTransactions } from "@blumfeld/core/coordinator/transaction/test-support";
 import { ErrorCode } from "@blumfeld/core/protocol";
+import { systemTimers } from "@blumfeld/host/process";
 import { type BatchToWrite, type MarkerToWrite, WorldPartition } from "./partition.ts";
 import type { WorldProducer } from "./producer.ts";
 import type { WorldTransaction } from "./world-transaction.ts";
@@ -36,7 +38,7 @@ export class TransactionWorld {
   test = TestTransactions.empty({
     isTwoPhaseCommitEnabled: true,
     idExpirationMs,
-    idExpirationIntervalMs: idExpirationMs / 2,
+    idExpirationIntervalMs: housekeepingMs(systemTimers, idExpirationMs / 2),
   });
   readonly partitions = Array.from({ length: partitionCount }, () => new WorldPartition());
   /** Requests that reach the coordinator only after their senders have stopped waiting for them. */

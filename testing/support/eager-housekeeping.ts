@@ -1,0 +1,12 @@
+// Makes every periodic check run about once a second, in this process and in those that it starts.
+
+export const eagerEnvironment = { BLUMFELD_HOUSEKEEPING_MS: "1000" } as const;
+
+/** Returns a function that undoes it. A pace that is set already stays, and an empty one means the usual intervals. */
+export function hastenHousekeeping(): () => void {
+  if (process.env.BLUMFELD_HOUSEKEEPING_MS !== undefined) return () => {};
+  Object.assign(process.env, eagerEnvironment);
+  return () => {
+    delete process.env.BLUMFELD_HOUSEKEEPING_MS;
+  };
+}
