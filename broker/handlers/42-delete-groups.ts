@@ -37,6 +37,7 @@ export function createDeleteGroupsHandler(parts: Parts): Handler<typeof ApiKey.D
 
 /** Deletes the share state before the group itself, so that no state is left without a group. */
 async function deleteShareState({ shareStates }: Parts, groupId: string): Promise<number> {
-  const { group } = await shareStates.known(groupId);
-  return group?.isEmpty === true ? shareStates.delete(groupId, group.all) : ErrorCode.NONE;
+  const { errorCode, group } = await shareStates.known(groupId);
+  if (group === null) return errorCode;
+  return group.isEmpty ? shareStates.delete(groupId, group.all) : ErrorCode.NON_EMPTY_GROUP;
 }

@@ -99,13 +99,10 @@ async function alterTopic(
   stateEpoch: number,
   { partitions, topicId }: AlteredTopic,
 ): Promise<Row[]> {
-  const { shares } = parts.coordinators;
   const rows = await Promise.all(
     partitions.map(async ({ partitionIndex, startOffset }) => {
       const key = { groupId, topicId, partition: partitionIndex };
-      const { errorCode, errorMessage } = await shares.persistently(() =>
-        shares.anywhere.initialize(key, { stateEpoch, startOffset: Number(startOffset) }),
-      );
+      const { errorCode, errorMessage } = await parts.shareStates.reset(key, stateEpoch, Number(startOffset));
       return { partitionIndex, errorCode, errorMessage };
     }),
   );

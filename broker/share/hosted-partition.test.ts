@@ -70,3 +70,31 @@ test.each([
   expect([parked.size, timers.size]).toEqual([0, 0]);
   expect(wokenCount).toBeGreaterThan(0);
 });
+
+test.each([
+  { kind: "latest", startOffset: -1, errorCode: ErrorCode.NONE, stored: [7] },
+  { kind: "latest", startOffset: -1, errorCode: ErrorCode.FENCED_LEADER_EPOCH, stored: [7] },
+  { kind: "latest", startOffset: 0, errorCode: ErrorCode.NONE, stored: [] },
+  { kind: "earliest", startOffset: -1, errorCode: ErrorCode.NONE, stored: [] },
+])("a beginning that a restart would change is stored before any delivery: %j", async (row) => {
+  const { errorCode, kind, startOffset } = row;
+  const partition = { leaderEpoch: 1, isLeader: true, log: { logStartOffset: 0, highWatermark: 7 }, park() {} };
+  const stored: number[] = [];
+  const shares = {
+    config: { limits: () => ({}), offsetReset: () => ({ kind }) },
+    persistently: (ask: () => unknown) => ask(),
+    anywhere: {
+      read: async () => ({ errorCode: ErrorCode.NONE, state: { stateEpoch: 1, startOffset, batches: [] } }),
+      write: async (_key: unknown, write: { startOffset: number }) => {
+        stored.push(write.startOffset);
+        return { errorCode };
+      },
+    },
+  };
+  const key = { groupId: "g", topicId: "AAAAAAAAAAAAAAAAAAAAAQ" as never, partition: 0 };
+  const hosted = new HostedSharePartition(key, partition as unknown as Partition, { shares } as unknown as HostedParts);
+  await hosted.loaded;
+  expect(stored).toEqual(row.stored);
+  expect(hosted.state === null).toBe(errorCode !== ErrorCode.NONE);
+  if (errorCode !== ErrorCode.NONE) expect(hosted.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+});

@@ -100,6 +100,16 @@ export class HostedSharePartition {
       return;
     }
     const start = state.startOffset >= 0 ? state.startOffset : await this.beginning();
+    // The beginning depends on the moment. If it were chosen again after a restart, the waiting records would be skipped.
+    if (state.startOffset < 0 && shares.config.offsetReset(this.key.groupId).kind !== "earliest") {
+      const { leaderEpoch, stateEpoch } = this;
+      const write = { stateEpoch, leaderEpoch, startOffset: start, deliveryCompleteCount: 0, stateBatches: [] };
+      const { errorCode } = await shares.persistently(() => shares.anywhere.write(this.key, write), this.isWanted);
+      if (errorCode !== ErrorCode.NONE) {
+        this.errorCode = loadError(errorCode);
+        return;
+      }
+    }
     this.state = new SharePartition(state, start);
     this.state.moveStart(log.logStartOffset);
     // Adds the dead letters that the previous leader had not written, or had not recorded as written.

@@ -2,7 +2,14 @@
 // have some. The group lists a partition before the share coordinator creates its state, and removes it from the list only after the state has been deleted. So
 // an interruption never leaves state that is not in the list.
 import type { Uuid } from "@blumfeld/core/base";
-import { type SharedTopic, ShareGroup, type ShareInitialization, type ShareOutcome } from "@blumfeld/core/coordinator";
+import {
+  joinedTopics,
+  type SharedTopic,
+  ShareGroup,
+  type ShareInitialization,
+  type ShareKey,
+  type ShareOutcome,
+} from "@blumfeld/core/coordinator";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import type { GroupCoordinator } from "../coordinators/group-coordinator.ts";
 import type { ShareCoordinator } from "../coordinators/share-coordinator.ts";
@@ -46,19 +53,24 @@ export class ShareGroupStates {
           if (!(group instanceof ShareGroup)) return null;
           const { initialized, initializing } = group.states.get();
           const { groupEpoch, isEmpty } = group;
-          return { isEmpty, groupEpoch, initialized, all: new Map([...initializing, ...initialized]) };
+          return { isEmpty, groupEpoch, initialized, all: joinedTopics(initializing, initialized) };
         },
         ({ errorCode, answer }) => resolve({ errorCode, group: answer ?? null }),
       ),
     );
   }
 
-  /** Creates the missing share state. Call this after a heartbeat that assigns partitions without share state. */
+  /**
+   * Creates the missing share state. Call this after a heartbeat that assigns partitions which the group does not list.
+   * State that exists is kept: releases up to 0.4 deleted idle groups and left it behind, with the waiting jobs.
+   */
   async initialize(groupId: string, { stateEpoch, topics }: ShareInitialization): Promise<void> {
     const outcomes = await this.each(groupId, topics, (key) =>
-      this.shares.persistently(() =>
-        this.shares.anywhere.initialize(key, { stateEpoch, startOffset: startOffsetUnset }),
-      ),
+      this.shares.persistently(async () => {
+        const found = await this.shares.anywhere.summary(key);
+        if (found.errorCode !== ErrorCode.NONE || found.state) return found;
+        return this.shares.anywhere.initialize(key, { stateEpoch, startOffset: startOffsetUnset });
+      }),
     );
     const isDone = outcomes.every(({ errorCode }) => errorCode === ErrorCode.NONE);
     if (isDone) await this.confirm(groupId, topics);
@@ -78,6 +90,17 @@ export class ShareGroupStates {
         ({ errorCode, answer }) => resolve(answer ?? { errorCode, message: errorOf(errorCode).message }),
       ),
     );
+  }
+
+  /** Replaces a partition's share state. State from an earlier group of this name may have a higher epoch than the group. */
+  reset(key: ShareKey, groupEpoch: number, startOffset: number): Promise<ShareOutcome> {
+    return this.shares.persistently(async () => {
+      const found = await this.shares.anywhere.summary(key);
+      if (found.errorCode !== ErrorCode.NONE) return found;
+      const storedEpoch = found.state?.stateEpoch ?? groupEpoch;
+      const stateEpoch = storedEpoch > groupEpoch ? storedEpoch + 1 : groupEpoch;
+      return this.shares.anywhere.initialize(key, { stateEpoch, startOffset });
+    });
   }
 
   confirm(groupId: string, topics: ReadonlyMap<Uuid, SharedTopic>): Promise<number> {

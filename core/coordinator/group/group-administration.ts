@@ -11,7 +11,7 @@ import { ClassicGroup } from "./classic/classic-group.ts";
 import { noAssignment } from "./classic/classic-member.ts";
 import { type DescribedConsumerGroup, describeConsumerGroup } from "./consumer/consumer-describe.ts";
 import type { Refused } from "./consumer/refused.ts";
-import type { GroupOffsets } from "./offsets/group-offsets.ts";
+import { deletionBytesMax, type GroupOffsets, tombstoneBytesOf } from "./offsets/group-offsets.ts";
 import { type DescribedShareGroup, describeShareGroup } from "./share/share-describe.ts";
 import { type DescribedStreamsGroup, describeStreamsGroup } from "./streams/streams-describe.ts";
 import { StreamsGroup } from "./streams/streams-group.ts";
@@ -20,11 +20,6 @@ import { descriptionFields, keepDescription } from "./streams/topology-descripti
 export type ListedGroup = ListGroupsResponseInit["groups"][number];
 export type DescribedGroup = DescribeGroupsResponseInit["groups"][number];
 
-/**
- * The most tombstones that one step of the check for expired offsets and groups writes, in one batch. If there are more, the next step writes them a little
- * later.
- */
-const expiredRecordCountMax = 10_000;
 /**
  * One step of the check for expired offsets and groups ends when it has looked at about this many of them. A step blocks Node's event loop, so the check is
  * divided into many.
@@ -130,17 +125,20 @@ export class GroupAdministration {
     const records: GroupRecord[] = [];
     // The iterator stays valid when groups are added or deleted: it skips deleted groups and reaches new ones at the end.
     this.toExpire ??= this.context.groups.values();
-    for (let workCount = 0; workCount < expiryWorkMax && records.length < expiredRecordCountMax; ) {
+    let bytes = 0;
+    for (let workCount = 0; workCount < expiryWorkMax && bytes < deletionBytesMax; ) {
       const next = this.toExpire.next();
       if (next.done === true) {
         this.toExpire = null;
         break;
       }
       const group = next.value;
-      const isAllGone = this.offsets.expire(group, nowMs, records);
-      if (isAllGone && group.isEmpty) records.push(...group.tombstones());
+      const expired = this.offsets.expire(group, nowMs, records);
+      const tombstones = expired.isAllGone && group.mayExpire ? group.tombstones() : [];
+      records.push(...tombstones);
+      bytes += expired.bytes + tombstones.length * tombstoneBytesOf(group.groupId);
       workCount += this.offsets.expiryWorkOf(group.groupId);
     }
-    return { records: records.slice(0, expiredRecordCountMax), answer: this.toExpire !== null };
+    return { records, answer: this.toExpire !== null };
   }
 }

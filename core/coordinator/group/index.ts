@@ -17,3 +17,4 @@ export * from "./group-administration.ts";
 export * from "./group-shard.ts";
 export * from "./offsets/group-offsets.ts";
 export * from "./offsets/offset-store.ts";
+export { joinedTopics } from "./share/share-groups.ts";

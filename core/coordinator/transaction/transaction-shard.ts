@@ -40,6 +40,8 @@ import type { TransactionShardPorts, TransactionTimer } from "./transaction-conf
 
 /** How many expired transactional ids are removed in one step. The others follow immediately afterwards. */
 const idsExpiredPerDecisionMax = 500;
+/** A step also ends when its ids have so many bytes, because its tombstones must fit into one batch. */
+const expiredIdsBytesMax = 256 * 1024;
 const expiryKey = "id-expiry";
 const flexibleValueFrom = 1;
 
@@ -343,13 +345,17 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
   private expire(nowMs: number): TransactionDecision<void> {
     const { idExpirationMs, idExpirationIntervalMs } = this.ports.config;
     const records: TransactionEntry[] = [];
+    let bytes = 0;
+    let isFull = false;
     for (const { transactionalId, state, updateMs } of this.byId.values()) {
       if (state !== "Empty" && state !== "CompleteCommit" && state !== "CompleteAbort") continue;
       if (updateMs + idExpirationMs > nowMs) continue;
       records.push({ transactionalId, transaction: null });
-      if (records.length === idsExpiredPerDecisionMax) break;
+      bytes += Buffer.byteLength(transactionalId);
+      isFull = records.length === idsExpiredPerDecisionMax || bytes >= expiredIdsBytesMax;
+      if (isFull) break;
     }
-    this.scheduleExpiry(records.length === idsExpiredPerDecisionMax ? 1 : idExpirationIntervalMs);
+    this.scheduleExpiry(isFull ? 1 : idExpirationIntervalMs);
     return { records, answer: undefined };
   }
 

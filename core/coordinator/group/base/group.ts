@@ -48,6 +48,8 @@ export interface Group {
   /** The group's state, in the words that Kafka's tools show. */
   stateName(): string;
   readonly isEmpty: boolean;
+  /** Whether the periodic check deletes the group if it has no offsets. */
+  readonly mayExpire: boolean;
   readonly members: { readonly size: number };
   isSubscribedTo(topic: string): boolean;
   /** NONE (0) if the member may commit offsets; otherwise the error code for its request. */

@@ -78,6 +78,11 @@ export class ClassicGroup implements Group {
     return this.state === "Empty";
   }
 
+  /** A client that has been given its member id is about to join with it, and would find that id unknown. */
+  get mayExpire(): boolean {
+    return this.isEmpty && this.pendingJoin.size === 0;
+  }
+
   get usesConsumerProtocol(): boolean {
     return this.protocolType === consumerProtocolType;
   }

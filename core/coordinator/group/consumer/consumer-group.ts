@@ -233,6 +233,10 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, Target> impleme
   offsetsExpireFrom(): OffsetsExpireFrom {
     return { kind: "commit" };
   }
+
+  get mayExpire(): boolean {
+    return this.isEmpty;
+  }
 }
 
 function ownerKey(topic: Uuid, partition: number): string {

@@ -82,10 +82,14 @@ export interface OffsetDeleteAnswer {
 /** From this version of OffsetCommit on, there are error codes for a stale member epoch and for a missing group. */
 const consumerProtocolCommitFrom = 9;
 
-/** The maximum size in bytes of the tombstones that one call writes for deleted topics: well below the largest batch of the internal topic. */
-const deletionBytesMax = 256 * 1024;
+/** The maximum size in bytes of the tombstones that one call writes: well below the largest batch of the internal topic. */
+export const deletionBytesMax = 256 * 1024;
 /** The size in bytes of a tombstone without the names in it. */
 const tombstoneBytes = 48;
+
+export function tombstoneBytesOf(groupId: string, topic = ""): number {
+  return Buffer.byteLength(groupId) + Buffer.byteLength(topic) + tombstoneBytes;
+}
 
 export class GroupOffsets {
   private readonly context: GroupContext;
@@ -225,7 +229,7 @@ export class GroupOffsets {
     for (const groupId of this.context.groups.keys()) {
       const add = (topic: string, partition: number): void => {
         records.push(offsetCommitTombstone(groupId, topic, partition));
-        bytes += Buffer.byteLength(groupId) + Buffer.byteLength(topic) + tombstoneBytes;
+        bytes += tombstoneBytesOf(groupId, topic);
       };
       for (const [topic, partitions] of this.store.ofGroup(groupId) ?? []) {
         if (!names.has(topic)) continue;
@@ -262,28 +266,32 @@ export class GroupOffsets {
   }
 
   /**
-   * Adds a tombstone to `records` for each expired offset of the group. Returns true if the group then has no offsets left, not even in an open transaction.
+   * Adds a tombstone to `records` for each expired offset of the group, and leaves those beyond `deletionBytesMax` to
+   * the next check. Returns their size, and whether the group then has no offsets, not even in an open transaction.
    */
-  expire(group: Group, nowMs: number, records: GroupRecord[]): boolean {
+  expire(group: Group, nowMs: number, records: GroupRecord[]): { bytes: number; isAllGone: boolean } {
     const { groupId } = group;
+    let bytes = 0;
     const offsets = this.store.ofGroup(groupId);
     let isAllGone = !this.store.hasPendingOfGroup(groupId);
-    if (offsets === undefined) return isAllGone;
+    if (offsets === undefined) return { bytes, isAllGone };
     const from = group.offsetsExpireFrom();
-    if (from.kind === "never") return false;
+    if (from.kind === "never") return { bytes, isAllGone: false };
     for (const [topic, partitions] of offsets) {
       if (group.isSubscribedTo(topic)) {
         isAllGone = false;
         continue;
       }
       for (const [partition, stored] of partitions) {
+        if (bytes >= deletionBytesMax) return { bytes, isAllGone: false };
         const sinceMs = from.kind === "commit" ? stored.commitTimestampMs : from.sinceMs;
-        if (this.isExpired(stored, sinceMs, nowMs) && !this.store.hasPending(groupId, topic, partition))
+        if (this.isExpired(stored, sinceMs, nowMs) && !this.store.hasPending(groupId, topic, partition)) {
           records.push(offsetCommitTombstone(groupId, topic, partition));
-        else isAllGone = false;
+          bytes += tombstoneBytesOf(groupId, topic);
+        } else isAllGone = false;
       }
     }
-    return isAllGone;
+    return { bytes, isAllGone };
   }
 
   private isExpired(stored: StoredOffset, sinceMs: number, nowMs: number): boolean {

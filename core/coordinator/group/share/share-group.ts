@@ -53,6 +53,8 @@ export function newShareMember(memberId: string): ShareMember {
 export class ShareGroup extends AssignedGroup<ShareMember, ShareAssigned> implements Group {
   readonly type = "share";
   readonly protocolTypeName = "share";
+  /** Its position is in the share state, so a queue that waits for its workers has neither members nor offsets. */
+  readonly mayExpire = false;
   readonly states: UndoValue<SharePartitionStates>;
   /** Only in memory, not in records: whether the topics may have changed since their hash was computed. */
   isMetadataStale = true;

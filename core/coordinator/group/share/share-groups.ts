@@ -309,7 +309,9 @@ export class ShareGroups {
     if (missing.size === 0 || (!hasNew && nowMs < group.initializingUntilMs)) return null;
     group.initializingUntilMs = nowMs + initializationMsMax;
     if (hasNew)
-      records.push(shareStatesRecord(group.groupId, { ...states, initializing: joined(states.initializing, missing) }));
+      records.push(
+        shareStatesRecord(group.groupId, { ...states, initializing: joinedTopics(states.initializing, missing) }),
+      );
     return { stateEpoch: groupEpoch, topics: missing };
   }
 
@@ -324,7 +326,7 @@ export class ShareGroups {
     if (!group.isEmpty)
       return { records: [], answer: refused(ErrorCode.NON_EMPTY_GROUP, `Group ${groupId} is not empty.`) };
     const states = group.states.get();
-    const after = { ...states, initializing: joined(states.initializing, topics) };
+    const after = { ...states, initializing: joinedTopics(states.initializing, topics) };
     return { records: topics.size === 0 ? [] : [shareStatesRecord(groupId, after)], answer: group.groupEpoch };
   }
 
@@ -335,7 +337,7 @@ export class ShareGroups {
     const states = group.states.get();
     const after: SharePartitionStates = {
       initializing: without(states.initializing, topics),
-      initialized: joined(states.initialized, topics),
+      initialized: joinedTopics(states.initialized, topics),
       deleting: states.deleting,
     };
     return { records: [shareStatesRecord(groupId, after)], answer: undefined };
@@ -423,7 +425,10 @@ function only(assigned: ShareAssigned, isWanted: (topicId: Uuid) => boolean): Sh
   return assigned;
 }
 
-function joined(one: ReadonlyMap<Uuid, SharedTopic>, other: ReadonlyMap<Uuid, SharedTopic>): Map<Uuid, SharedTopic> {
+export function joinedTopics(
+  one: ReadonlyMap<Uuid, SharedTopic>,
+  other: ReadonlyMap<Uuid, SharedTopic>,
+): Map<Uuid, SharedTopic> {
   const all = new Map(one);
   for (const [id, { name, partitions }] of other)
     all.set(id, { name, partitions: new Set([...(all.get(id)?.partitions ?? []), ...partitions]) });

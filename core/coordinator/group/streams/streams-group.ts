@@ -218,6 +218,10 @@ export class StreamsGroup extends AssignedGroup<StreamsMember, TaskTarget, Epoch
   offsetsExpireFrom(): OffsetsExpireFrom {
     return { kind: "commit" };
   }
+
+  get mayExpire(): boolean {
+    return this.isEmpty;
+  }
 }
 
 function* keysOf(tasks: Tasks["active"]): Generator<string> {
