@@ -407,6 +407,7 @@ async function openLogs(
   // The log manager; null until it is open. If the last working log directory fails before that, `LogManager.open` rejects, and `parts.onFailure` is not
   // called.
   let opened: LogManager | null = null;
+  const spellings = metadata.image.topics.namesByLowerCase();
   const logManager = await LogManager.open({
     ...ports,
     directories: settings.shape.logDirectories,
@@ -426,6 +427,7 @@ async function openLogs(
       highWatermarkMs: settings.get("replica.high.watermark.checkpoint.interval.ms"),
       producerExpirationMs: settings.get("producer.id.expiration.check.interval.ms"),
     },
+    spellingOf: (topic) => metadata.image.topics.get(topic)?.name ?? spellings.get(topic.toLowerCase()),
     isStray: ({ topic, partition }, topicId) => {
       const known = metadata.image.topics.get(topic);
       if (known === undefined || (topicId !== null && known.id !== topicId)) return true;

@@ -204,7 +204,7 @@ class Produce extends WheelTimer {
     const partition = this.parts.partitions.get(topic, part.index);
     const problem = this.partitionProblem(partition, topic, part.index, records);
     if (problem !== ErrorCode.NONE) {
-      part.refuse(problem);
+      part.refuse(problem, partition && this.parts.partitions.folderProblemOf(partition));
       return;
     }
     if (this.acks === 1 && this.mayHaveSuccessor(partition!)) part.needsCommit = true;

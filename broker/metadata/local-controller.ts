@@ -1,4 +1,6 @@
 // Composes the controller of a node that has this role, with what it knows of the brokers and the channel to it.
+
+import { type Disk, DiskError } from "@blumfeld/core/base";
 import {
   bootstrapRecords,
   Controller,
@@ -57,6 +59,9 @@ export function startLocalController(options: MetadataNodeOptions, parts: LocalC
     idleIntervalMs: settings.get("metadata.max.idle.interval.ms"),
     replicaReports: reportedLogs,
     brokerHealth: reportedHealth,
+    isCaseIgnored: [storage.metadataDirectory.path, ...settings.shape.logDirectories].some((path) =>
+      ignoresCase(disk, path),
+    ),
     onDecided: (context, records) => uncleanElections.onDecided(context, records),
     firstRecords: () => {
       const bootstrap = readBootstrap(disk, storage.metadataDirectory.path);
@@ -80,6 +85,16 @@ export function startLocalController(options: MetadataNodeOptions, parts: LocalC
     committedOffset: () => quorum.highWatermark - 1,
   });
   return { controller, channel: channelTo(controller, watch, options, publisher) };
+}
+
+/** Every formatted directory has a `meta.properties`. One that has failed is reported when its logs are opened. */
+function ignoresCase(disk: Disk, directory: string): boolean {
+  try {
+    return disk.status(`${directory}/META.PROPERTIES`) !== null;
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    return false;
+  }
 }
 
 function channelTo(

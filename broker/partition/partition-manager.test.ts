@@ -1,8 +1,11 @@
 // Checks that a large metadata change is applied in parts, with pauses in between: other requests do not wait for it, and a topic that is deleted during a
 // pause does not come back.
-import type { Clock } from "@blumfeld/core/base";
+import type { Clock, Uuid } from "@blumfeld/core/base";
 import { partitionIndexOf } from "@blumfeld/core/model";
+import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { systemClock } from "@blumfeld/host/process";
+import { DesktopDisk } from "@blumfeld/testing/support/log/desktop-disk.ts";
+import { plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { afterEach, describe, expect, it } from "vitest";
 import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { openingMsMax } from "./partition-manager.ts";
@@ -67,6 +70,33 @@ describe("PartitionManager", () => {
       if (open < 60) expect(fixture.broker.parts.partitions.get("large", open)).toBeNull();
     }
     expect(new Set(seen).size).toBeGreaterThan(3);
+  });
+
+  it("gives a leader and a follower their logs once the folders are free, and says why they wait", async () => {
+    fixture = await BrokerFixture.start({ disk: DesktopDisk.create() });
+    const { partitions } = fixture.broker.parts;
+    const remove = (topicId: Uuid) => fixture!.apply([{ type: "RemoveTopicRecord", version: 0, value: { topicId } }]);
+    const firstIds = ["led", "followed"].map((name) => fixture!.createTopic({ name }));
+    remove(fixture.createTopic({ name: "Led" }));
+    const twinIds = [
+      fixture.createTopic({ name: "LED" }),
+      fixture.createTopic({ name: "FOLLOWED", replicas: [2, 1], leader: 2 }),
+    ];
+    const logIdsOf = (...names: string[]) => names.map((name) => partitions.get(name, 0)?.log?.topicId);
+    await expect.poll(() => partitions.get("FOLLOWED", 0)).not.toBeNull();
+    expect(logIdsOf("led", "followed", "LED", "FOLLOWED")).toEqual([...firstIds, undefined, undefined]);
+    const client = await fixture.client();
+    const topicData = [{ name: "LED", partitionData: [{ index: 0, records: plainBatch(1) }] }];
+    const { responses } = await client.ask(ApiKey.Produce, 9, { acks: 1, timeoutMs: 1000, topicData });
+    expect(responses[0]!.partitionResponses[0]).toMatchObject({
+      errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+      errorMessage: expect.stringContaining("LED-0 would share the folder of led-0"),
+    });
+    remove(firstIds[0]!);
+    await expect.poll(() => logIdsOf("LED", "FOLLOWED")).toEqual([twinIds[0], undefined]);
+    expect(partitions.get("LED", 0)!.leaderProblem(-1)).toBe(ErrorCode.NONE);
+    remove(firstIds[1]!);
+    await expect.poll(() => logIdsOf("LED", "FOLLOWED")).toEqual(twinIds);
   });
 
   it("does not open what was deleted while it waited", async () => {

@@ -1,9 +1,17 @@
 // The partitions of this broker. Applies metadata: opens and deletes logs, takes on and gives up leadership, passes on topic settings. Makes no decisions about
 // metadata. Where a log cannot be opened because a disk fails, requests get KAFKA_STORAGE_ERROR.
-import { type Clock, type Disk, DiskError, type Logger, type Timers, type Uuid } from "@blumfeld/core/base";
+import {
+  type Clock,
+  type Disk,
+  DiskError,
+  type Logger,
+  type TimerHandle,
+  type Timers,
+  type Uuid,
+} from "@blumfeld/core/base";
 import type { MetadataDelta, MetadataImage, TopicImage } from "@blumfeld/core/controller";
-import type { LogManager, PartitionLog } from "@blumfeld/core/log";
-import { partitionIndexOf, type TopicPartition } from "@blumfeld/core/model";
+import { FolderTaken, type LogManager, type PartitionLog } from "@blumfeld/core/log";
+import { partitionIndexOf } from "@blumfeld/core/model";
 import { LogRemovals } from "./log-removals.ts";
 import { Partition, type PartitionContext } from "./partition.ts";
 import type { PartitionRemote } from "./partition-remote.ts";
@@ -26,6 +34,8 @@ export interface PartitionObserver {
  * open, clients are told to retry their requests for it. An Apache Kafka broker answers in the same way while it has not caught up with the metadata.
  */
 export const openingMsMax = 25;
+/** The time between two attempts to create a log whose folder is taken. */
+const folderRetryMs = 1000;
 
 export interface PartitionManagerParts {
   readonly nodeId: number;
@@ -53,6 +63,9 @@ export class PartitionManager implements PartitionContext {
   private readonly observers = new Map<string, PartitionObserver[]>();
   /** Partitions whose logs are not open yet, in the order of the metadata. Each is looked up again when it is opened: its topic may have been deleted. */
   private unopened: { topicId: Uuid; index: number }[] = [];
+  /** The partitions that have no log because its folder is taken, each with the reason. */
+  private readonly blocked = new Map<Partition, string>();
+  private retryTimer: TimerHandle | null = null;
   private readonly removals: LogRemovals;
   private image: MetadataImage | null = null;
   /** True once the broker is stopping: then it leads no partition any more. */
@@ -215,10 +228,16 @@ export class PartitionManager implements PartitionContext {
   }
 
   private addPartition(topic: TopicImage, index: number, directoryId: Uuid | undefined): Partition {
-    // Topics can be deleted and created again with the same name and another id. The log of the earlier topic is gone by now, because the delta listed that
-    // topic as removed. So `openLog` cannot open the wrong log.
-    const log = this.openLog({ topic: topic.name, partition: partitionIndexOf(index) }, topic.id, directoryId);
-    const partition = new Partition(this, topic.name, topic.id, index, log);
+    const log = this.openLog(topic, index, directoryId);
+    const partition = new Partition(this, topic.name, topic.id, index, log instanceof DiskError ? null : log);
+    if (log instanceof DiskError) {
+      const fields = { topic: topic.name, partition: index, code: log.code };
+      this.parts.logger.error(fields, `the log cannot be opened: ${log.message}`);
+    }
+    if (log instanceof FolderTaken) {
+      this.blocked.set(partition, log.reason);
+      this.retryTimer ??= this.parts.timers.after(folderRetryMs, this.retryBlocked);
+    }
     let partitions = this.byTopicId.get(topic.id);
     if (partitions === undefined) {
       partitions = [];
@@ -230,21 +249,38 @@ export class PartitionManager implements PartitionContext {
   }
 
   /** Opens the log in the directory that the metadata names, if this broker has that directory. Otherwise `LogManager` chooses one. */
-  private openLog(topicPartition: TopicPartition, topicId: Uuid, directoryId: Uuid | undefined): PartitionLog | null {
+  private openLog(topic: TopicImage, index: number, directoryId: Uuid | undefined): PartitionLog | DiskError {
+    const topicPartition = { topic: topic.name, partition: partitionIndexOf(index) };
     const directory = directoryId === undefined ? null : this.replication.directoryOf(directoryId);
-    const options = { topicId, isNew: !this.isLoadingImage, ...(directory === null ? {} : { directory }) };
+    const options = { topicId: topic.id, isNew: !this.isLoadingImage, ...(directory === null ? {} : { directory }) };
     this.removals.finish(topicPartition);
     try {
       return this.parts.logManager.getOrCreate(topicPartition, options);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.parts.logger.error(
-        { topic: topicPartition.topic, partition: topicPartition.partition, code: error.code },
-        `the log cannot be opened: ${error.message}`,
-      );
-      return null;
+      return error;
     }
   }
+
+  /** Why the partition has no log although its disk works; otherwise null. */
+  folderProblemOf(partition: Partition): string | null {
+    return this.blocked.get(partition) ?? null;
+  }
+
+  private readonly retryBlocked = (): void => {
+    for (const partition of [...this.blocked.keys()]) {
+      const { index, topicId } = partition;
+      const topic = this.image?.topics.byId.get(topicId);
+      const image = topic?.partitions[index];
+      if (topic === undefined || !image?.replicas.includes(this.nodeId)) continue;
+      const directoryId = image.directories[image.replicas.indexOf(this.nodeId)];
+      if (this.openLog(topic, index, directoryId) instanceof FolderTaken) continue;
+      // A partition takes on its role when it is added, so it is added again with its log.
+      this.removePartition(partition, false);
+      this.applyPartition(topic, index);
+    }
+    this.retryTimer = this.blocked.size === 0 ? null : this.parts.timers.after(folderRetryMs, this.retryBlocked);
+  };
 
   private removeTopic(name: string, id: Uuid): void {
     for (const partition of this.byTopicId.get(id) ?? [])
@@ -260,6 +296,7 @@ export class PartitionManager implements PartitionContext {
     const wasLeader = partition.isLeader;
     const partitions = this.byTopicId.get(partition.topicId);
     if (partitions !== undefined) partitions[partition.index] = undefined;
+    this.blocked.delete(partition);
     partition.retire();
     this.replication.onRemoved(partition);
     if (wasLeader) for (const observer of this.observersOf(partition.topic)) observer.onResigned(partition);
@@ -272,6 +309,7 @@ export class PartitionManager implements PartitionContext {
   /** Call this before the logs are closed: writes all that was appended, and answers all waiting requests. */
   async close(): Promise<void> {
     this.isClosed = true;
+    this.retryTimer?.cancel();
     this.removals.finishAll();
     await this.writeTurn.drain();
     for (const partition of this.all()) {

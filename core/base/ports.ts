@@ -55,6 +55,12 @@ export class DiskError extends Error {
   }
 }
 
+/** Whether a rename has failed as it does on Windows while a file is open. Takes a DiskError or the system's error. */
+export function isRenameRefused(error: unknown): boolean {
+  const { code } = error as { code?: string };
+  return code === "EPERM" || code === "EACCES" || code === "EBUSY";
+}
+
 export interface DirectoryEntry {
   readonly name: string;
   readonly isDirectory: boolean;

@@ -133,6 +133,7 @@ export interface ControllerOptions {
   readonly firstRecords: () => readonly MetadataRecordInit[];
   readonly replicaReports?: ReplicaReports;
   readonly brokerHealth?: BrokerHealth;
+  readonly isCaseIgnored?: boolean;
   /** Is called with the records of each decision, before they change the image. */
   readonly onDecided?: (context: DecideContext, records: readonly MetadataRecordInit[]) => void;
 }
@@ -246,6 +247,7 @@ export class Controller implements QuorumListener {
       nextOffset: quorum.nextOffset,
       replicaReports: this.options.replicaReports,
       brokerHealth: this.options.brokerHealth,
+      isCaseIgnored: this.options.isCaseIgnored,
     };
   }
 

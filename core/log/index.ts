@@ -23,6 +23,7 @@ export {
   LogCleaner,
 } from "./cleaner/log-cleaner.ts";
 export { LogDirectoryProblem } from "./directories/log-directory.ts";
+export { FolderTaken } from "./directories/log-folders.ts";
 export * from "./directories/log-manager.ts";
 export * from "./directories/log-manager-options.ts";
 export * from "./files/checkpoint-files.ts";

@@ -5,6 +5,7 @@ import { close, closeSync } from "node:fs";
 import { promisify } from "node:util";
 
 export interface DescriptorHolder {
+  readonly path: string;
   /** The file descriptor; -1 while it is closed. */
   descriptor: number;
   /** Whether the descriptor was used since `evict` last considered closing it. */
@@ -79,6 +80,11 @@ export class Descriptors {
         closeSync(this.takeAt(this.hand));
       }
     }
+  }
+
+  /** Closes the descriptors of these files unless an operation is using them. The next use opens a file again. */
+  closeIdle(isMeant: (path: string) => boolean): void {
+    for (const holder of [...this.holders]) if (holder.operationCount === 0 && isMeant(holder.path)) this.close(holder);
   }
 
   /** Takes a descriptor from its holder. The caller closes it. */

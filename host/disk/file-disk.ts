@@ -33,6 +33,7 @@ import { directoryIdentity } from "./directory-identity.ts";
 import { isPageCacheBusy, isPageCacheCongested } from "./dirty-pages.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { lockHolder, takeLock } from "./file-lock.ts";
+import { renamePatiently, renamePatientlyAsync } from "./refused-rename.ts";
 import { syncDirectory, syncDirectoryAsync } from "./sync-directory.ts";
 import { type OpenMode, SystemFile } from "./system-file.ts";
 import { removeTree, Unlinker } from "./unlink.ts";
@@ -118,12 +119,16 @@ export class FileDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    attempt(from, "rename", () => this.unlinker.rename(from, to));
+    attempt(from, "rename", () => this.renameNow(from, to));
+  }
+
+  private renameNow(from: string, to: string): void {
+    renamePatiently({ from, to, descriptors: this.descriptors }, () => this.unlinker.rename(from, to));
   }
 
   async renameAsync(from: string, to: string): Promise<void> {
     try {
-      await promisify(rename)(from, to);
+      await renamePatientlyAsync({ from, to, descriptors: this.descriptors }, promisify(rename));
     } catch (error) {
       throw diskFailure(error, from, "rename");
     }
@@ -163,7 +168,7 @@ export class FileDisk implements Disk {
       } finally {
         closeSync(descriptor);
       }
-      this.unlinker.rename(temporary, path);
+      this.renameNow(temporary, path);
     });
     this.syncDirectory(dirname(path));
   }

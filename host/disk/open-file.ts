@@ -7,6 +7,7 @@ import type { DescriptorHolder, Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 
 export class OpenFile implements DescriptorHolder {
+  path: string;
   descriptor: number;
   wasUsed = false;
   operationCount = 0;
@@ -21,7 +22,8 @@ export class OpenFile implements DescriptorHolder {
    */
   private hasFailed = false;
 
-  private constructor(descriptor: number, descriptors: Descriptors) {
+  private constructor(path: string, descriptor: number, descriptors: Descriptors) {
+    this.path = path;
     this.descriptors = descriptors;
     this.descriptor = descriptor;
     descriptors.add(this);
@@ -29,12 +31,12 @@ export class OpenFile implements DescriptorHolder {
 
   /** Throws the system's error if the file cannot be opened. */
   static open(path: string, flags: number, descriptors: Descriptors): OpenFile {
-    return new OpenFile(openWithoutAccessTime(path, flags), descriptors);
+    return new OpenFile(path, openWithoutAccessTime(path, flags), descriptors);
   }
 
   /** Like `open`, but on the thread pool. */
   static async openAsync(path: string, flags: number, descriptors: Descriptors): Promise<OpenFile> {
-    return new OpenFile(await openWithoutAccessTimeAsync(path, flags), descriptors);
+    return new OpenFile(path, await openWithoutAccessTimeAsync(path, flags), descriptors);
   }
 
   /** Returns the number of bytes read. It is smaller than the length of `target` only at the end of the file. Throws the system's error. */

@@ -17,6 +17,7 @@ import { DiskError, type DiskFile, type FileBytes, mebibyte } from "@blumfeld/co
 import type { Descriptors } from "./descriptors.ts";
 import { diskFailure } from "./disk-failure.ts";
 import { OpenFile } from "./open-file.ts";
+import { renamePatiently } from "./refused-rename.ts";
 import { syncDirectory } from "./sync-directory.ts";
 import { syncPath, syncPathAsync } from "./sync-path.ts";
 
@@ -150,7 +151,8 @@ export class SystemFile implements DiskFile {
       copy = OpenFile.open(path, flagsOf.append | constants.O_TRUNC, this.descriptors);
       copyStart(this.acquire(), copy, sizeBytes);
       fsyncSync(copy.descriptor);
-      renameSync(path, this.path);
+      renamePatiently({ from: path, to: this.path, descriptors: this.descriptors }, renameSync);
+      copy.path = this.path;
     } catch (error) {
       copy?.close();
       rmSync(path, { force: true });
@@ -175,11 +177,12 @@ export class SystemFile implements DiskFile {
 
   renameTo(path: string): void {
     try {
-      renameSync(this.path, path);
+      renamePatiently({ from: this.path, to: path, descriptors: this.descriptors }, renameSync);
     } catch (error) {
       throw diskFailure(error, this.path, "rename");
     }
     this.path = path;
+    this.file.path = path;
   }
 
   close(): void {

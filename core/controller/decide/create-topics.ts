@@ -1,7 +1,13 @@
 // CreateTopics: validates names, replica assignments and settings. Returns, for each topic, the records to write and the result for the response, which
 // includes the topic's settings.
 import { randomUuid } from "../../base/index.ts";
-import { topicNameProblem } from "../../model/index.ts";
+import {
+  clusterMetadataTopic,
+  consumerOffsetsTopic,
+  shareGroupStateTopic,
+  topicNameProblem,
+  transactionStateTopic,
+} from "../../model/index.ts";
 import { describedTopicNames, describeTopicSetting } from "../../model/settings/index.ts";
 import {
   type CreateTopicsRequest,
@@ -49,13 +55,36 @@ export function createTopics(
 ): Decision<CreateTopicsResponseInit> {
   checkPartitionCount(context, request);
   const records: MetadataRecordInit[] = [];
+  const folderNames = context.isCaseIgnored === true ? takenFolderNames(context) : null;
   const topics = request.topics.map((topic): CreateTopicsResponseCreatableTopicResultInit => {
-    const outcome = createTopic(context, topic, rights);
+    const outcome = caseRefusal(context, topic.name, folderNames) ?? createTopic(context, topic, rights);
     if ("errorCode" in outcome) return { name: topic.name, ...outcome };
+    folderNames?.set(topic.name.toLowerCase(), topic.name);
     for (const record of outcome.records) records.push(record);
     return outcome.result;
   });
   return decisionOf({ topics }, request.validateOnly ? [] : records);
+}
+
+/** The names of topics by their lower case, with those that the broker creates when it needs them. */
+function takenFolderNames({ image }: DecideContext): Map<string, string> {
+  const names = image.topics.namesByLowerCase();
+  for (const name of [clusterMetadataTopic, consumerOffsetsTopic, transactionStateTopic, shareGroupStateTopic])
+    names.set(name, name);
+  return names;
+}
+
+function caseRefusal(
+  { image }: DecideContext,
+  name: string,
+  taken: ReadonlyMap<string, string> | null,
+): Refusal | null {
+  const other = taken?.get(name.toLowerCase()) ?? name;
+  if (other === name || image.topics.get(name) !== undefined) return null;
+  return refusal(
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    `Topic '${name}' collides with topic '${other}': the cluster's disk ignores case, so both would have the same folders. Choose another name.`,
+  );
 }
 
 function checkPartitionCount(context: DecideContext, request: CreateTopicsRequest): void {

@@ -43,6 +43,8 @@ export interface DecideContext {
   /** Without reports, elections follow Kafka's rules. */
   readonly replicaReports?: ReplicaReports | undefined;
   readonly brokerHealth?: BrokerHealth | undefined;
+  /** Whether a disk of this node takes names that differ only in case for the same. */
+  readonly isCaseIgnored?: boolean | undefined;
 }
 
 export interface Decision<Answer> {

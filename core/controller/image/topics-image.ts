@@ -76,6 +76,11 @@ export class TopicsImage {
     return null;
   }
 
+  /** Looks at every topic. */
+  namesByLowerCase(): Map<string, string> {
+    return new Map(Array.from(this.byName.keys(), (name) => [name.toLowerCase(), name]));
+  }
+
   private known(id: Uuid, what: string): TopicImage {
     const topic = this.byId.get(id);
     assert(topic !== undefined, `a ${what} refers to topic ${id}, which does not exist in the metadata`);

@@ -35,6 +35,8 @@ export interface LogManagerOptions {
    * Called for each partition found at start-up. Returns true if this broker should not have the partition; its folder is then renamed to `-stray` and kept.
    */
   readonly isStray?: (topicPartition: TopicPartition, topicId: Uuid | null) => boolean;
+  /** The name of the existing topic that differs from `topic` at most in case. Some disks list all names in lower case. */
+  readonly spellingOf?: (topic: string) => string | undefined;
   readonly onProgress?: (progress: LoadProgress) => void;
   /** num.recovery.threads.per.data.dir: how many logs of a directory are checked at a time after an unclean shutdown. */
   readonly recoveringLogsMax?: number;

@@ -6,7 +6,7 @@ import { type LogEnvironment, producerIdExpirationMsDefault } from "../base/envi
 import { IndexCache, indexCacheBytesMaxDefault } from "../base/index-cache.ts";
 import { type LogSpace, unlimitedSpace } from "../base/log-space.ts";
 import { cleanerSettingsDefault, LogCleaner } from "../cleaner/log-cleaner.ts";
-import { type FolderContent, suffixedFolderName } from "../files/file-names.ts";
+import { suffixedFolderName } from "../files/file-names.ts";
 import { createLog } from "../log-loader.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { DelayedRemoval } from "../retention/delayed-removal.ts";
@@ -15,7 +15,8 @@ import { earlierLogOf } from "../tiered-log.ts";
 import { BackgroundTimers } from "./background-timers.ts";
 import { DirectoryChoice } from "./directory-choice.ts";
 import { FirstSegmentFiles } from "./first-segment-files.ts";
-import { LogDirectory, removeFilesOf } from "./log-directory.ts";
+import { LogDirectory } from "./log-directory.ts";
+import { LogFolders } from "./log-folders.ts";
 import {
   backoffLookMs,
   epochsSliceMs,
@@ -43,8 +44,7 @@ export class LogManager {
   private readonly moves = new Map<TopicPartitionKey, ReplicaMove>();
   /** Chooses the directory of each new log. */
   private readonly choice: DirectoryChoice;
-  /** Folders that have a partition's name, but were empty at the start or held other files. They may belong to another program. */
-  private readonly foreignFolders = new Map<string, FolderContent>();
+  private readonly folders: LogFolders;
   /** Replicas whose move to another directory was not complete when the last process ended. */
   private readonly halfMoved: { topicPartition: TopicPartition; folder: string }[] = [];
   private readonly timers: BackgroundTimers;
@@ -74,6 +74,15 @@ export class LogManager {
     const { disk, clock, random, logger } = options;
     this.timers = new BackgroundTimers(options.timers);
     this.removal = new DelayedRemoval(disk, logger);
+    this.folders = new LogFolders({
+      ...options,
+      removal: this.removal,
+      logs: () => this.byKey.values(),
+      writeCheckpoints: (path) => {
+        this.environment.saveRecoveryPoints(path);
+        this.saveCleanedOffsets(path);
+      },
+    });
     this.firstFiles = new FirstSegmentFiles(
       { ...options, timers: this.timers },
       (log) => this.log(log.topicPartition) === log,
@@ -154,7 +163,8 @@ export class LogManager {
     const known = this.byKey.get(key);
     if (known !== undefined) {
       if (options.topicId !== null && known.topicId === null) known.setTopicId(options.topicId);
-      return known;
+      if (options.topicId === null || known.topicId === options.topicId) return known;
+      this.folders.putAside(this.take(topicPartition)!);
     }
     const offline = this.dirs.find(({ isOffline }) => isOffline);
     if (options.isNew === false && offline !== undefined)
@@ -164,9 +174,11 @@ export class LogManager {
         `${key} cannot be created, because its log may be in an offline directory:`,
       );
     const directory = this.choice.forNew(key, options.directory);
-    const place = { topicPartition: { topic, partition }, directory, folder: `${directory}/${key}` };
-    if (this.foreignFolders.get(place.folder) === "foreign")
-      throw new DiskError("EEXIST", place.folder, "a log cannot be created in a folder that contains something else:");
+    const place = {
+      topicPartition: { topic, partition },
+      directory,
+      folder: this.folders.claim(topicPartition, directory),
+    };
     const log = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
     this.byKey.set(key, log);
     this.firstFiles.add(log);
@@ -209,6 +221,7 @@ export class LogManager {
     void before?.cancel();
     if (current.directory === directory) return;
     const path = this.choice.named(directory).path;
+    this.folders.claim(topicPartition, path);
     const folder = `${path}/${suffixedFolderName(topicPartition, "future", this.options.random)}`;
     const place = { topicPartition: { topic, partition }, directory: path, folder };
     const future = createLog(this.environment, place, current.config, current.topicId);
@@ -232,22 +245,10 @@ export class LogManager {
     void move.start();
   }
 
-  /** Renames the log's folder to `-delete` at once and removes it after the topic's file.delete.delay.ms. Throws DiskError if the disk fails. */
+  /** Renames the log's folder to `-delete` and removes it after the topic's file.delete.delay.ms. Throws DiskError if the disk fails. */
   delete(topicPartition: TopicPartition): void {
     const log = this.take(topicPartition);
-    if (log === null) return;
-    if (this.foreignFolders.get(log.path) === "mixed") return removeFilesOf(this.options.disk, log);
-    const folder = this.renameAside(log, "delete");
-    this.removal.add(folder, this.options.clock.wallMs() + log.config.fileDeleteDelayMs);
-  }
-
-  /**
-   * Renames the log's folder to `-stray` and keeps it: this broker should not have the partition, but it was not told to delete it. Throws DiskError if the
-   * disk fails.
-   */
-  renameAsStray(topicPartition: TopicPartition): void {
-    const log = this.take(topicPartition);
-    if (log !== null) this.renameAside(log, "stray");
+    if (log !== null) this.folders.delete(log);
   }
 
   /** Call this when the settings of `topic` have changed. */
@@ -265,6 +266,7 @@ export class LogManager {
     this.timers.every(intervals.highWatermarkMs, () => void this.highWatermarkTick());
     this.timers.every(intervals.highWatermarkMs, () => void this.saveLogStartOffsets());
     this.timers.every(intervals.producerExpirationMs, () => this.eachLog((log) => log.expireProducers(this.nowMs)));
+    this.timers.every(intervals.removalMs, () => this.folders.retry());
     this.cleanAfterBackoff(this.options.clock.monotonicMs());
     for (const { path } of this.dirs) this.startRelief(path);
     this.timers.every(
@@ -334,6 +336,7 @@ export class LogManager {
     await this.cleaner.stop();
     await Promise.all([...this.moves.values()].map((move) => move.cancel()));
     await Promise.allSettled(this.underWay);
+    this.folders.retry();
     this.firstFiles.makeAll();
     for (const [directory, logs] of this.logsByDirectory()) {
       if (directory.isOffline) continue;
@@ -392,29 +395,14 @@ export class LogManager {
         if (state === "delete") this.removal.add(folder, this.deletionDueMs(topicPartition));
         else if (state === "future") this.halfMoved.push({ topicPartition, folder });
       },
-      onForeignFolder: (folder, content) => this.foreignFolders.set(folder, content),
+      onForeignFolder: (folder, content) => this.folders.foreign.set(folder, content),
     };
   }
 
   private onOpened(log: PartitionLog): void {
-    const { isStray, logger } = this.options;
     const { topicPartition } = log;
-    const key = topicPartitionKey(topicPartition.topic, topicPartition.partition);
-    this.byKey.set(key, log);
-    if (isStray?.(topicPartition, log.topicId) !== true) return;
-    if (this.foreignFolders.has(log.path)) {
-      logger.warn(
-        { folder: log.path },
-        "the partition does not belong to this broker, and its folder may belong to another program: the folder is not changed",
-      );
-      this.take(topicPartition)?.release();
-      return;
-    }
-    logger.warn(
-      { partition: key },
-      "the partition does not belong to this broker; its folder is renamed to end with -stray",
-    );
-    this.renameAsStray(topicPartition);
+    this.byKey.set(topicPartitionKey(topicPartition.topic, topicPartition.partition), log);
+    if (this.options.isStray?.(topicPartition, log.topicId) === true) this.folders.putAside(this.take(topicPartition)!);
   }
 
   private deletionDueMs(topicPartition: TopicPartition): number {
@@ -430,29 +418,23 @@ export class LogManager {
     return log;
   }
 
-  private renameAside(log: PartitionLog, state: "delete" | "stray"): string {
-    const before = log.path;
-    const folder = `${log.directory}/${suffixedFolderName(log.topicPartition, state, this.options.random)}`;
-    log.renameFolder(folder);
-    this.removal.moveFolder(before, folder);
-    return folder;
-  }
-
   private finishMove(key: TopicPartitionKey, { current, future }: ReplicaMove): void {
-    const { clock, disk, onMoved } = this.options;
+    const { disk, onMoved } = this.options;
+    this.folders.claim(future.topicPartition, future.directory);
     takeOver(current, future);
-    const folder = this.renameAside(current, "delete");
-    disk.syncDirectory(current.directory);
-    future.renameFolder(`${future.directory}/${key}`);
-    disk.syncDirectory(future.directory);
+    this.folders.rename(current, "delete");
+    // From here on the copy is the replica, whatever fails: a start also finds it under its `-future` name.
     current.release();
-    this.removal.add(folder, clock.wallMs() + current.config.fileDeleteDelayMs);
     this.moves.delete(key);
     this.byKey.set(key, future);
     onMoved?.(current, future);
+    disk.syncDirectory(current.directory);
+    this.folders.renameSoon(future, "live");
+    disk.syncDirectory(future.directory);
   }
 
   private dropMove(key: TopicPartitionKey, move: ReplicaMove): void {
+    if (this.byKey.get(key) === move.future) return;
     if (this.moves.get(key) === move) this.moves.delete(key);
     move.future.release();
     if (this.isClosed) return;
@@ -469,9 +451,12 @@ export class LogManager {
       const directory = folder.slice(0, folder.lastIndexOf("/"));
       const owner = this.dirs.find(({ path }) => path === directory)!;
       if (owner.isOffline) continue;
-      if (this.byKey.has(key)) {
+      const log = this.byKey.get(key);
+      if (log !== undefined) {
         this.removal.add(folder, this.nowMs);
-        this.timers.after(0, () => this.byKey.has(key) && this.moveReplica(topicPartition, directory));
+        this.timers.after(0, () =>
+          this.guard(log, () => this.byKey.has(key) && this.moveReplica(topicPartition, directory)),
+        );
       } else if (this.dirs.every(({ isOffline }) => !isOffline)) {
         this.options.disk.rename(folder, `${directory}/${key}`);
         await new DirectoryOpening(this.openingParts(), owner).runOne(topicPartition);

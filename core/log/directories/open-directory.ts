@@ -86,7 +86,8 @@ export class DirectoryOpening {
     const { directory, parts, progress } = this;
     const checkpointsOf = this.readCheckpoints();
     const folders = parts.options.disk.listDirectory(directory.path).filter((entry) => entry.isDirectory);
-    const names = folders.map(({ name }) => name);
+    const listed = new Set(folders.map(({ name }) => name));
+    const names = [...listed].map((name) => this.respelled(name, listed));
     progress.total = names.length;
     const ahead = new FoldersAhead(parts.options.disk, directory.path, names);
     for (const [index, name] of names.entries()) {
@@ -118,6 +119,16 @@ export class DirectoryOpening {
     const start = 0 as Offset;
     this.open(topicPartition, { recoveryPoint: start, logStartOffset: start, highWatermark: start });
     await this.check();
+  }
+
+  /** The folder's name as its topic is spelled, if the disk takes both for the same. */
+  private respelled(name: string, listed: ReadonlySet<string>): string {
+    const { disk, spellingOf } = this.parts.options;
+    const folder = parsePartitionFolder(name);
+    if (folder === null || folder.topicPartition.topic === clusterMetadataTopic) return name;
+    const { topic } = folder.topicPartition;
+    const spelled = (spellingOf?.(topic) ?? topic) + name.slice(topic.length);
+    return listed.has(spelled) || disk.status(`${this.directory.path}/${spelled}`) === null ? name : spelled;
   }
 
   private readCheckpoints(): (topicPartition: TopicPartition, entries?: readonly DirectoryEntry[]) => Checkpoints {

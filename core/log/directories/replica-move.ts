@@ -4,7 +4,16 @@
 //
 // After a crash during the copy, the replica is still in its old directory, and the next start begins the move again. After a crash between the two renames,
 // only the `-future` folder is left, and becomes the replica.
-import { type Clock, type Disk, DiskError, type Logger, mebibyte, sleep, type Timers } from "../../base/index.ts";
+import {
+  type Clock,
+  type Disk,
+  DiskError,
+  isRenameRefused,
+  type Logger,
+  mebibyte,
+  sleep,
+  type Timers,
+} from "../../base/index.ts";
 import type { TopicPartition } from "../../model/index.ts";
 import { CleanerPace } from "../cleaner/pace.ts";
 import type { LogState } from "../log-state.ts";
@@ -15,6 +24,9 @@ import { earlierLogOf } from "../tiered-log.ts";
 export const moveBytesMax = mebibyte;
 /** How long the move waits before it copies again, if the original log was written to after everything had been copied. */
 const retryMs = 5;
+/** If the old folder cannot be renamed because a file in it is open, the move tries again for about a minute. */
+const refusalRetryMs = 100;
+const refusalCountMax = 600;
 
 export interface ReplicaMoveParts {
   readonly clock: Clock;
@@ -34,6 +46,7 @@ export class ReplicaMove {
   readonly future: PartitionLog;
   private readonly parts: ReplicaMoveParts;
   private readonly pace: CleanerPace;
+  private refusalCount = 0;
   private isCancelled = false;
   private reshapeCount: number;
   private running: Promise<void> | null = null;
@@ -74,21 +87,32 @@ export class ReplicaMove {
         // The copy must be on the device before the original is deleted.
         await this.future.flushAsync();
         if (this.isOver) break;
-        if (this.isCaughtUp) {
-          this.parts.swap(this);
+        if (this.isCaughtUp && this.trySwap()) {
           logger.info(
             { topic, partition, directory: this.future.directory },
             "the replica was moved to another directory",
           );
           return;
         }
-        await this.wait(retryMs);
+        await this.wait(this.refusalCount === 0 ? retryMs : refusalRetryMs);
       }
       this.parts.drop(this);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.error({ topic, partition, code: error.code }, `the replica could not be moved: ${error.message}`);
       this.parts.drop(this);
+    }
+  }
+
+  private trySwap(): boolean {
+    try {
+      this.parts.swap(this);
+      return true;
+    } catch (error) {
+      if (!isRenameRefused(error) || ++this.refusalCount > refusalCountMax) throw error;
+      // The attempt has only closed the original's files, so the copy still matches.
+      this.reshapeCount = stateOf(this.current).reshapeCount;
+      return false;
     }
   }
 

@@ -31,6 +31,12 @@ export class DelayedRemoval {
     this.removals.push({ dueMs, path, release });
   }
 
+  /** Call this before a folder is renamed, which Windows refuses while a file in it is open. */
+  closeFilesIn(folder: string): void {
+    for (const { path, release } of this.removals)
+      if (release !== undefined && path.startsWith(`${folder}/`)) release();
+  }
+
   /** Call this when the folder `from` has been renamed to `to`: files in it that wait for their removal are then removed at their new paths. */
   moveFolder(from: string, to: string): void {
     for (const removal of this.removals)
