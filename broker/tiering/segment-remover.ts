@@ -1,7 +1,7 @@
 // Deletes expired segments from remote storage: publish "deleting" → delete the files → publish "deleted". An interrupted deletion is completed at the next
 // attempt, by the broker that then leads the partition.
 import type { Clock, Counter, Logger } from "@blumfeld/core/base";
-import { localBytesFrom } from "@blumfeld/core/log";
+import { localBytesFrom, wholeRetention } from "@blumfeld/core/log";
 import {
   partitionDeletion,
   type RemoteLog,
@@ -57,8 +57,7 @@ export class SegmentRemover {
       {
         logStartOffset: log.logStartOffset,
         epochs: leaderEpochs,
-        retentionMs: log.config.retentionMs,
-        retentionBytes: log.config.retentionBytes,
+        ...wholeRetention(log.config),
         localOnlyBytes: (offset) => localBytesFrom(log, offset),
         isCopying: (id) => copier.isCopying(id),
       },

@@ -31,6 +31,7 @@ export * from "./files/file-names.ts";
 export { createFileAsync, ReplacedFile } from "./files/replaced-file.ts";
 export { createLog, type LoadOptions, type LoadReport, loadLog } from "./log-loader.ts";
 export { PartitionLog } from "./partition-log.ts";
+export { wholeRetention } from "./retention/log-retention.ts";
 export { DamagedSegment, readErrorCode } from "./segment/damaged-segment.ts";
 export { DirectorySpace } from "./space/directory-space.ts";
 export { ReservingDisk } from "./space/reserving-disk.ts";

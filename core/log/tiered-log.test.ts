@@ -9,6 +9,7 @@ import {
   type LogConfig,
   localBytesFrom,
   type PartitionLog,
+  wholeRetention,
 } from "./index.ts";
 
 const at = (offset: number): Offset => offset as Offset;
@@ -152,3 +153,18 @@ test.each([
   const closed = closedSegments(log, at(0), log.logEndOffset, 10);
   expect(closed.filter((one) => isCopyDue(log, one, one.largestTimestamp + 1000))).toHaveLength(count);
 });
+
+test.each([false, true])(
+  "an empty cleanup.policy gives up no record (copying disabled: %s)",
+  (remoteLogCopyDisable) => {
+    const limits = { retentionBytes: 1, retentionMs: 2 };
+    const cleanupPolicy = { delete: false, compact: false };
+    const world = logWorld({ ...tiered, ...limits, cleanupPolicy, remoteLogCopyDisable });
+    const log = fill(world);
+    log.noteTiered(at(6));
+    log.deleteOldSegments(world.nowMs);
+    expect([log.logStartOffset, log.localLogStartOffset]).toEqual([0, remoteLogCopyDisable ? 0 : 6]);
+    expect(wholeRetention(log.config)).toEqual({ retentionBytes: -1, retentionMs: -1 });
+    expect(wholeRetention({ ...log.config, cleanupPolicy: { delete: true, compact: false } })).toEqual(limits);
+  },
+);

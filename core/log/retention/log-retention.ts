@@ -23,10 +23,11 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   const deletions = deletePrefix(state, "log-start-offset", actions, (_segment, end, isLast) => {
     return !isLast && end <= state.logStartOffset;
   });
-  if (!state.config.cleanupPolicy.delete) return deletions;
   // With remote.log.copy.disable there are no new copies in remote storage, so a segment that is deleted here is lost. The retention settings of the whole log
   // then apply, not those for the broker's own disk.
   const isLocal = state.isTiered && !state.config.remoteLogCopyDisable;
+  // An empty cleanup.policy keeps all records, but not on the broker's own disk.
+  if (!state.config.cleanupPolicy.delete && !isLocal) return deletions;
   const { retentionBytes, retentionMs } = isLocal ? localRetention(state.config) : state.config;
   const isOld = (segment: Segment): boolean => retentionMs >= 0 && nowMs - segment.largestTimestamp > retentionMs;
   // Only closed segments are copied to remote storage. Without a roll, the last segment of an idle topic would stay on the broker's disk forever.
@@ -70,6 +71,12 @@ export function localRetention(config: LogConfig): Pick<LogConfig, "retentionByt
     retentionBytes: localRetentionBytes === -2 ? retentionBytes : localRetentionBytes,
     retentionMs: localRetentionMs === -2 ? retentionMs : localRetentionMs,
   };
+}
+
+/** The limits beyond which records are given up, also in remote storage. Only the policy `delete` has any. */
+export function wholeRetention(config: LogConfig): Pick<LogConfig, "retentionBytes" | "retentionMs"> {
+  const { cleanupPolicy, retentionBytes, retentionMs } = config;
+  return cleanupPolicy.delete ? { retentionBytes, retentionMs } : { retentionBytes: -1, retentionMs: -1 };
 }
 
 export function totalBytes(state: LogState): number {
