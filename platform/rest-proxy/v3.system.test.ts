@@ -7,6 +7,7 @@ import { avro } from "@blumfeld/registry/serdes";
 import { encrypting } from "@blumfeld/registry/test-support/tagged-schemas.ts";
 import type { RunningService } from "@blumfeld/service";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { answersIn, RestClient } from "@blumfeld/testing/support/service/rest-client.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startRestProxy } from "./index.ts";
@@ -19,6 +20,7 @@ let cluster: string;
 
 beforeAll(async () => {
   broker = await startSubject({
+    ...keepsOldRecords,
     "group.initial.rebalance.delay.ms": 0,
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
     "super.users": "User:ANONYMOUS",

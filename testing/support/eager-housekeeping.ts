@@ -10,3 +10,6 @@ export function hastenHousekeeping(): () => void {
     delete process.env.BLUMFELD_HOUSEKEEPING_MS;
   };
 }
+
+/** For a broker whose test writes records with fixed times in the past, which retention would delete within a second. */
+export const keepsOldRecords = { "log.retention.ms": -1 } as const;

@@ -8,6 +8,7 @@ import { creation, type OldValue, oldValue, queryPlan } from "@blumfeld/ksql/imp
 import { startRegistry } from "@blumfeld/registry";
 import { RegistryClient } from "@blumfeld/registry/client";
 import type { RunningService } from "@blumfeld/service";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -44,7 +45,11 @@ async function output(...args: string[]): Promise<string> {
 const rows = async (query: string) => (await ksql("--json", query)).out.trim().split("\n").sort();
 
 beforeAll(async () => {
-  broker = await startBroker({ storage: "memory", port: 0, properties: { "group.initial.rebalance.delay.ms": 0 } });
+  broker = await startBroker({
+    storage: "memory",
+    port: 0,
+    properties: { ...keepsOldRecords, "group.initial.rebalance.delay.ms": 0 },
+  });
   registry = await startRegistry({ bootstrapServers: broker.bootstrap, port: 0 });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
   producer = new Producer({ bootstrapServers: broker.bootstrap });

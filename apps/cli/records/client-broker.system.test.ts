@@ -1,5 +1,6 @@
 // Tests the client with a real broker on a real socket, for behaviour that the client's own tests cannot show because their broker is simulated.
 import { Admin, Consumer, Producer } from "@blumfeld/client";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
@@ -8,7 +9,7 @@ let admin: Admin;
 let bootstrapServers: string;
 
 beforeAll(async () => {
-  broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0 });
+  broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0, properties: keepsOldRecords });
   bootstrapServers = broker.bootstrap;
   admin = new Admin({ bootstrapServers });
 });

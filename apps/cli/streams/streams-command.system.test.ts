@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Admin, Producer } from "@blumfeld/client";
 import { KafkaStreams } from "@blumfeld/streams";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { startBroker } from "blumfeld";
 import { afterAll, expect, test } from "vitest";
@@ -64,7 +65,11 @@ test.each(protocols)(
   { timeout: 60_000 },
   async (groupProtocol) => {
     const properties = { "group.initial.rebalance.delay.ms": 0 };
-    await using broker = await startBroker({ storage: "memory", port: 0, properties });
+    await using broker = await startBroker({
+      storage: "memory",
+      port: 0,
+      properties: { ...keepsOldRecords, ...properties },
+    });
     const bootstrapServers = broker.bootstrap;
     await using admin = new Admin({ bootstrapServers });
     await admin.createTopics(["lines", "counts", "words-2-counts-changelog"].map((name) => ({ name, partitions: 1 })));

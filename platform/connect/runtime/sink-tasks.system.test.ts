@@ -2,6 +2,7 @@
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { MetricRegistry } from "@blumfeld/host/metrics";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { RetriableError } from "../api/connector.ts";
 import { ListSink } from "./test-support/list-connectors.ts";
@@ -14,7 +15,7 @@ vi.setConfig({ testTimeout: 120_000 });
 let count = 0;
 
 beforeAll(async () => {
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0 });
+  broker = await startSubject({ ...keepsOldRecords, "group.initial.rebalance.delay.ms": 0 });
   producer = new Producer({ bootstrapServers: broker.bootstrap });
 }, startMsMax);
 afterAll(async () => {

@@ -5,6 +5,7 @@ import { builtInPlugins } from "@blumfeld/connect/plugins/built-in.ts";
 import { PluginTable } from "@blumfeld/connect/plugins/index.ts";
 import { TestWorker } from "@blumfeld/connect/runtime/test-support/test-worker.ts";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { connectors } from "../index.ts";
 
@@ -13,8 +14,8 @@ let west: Subject;
 const soon = { timeout: 60_000, interval: 200 };
 
 beforeAll(async () => {
-  east = await startSubject({ "group.initial.rebalance.delay.ms": 0 });
-  west = await startSubject({ "group.initial.rebalance.delay.ms": 0 });
+  east = await startSubject({ ...keepsOldRecords, "group.initial.rebalance.delay.ms": 0 });
+  west = await startSubject({ ...keepsOldRecords, "group.initial.rebalance.delay.ms": 0 });
 }, 2 * startMsMax);
 afterAll(async () => {
   await east.close();

@@ -2,6 +2,7 @@
 import { createServer } from "node:net";
 import { Admin, Producer, type ProducerRecord } from "@blumfeld/client";
 import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { finalRows } from "@blumfeld/testing/support/sql-change-topics.ts";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { slicesOf } from "../catalog/topic-sample.ts";
@@ -16,7 +17,7 @@ let admin: Admin;
 const warnings: string[] = [];
 
 beforeAll(async () => {
-  broker = await startSubject({});
+  broker = await startSubject(keepsOldRecords);
   const cluster = { "bootstrap.servers": broker.bootstrap };
   engine = new SqlEngine({ cluster, onWarning: (message) => warnings.push(message) });
   producer = new Producer({ bootstrapServers: broker.bootstrap });

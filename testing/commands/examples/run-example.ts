@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { installedBlum, printedBy, writeInto } from "../../support/user-programs.ts";
 import { mustRun } from "../compat/runner/process.ts";
 import { examplesProject } from "./examples-project.ts";
@@ -21,8 +22,9 @@ export const exampleNames: readonly string[] = [...programNames, ...sqlExampleNa
 export const readSqlExample = (name: string): SqlExample =>
   new SqlExample(readFileSync(join(folder, `${name}.sql`), "utf8"));
 
-/** Settings with which groups form quickly. */
+/** Settings with which groups form quickly, and records with the examples' fixed times stay. */
 export const exampleProperties = {
+  ...keepsOldRecords,
   "group.initial.rebalance.delay.ms": 0,
   "group.consumer.min.heartbeat.interval.ms": 50,
   "group.consumer.heartbeat.interval.ms": 100,

@@ -12,6 +12,7 @@ import {
 import { seededRandom } from "@blumfeld/core/base";
 import { startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
@@ -28,7 +29,7 @@ beforeAll(async () => {
     "group.consumer.heartbeat.interval.ms": 100,
     "group.consumer.assignment.interval.ms": 0,
   };
-  broker = await startSubject(properties);
+  broker = await startSubject({ ...keepsOldRecords, ...properties });
   bootstrapServers = broker.bootstrap;
   admin = new Admin({ bootstrapServers });
   producer = new Producer({ bootstrapServers });
@@ -328,6 +329,8 @@ test("an assignor of one's own divides, by a promise too", async () => {
 test("an operator puts members out: one by its instance, then all", async () => {
   const topic = "put-out";
   await filled(topic, 2, 0);
+  // Without an offset, the group would expire as soon as it is empty.
+  await admin.alterGroupOffsets(topic, [{ topic, partition: 0, offset: 0 }]);
   const member = (groupInstanceId?: string) =>
     consumerOf({ groupProtocol: "classic", groupId: topic, groupInstanceId });
   const members = [member("one"), member()];
@@ -406,7 +409,7 @@ test("pauses, seeks, timestamps and a broker that restarts: nothing is lost, not
   const { tmpdir } = await import("node:os");
   const { join } = await import("node:path");
   const dataDirectory = mkdtempSync(join(tmpdir(), "blumfeld-consumer-"));
-  let own = await startBroker({ storage: "file", dataDirectory, port: 0 });
+  let own = await startBroker({ storage: "file", dataDirectory, port: 0, properties: keepsOldRecords });
   const { port } = own;
   const random = seededRandom(23);
   try {
@@ -450,7 +453,7 @@ test("pauses, seeks, timestamps and a broker that restarts: nothing is lost, not
         case 5:
           if (step % 3 !== 0) break;
           await own.close();
-          own = await startBroker({ storage: "file", dataDirectory, port });
+          own = await startBroker({ storage: "file", dataDirectory, port, properties: keepsOldRecords });
           break;
         case 6:
           await send(sent, sent + 20);

@@ -5,6 +5,7 @@ import { ClusterClient } from "@blumfeld/client/connection/cluster-client.ts";
 import { ModelCluster } from "@blumfeld/client/test-support/model-cluster.ts";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { type Subject, startMsMax, startSubject } from "./subject.ts";
 
 /** By codec: the npm package, and a batch with one record as Kafka's client compresses it. */
@@ -43,7 +44,7 @@ beforeAll(async () => {
     if (!absent.has(request)) return resolveFilename.call(this, request, ...rest);
     throw Object.assign(new Error(`Cannot find module '${request}'`), { code: "MODULE_NOT_FOUND" });
   };
-  broker = await startSubject({});
+  broker = await startSubject(keepsOldRecords);
 }, startMsMax);
 afterAll(async () => {
   loader._resolveFilename = resolveFilename;

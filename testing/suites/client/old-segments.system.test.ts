@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Admin, Consumer, type Message, Producer, ShareConsumer } from "@blumfeld/client";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { oldMessages } from "../../support/log/old-messages.ts";
 import { runBlumWith } from "../../support/run-blum.ts";
 
@@ -23,7 +24,7 @@ let broker: RunningBroker;
 let bootstrapServers: string;
 
 beforeAll(async () => {
-  const first = await startBroker({ dataDirectory: directory, port: 0 });
+  const first = await startBroker({ dataDirectory: directory, port: 0, properties: keepsOldRecords });
   await using admin = new Admin({ bootstrapServers: first.bootstrap });
   await admin.createTopics([{ name: topic, partitions: oldMessages.length, configs: { "retention.ms": "-1" } }]);
   await admin.close();
@@ -36,7 +37,11 @@ beforeAll(async () => {
   broker = await startBroker({
     dataDirectory: directory,
     port: 0,
-    properties: { "group.share.min.heartbeat.interval.ms": 50, "group.share.heartbeat.interval.ms": 100 },
+    properties: {
+      ...keepsOldRecords,
+      "group.share.min.heartbeat.interval.ms": 50,
+      "group.share.heartbeat.interval.ms": 100,
+    },
   });
   bootstrapServers = broker.bootstrap;
   await using producer = new Producer({ bootstrapServers });

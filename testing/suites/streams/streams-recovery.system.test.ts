@@ -9,6 +9,7 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { KafkaStreams, type KafkaStreamsOptions, StreamsBuilder, type Topology } from "@blumfeld/streams";
 import { startCluster, type TestCluster } from "@blumfeld/testkit";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 120_000;
@@ -19,6 +20,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await startCluster({
     properties: {
+      ...keepsOldRecords,
       "group.streams.initial.rebalance.delay.ms": 0,
       "group.streams.min.heartbeat.interval.ms": 50,
       "group.streams.heartbeat.interval.ms": 100,

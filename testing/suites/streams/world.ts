@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { Admin, Consumer } from "@blumfeld/client";
 import { KafkaStreams, type KafkaStreamsOptions, type Topology } from "@blumfeld/streams";
 import { afterAll, beforeAll } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { type Subject, startMsMax, startSubject } from "../client/subject.ts";
 
 export class World {
@@ -45,6 +46,7 @@ export class World {
 
   async #start(settings: Readonly<Record<string, number>>): Promise<void> {
     this.#broker = await startSubject({
+      ...keepsOldRecords,
       "auto.create.topics.enable": "false",
       "group.streams.initial.rebalance.delay.ms": 0,
       "group.streams.min.heartbeat.interval.ms": 50,

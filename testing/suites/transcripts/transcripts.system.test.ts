@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { ApiKey, apiVersionsOffered } from "@blumfeld/core/protocol";
 import { startBroker } from "blumfeld";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { goldenPath, isOwnGolden, missingGolden } from "../../golden/index.ts";
 import { WireConnection } from "../../support/wire/index.ts";
 import { flowProperties, flows, flowsSkipped } from "./flows.ts";
@@ -39,6 +39,9 @@ test("what Apache Kafka offers is served, but for what is named", async () => {
 const recordedFlows = flows.filter((flow) => !missingGolden(recordingOf(flow.name)));
 
 test.each(recordedFlows)("$name", async (flow) => {
+  // No periodic check fell into the recordings, whose records are years old. A setting would show in DescribeConfigs.
+  vi.stubEnv("BLUMFELD_HOUSEKEEPING_MS", "");
+  onTestFinished(() => void vi.unstubAllEnvs());
   await using broker = await startBroker({ storage: "memory", port: 0, properties: flowProperties });
   const apisSkipped = await apisMissing(broker.port);
   const report = await runFlow(flow, { client: broker.port, controller: broker.controllerPort, apisSkipped });

@@ -3,11 +3,16 @@ import { Admin, Producer } from "@blumfeld/client";
 import { startConsole } from "@blumfeld/console";
 import { afterAll } from "vitest";
 import { startSubject } from "../../suites/client/subject.ts";
+import { keepsOldRecords } from "../eager-housekeeping.ts";
 import { ConsoleClient } from "./console-client.ts";
 
 /** Await this at the top of a test file. Everything is closed after the file's last test. */
 export async function startConsoleFixture() {
-  const broker = await startSubject({ "transaction.state.log.min.isr": 1, "group.initial.rebalance.delay.ms": 0 });
+  const broker = await startSubject({
+    ...keepsOldRecords,
+    "transaction.state.log.min.isr": 1,
+    "group.initial.rebalance.delay.ms": 0,
+  });
   const bootstrapServers = broker.bootstrap;
   const web = await startConsole({ bootstrapServers, port: 0 }).catch(async (error: unknown) => {
     await broker.close();

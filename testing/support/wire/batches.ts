@@ -9,6 +9,8 @@ const lengthEnd = 12;
 const headerBytes = 61;
 /** The checksum covers everything from this position on. */
 const crcFrom = 21;
+/** Records are recent, or retention would delete them. The time is fixed, so that equal values give equal batches. */
+const startMs = Date.now();
 
 export interface FetchedBatch {
   readonly batch: RecordBatchView;
@@ -42,7 +44,7 @@ export function makeBatch(
   how: { keys?: readonly (string | null)[]; timestampMs?: number } & Parameters<RecordBatchBuilder["build"]>[0] = {},
 ): Buffer {
   const builder = new RecordBatchBuilder();
-  const timestampMs = how.timestampMs ?? 1_700_000_000_000;
+  const timestampMs = how.timestampMs ?? startMs;
   values.forEach((value, i) => void builder.append(timestampMs + i, how.keys?.[i] ?? null, value));
   return builder.build(how);
 }
