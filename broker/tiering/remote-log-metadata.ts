@@ -1,6 +1,7 @@
 // Keeps track of which segments remote storage has. The topic `__remote_log_metadata` stores this (KIP-405), and this class creates the topic when it is first
 // needed. Each change is sent as a record to the leader of one of the topic's partitions. It takes effect here only when the record is read back. Never decides
 // which segments to copy or delete.
+import { withMissingReplicas } from "@blumfeld/core/balance";
 import { type Clock, type Logger, type Timers, timedOut, type Uuid, within } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { type LogRecord, RecordBatchBuilder } from "@blumfeld/core/model";
@@ -28,6 +29,7 @@ import { MetadataFeed, remoteMetadataLane } from "./metadata-feed.ts";
 /** How long it may take until a record is committed and read back. */
 export const publishMsMax = 30_000;
 const topicMsMax = 30_000;
+const replicationFactorDefault = 3;
 const noSegments = new RemoteSegments();
 
 export interface RemoteLogMetadataParts {
@@ -89,6 +91,7 @@ export class RemoteLogMetadata {
   /** Starts to read partitions of `__remote_log_metadata` from their new leaders, if leaders have changed. */
   look(): void {
     this.feed.start();
+    void this.addMissingReplicas();
   }
 
   /** Resolves once the record is committed and applied on this broker. Rejects if that is uncertain: the record may still have been written. */
@@ -147,22 +150,56 @@ export class RemoteLogMetadata {
     if (!isRead) throw new Error(`this broker no longer reads ${what}`);
   }
 
+  private topicSetting(name: string, fallback: number): number {
+    const { settings } = this.parts;
+    const prefix = settings.get("remote.log.metadata.manager.impl.prefix");
+    return Number(settings.textOfUnknown(`${prefix}remote.log.metadata.topic.${name}`) ?? fallback);
+  }
+
+  /** Adds the replicas that the topic lacks if it was created before all brokers had come. */
+  private async addMissingReplicas(): Promise<void> {
+    const { channel, image, logger, settings } = this.parts;
+    const existing = image().topics.get(remoteLogMetadataTopic)?.partitions ?? [];
+    // One broker acts for all, and it does not replace a reassignment that is under way.
+    if (existing[0]?.leader !== settings.get("node.id")) return;
+    if (existing.some(({ addingReplicas }) => addingReplicas.length > 0)) return;
+    const running = [...image().brokers.values()].filter(({ fenced }) => !fenced);
+    const partitions = withMissingReplicas(
+      existing.map(({ replicas }, partition) => ({ partition, replicas })),
+      running.map(({ id, rack }) => ({ nodeId: id, rack })),
+      this.topicSetting("replication.factor", replicationFactorDefault),
+    ).map(({ partition, replicas }) => ({ partitionIndex: partition, replicas: [...replicas] }));
+    if (partitions.length === 0) return;
+    const topics = [{ name: remoteLogMetadataTopic, partitions }];
+    try {
+      const request = { topics, timeoutMs: topicMsMax, allowReplicationFactorChange: true };
+      const answer = await channel.request(ApiKey.AlterPartitionReassignments, request, ownOrigin(topicMsMax));
+      for (const { errorCode, errorMessage } of [answer, ...answer.responses.flatMap((topic) => topic.partitions)])
+        if (errorCode !== ErrorCode.NONE) throw new Error(errorMessage ?? errorOf(errorCode).name);
+    } catch (error) {
+      logger.warn(
+        { topic: remoteLogMetadataTopic },
+        `missing replicas could not be added; the broker tries again: ${error}`,
+      );
+    }
+  }
+
   /** Creates the topic with Kafka's settings and defaults, but with no more replicas than brokers. */
   private async makeTopic(): Promise<void> {
     if (this.isMakingTopic) return;
     this.isMakingTopic = true;
-    const { channel, image, logger, settings } = this.parts;
-    const prefix = settings.get("remote.log.metadata.manager.impl.prefix");
-    const given = (name: string, fallback: number): number =>
-      Number(settings.textOfUnknown(`${prefix}remote.log.metadata.topic.${name}`) ?? fallback);
+    const { channel, image, logger } = this.parts;
     const topic = {
       name: remoteLogMetadataTopic,
-      numPartitions: given("num.partitions", 50),
-      replicationFactor: given("replication.factor", Math.min(3, Math.max(1, image().brokers.size))),
+      numPartitions: this.topicSetting("num.partitions", 50),
+      replicationFactor: this.topicSetting(
+        "replication.factor",
+        Math.min(replicationFactorDefault, Math.max(1, image().brokers.size)),
+      ),
       assignments: [],
       configs: [
         { name: "cleanup.policy", value: "delete" },
-        { name: "retention.ms", value: String(given("retention.ms", -1)) },
+        { name: "retention.ms", value: String(this.topicSetting("retention.ms", -1)) },
         { name: "remote.storage.enable", value: "false" },
       ],
     };

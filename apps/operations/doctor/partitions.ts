@@ -7,6 +7,8 @@ import { type BrokerPlace, Spread } from "../cluster/spread.ts";
 const partitionsLookedIntoMax = 5000;
 /** A finding names at most this many partitions. */
 const namedMax = 3;
+/** The topics that cannot spare a broker are all named, so many in each finding. */
+const topicsPerFinding = 50;
 
 interface Place extends PartitionDescription {
   readonly topic: string;
@@ -80,6 +82,8 @@ class ReplicaCheck {
   readonly #tooFew = new Faulty();
   readonly #lacking = new Faulty();
   readonly #moved = new Faulty();
+  /** The topics that refuse writes with acks=all while one of their brokers is down. */
+  readonly #withoutSpare = new Set<string>();
   readonly #spread: Spread;
   readonly #known: ReadonlySet<number>;
   /** Only for the kinds of which the cluster has several. */
@@ -101,6 +105,7 @@ class ReplicaCheck {
     else if (isr.length < minIsr) this.#tooFew.add(place);
     else if (isr.length < replicas.length) this.#lacking.add(place);
     if (leader >= 0 && leader !== replicas[0]) this.#moved.add(place);
+    if (this.#known.size > 1 && replicas.length <= minIsr) this.#withoutSpare.add(place.topic);
     if (replicas.length < 2 || !replicas.every((id) => this.#known.has(id))) return;
     for (const { kind, partitions } of this.#together) if (this.#spread[kind](replicas) === 1) partitions.add(place);
   }
@@ -115,7 +120,21 @@ class ReplicaCheck {
           "`blum cluster balance` shows the moves that put them apart",
         ),
       );
-    return [...this.#availability(), ...together];
+    return [...this.#availability(), ...together, ...this.#redundancy()];
+  }
+
+  #redundancy(): Finding[] {
+    const topics = [...this.#withoutSpare].sort();
+    const findings: Finding[] = [];
+    for (let start = 0; start < topics.length; start += topicsPerFinding)
+      findings.push(
+        warning(
+          "redundancy",
+          `these topics cannot spare a broker, because they have no more replicas than min.insync.replicas: ${topics.slice(start, start + topicsPerFinding).join(", ")}`,
+          `add replicas with \`blum cluster reassign TOPIC ${[...this.#known].join(",")} --replication-factor N\`, where N is above the topic's min.insync.replicas; if there are too few brokers for that, add one`,
+        ),
+      );
+    return findings;
   }
 
   #availability(): Finding[] {

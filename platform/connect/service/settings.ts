@@ -46,7 +46,7 @@ export const connectSettings = defineServiceSettings({
   "config.storage.topic": setting(string("connect-configs", high), "The topic that holds the connectors."),
   "config.storage.replication.factor": setting(
     short(3, low),
-    "The replicas of that topic when it is created. A cluster with fewer brokers gets as many as it has brokers. −1: the brokers' default.",
+    "The replicas of that topic when it is created. With fewer brokers, the missing replicas are added when more brokers have come. −1: the brokers' default.",
   ),
   "status.storage.topic": setting(
     string("connect-status", high),

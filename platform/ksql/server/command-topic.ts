@@ -1,6 +1,6 @@
 // Creates and opens the topic of a service's commands, for servers and for `blum ksql import`.
 import { Admin, type ClientOptions } from "@blumfeld/client";
-import { ServiceRefused } from "@blumfeld/service";
+import { possibleReplicas, ServiceRefused } from "@blumfeld/service";
 import type { Catalog } from "../catalog/catalog.ts";
 import type { Command } from "../catalog/command.ts";
 import { commandTopicOf } from "./base/names.ts";
@@ -15,6 +15,8 @@ export interface Replication {
   readonly inSyncMin?: number | null;
 }
 
+export const commandReplicasDefault = 3;
+
 const keptForever = { "cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1" };
 
 /** Creates the topic if it is missing. Rejects with ServiceRefused if an existing one could lose commands. */
@@ -24,7 +26,7 @@ export async function ensureCommandTopic(
   { inSyncMin, replicas }: Replication = {},
 ): Promise<void> {
   if (await topicExists(admin, name)) return checkRetention(admin, name);
-  const replicationFactor = replicas ?? Math.min(3, (await admin.describeCluster()).nodes.length);
+  const replicationFactor = replicas ?? (await possibleReplicas(admin, commandReplicasDefault));
   const configs = {
     ...keptForever,
     "unclean.leader.election.enable": "false",

@@ -1,4 +1,6 @@
 // The service with ksqlDB's REST API. It reads its settings and its commands, and runs headless or takes statements.
+
+import { ReplicaRepair } from "@blumfeld/core/balance";
 import { defineService, type Service, ServiceRefused, type StartedService } from "@blumfeld/service";
 import { errorBody, mediaTypes } from "../api/index.ts";
 import { errorText, SqlError } from "../base/errors.ts";
@@ -6,7 +8,7 @@ import { builtInFunctions } from "../functions/index.ts";
 import { commandTopicOf, configTopicOf } from "./base/names.ts";
 import { type Context, olderNames, type ServerSettings, serverSettings } from "./base/server-settings.ts";
 import { serverPropertiesOf, streamsPrefixes } from "./base/streams-settings.ts";
-import { ensureCommandTopic } from "./command-topic.ts";
+import { commandReplicasDefault, ensureCommandTopic } from "./command-topic.ts";
 import { CommandLog } from "./commands/command-log.ts";
 import { headlessCatalog } from "./headless.ts";
 import { type CloseOnStop, serveStatements } from "./interactive.ts";
@@ -81,13 +83,14 @@ function checkedConfiguration(context: Context) {
  * `closing` as soon as it exists, so that a start that fails closes it too.
  */
 async function start(context: Context, closing: CloseOnStop): Promise<Omit<StartedService, "close">> {
-  const { admin, logger, random, settings } = context;
+  const { admin, logger, random, settings, timers } = context;
   const { own, ...configuration } = checkedConfiguration(context);
   const isHeadless = Boolean(settings.get("ksql.queries.file"));
   const topic = (isHeadless ? configTopicOf : commandTopicOf)(configuration.serviceId);
   const replicas = settings.get("ksql.internal.topic.replicas");
   const inSyncMin = settings.get("ksql.internal.topic.min.insync.replicas");
   await ensureCommandTopic(admin, topic, { replicas, inSyncMin });
+  closing(new ReplicaRepair({ admin, logger, timers, topic, replicationFactor: replicas ?? commandReplicasDefault }));
   const log = new CommandLog({ ...context.cluster, logger }, topic);
   closing(log);
   // A server that cannot read all commands still starts, and runs the queries of those that it has read.

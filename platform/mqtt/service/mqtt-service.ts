@@ -50,7 +50,7 @@ async function start(context: Context): Promise<StartedService> {
   try {
     const run = random.bytes(12).toString("hex");
     const own = settingsFrom(context);
-    await createMessageTopics(context, rules.topics);
+    for (const repair of await createMessageTopics(context, rules.topics)) closers.push(() => repair.close());
     const places = new Places();
     const log = new MessageWriter(writer, { timers, logger });
     closers.push(() => log.close());

@@ -22,7 +22,7 @@ export const mqttSettings = defineServiceSettings({
   ),
   "blumfeld.topic.replication.factor": setting(
     int(3, medium, atLeast(1)),
-    "The replicas of topics that the gateway creates. A cluster with fewer brokers gets as many as it has brokers.",
+    "The replicas of topics that the gateway creates. With fewer brokers, the missing replicas are added when more brokers have come.",
   ),
   "mqtt.message.max.bytes": setting(
     int(1_000_000, medium, between(1_024, 268_435_460)),

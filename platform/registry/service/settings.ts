@@ -24,7 +24,7 @@ export const registrySettings = defineServiceSettings({
   "kafkastore.topic": setting(string("_schemas", high), "The topic that holds everything the registry knows."),
   "kafkastore.topic.replication.factor": setting(
     int(3, high, atLeast(1)),
-    "The replicas of a new topic. A cluster with fewer brokers gets as many as it has brokers.",
+    "The replicas of a new topic. With fewer brokers, the missing replicas are added when more brokers have come.",
   ),
   "kafkastore.timeout.ms": setting(
     long(10_000, medium, atLeast(1)),

@@ -2,6 +2,7 @@
 import { type Admin, KafkaError } from "@blumfeld/client";
 import { type Logger, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import { possibleReplicas } from "./replicas.ts";
 
 /** A compacted topic that a service uses as a table: only the latest record of each key counts. */
 export interface CompactedTopic {
@@ -13,12 +14,27 @@ export interface CompactedTopic {
   readonly partitions?: number;
   /** The number of replicas that the topic gets if it is created. Default 3. */
   readonly replicationFactor?: number;
-  /** If the cluster has fewer brokers than `replicationFactor`, the new topic may have fewer replicas, but at least this many. Default: `replicationFactor`. */
+  /**
+   * If the cluster has fewer brokers than `replicationFactor`, the new topic may have fewer replicas, but at least this
+   * many. An open table then adds the others when it can. Default: `replicationFactor`.
+   */
   readonly replicationFactorMin?: number;
   /** Further settings that the topic gets if it is created. */
   readonly configs?: Readonly<Record<string, string>>;
   /** Whether to create a missing topic. Default true. */
   readonly mayCreate?: boolean;
+}
+
+const replicationFactorDefault = 3;
+
+/** The number of replicas to which the topic is brought, or null if the service cannot have created it with fewer. */
+export function replicasToReach(wanted: CompactedTopic): number | null {
+  const {
+    mayCreate = true,
+    replicationFactor = replicationFactorDefault,
+    replicationFactorMin = replicationFactor,
+  } = wanted;
+  return mayCreate && replicationFactorMin < replicationFactor ? replicationFactor : null;
 }
 
 /** Makes sure that the topic exists and can hold a table. Returns the number of its partitions. */
@@ -48,14 +64,20 @@ async function existingPartitions(admin: Admin, topic: string): Promise<number |
 }
 
 async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | undefined): Promise<number> {
-  const { configs = {}, mayCreate = true, partitions = 1, replicationFactor = 3, topic } = wanted;
+  const {
+    configs = {},
+    mayCreate = true,
+    partitions = 1,
+    replicationFactor = replicationFactorDefault,
+    topic,
+  } = wanted;
   if (!mayCreate) {
     throw refusal(
       `topic ${topic} does not exist`,
       `Create it with cleanup.policy=compact and partitions=${partitions}.`,
     );
   }
-  const brokers = (await admin.describeCluster()).nodes.length;
+  const brokers = await possibleReplicas(admin, replicationFactor);
   const replicas = Math.min(replicationFactor, Math.max(brokers, wanted.replicationFactorMin ?? replicationFactor));
   if (replicas < replicationFactor)
     logger?.info({ topic, replicas, replicationFactor, brokers }, "the new topic gets fewer replicas than configured");

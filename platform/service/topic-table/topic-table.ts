@@ -14,8 +14,10 @@
 //   await table.write([{ key: "colour", value: "blue" }]);     // and now this too
 
 import { Admin, type ClientOptions, Consumer, KafkaError, type Message, type ProducerRecord } from "@blumfeld/client";
+import { ReplicaRepair } from "@blumfeld/core/balance";
 import { unlessAborted } from "@blumfeld/core/base";
-import { type CompactedTopic, ensureCompactedTopic } from "./compacted-topic.ts";
+import { systemTimers } from "@blumfeld/host/process";
+import { type CompactedTopic, ensureCompactedTopic, replicasToReach } from "./compacted-topic.ts";
 import { TableWriter } from "./table-writer.ts";
 import { type DamagedRecord, TopicReader } from "./topic-reader.ts";
 
@@ -55,6 +57,7 @@ export class TopicTable implements AsyncDisposable {
   readonly #writer: TableWriter;
   readonly #waitingMax: number;
   #waitingCount = 0;
+  #stopRepair: (() => Promise<unknown>) | null = null;
   #closing: Promise<void> | null = null;
 
   private constructor(consumer: Consumer, reader: TopicReader, writer: TableWriter, waitingMax: number) {
@@ -102,6 +105,7 @@ export class TopicTable implements AsyncDisposable {
       await table.close();
       throw error;
     }
+    table.#repairReplicas(options);
     return table;
   }
 
@@ -146,6 +150,17 @@ export class TopicTable implements AsyncDisposable {
     return this.close();
   }
 
+  #repairReplicas(options: TopicTableOptions): void {
+    const replicationFactor = replicasToReach(options);
+    if (replicationFactor === null) return;
+    const { client, topic } = options;
+    const admin = new Admin(client);
+    const timers = client.ports?.timers ?? systemTimers;
+    const repair = new ReplicaRepair({ admin, timers, logger: client.logger, topic, replicationFactor });
+    const ended = repair.ended.then(() => admin.close());
+    this.#stopRepair = () => Promise.all([repair.close(), ended]);
+  }
+
   async #write(records: readonly TableRecord[]): Promise<void> {
     const written = await this.#writer.write(records);
     // If the response to the first attempt was lost, the producer sends the batch again. The broker already has it then, and does not return its offset. So
@@ -158,6 +173,6 @@ export class TopicTable implements AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#reader.end(new KafkaError({ code: "CLIENT_CLOSED", message: "the table is closed", retriable: false }));
-    await Promise.all([this.#writer.close(), this.#consumer.close()]);
+    await Promise.all([this.#writer.close(), this.#consumer.close(), this.#stopRepair?.()]);
   }
 }

@@ -2,7 +2,9 @@
 //
 // It has the status of standbys and backups, and their *notices*: warnings about losses, which stay until they are
 // dismissed. A notice is identified by its owner (a standby, a backup or the restores) and its subject.
+
 import { Producer } from "@blumfeld/client";
+import { ReplicaRepair } from "@blumfeld/core/balance";
 import { type Cluster, type Problem, stateTopic } from "../base/index.ts";
 import { noticeName, type StateValues } from "./records.ts";
 import { StoredState } from "./stored-state.ts";
@@ -11,9 +13,11 @@ import { StoredState } from "./stored-state.ts";
 const configs = { "cleanup.policy": "compact", "segment.bytes": "1048576", "max.message.bytes": "1048576" };
 /** An owner's limit of notices. More would only repeat that something is very wrong, so one stands for the rest. */
 const noticesMax = 200;
+const replicationFactor = 3;
 
 export class StateWriter extends StoredState {
   readonly #cluster: Cluster;
+  #repair: ReplicaRepair | null = null;
   #producer: Producer | null = null;
 
   constructor(cluster: Cluster) {
@@ -74,18 +78,25 @@ export class StateWriter extends StoredState {
   }
 
   async close(): Promise<void> {
+    await this.#repair?.close();
     await this.#producer?.close({ timeoutMs: 0 });
   }
 
   /** Creates the topic if it does not exist, and the producer. */
   async #open(): Promise<Producer> {
-    const { admin, options, timeoutMs } = this.#cluster;
+    const { admin, options, timeoutMs, timers } = this.#cluster;
     if (this.presence !== "present") {
       const { nodes } = await admin.describeCluster({ includeFencedBrokers: true });
-      const topic = { name: stateTopic, partitions: 1, replicationFactor: Math.min(3, nodes.length), configs };
+      const topic = {
+        name: stateTopic,
+        partitions: 1,
+        replicationFactor: Math.min(replicationFactor, nodes.length),
+        configs,
+      };
       const error = (await admin.createTopics([topic]))[0]?.error;
       if (error && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
     }
+    this.#repair ??= new ReplicaRepair({ admin, timers, logger: options.logger, topic: stateTopic, replicationFactor });
     // A producer's delivery timeout must be longer than the timeout of one request.
     const deliveryTimeoutMs = Math.max(timeoutMs, options.requestTimeoutMs ?? 30_000) + 1_000;
     this.#producer ??= new Producer({ ...options, deliveryTimeoutMs, allowAutoTopicCreation: false });
