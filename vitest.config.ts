@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import { defineConfig } from "vitest/config";
 import { briefRunFlags, optimizerFlags } from "./testing/support/brief-runs.ts";
+import { BundledTests } from "./testing/support/bundled-tests.ts";
 import { plainExports } from "./testing/support/plain-exports.ts";
 import { plainImports } from "./testing/support/plain-imports.ts";
-import { filesLeftOut } from "./testing/support/rotation.ts";
 import { LongestFirst } from "./testing/support/test-order.ts";
 import { TestReporter } from "./testing/support/test-reporter.ts";
 
@@ -31,12 +31,7 @@ const apart = [
   "apps/server/schema-validation/stuck-check.test.ts",
   "broker/metadata/bootstrap-snapshot.test.ts",
   "host/disk/file-lock.test.ts",
-  "host/transport/tcp-network.test.ts",
   "client/share/acquired-records.test.ts",
-  "platform/connect/data/known-by-mark.test.ts",
-  "platform/connectors/jdbc/dialect/postgresql.test.ts",
-  "platform/connectors/jdbc/sink/connector.test.ts",
-  "platform/connectors/mirror/maker/failed-start.test.ts",
 ];
 /**
  * The same for the system tests. The hostile suite measures the CPU time and the memory of its process, so V8 keeps its
@@ -45,6 +40,11 @@ const apart = [
 const systemApart = [
   "apps/server/delayed-delivery.system.test.ts",
   "host/security/identity-provider.system.test.ts",
+  "host/transport/tcp-network.system.test.ts",
+  "platform/connect/data/known-by-mark.system.test.ts",
+  "platform/connectors/jdbc/dialect/postgresql.system.test.ts",
+  "platform/connectors/jdbc/sink/connector.system.test.ts",
+  "platform/connectors/mirror/maker/failed-start.system.test.ts",
   "testing/commands/sim/simulation.system.test.ts",
   "testing/suites/client/missing-codecs.system.test.ts",
   "testing/suites/{data-dirs,hostile}/**/*.system.test.ts",
@@ -68,7 +68,7 @@ function hasRoom(folder: string): boolean {
 /**
  * The projects of a run share the modules that Vite has transformed. The next run does not get them, because Vitest's
  * cache would not notice that an import now leads to another file. They are thousands of files, which a disk may take
- * ten seconds to write and remove, so they lie in memory if there is room.
+ * ten seconds to write and remove, so they lie in memory if there is room. CI gives its runs one folder.
  */
 const modulesFolder = join(
   hasRoom("/dev/shm") ? "/dev/shm" : tmpdir(),
@@ -82,7 +82,12 @@ for (const flag of optimizerFlags) setFlagsFromString(flag);
 const execArgv = [...briefRunFlags, "--disable-warning=KafkaClientWarning"];
 
 // The two projects of a tier have one `groupOrder`, so that no worker waits for the end of the first.
-const quickTier = { maxWorkers, execArgv, sequence: { groupOrder: 0 } };
+const quickTier = {
+  setupFiles: ["testing/support/cpu-time-setup.ts"],
+  maxWorkers,
+  execArgv,
+  sequence: { groupOrder: 0 },
+};
 const systemTier = { maxWorkers, sequence: { groupOrder: 1 }, ...systemTimeouts };
 const longTier = { name: "long", include: long, exclude: excluded, sequence: { groupOrder: 2 } };
 const projects = [
@@ -92,13 +97,15 @@ const projects = [
   {
     name: "system-together",
     include: system,
-    exclude: [...excluded, ...systemApart, ...filesLeftOut()],
+    exclude: [...excluded, ...systemApart],
     isolate: false,
     execArgv,
     ...systemTier,
   },
   ...(process.env.BLUMFELD_LONG_TESTS === "1" ? [longTier] : []),
 ];
+
+const bundledTests = new BundledTests();
 
 export default defineConfig({
   plugins: [plainImports, plainExports],
@@ -107,12 +114,14 @@ export default defineConfig({
     testTimeout: 60_000,
     hookTimeout: 60_000,
     expect: { poll: { timeout: 20_000 } },
+    // A test that starts Vitest itself must not share this run's modules.
+    env: { BLUMFELD_MODULES_FOLDER: "" },
     pool: "forks",
     setupFiles: ["testing/support/test-setup.ts"],
-    reporters: [new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
+    reporters: [bundledTests, new TestReporter(), ...(resultsFile === undefined ? [] : (["json"] as const))],
     outputFile: resultsFile,
     sequence: { sequencer: LongestFirst },
-    experimental: { fsModuleCache: true, fsModuleCachePath: modulesFolder },
-    projects: projects.map((test) => ({ extends: true, test })),
+    experimental: { fsModuleCache: true, fsModuleCachePath: process.env.BLUMFELD_MODULES_FOLDER || modulesFolder },
+    projects: projects.map((test) => ({ extends: true, test, plugins: [bundledTests.plugin] })),
   },
 });

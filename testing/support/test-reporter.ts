@@ -1,7 +1,9 @@
 // The reporter of every Vitest run. It prints failures with the commands that repeat them, the totals, and progress on
 // a terminal. With BLUMFELD_CHECK_SKIPS=1, as in CI, a skipped test that `skips.txt` does not list fails the run.
+// With BLUMFELD_CHECK_CPU=1, so does a quick file that takes too much CPU time.
 import { readFileSync } from "node:fs";
 import { DefaultReporter, type TestModule } from "vitest/node";
+import { cpuRuleFindings } from "./cpu-rule.ts";
 
 /** Returns those of the skipped tests, each as `FILE > SUITE > TEST`, that no line of the list is the beginning of. */
 export function unlistedSkips(skipped: readonly string[], list: string): string[] {
@@ -31,9 +33,18 @@ export class TestReporter extends DefaultReporter {
     if (test.result().state === "failed") super.printTestCase(state, test);
   }
 
+  #checkCpuTimes(modules: readonly TestModule[]): void {
+    const seconds = new Map(modules.map((module) => [module.relativeModuleId, module.meta().cpuSeconds ?? 0]));
+    for (const finding of cpuRuleFindings(seconds)) {
+      this.error(` FAIL  ${finding}`);
+      process.exitCode = 1;
+    }
+  }
+
   override onTestRunEnd(...args: Parameters<DefaultReporter["onTestRunEnd"]>): void {
     super.onTestRunEnd(...args);
     for (const module of args[0].filter((each) => each.state() === "failed")) this.log(`REPEAT  ${commandFor(module)}`);
+    if (process.env.BLUMFELD_CHECK_CPU === "1") this.#checkCpuTimes(args[0]);
     if (process.env.BLUMFELD_CHECK_SKIPS !== "1") return;
     const subject = process.env.BLUMFELD_SUBJECT === undefined ? "" : `${process.env.BLUMFELD_SUBJECT}: `;
     // Vitest also marks the tests of a file as skipped if its set-up has failed. That file fails the run by itself.

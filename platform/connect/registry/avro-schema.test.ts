@@ -1,5 +1,5 @@
 import { parseAvro } from "@blumfeld/schemas";
-import { Type } from "avsc";
+import avsc from "avsc";
 import { expect, test } from "vitest";
 import { mapOf, schemaOf, struct } from "../data/schema.ts";
 import { avroReading } from "./avro-read.ts";
@@ -18,7 +18,7 @@ test("an enum that several fields have is defined once, so that other readers of
   for (const changesNames of [false, true]) {
     const text = avroTextOf(schema, { ...options, changesNames });
     const value = { old: "A", new: { "shop.Kind": "B" }, other: "A" };
-    expect(Type.forSchema(JSON.parse(text), { wrapUnions: true }).isValid(value)).toBe(true);
+    expect(avsc.Type.forSchema(JSON.parse(text), { wrapUnions: true }).isValid(value)).toBe(true);
     expect(avroReading(parseAvro(text).root, options).schema).toEqual(schema);
   }
 });

@@ -5,7 +5,7 @@ import { Decimal } from "@blumfeld/core/java";
 import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { jsonSchemaFormat, protobufFormat } from "@blumfeld/schemas";
 import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
-import { Type } from "avsc";
+import avsc from "avsc";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Config } from "../api/connector.ts";
 import type { SchemaAndValue } from "../api/conversion.ts";
@@ -253,7 +253,7 @@ describe("a schema that the settings name", () => {
   test("another library reads what is written with it, and a value that would change is refused", async () => {
     register("judged", "Avro", avro);
     const bytes = await written("Avro", lenient, "judged", { schema: own, value });
-    expect({ ...Type.forSchema(avro as never).fromBuffer(bytes.subarray(5)) }).toEqual({
+    expect({ ...avsc.Type.forSchema(avro as never).fromBuffer(bytes.subarray(5)) }).toEqual({
       id: 7,
       kind: "new",
       price: Buffer.from("01e208", "hex"),

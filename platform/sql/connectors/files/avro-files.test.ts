@@ -1,9 +1,9 @@
 // Tests Avro files that are damaged or do not fit their table, and sinks of Avro files that are restarted.
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import fs, { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ContainerWriter } from "@blumfeld/file-formats/avro-container";
-import * as disk from "@blumfeld/host/disk";
 import { parseAvro } from "@blumfeld/schemas";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { avroFormat } from "../../formats/avro/avro-format.ts";
@@ -211,10 +211,18 @@ test("a sink that changes from lines to Avro completes the file that was growing
 
 test("a file's name is synced before a checkpoint names it, and again when it becomes visible", async () => {
   const synced: string[][] = [];
-  const sync = vi
-    .spyOn(disk, "syncDirectoryAsync")
-    .mockImplementation(async (path) => void synced.push(readdirSync(path)));
-  onTestFinished(() => sync.mockRestore());
+  const { fsync, open } = fs;
+  const opening = vi.spyOn(fs, "open").mockImplementation(open);
+  const syncing = vi.spyOn(fs, "fsync").mockImplementation((descriptor, done) => {
+    if (fs.fstatSync(descriptor).isDirectory()) synced.push(readdirSync(opening.mock.lastCall![0]));
+    fsync(descriptor, done);
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    opening.mockRestore();
+    syncing.mockRestore();
+    syncBuiltinESMExports();
+  });
   await runSink(asAvro, null, 1);
   expect(synced).toEqual([[".part-0"], ["part-0"]]);
 });
