@@ -18,7 +18,7 @@ jobs:
     uses: ./.github/workflows/run.yml
     with:
       arguments: ${{ matrix.stage }}
-      minutes: 40
+      minutes: 35
   other-systems:
     strategy:
       fail-fast: false

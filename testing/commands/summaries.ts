@@ -10,7 +10,7 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   examples: "the programs of examples/",
   flood: "thousands of hostile connections",
   fuzz: "invalid frames and damaged log files",
-  hunt: "all seeded checks and kill tests in turn, on fresh seeds, in the background",
+  hunt: "seeded checks and kill tests on fresh seeds, and the checks that have waited longest",
   "ksql-tables": "random ksqlDB statements with NULLs, tombstones, joins and windows, against SQLite",
   migrations: "real databases get random DDL and DML, and each copy is equal or has a notice",
   mutants: "small changes to a folder that no test notices",

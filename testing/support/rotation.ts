@@ -3,9 +3,8 @@
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** The files in the folder BLUMFELD_ROTATION_FOLDER: CI writes the first two, and reads the third. */
+/** The files in the folder BLUMFELD_ROTATION_FOLDER: CI writes the first, and reads the second. */
 export const changedFilesName = "changed-files.txt";
-export const waitingFilesName = "waiting-files.txt";
 export const leftOutName = "left-out.txt";
 
 export interface Rotation<Case> {
@@ -34,12 +33,4 @@ export function rotated<Case>(what: string, cases: readonly Case[], rotation: Ro
   const others = cases.filter((each) => !chosen.includes(each)).map(rotation.nameOf);
   if (others.length > 0) appendFileSync(join(folder, leftOutName), `${what}: ${others.join(", ")}\n`);
   return chosen;
-}
-
-/** The test files that this run leaves out as a whole. */
-export function filesLeftOut(): string[] {
-  const folder = process.env.BLUMFELD_ROTATION_FOLDER;
-  if (folder === undefined) return [];
-  const lines = readFileSync(join(folder, waitingFilesName), "utf8").split("\n");
-  return lines.filter((line) => line !== "");
 }

@@ -52,20 +52,6 @@ export const longestFiles: Readonly<Record<string, number>> = {
   "tools/package/demo.system.test.ts": 30,
 };
 
-/** The long files that run in every CI run: their cases take turns, or they guard against the loss of records. */
-const inEveryRun = [
-  ...["foreign-clients", "rights", "pipeline", "examples", "delivery", "refused-records", "transcripts", "whole"].map(
-    (suite) => `testing/suites/${suite}/`,
-  ),
-  "tools/package/command.",
-  "tools/package/contents.",
-];
-
-/** The long files of system tests that take turns in CI. */
-export const takesTurns: readonly string[] = Object.keys(longestFiles).filter(
-  (file) => file.endsWith(".system.test.ts") && !inEveryRun.some((prefix) => file.startsWith(prefix)),
-);
-
 /** So many long files start at once. */
 const firstCount = 3;
 /** The last long file starts before this share of the short files has, so that the run ends with short ones. */

@@ -1,4 +1,4 @@
-// Decides which tests a set of changed files can affect, and which of them fit into the time that is left.
+// Decides which tests a set of changed files can affect.
 
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
@@ -12,18 +12,26 @@ export interface AffectedTests {
   readonly quick: readonly string[];
   /** The tests that are closest to a change come first. */
   readonly system: readonly string[];
+  /** For each of these tests, how many imports lie between it and a changed file. */
+  readonly distances: ReadonlyMap<string, number>;
 }
 
-const testFile = /(?<!\.long)\.(test|golden|sim)\.ts$/;
-const systemTestFile = /\.system\.test\.ts$/;
+export const testFile = /(?<!\.long)\.(test|golden|sim)\.ts$/;
+export const systemTestFile = /\.system\.test\.ts$/;
 /** Every test depends on these without importing them. */
-const commonFile = /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports)\.ts)$/;
+const commonFile =
+  /^(package(-lock)?\.json|vitest\.config\.ts|testing\/support\/(test-setup|plain-exports|bundled-tests)\.ts)$/;
 /** The distances of tests that do not import a changed file. They rank with those that import it directly, or nearly. */
 const sameFolderDistance = 1;
 const suiteDistance = 2;
 const usualSystemSeconds = 8;
 /** The times of `longestFiles` are those of a run in which about so many files share two cores. */
-const filesAtOnce = 3;
+export const filesAtOnce = 3;
+/** A test or a seeded check that loads a changed file through more imports than this mostly does not run its code. */
+export const importDistanceMax = 4;
+/** These tests start or pack the whole product. */
+const wholeProductTest = /^(testing\/suites\/whole|tools\/(package|executable))\/.*\.system\.test\.ts$/;
+const productFile = /^(core|host|broker|client|platform|apps|bin|tools\/build)\//;
 
 export const isBelow = (file: string, folder: string): boolean => file.startsWith(`${folder}/`);
 
@@ -46,6 +54,7 @@ export function affectedTests(
     .map((file) => (isBelow(file, "testing/golden") ? "testing/golden" : posix.basename(file)));
   const isAllAffected = changed.some((file) => commonFile.test(file));
   const coversChange = (test: string): boolean => {
+    if (wholeProductTest.test(test)) return changed.some((file) => isCode(file) && productFile.test(file));
     const covered = isBelow(test, "testing/suites") ? foldersBySuite[test.split("/")[2]!] : undefined;
     return covered?.some((folder) => changed.some((file) => !testFile.test(file) && isBelow(file, folder))) === true;
   };
@@ -55,15 +64,16 @@ export function affectedTests(
       folders.includes(posix.dirname(test)) ? sameFolderDistance : Number.POSITIVE_INFINITY,
       coversChange(test) || dataNames.some((name) => mentions(test, name)) ? suiteDistance : Number.POSITIVE_INFINITY,
     );
-  const tests = files
+  const ranked = files
     .filter((file) => testFile.test(file))
     .map((test) => ({ test, distance: distanceOf(test) }))
     .filter(({ distance }) => Number.isFinite(distance))
-    .sort((one, other) => one.distance - other.distance || secondsOf(one.test) - secondsOf(other.test))
-    .map(({ test }) => test);
+    .sort((one, other) => one.distance - other.distance || secondsOf(one.test) - secondsOf(other.test));
+  const tests = ranked.map(({ test }) => test);
   return {
     quick: tests.filter((test) => !systemTestFile.test(test)),
     system: tests.filter((test) => systemTestFile.test(test)),
+    distances: new Map(ranked.map(({ distance, test }) => [test, distance])),
   };
 }
 
@@ -75,18 +85,6 @@ export function testsAffectedBy(
   return affectedTests(changed, filesBelow("."), importers, (test, text) => readFileSync(test, "utf8").includes(text));
 }
 
-function secondsOf(test: string): number {
+export function secondsOf(test: string): number {
   return longestFiles[test] ?? usualSystemSeconds;
-}
-
-/** Takes system tests in their order, and passes over those that would not end within `seconds`. */
-export function testsWithin(tests: readonly string[], seconds: number): string[] {
-  const chosen: string[] = [];
-  let leftSeconds = seconds * filesAtOnce;
-  for (const test of tests) {
-    if (secondsOf(test) > Math.min(seconds, leftSeconds)) continue;
-    leftSeconds -= secondsOf(test);
-    chosen.push(test);
-  }
-  return chosen;
 }

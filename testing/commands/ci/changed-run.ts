@@ -3,24 +3,22 @@ import { existsSync } from "node:fs";
 import { filesBelow } from "../../support/project-files.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { seededChecks } from "../seeded/checks.ts";
-import { killTests } from "../seeded/kill-tests.ts";
-import { isBelow, isCode, testsAffectedBy, testsWithin } from "./affected.ts";
+import { importDistanceMax, isBelow, isCode, testsAffectedBy } from "./affected.ts";
 import { ownChanges } from "./changes.ts";
+import { allChecks } from "./checks.ts";
 import { type CiRun, type PlannedStep, say } from "./ci-run.ts";
 import { distancesFrom, importersByFile } from "./import-graph.ts";
-import { longRuns } from "./long-runs.ts";
-import { judges, killStep, npmRun, type RunFacts, type Step, seededSteps } from "./steps.ts";
+import { queueOf } from "./queue.ts";
+import type { QueueRun } from "./run-queue.ts";
+import { npmRun, type RunFacts, type Step, seededSteps } from "./steps.ts";
 
 /** The run is stopped at this age, which leaves time for its summary. */
 const cutOffSeconds = 10 * 60 - 15;
 /** Steps are only chosen if they usually end before this age. */
 const plannedSeconds = 8.5 * 60;
 const seededSeconds = 30;
-const judgesSeconds = 90;
-/** A seeded check that loads a changed file through more imports than this mostly does not run its code. */
-const seededDistanceMax = 4;
 
-export async function runChanged(run: CiRun, { hasJudges, seed }: RunFacts): Promise<void> {
+export async function runChanged(run: CiRun, queueRun: QueueRun, { hasJudges, seed }: RunFacts): Promise<void> {
   const { base, files: changed } = await ownChanges();
   say(`${changed.length} files have changed since ${base}.`);
   if (changed.length === 0) return;
@@ -32,7 +30,7 @@ export async function runChanged(run: CiRun, { hasJudges, seed }: RunFacts): Pro
   const distances = distancesFrom(code, importers);
   const seeded = seededChecks.filter((check) => {
     const distance = distances.get(`testing/commands/${check.runSeed[0]}.ts`) ?? Number.POSITIVE_INFINITY;
-    return isCovered(check) || distance <= seededDistanceMax;
+    return isCovered(check) || distance <= importDistanceMax;
   });
 
   const planned = (stage: string, step: Step, seconds = 0): PlannedStep => ({
@@ -45,31 +43,24 @@ export async function runChanged(run: CiRun, { hasJudges, seed }: RunFacts): Pro
       return null;
     },
   });
-  const vitest = (name: string, testFiles: readonly string[]): Step => ({
-    name: `${testFiles.length} files of ${name}`,
-    command: `BLUMFELD_SEED=${seed} npx vitest run ${testFiles.join(" ")}`,
+  const quickTests = {
+    name: `${tests.quick.length} files of quick tests`,
+    command: `npx vitest run ${tests.quick.join(" ")}`,
     isAlone: true,
-  });
-  const systemTests = (): Step | null => {
-    const chosen = testsWithin(tests.system, plannedSeconds - run.elapsedSeconds);
-    const others = tests.system.filter((test) => !chosen.includes(test));
-    if (others.length > 0)
-      run.leftOut.push(`${others.length} files of system tests: npx vitest run ${others.join(" ")}`);
-    return chosen.length === 0 ? null : vitest("system tests", chosen);
   };
-  const judgesKsql = hasJudges && isCovered({ folders: ["platform/ksql"] });
+  const change = { files: changed, testDistances: tests.distances };
+  const { affected } = queueOf(allChecks(filesBelow("."), hasJudges), change, seed);
 
   await run.runAll([
     ...sourceSteps(changed).map((step) => planned("source", step)),
-    ...(tests.quick.length === 0 ? [] : [planned("test", vitest("quick tests", tests.quick))]),
+    ...(tests.quick.length === 0 ? [] : [planned("test", quickTests)]),
     ...seededSteps(seed, seeded).map((step) => planned("seeded", step, seededSeconds)),
-    ...(judgesKsql ? [planned("seeded", { name: "reference cases", command: judges }, judgesSeconds)] : []),
-    { stage: "system", isAlone: true, cutOffSeconds, decide: systemTests },
-    ...killTests.filter(isCovered).map((test) => planned("kills", killStep(test), test.seconds)),
+    ...queueRun.stepsOf(affected, { plannedSeconds, cutOffSeconds }),
   ]);
-  const slices = longRuns.filter(isCovered).map(({ name }) => name);
-  if (slices.length > 0) run.leftOut.push(`the slices that cover the change: .ci/run slice ${slices.join(" ")}`);
-  run.leftOut.push("the manual's site, the promises to users, and the fresh clone: .ci/run source test released");
+  queueRun.noteLeftOut(affected, "checks that the change can affect, for lack of time");
+  run.leftOut.push(
+    "the manual's site, what releases offered, the fresh clone and the found seeds: .ci/run source test seeded",
+  );
 }
 
 function sourceSteps(changed: readonly string[]): Step[] {

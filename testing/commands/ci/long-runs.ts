@@ -1,7 +1,14 @@
-// The long runs. `.ci/run nightly` runs the full form of each, and every CI run takes the short form of some (choice.ts).
-import { balancerFolders, groupFolders, lakeFolders, replicationFolders, seededChecks } from "../seeded/checks.ts";
+// The long runs. `.ci/run nightly` runs the full form of each, and CI and the hunt take their slices (slices.ts).
+import {
+  balancerFolders,
+  ciSeedsSeconds,
+  groupFolders,
+  lakeFolders,
+  replicationFolders,
+  seededChecks,
+} from "../seeded/checks.ts";
 import { killTests } from "../seeded/kill-tests.ts";
-import { check, killStep, type Step } from "./steps.ts";
+import { check, killStep } from "./steps.ts";
 
 export interface LongRun {
   readonly name: string;
@@ -18,14 +25,14 @@ export interface LongRun {
   readonly isOnlyNightly?: boolean;
 }
 
-const compat = (words: string): string => check(`compat ${words}`);
-const onNode = (major: number, filters: string): string =>
+export const compat = (words: string): string => check(`compat ${words}`);
+export const onNode = (major: number, filters: string): string =>
   `node --import tsx testing/commands/ci/on-node.ts ${major} ${filters}`;
 
 /** The tests of what differs between versions of Node: sockets, files, zlib, crypto and timers. */
-const ofNode =
+export const ofNode =
   "host/ core/compression core/security broker/session broker/security broker/fetch apps/server testing/suites/whole";
-const overSockets = "client/ testing/suites/security testing/suites/hostile";
+export const overSockets = "client/ testing/suites/security testing/suites/hostile";
 const connectors = (...names: string[]): string[] => names.map((name) => `platform/connectors/${name}`);
 
 /** The long runs of which a CI run takes only a few slices. Command lines may use the variable BLUMFELD_SEED. */
@@ -38,7 +45,6 @@ export const longRuns: readonly LongRun[] = [
     seconds: 90,
     isAlone: true,
   },
-  { name: "released-3", folders: ["testing/commands/released"], full: check("released --format 3"), seconds: 180 },
   { name: "soak", folders: ["client"], full: check("soak --minutes 20"), slice: check("soak"), seconds: 65 },
   {
     name: "newer-node",
@@ -82,9 +88,16 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "deploy",
     folders: ["deploy", "tools/release"],
-    full: compat("deploy"),
+    full: compat("deploy-files deploy-chart deploy-kubernetes deploy-alerts deploy-release"),
     slice: compat("deploy-files"),
     seconds: 40,
+  },
+  {
+    name: "image",
+    folders: ["apps/cli/image", "deploy", "tools/executable"],
+    full: compat("deploy-image deploy-compose deploy-testcontainers"),
+    slice: compat("deploy-image"),
+    seconds: 240,
   },
   {
     name: "security",
@@ -229,14 +242,14 @@ export const longRuns: readonly LongRun[] = [
   },
 ];
 
-/** These have a stage of their own in every CI run. */
+/** CI runs these in other stages than that of the slices. */
 const runsOfStages: readonly LongRun[] = [
   ...seededChecks.map(({ ciSeeds, folders, name, words }) => ({
     name,
     folders,
     full: check(`${words} --seed $BLUMFELD_SEED --long`),
     slice: check(`${words} --seed $BLUMFELD_SEED --seeds ${ciSeeds} --jobs 1`),
-    seconds: 20,
+    seconds: ciSeedsSeconds,
   })),
   {
     name: "sim-planted",
@@ -250,11 +263,9 @@ const runsOfStages: readonly LongRun[] = [
     full: check(`${test.full} --seed $BLUMFELD_SEED`),
     slice: killStep(test).command,
   })),
+  { name: "released", folders: [], full: check("released"), seconds: 400 },
+  { name: "released-3", folders: [], full: check("released --format 3"), seconds: 180 },
   { name: "system", folders: [], full: "npm run --silent test:system", seconds: 1500, isOnlyNightly: true },
 ];
 
 export const allLongRuns: readonly LongRun[] = [...runsOfStages, ...longRuns];
-
-export function sliceOf({ full, isAlone, name, slice = full }: LongRun, seed: number): Step {
-  return { name: `slice ${name}`, command: `export BLUMFELD_SEED=${seed}; ${slice}`, isAlone };
-}

@@ -6,7 +6,7 @@ import { cdcRuns, runCdc } from "./cdc/runs.ts";
 import { clientRun, runClient } from "./client/run.ts";
 import { clusterToolsName, runClusterTools } from "./cluster-tools/run.ts";
 import { connectRuns, runConnect } from "./connect/runs.ts";
-import { consolePagesRun, consoleRecordsRun, consoleRun, runConsole } from "./console/run.ts";
+import { consolePagesRun, consoleParts, consoleRun, runConsole } from "./console/run.ts";
 import { formatRuns, runFormats } from "./data-dirs/formats.ts";
 import { dataDirsRun, runDataDirs } from "./data-dirs/runs.ts";
 import { deployFilesRun, deployRuns, runDeploy } from "./deploy/run.ts";
@@ -137,7 +137,7 @@ const runs: readonly Run[] = [
   { names: [fieldEncryptionRun], isOnlyByName: true, run: onOwnBrokers(runFieldEncryption) },
   { names: [restRun], isOnlyByName: true, run: onOwnBrokers(runRest) },
   { names: [mqttRun], isOnlyByName: true, run: onOwnBrokers(runMqtt) },
-  { names: [consoleRun, consolePagesRun, consoleRecordsRun], isOnlyByName: true, places: 2, run: runConsole },
+  { names: [consoleRun, consolePagesRun, ...consoleParts], isOnlyByName: true, places: 2, run: runConsole },
   { names: [streamsRun], isOnlyByName: true, run: onOwnBrokers(runStreams) },
   { names: [sqlRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runSql) },
   { names: [queriesRun], isOnlyByName: true, places: 2, run: runQueries },

@@ -23,9 +23,6 @@ export function findingsOf(output: string, wholeCommand: string): Finding[] {
   return findings.length > 0 ? findings : [{ command: wholeCommand, output: output.trim() }];
 }
 
-/** A turn that takes this long has hung, or has got no CPU time. The other checks must not wait for it. */
-export const turnMsMax = 20 * 60_000;
-
 export interface TurnEnd {
   readonly code: number | null;
   readonly output: string;
@@ -34,10 +31,10 @@ export interface TurnEnd {
 
 /** The findings of a turn. `isCutOff`: it was ended without having hung, as when the hunt's time is up. */
 export function findingsOfTurn({ code, output, timedOut }: TurnEnd, command: string, isCutOff: boolean): Finding[] {
-  if (code === 0 || (timedOut && isCutOff && !/^REPEAT {2}/m.test(output))) return [];
+  if (code === 0 || (timedOut && isCutOff && !/^REPEAT {2}|^ ?(FAIL |❯ .* failed)/m.test(output))) return [];
   const findings = findingsOf(output, command);
   if (!timedOut || isCutOff) return findings;
-  const ending = `The turn was ended after ${turnMsMax / 60_000} minutes: it has hung.`;
+  const ending = "The turn was ended long after its usual time: it has hung.";
   return findings.map((finding) => ({ ...finding, output: `${finding.output}\n\n${ending}` }));
 }
 

@@ -1,31 +1,34 @@
-// npm run check -- hunt: runs all seeded checks and kill tests in turn on fresh seeds, beside somebody who writes code.
-import { randomInt } from "node:crypto";
+// npm run check -- hunt: searches for faults on fresh seeds, and runs the checks for which CI has had no time.
 import { rmSync } from "node:fs";
-import { cpus } from "node:os";
-import { join } from "node:path";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
+import { filesBelow } from "../../support/project-files.ts";
+import { CheckHistory } from "../ci/check-history.ts";
+import { allChecks, type Check, stepOf } from "../ci/checks.ts";
+import { type Batch, hungSecondsOf, shuffled } from "../ci/queue.ts";
+import { check as checkCommand } from "../ci/steps.ts";
 import { cacheDir } from "../compat/runner/cache.ts";
 import { type CommandResult, run } from "../compat/runner/process.ts";
-import { seededChecks } from "../seeded/checks.ts";
+import { ciSeedsSeconds, seededChecks } from "../seeded/checks.ts";
 import { killTests } from "../seeded/kill-tests.ts";
 import { freshSeed } from "../seeded/seeds.ts";
-import { findingsOfTurn, turnMsMax, writeFinding } from "./findings.ts";
-import { takeIdlePriority } from "./idle-priority.ts";
+import { findingsOfTurn, writeFinding } from "./findings.ts";
 import { folderForCopy, makePrivateCopy } from "./private-copy.ts";
-import { wasMachineBusy } from "./starvation.ts";
+import { nextTurn } from "./turns.ts";
 
-const usage = `npm run check -- hunt    runs all seeded checks and kill tests in turn, on fresh seeds and at idle priority
+const usage = `npm run check -- hunt    shares its time between fresh seeds and the checks that have waited longest
   --minutes N      ends after so long (default: when it is stopped)
   --seconds N      the length of a seeded check's turn (default 30)
-  --only NAME,…    takes only these checks. "seeded" stands for all but the kill tests
+  --only NAME,…    takes only these checks. "seeded" stands for the seeded checks, "fresh" for those and the kill
+                   tests, and "overdue" for all others, which \`.ci/run queue\` lists
   --output DIR     the folder for the failures (default hunt-findings)
 
-It works in a private copy of the project as it is at the start. Each failure becomes a file whose first line is the
-command that repeats it. The exit code is 1 if there was a failure.
+It runs at normal priority, in a private copy of the project as it is at the start. Each failure becomes a file whose
+first line is the command that repeats it. The exit code is 1 if there was a failure.
 `;
 
-/** A check that has failed so often gets no further turn, because more failures would most likely be the same. */
+/** A check that has failed so often on fresh seeds gets no further turn, because more failures would be the same. */
 const findingsPerCheckMax = 5;
+const graceMs = 5_000;
 
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, {
@@ -34,20 +37,36 @@ const { values } = readCommandLine(usage, {
 const minutes = wholeNumberOption(usage, "minutes", values.minutes, 1) ?? Number.POSITIVE_INFINITY;
 const turnSeconds = wholeNumberOption(usage, "seconds", values.seconds, 1) ?? 30;
 
-const allChecks = [
-  ...seededChecks.map(({ name, words }) => ({ name, words: `${words} --jobs 1 --seconds ${turnSeconds}` })),
-  { name: "properties", words: "properties --jobs 1" },
-  ...killTests.map(({ name, short }) => ({ name, words: short })),
-].map((check) => ({ ...check, seedCount: 0, seconds: 0, findingCount: 0, starvedSeed: null as number | null }));
-type HuntedCheck = (typeof allChecks)[number];
+function onFreshSeed(name: string, words: string, seconds: number): Check {
+  return { stage: "seeded", name, command: checkCommand(`${words} --seed $BLUMFELD_SEED`), folders: [], seconds };
+}
 
-function chosenChecks(): HuntedCheck[] {
-  const known = allChecks.map(({ name }) => name);
-  const seeded = known.filter((name) => !killTests.some((test) => test.name === name));
-  const names = values.only?.split(",").flatMap((name) => (name === "seeded" ? seeded : [name])) ?? known;
-  const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined) refuseCommandLine(usage, `--only ${unknown}: choose from ${known.join(", ")}.`);
-  return allChecks.filter(({ name }) => names.includes(name));
+const seeded = [
+  ...seededChecks.map(({ name, words }) =>
+    onFreshSeed(name, `${words} --jobs 1 --seconds ${turnSeconds}`, turnSeconds),
+  ),
+  onFreshSeed("properties", "properties --jobs 1", 120),
+];
+const fresh = [...seeded, ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds))];
+const overdue = [
+  ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
+  // Only a long run demands that every rare branch is reached. It uses both cores.
+  ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
+    onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),
+  ),
+];
+
+function chosenChecks(): Check[] {
+  const all = [...fresh, ...overdue];
+  const sets = new Map(Object.entries({ seeded, fresh, overdue }));
+  const named = (name: string): readonly Check[] => {
+    const found = sets.get(name) ?? all.filter((check) => check.name === name);
+    const known = all.filter(({ stage }) => stage !== "system").map((check) => check.name);
+    if (found.length === 0) refuseCommandLine(usage, `--only ${name}: choose from ${known.join(", ")}.`);
+    return found;
+  };
+  // Chance decides among the checks that have never run.
+  return shuffled([...new Set(values.only?.split(",").flatMap(named) ?? all)], freshSeed());
 }
 
 async function describeCode(): Promise<string> {
@@ -55,72 +74,91 @@ async function describeCode(): Promise<string> {
   return commit.code === 0 ? commit.output.trim() : "not in a repository";
 }
 
-const checks = chosenChecks();
+const chosen = chosenChecks();
+const freshShare = { checks: chosen.filter((check) => fresh.includes(check)), usedSeconds: 0 };
+const overdueShare = { checks: chosen.filter((check) => overdue.includes(check)), usedSeconds: 0 };
+const tallies = new Map<string, { seconds: number; seedCount: number; findingCount: number }>();
 const code = await describeCode();
+const history = new CheckHistory(code);
 const copy = folderForCopy();
-const leftMs = (): number => minutes * 60_000 - process.uptime() * 1000;
+const leftSeconds = (): number => minutes * 60 - process.uptime();
 
-function runInCopy(command: string): Promise<CommandResult> {
-  const env = { NO_COLOR: "1", FORCE_COLOR: undefined, BLUMFELD_COMPAT_CACHE: cacheDir, TMPDIR: join(copy, ".work") };
-  const deadlineMs = Math.max(1, Math.min(leftMs(), turnMsMax + turnSeconds * 1000));
-  return run("bash", ["-c", `mkdir -p "$TMPDIR"; ${command}`], { cwd: copy, env, deadlineMs });
+/** CI runs a kill test on its fixed seed, which must not count as a turn on a fresh one. */
+const historyNameOf = (name: string): string => (fresh.some((check) => check.name === name) ? `fresh-${name}` : name);
+
+function runInCopy(command: string, hungSeconds: number): Promise<CommandResult> {
+  const env = { NO_COLOR: "1", FORCE_COLOR: undefined, BLUMFELD_COMPAT_CACHE: cacheDir, TMPDIR: copy.temporary };
+  const deadlineMs = Math.max(1, 1000 * Math.min(leftSeconds(), hungSeconds));
+  return run("bash", ["-c", command], { cwd: copy.project, env, deadlineMs, graceMs });
 }
 
-async function takeTurn(check: HuntedCheck): Promise<void> {
-  const seed = check.starvedSeed ?? freshSeed();
-  const command = `npm run check -- ${check.words} --seed ${seed}`;
-  const coresBefore = cpus();
-  const result = await runInCopy(command);
-  const isStarved = result.timedOut && leftMs() > 0 && wasMachineBusy(coresBefore, cpus());
-  const isCutOff = result.timedOut && (leftMs() <= 0 || isStarved);
-  check.starvedSeed = isStarved ? seed : null;
-  if (isStarved) console.log(`${check.name} got no CPU time, and takes the seed ${seed} again in its next turn.`);
-  const seedCount = Number(/^\S+: (\d+) seeds? from /m.exec(result.output)?.[1] ?? (isCutOff ? 0 : 1));
-  check.seedCount += seedCount;
-  check.seconds += result.seconds;
-  console.log(`${check.name}: ${seedCount} seed${seedCount === 1 ? "" : "s"} from ${seed}`);
+async function takeTurn(batch: Batch): Promise<void> {
+  const first = batch[0]!;
+  const share = fresh.includes(first) ? freshShare : overdueShare;
+  const name = first.stage === "system" ? "system" : first.name;
+  const tally = tallies.get(name) ?? { seconds: 0, seedCount: 0, findingCount: 0 };
+  tallies.set(name, tally);
+  const seed = freshSeed();
+  const step = stepOf(batch);
+  const command = `BLUMFELD_SEED=${seed} ${step.command.replaceAll("$BLUMFELD_SEED", String(seed))}`;
+  const lastPass = history.lastRunOf(historyNameOf(first.name)).passedCommit ?? "no commit on this machine";
+  console.log(`${step.name}: seed ${seed}, last passed in ${lastPass}`);
+
+  const startedSeconds = process.uptime();
+  const result = await runInCopy(command, hungSecondsOf(batch));
+  const isCutOff = result.timedOut && leftSeconds() <= 1;
+  if (isCutOff) console.log(`${step.name} was stopped, because the hunt's time is over.`);
+  for (const check of batch) history.record(historyNameOf(check.name), result.code === 0);
+  tally.seedCount += Number(/^\S+: (\d+) seeds? from /m.exec(result.output)?.[1] ?? (isCutOff ? 0 : 1));
+  tally.seconds += result.seconds;
   for (const [index, finding] of findingsOfTurn(result, command, isCutOff).entries()) {
-    check.findingCount++;
-    const name = `${check.name}-${seed}-${index + 1}`;
+    tally.findingCount++;
+    const file = `${name}-${seed}-${index + 1}`;
     const facts = [`Found at ${new Date().toISOString()} in ${code}, with Node ${process.version}.`];
-    console.log(`FAIL  ${writeFinding(values.output, name, finding, facts)}: ${finding.command}`);
-    // At idle priority a busy machine can cause timeouts, so it helps to know whether the failure repeats.
-    const again = await runInCopy(finding.command);
+    console.log(`FAIL  ${writeFinding(values.output, file, finding, facts)}: ${finding.command}`);
+    // A busy machine can cause timeouts, so it helps to know whether the failure repeats.
+    const again = await runInCopy(finding.command, hungSecondsOf(batch));
     if (again.timedOut) continue;
     facts.push(again.code === 0 ? "It passed when it was repeated, so timing is involved." : "It failed again.");
-    writeFinding(values.output, name, finding, facts);
+    writeFinding(values.output, file, finding, facts);
   }
+  share.usedSeconds += process.uptime() - startedSeconds;
+  // The copy does not change, so an overdue check needs only one turn.
+  if (share === overdueShare || tally.findingCount >= findingsPerCheckMax)
+    share.checks = share.checks.filter((check) => !batch.includes(check));
 }
 
 function report(): void {
   const row = (name: string, ...cells: readonly (number | string)[]): void =>
-    console.log(`${name.padEnd(20)}${cells.map((cell) => String(cell).padStart(10)).join("")}`);
-  const sum = (key: "seedCount" | "findingCount"): number => checks.reduce((total, check) => total + check[key], 0);
-  row("\ncheck".padEnd(21), "seconds", "seeds", "failures");
-  for (const { findingCount, name, seconds, seedCount } of checks)
+    console.log(`${name.padEnd(26)}${cells.map((cell) => String(cell).padStart(10)).join("")}`);
+  const sum = (key: "seedCount" | "findingCount"): number =>
+    [...tallies.values()].reduce((total, tally) => total + tally[key], 0);
+  if (tallies.size === 0) console.log(`No chosen check fits into ${minutes} minutes. Give more with --minutes.`);
+  console.log("");
+  row("check", "seconds", "seeds", "failures");
+  for (const [name, { findingCount, seconds, seedCount }] of tallies)
     row(name, Math.round(seconds), seedCount, findingCount);
   const where = sum("findingCount") === 0 ? "" : `, in ${values.output}`;
   const elapsed = (process.uptime() / 60).toFixed(1);
   console.log(`\nhunt: ${elapsed} minutes, ${sum("seedCount")} seeds, ${sum("findingCount")} failures${where}`);
   if (sum("findingCount") > 0) process.exitCode = 1;
+  if (tallies.size === 0) process.exitCode = 2;
 }
 
-process.once("exit", () => rmSync(copy, { recursive: true, force: true, maxRetries: 5 }));
+process.once("exit", () => rmSync(copy.root, { recursive: true, force: true, maxRetries: 5 }));
 console.log(`Copying and building ${code}. Ctrl+C ends the hunt.`);
-// This runs at normal priority, because an edit in the middle of the copying would spoil the copy.
-await makePrivateCopy(copy).catch((error: Error) => {
+await makePrivateCopy(copy.project).catch((error: Error) => {
   console.error(
     `${error.message}\nThe project does not build, so the hunt has not begun. Start it again when it does.`,
   );
   process.exit(2);
 });
 console.log("The copy is ready, and the project may change now.");
-takeIdlePriority();
 // This also runs after Ctrl+C.
 process.prependOnceListener("exit", report);
-// Short hunts would otherwise never reach the last checks.
-for (let turn = randomInt(checks.length); leftMs() > 0; turn++) {
-  if (checks.every(({ findingCount }) => findingCount >= findingsPerCheckMax)) break;
-  const check = checks[turn % checks.length]!;
-  if (check.findingCount < findingsPerCheckMax) await takeTurn(check);
+const endedMsOf = (name: string): number => history.lastRunOf(historyNameOf(name)).endedMs;
+for (;;) {
+  const batch = nextTurn([overdueShare, freshShare], endedMsOf, leftSeconds());
+  if (batch.length === 0) break;
+  await takeTurn(batch);
 }

@@ -1,6 +1,16 @@
 // Copies the project as it is now and builds the copy, so that a hunt is not disturbed by edits, builds or `npm ci`.
 
-import { copyFileSync, cpSync, existsSync, linkSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  cpSync,
+  existsSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
@@ -31,16 +41,28 @@ function linkOrCopy(source: string, target: string): void {
 }
 
 /** Makes a folder for this hunt's copy, and removes those of hunts that were killed before they could do so. */
-export function folderForCopy(): string {
+export function folderForCopy(): Readonly<Record<"root" | "project" | "temporary", string>> {
   for (const name of readdirSync(tmpdir())) {
     const pid = Number(/^blumfeld-hunt-(\d+)-/.exec(name)?.[1]);
     if (pid > 0 && !isAlive(pid)) rmSync(join(tmpdir(), name), { recursive: true, force: true });
   }
-  return mkdtempSync(join(tmpdir(), `blumfeld-hunt-${process.pid}-`));
+  const root = mkdtempSync(join(tmpdir(), `blumfeld-hunt-${process.pid}-`));
+  // The checks' temporary files lie beside the project, so that an installed package does not find its node_modules.
+  const temporary = join(root, "t");
+  mkdirSync(temporary);
+  // Databases run as other users.
+  chmodSync(root, 0o755);
+  chmodSync(temporary, 0o1777);
+  return { root, project: join(root, "project"), temporary };
 }
 
 /** Copies the project in the current folder to `copy`. */
 export async function makePrivateCopy(copy: string): Promise<void> {
+  // Some checks build earlier releases, or ask git for the project's files.
+  if (existsSync(".git")) {
+    await mustRun("git", ["clone", "--quiet", "--shared", "--no-checkout", ".", copy]);
+    await mustRun("git", ["reset", "--quiet"], { cwd: copy });
+  }
   const files = filesBelow(".");
   for (const folder of new Set(files.map(dirname))) mkdirSync(join(copy, folder), { recursive: true });
   for (const file of files) copyFileSync(file, join(copy, file));

@@ -18,13 +18,15 @@ export interface SeededCheck {
   readonly runSeed: readonly [module: string, name: string];
   /** The folders whose faults it finds. */
   readonly folders: readonly string[];
-  /** How many seeds a CI run takes. They need about 20 seconds of one core. */
+  /** How many seeds a CI run takes. They need about `ciSeedsSeconds` of one core. */
   readonly ciSeeds: number;
   /** How many seeds a long run takes. A run with at least so many must reach all of the check's rare branches. */
   readonly longSeeds: number;
   /** Whether it uses sockets or files in real time, so that a seed repeats the input but not the timing. */
   readonly isTimed?: boolean;
 }
+
+export const ciSeedsSeconds = 20;
 
 export const replicationFolders = [
   "core/replication",

@@ -11,9 +11,9 @@ export interface KillTest {
   readonly ciSeed: number;
   /** About how long the short form takes on two cores. */
   readonly seconds: number;
-  /** Whether it keeps all cores busy. A CI run takes only one of these. */
+  /** Whether it keeps all cores busy. */
   readonly isAlone?: boolean;
-  /** Whether it needs the servers of the system tests. Every CI run then takes it in their stage, and alone. */
+  /** Whether it needs the servers of the system tests. It must then run alone, so that it waits for them. */
   readonly needsServers?: boolean;
 }
 

@@ -3,21 +3,20 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { affectedTests, testsWithin } from "../../commands/ci/affected.ts";
-import { chooseLongRuns, hasTimeFor } from "../../commands/ci/choice.ts";
+import { affectedTests } from "../../commands/ci/affected.ts";
+import { allChecks } from "../../commands/ci/checks.ts";
 import { importersByFile } from "../../commands/ci/import-graph.ts";
-import { waitingFiles } from "../../commands/ci/long-files.ts";
 import { allLongRuns, longRuns } from "../../commands/ci/long-runs.ts";
 import { outcomeOf } from "../../commands/ci/outcome.ts";
-import { judges, stages } from "../../commands/ci/steps.ts";
+import { furtherSlices, slices } from "../../commands/ci/slices.ts";
 import { foldersBySuite } from "../../commands/ci/system-suites.ts";
+import { stageNames } from "../../commands/ci/whole-run.ts";
+import { consoleParts } from "../../commands/compat/console/run.ts";
 import { projectDir } from "../../commands/compat/runner/cache.ts";
 import { reportText } from "../../commands/compat/runner/report.ts";
 import { defaultNames, namesOnlyByName, sets } from "../../commands/compat/runs.ts";
-import { seededChecks } from "../../commands/seeded/checks.ts";
-import { killTests } from "../../commands/seeded/kill-tests.ts";
 import { filesBelow } from "../../support/project-files.ts";
-import { longestFiles, takesTurns } from "../../support/test-order.ts";
+import { longestFiles } from "../../support/test-order.ts";
 import { unlistedSkips } from "../../support/test-reporter.ts";
 
 /** Runs the real Vitest with our reporter on one test file, as CI does. */
@@ -61,38 +60,11 @@ test("the table of compat is counted, and a step without totals is one case", ()
   expect(outcomeOf("broken", 3)).toEqual({ passed: 0, failed: 1, reasons: ["broken"] });
 });
 
-test("hashes reach every long run, and a change selects the runs of its folder", () => {
-  const hashes = longRuns.map((_, at) => at.toString(16).padStart(8, "0"));
-  expect(hashes.map((hash) => chooseLongRuns(longRuns, hash, []).byHash)).toEqual(longRuns);
-  const chosen = (...files: string[]) => chooseLongRuns(longRuns, "0", files).byChange.map(({ name }) => name);
-  expect(chosen("platform/mqtt/index.ts", "docs/mqtt.md", "core/log/segment.test.ts")).toEqual(["mqtt"]);
-  expect(chosen("platform/connectors/index.ts")).not.toContain("connect");
-});
-
-test.each(["byHash", "byChange"] as const)("a slice %s ends within 40 minutes even if it is slow", (reason) => {
-  for (const run of longRuns) {
-    expect(hasTimeFor(run, reason, 25 * 60), run.name).toBe(true);
-    expect(hasTimeFor(run, reason, 40 * 60 - 1.5 * run.seconds), run.name).toBe(false);
-  }
-});
-
-test("each long file of system tests has its turn, even if no time is left", () => {
-  const runs = [0, 15, 30, 45].map((seed) => waitingFiles(seed, [], 40 * 60));
-  for (const file of takesTurns)
-    expect(
-      runs.filter((waiting) => !waiting.includes(file)),
-      file,
-    ).toHaveLength(1);
-});
-
-test("the long files that a change affects come before the others, and a fast machine runs all", () => {
-  const file = waitingFiles(0, [], 16 * 60).at(-1)!;
-  expect(waitingFiles(0, [file], 16 * 60)).not.toContain(file);
-  expect(waitingFiles(0, [], 9 * 60)).toEqual([]);
-});
-
 test("the long runs and the suites name folders that exist", () => {
-  const folders = [...allLongRuns.flatMap((run) => run.folders), ...Object.values(foldersBySuite).flat()];
+  const folders = [
+    ...[...allLongRuns, ...allChecks([], true)].flatMap((run) => run.folders),
+    ...Object.values(foldersBySuite).flat(),
+  ];
   expect(folders.filter((folder) => !existsSync(join(projectDir, folder)))).toEqual([]);
 });
 
@@ -101,9 +73,9 @@ test("the files that start first exist", () => {
 });
 
 test("every run of compat belongs to a long run", () => {
-  const words = longRuns
-    .flatMap(({ full, slice = "" }) => [full, slice])
-    .flatMap((command) => (command.includes(" compat ") ? command.split(" ") : []));
+  const words = [...longRuns.map(({ full }) => full), ...slices.map(({ command }) => command)].flatMap((command) =>
+    command.includes(" compat ") ? command.split(" ") : [],
+  );
   const reached = new Set([...defaultNames, ...words.flatMap((word) => sets[word] ?? [word])]);
   const systemTests = ["connect-jdbc", "connect-lake", "console-pages"];
   const needAdapter = ["kafka-tests", "kafka-requests"];
@@ -111,44 +83,29 @@ test("every run of compat belongs to a long run", () => {
   expect(namesOnlyByName.filter((name) => !reached.has(name) && !known.includes(name))).toEqual([]);
 });
 
+test("nothing that a long run starts is left to the nightly run", () => {
+  const runsOf = (command: string): string[] => {
+    const words = / compat (?:(--\S+ \S+) ?)?(.*)/.exec(command);
+    const names = words === null ? [] : (words[2] || "default").split(" ").flatMap((word) => sets[word] ?? [word]);
+    return names.map((name) => `${words![1] ?? ""} ${name}`.trim());
+  };
+  const inSlices = new Set(slices.flatMap(({ command }) => runsOf(command)));
+  const wanted = [...longRuns.flatMap(({ full }) => runsOf(full)), ...consoleParts];
+  // The first two do not depend on the number of nodes, the third is a system test, and the last is its parts.
+  const elsewhere = ["--nodes 3 versions", "--nodes 3 deploy-files", "lake-tables", "console"];
+  expect(wanted.filter((name) => !inSlices.has(name))).toEqual(elsewhere);
+  expect([...inSlices].filter((name) => !wanted.includes(name))).toEqual([]);
+  expect(longRuns.map(({ name }) => name)).toEqual(expect.arrayContaining(Object.keys(furtherSlices)));
+});
+
 test("the workflow has every stage", () => {
   const workflow = readFileSync(join(projectDir, ".github/workflows/ci.yml"), "utf8");
-  expect(workflow).toContain(`stage: [${[...Object.keys(stages), "long"].join(", ")}]`);
+  expect(workflow).toContain(`stage: [${stageNames.join(", ")}]`);
 });
 
 test("every suite of system tests says which folders it covers", () => {
   const suites = readdirSync(join(projectDir, "testing/suites")).filter((name) => name !== "whole");
   expect(Object.keys(foldersBySuite).sort()).toEqual(suites.sort());
-});
-
-const stepsOf = (stage: string, seed: number, hasJudges = true) =>
-  stages[stage]!({ seed, hasJudges, rotationFolder: "" });
-
-test("every seeded check runs in every CI run, on a fixed number of the commit's seeds", () => {
-  const commands = stepsOf("seeded", 4711).steps.map(({ command }) => command);
-  for (const { ciSeeds, words } of seededChecks)
-    expect(commands).toContainEqual(expect.stringContaining(`-- ${words} --seed 4711 --seeds ${ciSeeds} `));
-});
-
-test("a kill test keeps its seed, and the one that waits for its turn is named", () => {
-  const [even, odd] = [2, 3].map((seed) => stepsOf("kills", seed));
-  const names = [...even!.steps, ...odd!.steps].map(({ name }) => name);
-  expect(new Set([...names, "migrations"])).toEqual(new Set(killTests.map(({ name }) => name)));
-  expect(even!.steps[0]).toEqual(odd!.steps[0]);
-  expect(even!.leftOut).toEqual(["the kill test chaos-bucket: .ci/run slice chaos-bucket"]);
-});
-
-test("a kill test that needs servers runs only after their installation", () => {
-  expect(stepsOf("kills", 1).steps.map(({ name }) => name)).not.toContain("migrations");
-  expect(stepsOf("system", 1).steps.slice(0, 2)).toMatchObject([
-    { command: expect.stringContaining("--install") },
-    { name: "migrations", isAlone: true },
-  ]);
-});
-
-test("missing reference cases are named", () => {
-  expect(stepsOf("seeded", 1, true).steps.map(({ command }) => command)).toContain(judges);
-  expect(stepsOf("seeded", 1, false).leftOut).toContainEqual(expect.stringContaining(judges));
 });
 
 test("a change selects the tests that load it, lie beside it or cover its folder, and no others", () => {
@@ -162,10 +119,22 @@ test("a change selects the tests that load it, lie beside it or cover its folder
   expect(system[0]).toMatch(/^platform\/mqtt\//);
   expect(system).toContain("testing/suites/rights/matrix.system.test.ts");
   expect(affectedBy("core/base/backoff.ts").quick).toContain("client/consumer/consumer.test.ts");
-  expect(affectedBy("core/base/bytes.test.ts")).toEqual({ quick: ["core/base/bytes.test.ts"], system: [] });
+  expect(affectedBy("core/base/bytes.test.ts")).toMatchObject({ quick: ["core/base/bytes.test.ts"], system: [] });
 });
 
-test("a system test that takes longer than the time that is left does not keep shorter ones from running", () => {
-  const long = "testing/suites/rights/matrix.system.test.ts";
-  expect(testsWithin([long, "short.system.test.ts"], 30)).toEqual(["short.system.test.ts"]);
+test("a bundled quick test gives the same results as with Vite's loader", () => {
+  const resultsOf = (unbundled: string) => {
+    const vitest = [
+      "node_modules/vitest/vitest.mjs",
+      "run",
+      "core/java/linear-regex.test.ts",
+      "core/protocol/vectors.golden.ts",
+    ];
+    const env = { ...process.env, BLUMFELD_UNBUNDLED: unbundled };
+    const { status, stdout } = spawnSync(process.execPath, vitest, { cwd: projectDir, env, encoding: "utf8" });
+    return outcomeOf(stdout, status ?? 1);
+  };
+  const plain = resultsOf("1");
+  expect(plain.passed).toBeGreaterThan(20);
+  expect(resultsOf("0")).toEqual({ ...plain, failed: 0 });
 });

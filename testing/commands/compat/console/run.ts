@@ -9,28 +9,15 @@ import { runTests, testFileOf } from "../runner/vitest.ts";
 export const consoleRun = "console";
 /** The part of the run that is a system test too: each page at both widths, with its screenshot and axe-core. */
 export const consolePagesRun = "console-pages";
-/** The part of the run that is short enough for a slice of CI: reading and searching records, and making changes. */
-export const consoleRecordsRun = "console-records";
-const recordFiles = ["records", "searching", "values", "changing"];
-const longFiles = [
-  "starting",
-  ...recordFiles,
-  "moving",
-  "groups",
-  "operating",
-  "commands",
-  "services",
-  "pipeline",
-  "tables",
-  "events",
-  "connector-form",
-  "sql",
-  "rights",
-  "keyboard",
-  "living",
-  "many",
-  "half-cluster",
-];
+/** The other parts of the run, each of which is short enough for a slice of CI. */
+const longFilesByPart = {
+  "console-records": ["records", "searching", "values", "changing"],
+  "console-cluster": ["starting", "moving", "groups", "operating", "commands"],
+  "console-services": ["services", "pipeline", "tables", "events", "connector-form", "sql"],
+  "console-use": ["rights", "keyboard", "living", "many", "half-cluster"],
+};
+export const consoleParts = Object.keys(longFilesByPart);
+const longFiles = Object.values(longFilesByPart).flat();
 const deadlineMs = 3_600_000;
 
 export async function runConsole(
@@ -43,7 +30,9 @@ export async function runConsole(
   const filesByRun = {
     [consoleRun]: ["pages.system", ...[...longFiles, ...pictures].map((file) => `${file}.long`)],
     [consolePagesRun]: ["pages.system"],
-    [consoleRecordsRun]: recordFiles.map((file) => `${file}.long`),
+    ...Object.fromEntries(
+      Object.entries(longFilesByPart).map(([part, files]) => [part, files.map((file) => `${file}.long`)]),
+    ),
   };
   const chosen = Object.entries(filesByRun).filter(([name]) => names.has(name));
   const files = [...new Set(chosen.flatMap(([, ofRun]) => ofRun))];

@@ -41,11 +41,15 @@ export async function inTurn<T>(name: string, body: () => Promise<T>): Promise<T
     const now = new Date();
     if (existsSync(file)) utimesSync(file, now, now);
   }, lockRenewalMs);
+  const release = (): void => rmSync(file, { recursive: true, force: true });
+  // CI and the hunt stop a check when their time is over, and the next run must not wait for its lock.
+  process.once("exit", release);
   try {
     return await body();
   } finally {
     clearInterval(renewal);
-    rmSync(file, { recursive: true, force: true });
+    process.off("exit", release);
+    release();
   }
 }
 

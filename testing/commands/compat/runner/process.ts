@@ -33,6 +33,8 @@ export type CommandOptions = {
   cwd?: string;
   env?: NodeJS.ProcessEnv;
   deadlineMs?: number;
+  /** If this is given, the program gets SIGTERM at its deadline, and so long to end its servers before it is killed. */
+  graceMs?: number;
   /** Called with each complete line of standard output and standard error. */
   onLine?: (line: string) => void;
 };
@@ -64,9 +66,15 @@ export function run(command: string, args: readonly string[], options: CommandOp
       };
     };
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", gather());
-    const timer = setTimeout(() => {
+    let timer = setTimeout(() => {
       timedOut = true;
-      signalGroup(child, "SIGKILL");
+      if (options.graceMs === undefined) return signalGroup(child, "SIGKILL");
+      signalGroup(child, "SIGTERM");
+      timer = setTimeout(() => {
+        signalGroup(child, "SIGKILL");
+        // A server in another process group may still hold the pipes.
+        for (const stream of [child.stdout, child.stderr]) stream.destroy();
+      }, options.graceMs);
     }, options.deadlineMs ?? 600_000);
     const finish = (code: number): void => {
       clearTimeout(timer);
@@ -78,7 +86,7 @@ export function run(command: string, args: readonly string[], options: CommandOp
       output += `${command}: ${error.message}\n`;
       finish(error.code === "ENOENT" ? 127 : 126);
     });
-    child.once("close", (code) => finish(code ?? 1));
+    child.once("close", (code) => finish(timedOut ? code || 1 : (code ?? 1)));
   });
 }
 
