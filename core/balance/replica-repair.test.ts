@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Logger } from "../base/index.ts";
-import { type ReplicaAdmin, ReplicaRepair, refusedReplicaCheckMs, replicaCheckMs } from "./replica-repair.ts";
+import { type ReplicaAdmin, ReplicaRepair, refusalBackoffMs, replicaCheckMs } from "./replica-repair.ts";
 
 const failure = (code: string, retriable: boolean): Error => Object.assign(new Error(code), { code, retriable });
 
@@ -69,7 +69,7 @@ test("a reassignment that somebody else has begun is not replaced", async () => 
 test("a refusal is logged with the command that repairs the topic, and is seldom tried again", async () => {
   const { check, warn } = await repaired();
   const refusal = failure("CLUSTER_AUTHORIZATION_FAILED", false);
-  expect(await check({ brokers: [1, 2], refusal })).toBe(refusedReplicaCheckMs);
+  expect(await check({ brokers: [1, 2], refusal })).toBe(refusalBackoffMs);
   expect(warn.mock.calls[0]![1]).toContain("blum cluster reassign table 1,2 --replication-factor 2 --yes");
 });
 

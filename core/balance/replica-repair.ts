@@ -1,6 +1,6 @@
 // Gives a service's own topic its configured number of replicas. A service also has to start on a single broker, so it
 // creates its topics with the brokers that the cluster has. It cannot know whether more will come, and so it watches.
-import { type Logger, sleep, type Timers } from "../base/index.ts";
+import { housekeepingMs, type Logger, sleep, type Timers } from "../base/index.ts";
 import { type PartitionReplicas, type RunningBroker, withMissingReplicas } from "./missing-replicas.ts";
 
 interface Call {
@@ -27,15 +27,17 @@ export interface ReplicaAdmin {
 
 export interface ReplicaRepairParts {
   readonly admin: ReplicaAdmin;
-  readonly timers: Pick<Timers, "after">;
+  readonly timers: Pick<Timers, "after" | "housekeepingMsMax">;
   readonly logger?: Logger | undefined;
   readonly topic: string;
   readonly replicationFactor: number;
 }
 
+type CheckOutcome = "complete" | "waiting" | "refused";
+
 export const replicaCheckMs = 5_000;
 /** A refusal mostly lasts, as for a missing permission, and each attempt adds a line to the brokers' audit log. */
-export const refusedReplicaCheckMs = 10 * 60_000;
+export const refusalBackoffMs = 10 * 60_000;
 
 export class ReplicaRepair {
   /** Resolves when the topic has all its replicas in sync, or the repair is closed. Never rejects. */
@@ -58,33 +60,32 @@ export class ReplicaRepair {
     const { logger, timers, topic } = this.parts;
     const { signal } = this.call;
     while (!signal.aborted) {
-      let pauseMs: number | null = replicaCheckMs;
+      let outcome: CheckOutcome = "waiting";
       try {
-        pauseMs = await this.check();
+        outcome = await this.check();
       } catch (error) {
         // The service itself reports a cluster that it cannot reach.
         logger?.debug({ topic, error: String(error) }, "the topic's replicas could not be checked");
         if ((error as { code?: unknown }).code === "CLIENT_CLOSED") return;
       }
-      if (pauseMs === null) return;
-      await sleep(timers, pauseMs, signal);
+      if (outcome === "complete") return;
+      await sleep(timers, outcome === "refused" ? refusalBackoffMs : housekeepingMs(timers, replicaCheckMs), signal);
     }
   }
 
-  /** Returns the time until the next check, or null if none is needed. */
-  private async check(): Promise<number | null> {
+  private async check(): Promise<CheckOutcome> {
     const { admin, logger, replicationFactor, topic } = this.parts;
     const { nodes } = await admin.describeCluster(this.call);
-    if (nodes.length === 1 && replicationFactor > 1) return replicaCheckMs;
+    if (nodes.length === 1 && replicationFactor > 1) return "waiting";
     const { error, partitions } = (await admin.describeTopics([topic], this.call))[0]!;
     if (error !== null) throw error;
     // The list of replicas does not prove it, because it is longer while a replica moves.
-    if (partitions.every(({ isr }) => isr.length >= replicationFactor)) return null;
+    if (partitions.every(({ isr }) => isr.length >= replicationFactor)) return "complete";
     const wanted = withMissingReplicas(partitions, nodes, replicationFactor);
-    if (wanted.length === 0) return replicaCheckMs;
+    if (wanted.length === 0) return "waiting";
     try {
       await this.reassign(wanted);
-      return replicaCheckMs;
+      return "waiting";
     } catch (refusal) {
       if (this.call.signal.aborted || (refusal as { retriable?: unknown }).retriable === true) throw refusal;
       const brokers = nodes.map(({ nodeId }) => nodeId).join(",");
@@ -94,7 +95,7 @@ export class ReplicaRepair {
         `the topic ${topic} has fewer than ${factor} replicas, and the cluster refuses to add them. As an ` +
           `administrator, run: blum cluster reassign ${topic} ${brokers} --replication-factor ${factor} --yes`,
       );
-      return refusedReplicaCheckMs;
+      return "refused";
     }
   }
 
