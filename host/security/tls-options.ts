@@ -30,20 +30,14 @@ export interface TlsOptions {
  * wrong.
  */
 export function tlsForClient(
-  { ca, cert, checkCertificate, checkHost, key, passphrase, settings }: TlsOptions,
+  options: TlsOptions,
   parts: { readonly clock: Clock; readonly logger: Logger; readonly what: string },
 ): (() => TlsMaterial) | SecurityProblem {
-  const own: Readonly<Record<string, string | undefined>> = {
-    "ssl.truststore.certificates": ca,
-    "ssl.keystore.certificate.chain": cert,
-    "ssl.keystore.key": key,
-    "ssl.key.password": passphrase,
-    "ssl.endpoint.identification.algorithm": checkHost === false ? "" : undefined,
-  };
-  const text = (name: string): string | null => own[name] ?? settings?.[name] ?? null;
+  const settings = tlsSettingsOf(options);
+  const text = (name: string): string | null => settings[name] ?? null;
   const source = TlsSource.from({ ...parts, text, side: "client" });
   if ("problem" in source) return source;
-  if (checkCertificate !== false) return () => source.now();
+  if (options.checkCertificate !== false) return () => source.now();
   const unverified = new WeakMap<TlsMaterial, TlsMaterial>();
   return () => {
     const material = source.now();
@@ -53,5 +47,17 @@ export function tlsForClient(
       unverified.set(material, made);
     }
     return made;
+  };
+}
+
+/** The options under the names of Kafka's Java client, which has none for `checkCertificate`. */
+export function tlsSettingsOf({ ca, cert, checkHost, key, passphrase, settings }: TlsOptions): Record<string, string> {
+  return {
+    ...settings,
+    ...(ca != null && { "ssl.truststore.certificates": ca }),
+    ...(cert != null && { "ssl.keystore.certificate.chain": cert }),
+    ...(key != null && { "ssl.keystore.key": key }),
+    ...(passphrase != null && { "ssl.key.password": passphrase }),
+    ...(checkHost === false && { "ssl.endpoint.identification.algorithm": "" }),
   };
 }

@@ -140,7 +140,8 @@ export function taskClient(
   logger: Logger,
 ): TaskClient {
   const clientId = `connector-${use}-${id.connector}-${id.task}`;
-  return { worker: parts.worker, config, ownerLogin: actor?.ownerLogin, clientId, extras: clientExtras(parts, logger) };
+  const { cluster, worker } = parts;
+  return { worker, cluster, config, ownerLogin: actor?.ownerLogin, clientId, extras: clientExtras(parts, logger) };
 }
 
 export function clientExtras({ cluster: { ports } }: Pick<WorkerParts, "cluster">, logger: Logger): ClientExtras {

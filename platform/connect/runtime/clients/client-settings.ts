@@ -5,7 +5,8 @@
 //   producer.override.… and so on       in a connector's configuration: for its own tasks
 //
 // Each line overrides those above it. In Kafka Connect, the tasks' clients do not get the worker's login. In this project they do, because they usually connect
-// to the same cluster. A client whose own settings name a cluster or a security protocol does not get the worker's login.
+// to the same cluster. A client that names another cluster gets none of the worker's security settings. One that names
+// a security protocol gets the worker's truststore, but neither its login nor its keystore.
 //
 // A connector that has an owner never gets the worker's login or keystore. Its clients log in as the owner, unless the
 // connector names another cluster or a login of its own.
@@ -19,6 +20,7 @@ import {
   settingsFor,
 } from "@blumfeld/client";
 import type { Config, OwnerLogin } from "../../api/connector.ts";
+import { connectionSettings, isWithin, withoutReplacedStores } from "./worker-connection.ts";
 
 type Kind = "producer" | "consumer" | "admin";
 type Pairs = Readonly<Record<string, string>>;
@@ -42,6 +44,8 @@ const transactionalProducer: Pairs = { ...sourceProducer, "enable.idempotence": 
 
 export interface TaskClient {
   readonly worker: Config;
+  /** How the worker's own clients connect. Default: as `worker` says. */
+  readonly cluster?: ClientOptions;
   readonly config: Config;
   /** Set if the connector has an owner. */
   readonly ownerLogin?: OwnerLogin | undefined;
@@ -101,30 +105,41 @@ export function refusedOverrides(policy: string, config: Config): string[] {
 }
 
 export const isSecurityName = (name: string): boolean => /^(security|sasl|ssl)\./.test(name);
-/** The security settings that say how to reach the brokers, and not who the client is. */
-const aboutBrokers = /^(security\.protocol|sasl\.mechanism|ssl\.(truststore\..*|endpoint\..*|enabled\..*|cipher\..*))$/;
+/** The TLS settings that say which brokers to accept, and not who the client is. */
+const isTrustName = (name: string): boolean => /^ssl\.(truststore|endpoint|enabled|cipher)\./.test(name);
+const isAboutBrokers = (name: string): boolean =>
+  name === "security.protocol" || name === "sasl.mechanism" || isTrustName(name);
 
 function optionsOf<Options>(
   kind: Kind,
-  { clientId, config, ownerLogin, worker }: TaskClient,
+  { clientId, cluster, config, ownerLogin, worker }: TaskClient,
   defaults: Pairs,
   convert: (settings: ReadonlyMap<string, string>) => { readonly options: Options },
 ): Options {
   const overrides = withPrefix(config, `${kind}.override.`);
-  const login = ownerLogin?.(new Map(Object.entries(overrides))) ?? null;
-  const isShared = ([name]: [string, string]): boolean =>
-    ownerLogin === undefined || !isSecurityName(name) || (login === null && aboutBrokers.test(name));
-  const own = { ...Object.fromEntries(Object.entries(withPrefix(worker, `${kind}.`)).filter(isShared)), ...overrides };
-  const isElsewhere = "bootstrap.servers" in own || "security.protocol" in own;
-  const inherited = Object.entries(worker)
-    .filter(([name]) => name === "bootstrap.servers" || (!isElsewhere && isSecurityName(name)))
-    .filter(isShared);
-  const all = new Map([...inherited, ["client.id", clientId], ...Object.entries(defaults), ...Object.entries(own)] as [
-    string,
-    string,
-  ][]);
-  return { ...convert(settingsFor(kind, all).settings).options, ...login };
+  const ofOwner = ownerLogin?.(new Map(Object.entries(overrides))) ?? null;
+  const isShared = (name: string): boolean =>
+    ownerLogin === undefined || !isSecurityName(name) || (ofOwner === null && isAboutBrokers(name));
+  const own = { ...chosen(withPrefix(worker, `${kind}.`), isShared), ...overrides };
+  const home = cluster ?? adminOptionsFromProperties(settingsFor("admin", worker).settings).options;
+  const homeServers = String(home.bootstrapServers);
+  const isHome = isWithin(own["bootstrap.servers"] ?? homeServers, homeServers);
+  const optionsWith = (inherited: Pairs): Options => {
+    const all = { "bootstrap.servers": homeServers, "client.id": clientId, ...defaults, ...inherited, ...own };
+    return convert(settingsFor(kind, all).settings).options;
+  };
+  if (ofOwner !== null || !isHome) return { ...optionsWith({}), ...ofOwner };
+  if (ownerLogin === undefined && !Object.keys(own).some(isSecurityName)) {
+    // A program may have given the worker a login that no setting can express, such as a function that returns tokens.
+    const { sasl, tls } = home;
+    return { ...optionsWith({}), ...(sasl && { sasl }), ...(tls && { tls }) };
+  }
+  const inherited = chosen(connectionSettings(home, worker), "security.protocol" in own ? isTrustName : isShared);
+  return optionsWith(withoutReplacedStores(inherited, own));
 }
+
+const chosen = (pairs: Pairs, isWanted: (name: string) => boolean): Pairs =>
+  Object.fromEntries(Object.entries(pairs).filter(([name]) => isWanted(name)));
 
 function withPrefix(config: Config, prefix: string): Record<string, string> {
   const found = Object.entries(config).filter(([name]) => name.startsWith(prefix));

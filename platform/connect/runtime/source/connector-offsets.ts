@@ -21,6 +21,7 @@ export async function openConnectorOffsets(
   const own = await OffsetStore.open({
     client: adminOptions({
       worker: parts.worker,
+      cluster: parts.cluster,
       config,
       ownerLogin: actor?.ownerLogin,
       clientId,
