@@ -1,5 +1,6 @@
 // What the services around a Kafka cluster share: settings, HTTP, logins, starting and stopping, leader election, and topics as tables.
 export { type BesideBroker, isBesideBroker, removePredecessors } from "./beside-broker.ts";
+export { serveClusterId } from "./cluster-id-route.ts";
 export { holdLock } from "./hold-lock.ts";
 export { type HomeCatalog, homeCatalog, homeCatalogSettings } from "./home-catalog.ts";
 export { checkJsonShape, parseJson } from "./http/body.ts";

@@ -1,6 +1,6 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
 import { ConnectCallError, type ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
-import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -9,7 +9,7 @@ import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
 import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
-import { clientOf, type WorkerFlags, withWorker, workerUrl } from "../connect/worker-flags.ts";
+import { clientAt, clientOf, type WorkerFlags, withWorker, workerAddress } from "../connect/worker-flags.ts";
 
 const examples = `
 Examples:
@@ -43,12 +43,13 @@ export function createConnectorCommand(io: CliIo): Command {
         "--command-config <file>",
         `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
       )
+      .addOption(profileOption())
       .option("--json", "the result as JSON, for programs");
   add("list", "all connectors with their states").action((flags: ConnectorFlags) => list(io, flags));
   add("create <files...>", "create connectors, or change those that exist")
     .option("--dry-run", "show what the transforms make of ten records, and create nothing")
-    .action((files: string[], flags: ConnectorFlags) =>
-      flags.dryRun === true ? dryRun(io, clientOf(io, flags), files, flags) : create(io, files, flags),
+    .action(async (files: string[], flags: ConnectorFlags) =>
+      flags.dryRun === true ? dryRun(io, await clientOf(io, flags), files, flags) : create(io, files, flags),
     );
   add("validate <files...>", "check files, and show all errors at once").action(
     (files: string[], flags: ConnectorFlags) => validate(io, files, flags),
@@ -99,7 +100,7 @@ export function createConnectorCommand(io: CliIo): Command {
 }
 
 async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
-  const connectors = await clientOf(io, flags).connectors();
+  const connectors = await (await clientOf(io, flags)).connectors();
   const rows = connectors.map(({ connector, name, notices = [], tasks, type }) => ({
     name,
     type,
@@ -132,7 +133,7 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
 }
 
 async function create(io: CliIo, files: readonly string[], flags: ConnectorFlags): Promise<void> {
-  const client = clientOf(io, flags);
+  const client = await clientOf(io, flags);
   const done: { readonly name: string; readonly isNew: boolean }[] = [];
   for (const connector of files.map(readConnectorFile)) {
     const isNew = !(await exists(client, connector.name));
@@ -158,7 +159,7 @@ interface Validation {
 }
 
 async function validate(io: CliIo, files: readonly string[], flags: ConnectorFlags): Promise<void> {
-  const client = clientOf(io, flags);
+  const client = await clientOf(io, flags);
   const checked: { readonly file: string; readonly errors: readonly string[] }[] = [];
   for (const file of files) {
     const { config, name } = readConnectorFile(file);
@@ -179,7 +180,7 @@ async function validate(io: CliIo, files: readonly string[], flags: ConnectorFla
 }
 
 async function status(io: CliIo, name: string, flags: ConnectorFlags): Promise<void> {
-  const shown = await clientOf(io, flags).status(name);
+  const shown = await (await clientOf(io, flags)).status(name);
   report(io, flags, shown, () => statusText(shown));
   exitIfNoticed(shown.notices ?? []);
 }
@@ -213,13 +214,13 @@ interface LogLine {
  * wrote itself.
  */
 async function logs(io: CliIo, name: string, flags: ConnectorFlags): Promise<void> {
-  const client = clientOf(io, flags);
+  const client = await clientOf(io, flags);
   const { connector, tasks } = await client.status(name);
   const workers = [...new Set([connector, ...tasks].map(({ worker_id: worker }) => worker))].filter((id) => id !== "");
-  const scheme = new URL(workerUrl(io, flags)).protocol;
+  const scheme = new URL(workerAddress(io, flags).url).protocol;
   const lines: LogLine[] = [];
   for (const worker of workers) {
-    const found = await clientOf(io, flags, `${scheme}//${worker}`).call("GET", `${pathOf(name)}/logs`);
+    const found = await clientAt(io, flags, `${scheme}//${worker}`).call("GET", `${pathOf(name)}/logs`);
     lines.push(...(found as Omit<LogLine, "worker">[]).map((line) => ({ ...line, worker })));
   }
   lines.sort((left, right) => (left.time < right.time ? -1 : 1));
@@ -229,7 +230,7 @@ async function logs(io: CliIo, name: string, flags: ConnectorFlags): Promise<voi
 }
 
 async function act(io: CliIo, flags: ConnectorFlags, method: string, path: string, text: string): Promise<void> {
-  const answered = await clientOf(io, flags).call(method, path);
+  const answered = await (await clientOf(io, flags)).call(method, path);
   report(io, flags, answered ?? { done: true }, () => `${text}\n`);
 }
 
@@ -248,7 +249,9 @@ async function offsets(io: CliIo, name: string, flags: ConnectorFlags): Promise<
       path,
       `deleted the offsets of ${name}; it starts from the beginning when you resume it`,
     );
-  const { offsets: found } = (await clientOf(io, flags).call("GET", path)) as { readonly offsets: readonly Offset[] };
+  const { offsets: found } = (await (await clientOf(io, flags)).call("GET", path)) as {
+    readonly offsets: readonly Offset[];
+  };
   report(io, flags, found, () =>
     textTable(
       [
@@ -273,7 +276,7 @@ interface Plugin {
 
 async function plugins(io: CliIo, flags: ConnectorFlags): Promise<void> {
   const path = `/connector-plugins?connectorsOnly=${flags.all !== true}`;
-  const found = (await clientOf(io, flags).call("GET", path)) as readonly Plugin[];
+  const found = (await (await clientOf(io, flags)).call("GET", path)) as readonly Plugin[];
   report(io, flags, found, () =>
     textTable(
       [

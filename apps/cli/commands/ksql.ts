@@ -1,17 +1,19 @@
 // `blum ksql`: ksqlDB's shell and its tools. Each tool's code is loaded only when the tool runs.
 
-import { commandConfigVariable, profileVariable } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
+import { calledServices } from "@blumfeld/terminal/connection/service-address";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { createChangeCommands } from "../ksql/change-commands.ts";
 import { createImportCommand } from "../ksql/import-command.ts";
 import { createMigrationsCommand } from "../ksql/migrations-command.ts";
 import type { ShellFlags } from "../ksql/run-shell.ts";
-import { ksqlDefault, ksqlVariable } from "../ksql/server-address.ts";
 import { createTestCommand } from "../ksql/test-command.ts";
 import { ksqlRow } from "../services/ksql-row.ts";
 import { createServiceCommand } from "../services/service-command.ts";
+
+const { usual: ksqlDefault, variable: ksqlVariable } = calledServices.ksql;
 
 const examples = `
 Examples:
@@ -38,7 +40,7 @@ function withServer(command: Command): Command {
       "--command-config <file>",
       `take the login and the certificates from a Kafka client's file ($${commandConfigVariable})`,
     )
-    .option("--profile <name>", `take them from a cluster saved with \`blum profile\` ($${profileVariable})`);
+    .addOption(profileOption());
 }
 
 export function createKsqlCommand(io: CliIo): Command {
@@ -62,6 +64,6 @@ export function createKsqlCommand(io: CliIo): Command {
     .addHelpText("after", examples)
     .action(async (args: string[], flags: ShellFlags) => {
       const { runShell } = await import("../ksql/run-shell.ts");
-      await runShell(io, args, flags, io.environment[ksqlVariable] || ksqlDefault);
+      await runShell(io, args, flags);
     });
 }

@@ -1,9 +1,19 @@
 // `blum mirror`: copies topics and consumer groups between clusters. Also shows which clusters are mirrored to a cluster, and at which offsets a consumer group
 // of a mirrored cluster continues there.
+
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@blumfeld/core/model/settings";
-import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
+import {
+  bootstrapOf,
+  type ConnectionFlags,
+  chosenProfile,
+  clientOptionsOf,
+  profileOption,
+  securityPropertiesOf,
+  withConnection,
+} from "@blumfeld/terminal/connection/connection";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
+import { readProfiles } from "@blumfeld/terminal/connection/profile-file";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -25,8 +35,12 @@ export function createMirrorCommand(io: CliIo): Command {
   mirror
     .command("start")
     .description("copy topics and groups until Ctrl+C; a restart resumes where this run ended")
-    .option("--from <name=host:port>", "the cluster to read; its name becomes part of the topics' names at the target")
-    .option("--to <name=host:port>", "the cluster to write to")
+    .option(
+      "--from <name=host:port>",
+      "the cluster to read; its name becomes part of the topics' names at the target, or a profile",
+    )
+    .option("--to <name=host:port>", "the cluster to write to, or a profile (default: the chosen one)")
+    .addOption(profileOption())
     .option("--topics <pattern,…>", "the topics to copy (default: all)")
     .option("--both", "copy in both directions")
     .option("-c, --config <file>", "an mm2.properties instead of --from and --to")
@@ -35,7 +49,7 @@ export function createMirrorCommand(io: CliIo): Command {
     .option("--json", "print the ready line as JSON")
     .action((flags: StartFlags) =>
       runMirror(io, {
-        properties: propertiesOf(flags),
+        properties: propertiesOf(io, flags),
         targets: null,
         json: flags.json === true,
         logLevel: flags.logLevel,
@@ -57,6 +71,7 @@ interface StartFlags {
   readonly from?: string;
   readonly to?: string;
   readonly topics?: string;
+  readonly profile?: string;
   readonly both?: boolean;
   readonly config?: string;
   readonly set: readonly string[];
@@ -75,15 +90,23 @@ interface OffsetsFlags extends RemoteFlags {
 /**
  * Converts the command's options to the settings of an mm2.properties. With --config the settings come from that file, and --topics and --set override them.
  */
-function propertiesOf(flags: StartFlags): Map<string, string> {
+function propertiesOf(io: CliIo, flags: StartFlags): Map<string, string> {
   const { both, config, from, to, topics } = flags;
+  if (flags.profile !== undefined && (config ?? to) !== undefined)
+    throw new CliFailure(
+      "--profile names the target, and so do --to and --config",
+      "give only one of them",
+      exitCode.usage,
+    );
   const file = config === undefined ? [] : parseProperties(readFileSync(config));
   const properties = new Map(file.map(({ name, value }) => [name, value]));
   if (config === undefined) {
-    const source = clusterIn("--from", from);
-    const target = clusterIn("--to", to);
+    const source = clusterIn(io, "--from", from);
+    const target = clusterIn(io, "--to", to ?? chosenProfile(io, flags)?.name);
     properties.set("clusters", `${source.name},${target.name}`);
-    for (const { name, servers } of [source, target]) properties.set(`${name}.bootstrap.servers`, servers);
+    for (const { name, settings } of [source, target])
+      for (const [setting, value] of Object.entries(settings))
+        properties.set(setting.startsWith("config.providers") ? setting : `${name}.${setting}`, value);
     properties.set(`${source.name}->${target.name}.enabled`, "true");
     if (both === true) properties.set(`${target.name}->${source.name}.enabled`, "true");
     // -1 means the default replication factor of the cluster in which the topic is created. So the mirror also works with a cluster of a single broker.
@@ -102,11 +125,23 @@ function propertiesOf(flags: StartFlags): Map<string, string> {
   return properties;
 }
 
-function clusterIn(flag: string, text = ""): { readonly name: string; readonly servers: string } {
+/** `text` is NAME=HOST:PORT, or the name of a profile. */
+function clusterIn(
+  io: CliIo,
+  flag: string,
+  text = "",
+): { readonly name: string; readonly settings: Record<string, string> } {
   const [, name, servers] = /^([\w-]+)=(.+)$/.exec(text) ?? [];
-  if (name !== undefined && servers !== undefined) return { name, servers };
+  if (name !== undefined && servers !== undefined) return { name, settings: { "bootstrap.servers": servers } };
+  if (/^[\w-]+$/.test(text) && Object.hasOwn(readProfiles(io.environment).profiles, text)) {
+    const flags = { profile: text };
+    return {
+      name: text,
+      settings: { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) },
+    };
+  }
   const complaint = text === "" ? `${flag} is missing` : `${flag} ${text} is not NAME=HOST:PORT`;
-  throw new CliFailure(complaint, `write it as ${flag} east=127.0.0.1:9092`, exitCode.usage);
+  throw new CliFailure(complaint, `write it as ${flag} east=127.0.0.1:9092, or name a profile`, exitCode.usage);
 }
 
 async function status(io: CliIo, flags: RemoteFlags): Promise<void> {

@@ -1,5 +1,5 @@
 // `blum notice`: lists and dismisses the notices of connectors, SQL jobs and ksqlDB's queries.
-import { commandConfigVariable, profileVariable } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -41,7 +41,7 @@ export function createNoticeCommand(io: CliIo): Command {
         "--command-config <file>",
         `take the login and the certificates from this file ($${commandConfigVariable})`,
       )
-      .option("--profile <name>", `take them from a cluster saved with \`blum profile\` ($${profileVariable})`)
+      .addOption(profileOption())
       .option("--json", "the result as JSON, for programs");
   add("list [name]", "all notices, or those of one connector, job or query").action(
     (name: string | undefined, flags: Flags) => list(io, name, flags),
@@ -55,6 +55,7 @@ export function createNoticeCommand(io: CliIo): Command {
 async function ask(io: CliIo, flags: Flags): Promise<NoticeSurvey> {
   const services = servicesOf(io, flags).filter(({ kind }) => kind === (flags.of ?? kind));
   const found = await survey(io, flags, services);
+  if (found.answeredCount === 0 && found.refusal !== undefined) throw found.refusal;
   for (const { message, service } of found.failures)
     io.error(`${plainText(`the notices of ${service.url} are unknown: ${message}`)}\n`);
   if (found.answeredCount > 0) return found;

@@ -1,4 +1,5 @@
 // `blum profile`: stores clusters' addresses and logins under a name, so that nobody has to type them.
+
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { decodeText } from "@blumfeld/core/base";
@@ -18,8 +19,15 @@ import { inputOf } from "@blumfeld/terminal/records/streams";
 import { textPairs, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { shownValue } from "../profiles/hidden-secrets.ts";
+import {
+  type ServiceFlags,
+  type ShownService,
+  shownServices,
+  withServiceOptions,
+  withServices,
+} from "../profiles/profile-services.ts";
 
-interface CreateFlags {
+interface CreateFlags extends ServiceFlags {
   readonly bootstrap?: string;
   readonly commandConfig?: string;
   readonly properties?: string;
@@ -35,6 +43,7 @@ interface JsonFlag {
 const examples = `
 Examples:
   blum profile create prod --bootstrap kafka.example:9093 --properties client.properties
+  blum profile update prod --registry https://registry.example --worker https://connect.example
   blum profile use prod                    from now on, where a command is told nothing else
   blum topic list --profile staging        once; BLUM_PROFILE does the same for a shell
   blum profile use --none
@@ -44,7 +53,7 @@ Profiles lie in ~/.config/blum/profiles.json (or $XDG_CONFIG_HOME), which only i
 
 export function createProfileCommand(io: CliIo): Command {
   const profile = new Command("profile").description("Save the addresses and logins of clusters under names.");
-  profile
+  const creation = profile
     .command("create <name>")
     .description("Save a cluster under a name.")
     .option("-b, --bootstrap <host:port,…>", "brokers to connect to first")
@@ -54,6 +63,10 @@ export function createProfileCommand(io: CliIo): Command {
     .option("--use", "use the profile from now on")
     .option("--force", "replace an existing profile")
     .action((name: string, flags: CreateFlags) => create(io, name, flags));
+  withServiceOptions(creation);
+  withServiceOptions(profile.command("update <name>"))
+    .description("Name services in a profile; an empty URL removes one.")
+    .action((name: string, flags: ServiceFlags) => update(io, name, flags));
   profile
     .command("use [name]")
     .description("Choose the profile that commands use by default.")
@@ -99,9 +112,16 @@ async function create(io: CliIo, name: string, flags: CreateFlags): Promise<void
   };
   writeProfiles(io.environment, {
     current: flags.use === true ? name : all.current,
-    profiles: { ...all.profiles, [name]: profile },
+    profiles: { ...all.profiles, [name]: withServices(profile, flags) },
   });
   io.out(flags.use === true ? `created ${name}, in use from now on\n` : `created ${name}\n`);
+}
+
+function update(io: CliIo, name: string, flags: ServiceFlags): void {
+  const all = readProfiles(io.environment);
+  const profile = withServices(profileOf(all, name), flags);
+  writeProfiles(io.environment, { ...all, profiles: { ...all.profiles, [name]: profile } });
+  io.out(`updated ${name}\n`);
 }
 
 async function propertiesText(io: CliIo, { properties, property }: CreateFlags): Promise<string> {
@@ -142,13 +162,22 @@ interface ProfileFacts {
   readonly bootstrap: string;
   readonly commandConfig: string | null;
   readonly properties: Readonly<Record<string, string>>;
+  readonly services?: readonly ShownService[];
 }
 
 function factsOf(name: string, current: string | null, profile: Profile): ProfileFacts {
   const pairs = parseProperties(profile.properties ?? "");
   const bootstrap = profile.bootstrap ?? pairs.find((pair) => pair.name === "bootstrap.servers")?.value ?? "-";
   const properties = Object.fromEntries(pairs.map((pair) => [pair.name, shownValue(pair.name, pair.value)]));
-  return { name, inUse: name === current, bootstrap, commandConfig: profile.commandConfig ?? null, properties };
+  const services = shownServices(profile);
+  return {
+    name,
+    inUse: name === current,
+    bootstrap,
+    commandConfig: profile.commandConfig ?? null,
+    properties,
+    ...(services.length > 0 && { services }),
+  };
 }
 
 function list(io: CliIo, flags: JsonFlag): void {
@@ -176,6 +205,9 @@ function show(io: CliIo, given: string | undefined, flags: JsonFlag): void {
     textPairs([
       ["profile", name],
       ["bootstrap", facts.bootstrap],
+      ...shownServices(profile).map(
+        ({ isShared, service, url }) => [service, isShared ? `${url} (shared)` : url] as const,
+      ),
       ...(profile.commandConfig === undefined ? [] : [["command-config", profile.commandConfig] as const]),
       ...parseProperties(profile.properties ?? "").map(
         (pair) => [pair.name, shownValue(pair.name, pair.value)] as const,

@@ -3,7 +3,7 @@ import type { ResyncProgress } from "@blumfeld/connect";
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import { counted, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -41,13 +41,14 @@ export function createResyncCommand(io: CliIo): Command {
       "--command-config <file>",
       `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
     )
+    .addOption(profileOption())
     .option("--json", "the result as JSON, for programs")
     .addHelpText("after", examples)
     .action((connector: string, table: string, flags: ResyncFlags) => resync(io, connector, table, flags));
 }
 
 async function resync(io: CliIo, connector: string, table: string, flags: ResyncFlags): Promise<void> {
-  const worker = clientOf(io, flags);
+  const worker = await clientOf(io, flags);
   const request = { table, isRowsOnly: flags.rowsOnly === true };
   let progress = (await worker.call("POST", `${pathOf(connector)}/resyncs`, request).catch((error: unknown) => {
     // The worker's refusals have their own next steps.

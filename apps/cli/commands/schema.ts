@@ -33,6 +33,9 @@ interface SchemaFlags extends RegistryFlags {
   readonly out?: string;
 }
 
+/** These commands use no brokers, so `--profile` beside another cluster's registry can only be a mistake. */
+const clientOf = (io: CliIo, flags: RegistryFlags) => registryOf(io, flags, flags.profile === undefined);
+
 export function createSchemaCommand(io: CliIo): Command {
   const schema = new Command("schema")
     .description("Schemas: in a registry and in files.")
@@ -91,7 +94,7 @@ const optionsFor: Readonly<Record<number, string>> = {
 };
 
 async function list(io: CliIo, prefix: string | undefined, flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const schemas = [];
   for (const subject of await registry.subjects(prefix)) schemas.push(await registry.version(subject, "latest"));
   const facts = schemas.map(({ id, subject, type, version }) => ({ subject, type, version, id }));
@@ -116,12 +119,12 @@ function versionOf(text: string): number | "latest" {
 }
 
 async function show(io: CliIo, subject: string, version = "latest", flags: SchemaFlags): Promise<void> {
-  const schema = await registryOf(io, flags).version(subject, versionOf(version));
+  const schema = await (await clientOf(io, flags)).version(subject, versionOf(version));
   report(io, flags, schema, () => readable(schema.type, schema.text));
 }
 
 async function register(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const registered: { readonly subject: string; readonly id: number }[] = [];
   const files = await withUsedFiles(readSchemaFiles(paths, flags.subject), registry);
   const versions = new Map<LinkedFile, number | null>();
@@ -147,7 +150,7 @@ function withVersions(file: LinkedFile, versions: ReadonlyMap<LinkedFile, number
 }
 
 async function check(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const checked: CheckedSchema[] = [];
   const versions = new Map<LinkedFile, number | null>();
   for (const file of await withUsedFiles(readSchemaFiles(paths, flags.subject), registry)) {
@@ -185,7 +188,7 @@ async function telling<Result>({ path }: SchemaFile, act: () => Promise<Result>)
 }
 
 async function diff(io: CliIo, subject: string, versions: readonly string[], flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const [old, updated] = await Promise.all(versions.map((version) => registry.version(subject, versionOf(version))));
   if (old!.type !== updated!.type)
     throw new CliFailure(`version ${old!.version} is ${old!.type}, version ${updated!.version} is ${updated!.type}`);
@@ -204,7 +207,7 @@ async function diff(io: CliIo, subject: string, versions: readonly string[], fla
 }
 
 async function pull(io: CliIo, folder: string, prefix: string | undefined, flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const files: string[] = [];
   for (const subject of await registry.subjects(prefix))
     files.push(writeSchemaFile(folder, await registry.version(subject, "latest")));
@@ -212,7 +215,7 @@ async function pull(io: CliIo, folder: string, prefix: string | undefined, flags
 }
 
 async function generate(io: CliIo, paths: readonly string[], flags: SchemaFlags): Promise<void> {
-  const registry = registryOf(io, flags);
+  const registry = await clientOf(io, flags);
   const schemas = [];
   if (paths.length > 0)
     for (const file of await withUsedFiles(readSchemaFiles(paths), registry)) {

@@ -4,16 +4,16 @@
 import { ConnectCallError, ConnectClient } from "@blumfeld/connect/client";
 import type { SecretFacts } from "@blumfeld/service";
 import { type ConnectionFlags, withConnection } from "@blumfeld/terminal/connection/connection";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import { serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { inputOf } from "@blumfeld/terminal/records/streams";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { typedPassword } from "../base/typed-password.ts";
-import { clientOf, type WorkerFlags, withWorker } from "../connect/worker-flags.ts";
+import { clientOf, type WorkerFlags, withWorker, workerAddress } from "../connect/worker-flags.ts";
 import { missingKeyStep } from "../diagnosis/worker-facts.ts";
-import { gatewayDefault, gatewayVariable } from "../sql/gateway-address.ts";
+import { gatewayDefault, gatewayOf, gatewayVariable } from "../sql/gateway-address.ts";
 
 const valueVariable = "BLUM_SECRET";
 /** A service refuses more than 64 KiB. This only keeps an endless input out of the memory. */
@@ -69,14 +69,15 @@ const pathOf = (name: string): string => `/secrets/${encodeURIComponent(name)}`;
 
 /** Asks the worker. If no flag names a service and no worker responds, asks the gateway. */
 async function call(io: CliIo, flags: SecretFlags, method: string, path: string, body?: unknown): Promise<unknown> {
-  const url = flags.gateway ?? io.environment[gatewayVariable] ?? gatewayDefault;
-  const gateway = () => new ConnectClient({ url, fetch: serviceFetch(io, flags, url) });
-  const named = flags.gateway === undefined ? clientOf(io, flags) : gateway();
+  const gateway = async () => new ConnectClient(await gatewayOf(io, flags));
+  const hasOnlyGateway =
+    workerAddress(io, flags).origin === "default" && serviceAddress(io, flags, "sql").origin === "profile";
+  const named = await (flags.gateway !== undefined || hasOnlyGateway ? gateway() : clientOf(io, flags));
   const isUnreachable = (error: unknown): boolean => error instanceof ConnectCallError && error.status === 0;
   try {
-    return await named.call(method, path, body).catch((error: unknown) => {
+    return await named.call(method, path, body).catch(async (error: unknown) => {
       if (!isUnreachable(error) || (flags.gateway ?? flags.worker) !== undefined) throw error;
-      return gateway().call(method, path, body);
+      return (await gateway()).call(method, path, body);
     });
   } catch (error) {
     if (!(error instanceof ConnectCallError)) throw error;

@@ -2,7 +2,12 @@
 import type { Logger, TlsMaterial } from "@blumfeld/core/base";
 import { nearestName } from "@blumfeld/core/model/settings";
 import { ApiKey, apis } from "@blumfeld/core/protocol";
-import { securityPropertiesOf } from "@blumfeld/terminal/connection/connection";
+import {
+  type ConnectionFlags,
+  namedBootstrap,
+  profileOption,
+  securityPropertiesOf,
+} from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
@@ -10,14 +15,12 @@ import type { Address } from "../sniff/addresses.ts";
 import { ExchangePrinter } from "../sniff/exchange-printer.ts";
 import { SniffingProxy } from "../sniff/sniffing-proxy.ts";
 
-interface SniffFlags {
+interface SniffFlags extends ConnectionFlags {
   readonly listen: string;
-  readonly to: string;
+  readonly to?: string;
   readonly api?: string;
   readonly advertise?: string;
-  readonly commandConfig?: string;
   readonly full?: boolean;
-  readonly json?: boolean;
 }
 
 const examples = `
@@ -32,7 +35,8 @@ records only as their size. Clients connect without TLS, and log in as ever; to 
 export function createSniffCommand(io: CliIo): Command {
   return new Command("sniff")
     .description("Show each request and response between clients and a cluster.")
-    .requiredOption("--to <host:port>", "a broker to forward to")
+    .option("--to <host:port>", "a broker to forward to (default: the profile's first)")
+    .addOption(profileOption())
     .option("-l, --listen <host:port>", "where clients connect; port 0 takes a free one", "127.0.0.1:9192")
     .option("--api <names>", "only these requests, by name or number, separated by commas")
     .option("--advertise <host>", "the address that clients are told to connect to (default: the one that they used)")
@@ -44,13 +48,16 @@ export function createSniffCommand(io: CliIo): Command {
 }
 
 async function sniff(io: CliIo, flags: SniffFlags): Promise<void> {
+  const to = flags.to ?? namedBootstrap(io, flags)?.split(",")[0];
+  if (to === undefined)
+    throw new CliFailure("no broker is named", "add --to HOST:PORT or --profile NAME", exitCode.usage);
   const keys = flags.api === undefined ? null : new Set(flags.api.split(",").map(apiKeyOf));
   const printer = new ExchangePrinter(io, { isJson: flags.json === true, isFull: flags.full === true });
   const listen = addressOf("--listen", flags.listen);
   const tls = await tlsOf(io, flags);
   const proxy = new SniffingProxy({
     listen,
-    to: addressOf("--to", flags.to),
+    to: addressOf("--to", to),
     tls,
     advertisedHost: flags.advertise ?? null,
     printer,
@@ -63,7 +70,7 @@ async function sniff(io: CliIo, flags: SniffFlags): Promise<void> {
   });
   try {
     const port = await proxy.start();
-    io.error(`listening at ${listen.host}:${port}, forwarding to ${flags.to}\n`);
+    io.error(`listening at ${listen.host}:${port}, forwarding to ${to}\n`);
     await stopped;
   } finally {
     proxy.close();
@@ -71,9 +78,9 @@ async function sniff(io: CliIo, flags: SniffFlags): Promise<void> {
 }
 
 /** Returns the function that supplies the TLS settings for connections to the cluster, or null if the cluster does not use TLS. */
-async function tlsOf(io: CliIo, { commandConfig }: SniffFlags): Promise<(() => TlsMaterial) | null> {
-  if (commandConfig === undefined) return null;
-  const settings = securityPropertiesOf(io, { commandConfig });
+async function tlsOf(io: CliIo, flags: SniffFlags): Promise<(() => TlsMaterial) | null> {
+  if (flags.to !== undefined && (flags.commandConfig ?? flags.profile) === undefined) return null;
+  const settings = securityPropertiesOf(io, flags);
   if (!/SSL$/i.test(settings["security.protocol"] ?? "")) return null;
   const [{ resolvePlaceholders, TlsSource }, { systemClock }] = await Promise.all([
     import("@blumfeld/host/security"),

@@ -8,11 +8,10 @@ import {
   withConnection,
 } from "@blumfeld/terminal/connection/connection";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command } from "commander";
-import { namedRegistry } from "../schema/registry-connection.ts";
+import { confirmedRegistry } from "../schema/registry-connection.ts";
 import { createServiceCommand } from "../services/service-command.ts";
 import { sqlRow } from "../services/sql-row.ts";
 import { createApplyCommand, createSkipCommand } from "../sql/change-commands.ts";
@@ -80,8 +79,8 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
     throw new CliFailure("statements and --file exclude each other", null, exitCode.usage);
   const given = statements === undefined ? undefined : { file: null, text: statements };
   const script = flags.file === undefined ? given : await readScript(io, flags.file);
-  const gateway = flags.detach === true ? gatewayOf(io, flags) : flags.gateway;
-  if (gateway !== undefined && flags.catalog !== undefined)
+  const isRemote = flags.detach === true || flags.gateway !== undefined;
+  if (isRemote && flags.catalog !== undefined)
     throw new CliFailure(
       "--catalog does not reach a gateway",
       "start the gateway with sql-gateway.catalog.dir",
@@ -89,10 +88,11 @@ async function run(io: CliIo, statements: string | undefined, flags: SqlFlags): 
     );
   const parsed = flags.gateway === undefined && script !== undefined ? statementsOf(script) : [];
   const isAnswer = given !== undefined && !parsed.some(isInsert);
+  const gateway = isRemote ? await gatewayOf(io, flags) : undefined;
   const session =
     gateway === undefined
       ? await openHere(io, flags, isAnswer)
-      : await openGatewaySession(gateway, parsePairs("--set", flags.set), serviceFetch(io, flags, gateway));
+      : await openGatewaySession(gateway.url, parsePairs("--set", flags.set), gateway.fetch);
   const options = { json: flags.json === true, now: Date.now, screenSize };
   try {
     if (script !== undefined) {
@@ -133,8 +133,9 @@ async function openHere(io: CliIo, flags: SqlFlags, isAnswer: boolean): Promise<
   );
   const cluster = { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) };
   const catalog = flags.catalog ?? (io.environment.BLUM_SQL_CATALOG || undefined);
+  const registry = await confirmedRegistry(io, flags);
   try {
-    return openLocalSession(io, { settings, cluster, registry: namedRegistry(io, flags), catalog });
+    return openLocalSession(io, { settings, cluster, registry, catalog });
   } catch (error) {
     throw statementFailure("", error);
   }

@@ -21,20 +21,6 @@ It listens on this machine only. docs/console.md tells how to give it to others.
  * console's services.
  */
 export function createConsoleCommand(io: CliIo, row: ServiceRow): Command {
-  const {
-    BLUM_CATALOG: catalog,
-    BLUM_CONNECT: connect,
-    BLUM_GATEWAY: sql,
-    BLUM_KSQL: ksql,
-    BLUM_REGISTRY: registry,
-  } = io.environment;
-  const known = {
-    ...(registry === undefined ? {} : { "schema.registry.url": registry }),
-    ...(catalog === undefined ? {} : { "blumfeld.catalog.url": catalog }),
-    ...(connect === undefined ? {} : { "blumfeld.connect.url": connect }),
-    ...(sql === undefined ? {} : { "blumfeld.sql.url": sql }),
-    ...(ksql === undefined ? {} : { "blumfeld.ksql.url": ksql }),
-  };
   const switches = [{ option: new Option("--read-only", "refuse every change"), setting: "blumfeld.read.only" }];
-  return createServiceCommand(io, row, { isStartDefault: true, properties: known, examples, switches });
+  return createServiceCommand(io, row, { isStartDefault: true, readsVariables: true, examples, switches });
 }

@@ -1,4 +1,5 @@
 // What the doctor asks the cluster's Connect workers: the names of their own topics, and whether they can decrypt the secrets.
+
 import type { Admin } from "@blumfeld/client";
 import { ConnectCallError, ConnectClient } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
@@ -6,11 +7,12 @@ import { type Finding, problem } from "@blumfeld/core/base/findings";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
 import type { HttpFetch } from "@blumfeld/host/http";
 import type { SecretFacts } from "@blumfeld/service";
+import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { workerLogin } from "../connect/worker-flags.ts";
 import { servicesIn } from "../notices/notice-findings.ts";
-import { type NoticeFlags, servicesOf } from "../notices/notice-services.ts";
+import { confirmService, type NoticeFlags, servicesOf } from "../notices/notice-services.ts";
 
 const answerMsMax = 5_000;
 
@@ -23,16 +25,23 @@ export interface WorkerFacts {
 
 /** A worker that cannot be found or asked adds nothing here, because the check of notices reports it. */
 export async function workerFacts(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<WorkerFacts> {
-  const named = servicesOf(io, flags).filter(({ origin }) => origin === "named");
+  const named = servicesOf(io, flags).filter(({ origin }) => origin !== "default");
   const found = await servicesIn(admin).catch(() => []);
   const workers = [...named, ...found].filter(({ kind }) => kind === "connector");
   const topics = new Set<string>();
   const unreadable = new Set<string>();
-  const asking = workers.map(async ({ origin, url }) => {
+  const asking = workers.map(async (service) => {
+    const { origin, url } = service;
+    try {
+      await confirmService(io, flags, service);
+    } catch (error) {
+      if (error instanceof ForeignService) return;
+      throw error;
+    }
     const unbounded = serviceFetch(io, flags, url);
     const fetch: HttpFetch = (address, init) =>
       unbounded(address, { ...init, signal: AbortSignal.timeout(answerMsMax) });
-    const worker = new ConnectClient({ url, fetch, ...(origin === "named" && workerLogin(io, flags)) });
+    const worker = new ConnectClient({ url, fetch, ...(origin !== "found" && workerLogin(io, flags)) });
     for (const topic of await listAt<string>(worker, "/?expand=topics", "topics")) topics.add(String(topic));
     // A worker creates the topic of the secrets when it is first asked for them, and the doctor must change nothing.
     if (!(await admin.listTopics()).some(({ name }) => name === defaultSecretsTopic)) return;

@@ -1,4 +1,5 @@
 // `blum ksql migrations`: the commands and options of ksql-migrations.
+import { profileOption } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
@@ -22,6 +23,7 @@ export function createMigrationsCommand(io: CliIo): Command {
     withConfig(migrations.command(name))
       .description(description)
       .option("--headers <file>", "a properties file with HTTP headers for each request")
+      .addOption(profileOption())
       .option("--json", "print the result as JSON")
       .action(async (_: unknown, command: Command) => {
         await (await import("./migrations-run.ts"))[run](io, command.optsWithGlobals<MigrationFlags>());

@@ -7,6 +7,7 @@ import type { KsqlClientOptions } from "@blumfeld/ksql/client";
 import { type MetadataOptions, type Migration, migrationsAmong, newFileName } from "@blumfeld/ksql/migrations";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
+import { type ServiceAddress, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { warn } from "../sql/run-statements.ts";
@@ -69,12 +70,19 @@ export class Project {
     return named.map((each) => ({ ...each, bytes: readFileSync(join(this.folder, each.fileName)) }));
   }
 
-  server(): KsqlClientOptions {
+  /** The project's server, unless `--profile` names one. */
+  address(): ServiceAddress {
+    const address = serviceAddress(this.#io, this.#flags, "ksql");
+    if (this.#flags.profile !== undefined && address.origin === "profile") return address;
     const url = this.#settings.get(urlSetting)?.trim();
     if (!url)
       throw new CliFailure(`${this.#path} names no server`, `add ${urlSetting}=http://HOST:8088`, exitCode.usage);
+    return { name: "ksql", url, origin: "environment" };
+  }
+
+  server(): KsqlClientOptions {
     const options = serverOptionsOf(this.#io, this.#flags, {
-      url,
+      url: this.address().url,
       user: this.#setting("ksql.auth.basic.username"),
       password: this.#settings.get("ksql.auth.basic.password"),
       settings: this.#settings,

@@ -1,4 +1,5 @@
 // The commands of `blum ksql migrations` that use the server.
+
 import { KsqlClient, type KsqlClientOptions } from "@blumfeld/ksql/client";
 import {
   checkedStatements,
@@ -16,6 +17,7 @@ import {
 import { ksqlDialect } from "@blumfeld/ksql/syntax";
 import { placedStatements } from "@blumfeld/sql/reading";
 import { parsePlainPairs, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -27,28 +29,29 @@ import { ksqlFailure } from "./failure.ts";
 import { type MigrationFlags, Project } from "./migrations-project.ts";
 import { table } from "./text-parts.ts";
 
-function open(io: CliIo, flags: MigrationFlags) {
+async function open(io: CliIo, flags: MigrationFlags) {
   const project = new Project(io, flags);
   const server = project.server();
+  await requireSameCluster(io, flags, { ...project.address(), ...server });
   return { project, server, metadata: new MigrationMetadata(new KsqlClient(server), project.metadata()) };
 }
 
 export async function initialize(io: CliIo, flags: MigrationFlags): Promise<void> {
-  const created = await open(io, flags).metadata.initialize();
+  const created = await (await open(io, flags)).metadata.initialize();
   report(io, flags, { created }, () =>
     created.length === 0 ? "The metadata exists already.\n" : `Created ${created.join(" and ")}.\n`,
   );
 }
 
 export async function destroy(io: CliIo, flags: MigrationFlags): Promise<void> {
-  const dropped = await open(io, flags).metadata.destroy();
+  const dropped = await (await open(io, flags)).metadata.destroy();
   report(io, flags, { dropped }, () =>
     dropped.length === 0 ? "There is no metadata.\n" : `Dropped ${dropped.join(" and ")}.\n`,
   );
 }
 
 export async function validate(io: CliIo, flags: MigrationFlags): Promise<void> {
-  const { metadata, project } = open(io, flags);
+  const { metadata, project } = await open(io, flags);
   const history = await readHistory(metadata);
   checkFiles(history, project.files());
   const checked = history.migrated.length;
@@ -56,7 +59,7 @@ export async function validate(io: CliIo, flags: MigrationFlags): Promise<void> 
 }
 
 export async function info(io: CliIo, flags: MigrationFlags): Promise<void> {
-  const { metadata, project } = open(io, flags);
+  const { metadata, project } = await open(io, flags);
   const history = await readHistory(metadata);
   const time = (ms: string) => (/^\d{1,15}$/.test(ms) ? new Date(Number(ms)).toISOString() : null);
   const known = [...history.migrated, ...(history.unfinished === null ? [] : [history.unfinished])].map((event) => ({
@@ -82,7 +85,7 @@ export async function info(io: CliIo, flags: MigrationFlags): Promise<void> {
 export async function apply(io: CliIo, flags: MigrationFlags): Promise<void> {
   const selection = selectionOf(flags);
   const variables = parsePlainPairs("--define", flags.define ?? []);
-  const { metadata, project, server } = open(io, flags);
+  const { metadata, project, server } = await open(io, flags);
   const files = project.files();
   const history = await readHistory(metadata);
   checkFiles(history, files);

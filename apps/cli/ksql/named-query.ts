@@ -4,11 +4,9 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { ksqlFailure } from "./failure.ts";
 import { type ShellFlags, sessionOptionsOf } from "./run-shell.ts";
-import { ksqlDefault, ksqlVariable } from "./server-address.ts";
 
-export function clientOf(io: CliIo, flags: ShellFlags): KsqlClient {
-  const address = flags.server ?? (io.environment[ksqlVariable] || ksqlDefault);
-  const { connect, properties, url, variables } = sessionOptionsOf(io, address, flags);
+export async function clientOf(io: CliIo, flags: ShellFlags): Promise<KsqlClient> {
+  const { connect, properties, url, variables } = await sessionOptionsOf(io, flags.server, flags);
   return new KsqlClient({ ...connect(url), properties, variables });
 }
 

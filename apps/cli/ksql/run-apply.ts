@@ -37,11 +37,11 @@ const actionTexts: Readonly<Record<PlanStep["action"], string>> = {
 
 export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Promise<void> {
   const script = await readScript(io, file);
-  await apply(io, clientOf(io, flags), { ...script, text: withoutContinuations(script.text) }, flags);
+  await apply(io, await clientOf(io, flags), { ...script, text: withoutContinuations(script.text) }, flags);
 }
 
 export async function runRebuild(io: CliIo, name: string, flags: ApplyFlags): Promise<void> {
-  const client = clientOf(io, flags);
+  const client = await clientOf(io, flags);
   const queries = await queriesNamed(client, name);
   const query = queries.findLast(({ sinks, statementText }) => sinks.length > 0 && /^CREATE/i.test(statementText));
   if (query === undefined)

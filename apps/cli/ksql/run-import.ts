@@ -5,7 +5,7 @@ import { type ConnectionFlags, clientOptionsOf } from "@blumfeld/terminal/connec
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
-import { namedRegistry } from "../schema/registry-connection.ts";
+import { confirmedRegistry } from "../schema/registry-connection.ts";
 import { counted } from "../sql/result-text.ts";
 import { warn } from "../sql/run-statements.ts";
 import { userFunctions } from "./functions-folder.ts";
@@ -21,7 +21,7 @@ export interface ImportFlags extends ConnectionFlags, PlanFlags {
 }
 
 export async function runImport(io: CliIo, flags: ImportFlags): Promise<void> {
-  const connection = namedRegistry(io, flags);
+  const connection = await confirmedRegistry(io, flags);
   const options = {
     client: await clientOptionsOf(io, flags),
     serviceId: flags.serviceId,

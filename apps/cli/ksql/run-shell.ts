@@ -1,6 +1,9 @@
 // `blum ksql` without a subcommand: runs statements or a script on a server, or opens a prompt.
+
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { parseAmount, parsePairs, parsePlainPairs, parseWhole } from "@blumfeld/terminal/connection/flags";
+import { requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
+import { serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { openPrompt } from "../sql/prompt.ts";
@@ -30,14 +33,14 @@ const isUrl = (argument: string): boolean => /^\w+:\/\/\S*$/.test(argument);
 /** Node's timers fire at once if they are longer. */
 const timerMsMax = 2 ** 31 - 1;
 
-/** `args`: a URL, statements, or both. `serverDefault` is used if neither they nor the flags name a server. */
-export async function runShell(io: CliIo, args: readonly string[], flags: ShellFlags, serverDefault: string) {
+/** `args`: a URL, statements, or both. */
+export async function runShell(io: CliIo, args: readonly string[], flags: ShellFlags) {
   const urls = [...args.filter(isUrl), ...(flags.server === undefined ? [] : [flags.server])];
   const texts = [...args.filter((each) => !isUrl(each)), ...(flags.execute === undefined ? [] : [flags.execute])];
   if (urls.length > 1) throw usage("two servers are named", "give one URL");
   if (texts.length + (flags.file === undefined ? 0 : 1) > 1)
     throw usage("statements, --execute and --file exclude each other", "put all statements into one pair of quotes");
-  const session = new KsqlSession(io, sessionOptionsOf(io, urls[0] ?? serverDefault, flags));
+  const session = new KsqlSession(io, await sessionOptionsOf(io, urls[0], flags));
   if (flags.file !== undefined) return runScript(io, session, await readScript(io, flags.file));
   if (texts[0] !== undefined) return runScript(io, session, { file: null, text: texts[0] });
   // Scripts for ksqlDB's shell often feed it through a pipe or a here-document.
@@ -47,7 +50,12 @@ export async function runShell(io: CliIo, args: readonly string[], flags: ShellF
   await openPrompt(io, dialect, { keyboard: process.stdin, screen: process.stdout });
 }
 
-export function sessionOptionsOf(io: CliIo, url: string, flags: ShellFlags): SessionOptions {
+/** `given`: the URL on the command line. Rejects if the server belongs to another cluster. */
+export async function sessionOptionsOf(
+  io: CliIo,
+  given: string | undefined,
+  flags: ShellFlags,
+): Promise<SessionOptions> {
   const output = flags.output?.toUpperCase() ?? "TABULAR";
   if (output !== "JSON" && output !== "TABULAR") throw usage(`--output is ${flags.output}`, "write JSON or TABULAR");
   const settings = flags.configFile === undefined ? new Map<string, string>() : readProperties(flags.configFile);
@@ -58,9 +66,12 @@ export function sessionOptionsOf(io: CliIo, url: string, flags: ShellFlags): Ses
     text === undefined ? undefined : parseWhole(flag, text, 1);
   const { queryTimeout } = flags;
   const queryMs = queryTimeout === undefined ? undefined : parseAmount("--query-timeout", queryTimeout, "ms", 1);
+  const address = serviceAddress(io, flags, "ksql", given);
+  const first = serverOptionsOf(io, flags, { url: address.url, user, password, settings });
+  await requireSameCluster(io, flags, { ...address, ...first });
   return {
-    url,
-    connect: (address) => serverOptionsOf(io, flags, { url: address, user, password, settings }),
+    url: address.url,
+    connect: (url) => (url === address.url ? first : serverOptionsOf(io, flags, { url, user, password, settings })),
     properties: { ...forServer, ...parsePairs("--set", flags.set ?? []) },
     variables: parsePlainPairs("--define", flags.define ?? []),
     queryRowsMax: limit("--query-row-limit", flags.queryRowLimit),

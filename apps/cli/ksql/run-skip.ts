@@ -7,7 +7,7 @@ import type { ShellFlags } from "./run-shell.ts";
 import { pairs } from "./text-parts.ts";
 
 export async function runSkip(io: CliIo, name: string, flags: ShellFlags & Pick<PlanFlags, "yes">): Promise<void> {
-  const client = clientOf(io, flags);
+  const client = await clientOf(io, flags);
   const queries = await queriesNamed(client, name);
   const { failedRecord, id } = queries.find((query) => query.failedRecord !== undefined) ?? queries[0]!;
   if (failedRecord === undefined)

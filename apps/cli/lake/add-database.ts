@@ -146,7 +146,7 @@ async function create(
   ways: readonly TableWay[],
 ) {
   const catalog = await catalogOf(io, flags);
-  const worker = clientOf(io, flags);
+  const worker = await clientOf(io, flags);
   const source = connectors[0]!;
   const existing = (await worker.call("GET", "/connectors?expand=info")) as Record<
     string,

@@ -37,7 +37,9 @@ const usage = (problem: string, nextStep: string) => new CliFailure(problem, nex
 
 /** The options that depend on what the topic holds. */
 async function readingOptions(io: CliIo, topic: string, flags: AddFlags) {
-  const sample = await sampleTopic(await clientOptionsOf(io, flags), topic, registryOf(io, flags));
+  // A topic without schemas needs no registry, so it does not matter whose registry has the default address.
+  let registry: ReturnType<typeof registryOf> | undefined;
+  const sample = await sampleTopic(await clientOptionsOf(io, flags), topic, () => (registry ??= registryOf(io, flags)));
   const isPlain = (format?: Format): boolean => format === "string" || format === "bytes";
   const value = isPlain(flags.format) ? null : await sample("value");
   const format = flags.format ?? value?.format;
@@ -120,7 +122,7 @@ export async function addTable(io: CliIo, topic: string, flags: AddFlags): Promi
     ...common,
   };
   if (flags.dryRun === true) return io.out(`${JSON.stringify({ name, config }, null, 2)}\n`);
-  const worker = clientOf(io, flags);
+  const worker = await clientOf(io, flags);
   const catalog = await catalogOf(io, flags);
   const listed = (await worker.call("GET", "/connectors?expand=info")) as Listed;
   const configs = Object.fromEntries(Object.entries(listed).map(([one, { info }]) => [one, info?.config ?? {}]));

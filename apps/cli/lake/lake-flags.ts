@@ -1,15 +1,17 @@
 // How `blum lake` finds the cluster, a Connect worker and the catalog.
+
 import { RestCatalog } from "@blumfeld/catalog/client";
 import { basicAuthorization } from "@blumfeld/host/http";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { loginHeaders, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
+import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
 import type { WorkerFlags } from "../connect/worker-flags.ts";
 
-const variable = "BLUM_CATALOG";
-const urlDefault = "http://127.0.0.1:8181";
+const { usual: urlDefault, variable } = calledServices.catalog;
 const logIn = "log in with --catalog-user or --catalog-token";
 
 export type LakeFlags = ConnectionFlags &
@@ -21,8 +23,9 @@ export const withCatalog = (command: Command): Command =>
     .option("--catalog-user <user:password>", `the login ($${variable}_USER)`)
     .option("--catalog-token <token>", `a bearer token ($${variable}_TOKEN)`);
 
-export const catalogUrl = ({ environment }: CliIo, flags: LakeFlags): string =>
-  flags.catalog ?? environment[variable] ?? urlDefault;
+const catalogAddress = (io: CliIo, flags: LakeFlags) => serviceAddress(io, flags, "catalog", flags.catalog);
+
+export const catalogUrl = (io: CliIo, flags: LakeFlags): string => catalogAddress(io, flags).url;
 
 export const givenLogin = ({ environment }: CliIo, flags: LakeFlags) => ({
   login: flags.catalogUser ?? environment[`${variable}_USER`],
@@ -48,7 +51,10 @@ export async function catalogOf(io: CliIo, flags: LakeFlags): Promise<RestCatalo
     ...(token && { token }),
     ...(login && !token && { "header.authorization": basicAuthorization(login) }),
   };
-  const catalog = new RestCatalog(properties, serviceFetch(io, flags, uri));
+  const fetch = serviceFetch(io, flags, uri);
+  const headers = loginHeaders({ login, token });
+  await requireSameCluster(io, flags, { ...catalogAddress(io, flags), fetch, headers, isShareable: true });
+  const catalog = new RestCatalog(properties, fetch);
   await catalog.properties().catch(({ message, name }: Error) => {
     const start = "start one with `blum start --with registry,connect,catalog`, or name one with --catalog";
     throw new CliFailure(message, name === "LakeUnavailable" ? start : logIn);

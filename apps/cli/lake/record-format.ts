@@ -27,9 +27,9 @@ const samplesMax = 20;
 export const converterOptions = (part: "key" | "value", format: Format): Record<string, string> =>
   Object.fromEntries(Object.entries(converters[format]).map(([name, value]) => [`${part}.converter${name}`, value]));
 
-async function sampleOf(bytes: Buffer, subject: string, registry: RegistryClient): Promise<Sample> {
+async function sampleOf(bytes: Buffer, subject: string, registry: () => Promise<RegistryClient>): Promise<Sample> {
   if (bytes[0] === 0 && bytes.length >= 5 && bytes.readInt32BE(1) > 0) {
-    const { text, type } = await registry.schema(bytes.readInt32BE(1), subject);
+    const { text, type } = await (await registry()).schema(bytes.readInt32BE(1), subject);
     return {
       format: registered[type],
       isChange: ["Envelope", ...envelopeFields].every((name) => text.split(/\W/).includes(name)),
@@ -49,7 +49,7 @@ async function sampleOf(bytes: Buffer, subject: string, registry: RegistryClient
 }
 
 /** Returns the function that says what most keys or values are. It resolves with null if there are none. */
-export async function sampleTopic(cluster: ClientOptions, topic: string, registry: RegistryClient) {
+export async function sampleTopic(cluster: ClientOptions, topic: string, registry: () => Promise<RegistryClient>) {
   await using consumer = new Consumer({ ...cluster, isolationLevel: "read_committed" });
   await consumer.assignTopics([topic], "beginning");
   const messages: Message[] = [];

@@ -7,6 +7,7 @@ import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { durationText } from "@blumfeld/operations/base/duration-text";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
+import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
@@ -19,9 +20,9 @@ type Connectors = Record<string, { info?: { config: Record<string, string | unde
 
 async function sinksOf(io: CliIo, flags: LakeFlags) {
   const all = (await clientOf(io, flags)
-    .call("GET", "/connectors?expand=info&expand=status")
+    .then((worker) => worker.call("GET", "/connectors?expand=info&expand=status"))
     .catch((error: unknown) => {
-      if (!(error instanceof ConnectCallError)) throw error;
+      if (!(error instanceof ConnectCallError || error instanceof ForeignService)) throw error;
       io.error(`connectors are not shown: ${error.message}\n`);
       return {};
     })) as Connectors;

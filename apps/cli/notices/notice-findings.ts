@@ -1,18 +1,20 @@
 // The doctor's check of notices and of failed work. It finds the cluster's Connect workers and ksqlDB servers by their groups.
+
 import type { Admin } from "@blumfeld/client";
 import { decodeWorkerState } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
+import { calledServices } from "@blumfeld/terminal/connection/service-address";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { dismissCommand, headOf, named } from "../base/notice-text.ts";
 import {
-  addresses,
   type Holder,
   holderKinds,
   type NoticeFlags,
   type NoticeService,
+  serviceOfHolder,
   servicesOf,
   survey,
 } from "./notice-services.ts";
@@ -33,7 +35,7 @@ export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin):
   });
   const isIn = (services: readonly NoticeService[], { kind }: NoticeService) =>
     services.some((one) => one.kind === kind);
-  const chosen = given.filter(({ origin }) => origin === "named");
+  const chosen = given.filter(({ origin }) => origin !== "default");
   const known = [...chosen, ...found.filter((service) => !isIn(chosen, service))];
   // What listens on this machine's usual ports belongs to the cluster on this machine's usual port.
   const isUsual = bootstrapOf(io, flags).replace(/^localhost:/, "127.0.0.1:") === bootstrapDefault;
@@ -45,7 +47,7 @@ export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin):
       warning(
         check,
         `the notices of ${service.url} are unknown: ${message}`,
-        `name an address that you can reach, and may use, with --${addresses[service.kind].flag}`,
+        `name an address that you can reach, and may use, with --${calledServices[serviceOfHolder[service.kind]].flag}`,
       ),
     );
   if (findings.length > 0 || answeredCount === 0) return findings;

@@ -1,18 +1,18 @@
 // The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
+
 import { ConnectClient } from "@blumfeld/connect/client";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import type { ShownNotice } from "@blumfeld/service/notices";
 import { dismissJobNotices, type ListedJob, listJobs } from "@blumfeld/sql/client";
-import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { ForeignService, loginHeaders, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
+import { calledServices, type ServiceAddress, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { type WorkerFlags, withWorker, workerDefault, workerLogin, workerVariable } from "../connect/worker-flags.ts";
-import { ksqlDefault, ksqlVariable } from "../ksql/server-address.ts";
-import { gatewayDefault, gatewayVariable } from "../sql/gateway-address.ts";
+import { type WorkerFlags, withWorker, workerLogin } from "../connect/worker-flags.ts";
 
-export interface NoticeFlags extends WorkerFlags, ConnectionFlags {
+export interface NoticeFlags extends WorkerFlags {
   readonly gateway?: string;
   readonly ksql?: string;
 }
@@ -38,40 +38,51 @@ export interface NoticeService {
   readonly kind: HolderKind;
   readonly url: string;
   /** `found`: the service's group in the cluster has named it. `default`: it may well not exist. */
-  readonly origin: "named" | "found" | "default";
+  readonly origin: ServiceAddress["origin"] | "found";
 }
 
 export interface NoticeSurvey {
   readonly holders: readonly Holder[];
   readonly answeredCount: number;
+  /** Why the first service that may belong to another cluster was not asked. */
+  readonly refusal: ForeignService | undefined;
   readonly failures: readonly { readonly service: NoticeService; readonly message: string }[];
 }
 
 const answerMsMax = 15_000;
 
-export const addresses = {
-  connector: { flag: "worker", variable: workerVariable, usual: workerDefault },
-  job: { flag: "gateway", variable: gatewayVariable, usual: gatewayDefault },
-  query: { flag: "ksql", variable: ksqlVariable, usual: ksqlDefault },
-} as const;
+export const serviceOfHolder = { connector: "connect", job: "sql", query: "ksql" } as const;
+
+const { ksql, sql } = calledServices;
 
 export const withNoticeServices = (command: Command): Command =>
   withWorker(command)
-    .option("--gateway <url>", `a SQL gateway ($${gatewayVariable}; default ${gatewayDefault})`)
-    .option("--ksql <url>", `a ksqlDB server ($${ksqlVariable}; default ${ksqlDefault})`);
+    .option("--gateway <url>", `a SQL gateway ($${sql.variable}; default ${sql.usual})`)
+    .option("--ksql <url>", `a ksqlDB server ($${ksql.variable}; default ${ksql.usual})`);
 
-/** The services that flags name. Without any such flag, those of the environment, and the defaults for the rest. */
-export function servicesOf({ environment }: CliIo, flags: NoticeFlags): NoticeService[] {
-  const hasFlags = holderKinds.some((kind) => flags[addresses[kind].flag] !== undefined);
-  return holderKinds.flatMap((kind): NoticeService[] => {
-    const { flag, usual, variable } = addresses[kind];
-    const url = hasFlags ? flags[flag] : environment[variable];
-    if (url) return [{ kind, url, origin: "named" }];
-    return hasFlags ? [] : [{ kind, url: usual, origin: "default" }];
+/** The services that flags name. Without any such flag, those of the profile or the environment, or else the defaults. */
+export function servicesOf(io: CliIo, flags: NoticeFlags): NoticeService[] {
+  const all = holderKinds.map((kind) => {
+    const name = serviceOfHolder[kind];
+    return { kind, ...serviceAddress(io, flags, name, flags[calledServices[name].flag]) };
   });
+  const given = all.filter(({ origin }) => origin === "option");
+  return given.length > 0 ? given : all;
 }
 
-/** Asks all services at once. It is no failure that nothing responds at a default address. */
+/** Rejects if the service belongs to another cluster. One that the cluster itself has named cannot. */
+export async function confirmService(
+  io: CliIo,
+  flags: NoticeFlags,
+  { kind, origin, url }: NoticeService,
+): Promise<void> {
+  if (origin === "found") return;
+  const headers = kind === "connector" ? loginHeaders(workerLogin(io, flags)) : {};
+  const fetch = serviceFetch(io, flags, url);
+  await requireSameCluster(io, flags, { name: serviceOfHolder[kind], url, origin, fetch, headers });
+}
+
+/** Asks all services at once. It is no failure that a default address has no service of this cluster. */
 export async function survey(io: CliIo, flags: NoticeFlags, services: readonly NoticeService[]): Promise<NoticeSurvey> {
   const results = await Promise.allSettled(services.map((service) => holdersOf(io, flags, service)));
   const failures = results.flatMap((result, at) => {
@@ -80,10 +91,13 @@ export async function survey(io: CliIo, flags: NoticeFlags, services: readonly N
     return services[at]!.origin === "default" && !status ? [] : [{ service: services[at]!, message }];
   });
   const answers = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
-  return { holders: answers.flat(), answeredCount: answers.length, failures };
+  const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
+  const refusal = errors.find((error) => error instanceof ForeignService);
+  return { holders: answers.flat(), answeredCount: answers.length, refusal, failures };
 }
 
 async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: NoticeService): Promise<Holder[]> {
+  await confirmService(io, flags, { kind, origin, url });
   const unbounded = serviceFetch(io, flags, url);
   const fetch: HttpFetch = (address, init) => {
     const signal = AbortSignal.any([AbortSignal.timeout(answerMsMax), ...(init.signal ? [init.signal] : [])]);

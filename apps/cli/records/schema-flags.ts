@@ -1,12 +1,12 @@
 // The options by which `blum consume` and `blum produce` find the Schema Registry. The registry's code is loaded only
 // when a record needs it.
 import type { RegistryClient } from "@blumfeld/registry/client";
-import { bootstrapOf, type ConnectionFlags } from "@blumfeld/terminal/connection/connection";
+import { bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { RegistryFlags } from "../schema/registry-flags.ts";
 import { isLoopback } from "../services/surroundings.ts";
 
-export interface SchemaFlags extends RegistryFlags, ConnectionFlags {
+export interface SchemaFlags extends RegistryFlags {
   readonly raw?: boolean;
 }
 
@@ -16,14 +16,13 @@ export interface FoundRegistry {
   readonly isGuessed: boolean;
 }
 
-/** How long a registry that nobody has named may take to respond. */
-const guessMsMax = 2000;
-
 /** The registry that the user has named or, for a cluster on this machine, the one at the default address. */
 export async function findRegistry(io: CliIo, flags: SchemaFlags, isNeeded = false): Promise<FoundRegistry | null> {
-  const { namedRegistry, registryOf } = await import("../schema/registry-connection.ts");
-  if (isNeeded || namedRegistry(io, flags) !== undefined) return { client: registryOf(io, flags), isGuessed: false };
+  const { guessedRegistry, namedRegistry, registryOf } = await import("../schema/registry-connection.ts");
+  if (isNeeded || namedRegistry(io, flags) !== undefined)
+    return { client: await registryOf(io, flags), isGuessed: false };
   const hosts = bootstrapOf(io, flags).split(",");
   if (!hosts.every((address) => isLoopback(address.trim().replace(/:\d+$/, "")))) return null;
-  return { client: registryOf(io, flags, { retryCount: 0, timeoutMs: guessMsMax }), isGuessed: true };
+  const client = await guessedRegistry(io, flags);
+  return client && { client, isGuessed: true };
 }

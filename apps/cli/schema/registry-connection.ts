@@ -1,5 +1,5 @@
-// Finds the address of the Schema Registry for `blum schema`, and the login for it. Options override environment variables, and environment variables override
-// the properties file of a Java client.
+// Finds the address of the Schema Registry for a command, and the login for it.
+
 import { readFileSync } from "node:fs";
 import { userInfoFrom, userInfoNextStep } from "@blumfeld/core/model/settings";
 import {
@@ -9,19 +9,20 @@ import {
   type RegistryLogin,
   registryFromProperties,
 } from "@blumfeld/registry/client";
-import { commandConfig, commandConfigVariable } from "@blumfeld/terminal/connection/connection";
-import { sameAsCluster } from "@blumfeld/terminal/connection/service-login";
+import { commandConfig, commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
+import { ForeignService, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
+import { calledServices, type ServiceAddress, serviceAddress } from "@blumfeld/terminal/connection/service-address";
+import { registryAccess, sameAsCluster } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import {
-  type RegistryFlags,
-  registryUrlDefault as urlDefault,
-  registryVariable as variable,
-  withRegistryAddress,
-} from "./registry-flags.ts";
+import { type RegistryFlags, withRegistryAddress } from "./registry-flags.ts";
 
 export type { RegistryFlags };
+
+const { variable } = calledServices.registry;
+/** How long a registry that nobody has named may take to respond. */
+const guessMsMax = 2000;
 
 export function withRegistry(command: Command): Command {
   return withRegistryAddress(command)
@@ -29,25 +30,49 @@ export function withRegistry(command: Command): Command {
       "--command-config <file>",
       `a Java client's properties file with schema.registry.url, its login and encryption ($${commandConfigVariable})`,
     )
+    .addOption(profileOption())
     .option("--json", "the result as JSON, for programs");
 }
 
-export const registryOf = (io: CliIo, flags: RegistryFlags, more: Partial<RegistryConnection> = {}): RegistryClient =>
-  asUsage(() => new RegistryClient({ ...connectionOf(io, flags).connection, ...more }));
+/**
+ * Rejects if the registry belongs to another cluster. `isShareable`: whether an option or a variable may name such a
+ * registry.
+ */
+export async function registryOf(io: CliIo, flags: RegistryFlags, isShareable = true): Promise<RegistryClient> {
+  const { address, connection } = asUsage(() => connectionOf(io, flags));
+  const client = asUsage(() => new RegistryClient(connection));
+  await requireSameCluster(io, flags, { ...(await registryAccess(address, connection)), isShareable });
+  return client;
+}
 
-/** The registry that the user has named in an option, the environment or a properties file. Undefined: none. */
-export function namedRegistry(
-  io: CliIo,
-  flags: Pick<RegistryFlags, "registry" | "commandConfig">,
-): RegistryConnection | undefined {
-  const { connection, isNamed } = asUsage(() => connectionOf(io, flags));
-  return isNamed ? connection : undefined;
+/** The registry at the default address, which may well not exist. Null if it is known to belong to another cluster. */
+export async function guessedRegistry(io: CliIo, flags: RegistryFlags): Promise<RegistryClient | null> {
+  try {
+    await registryOf(io, { ...flags, timeout: `${guessMsMax / 1000}` });
+  } catch (error) {
+    if (!(error instanceof ForeignService)) throw error;
+    if (error.isProven) return null;
+  }
+  return new RegistryClient({ ...connectionOf(io, flags).connection, retryCount: 0, timeoutMs: guessMsMax });
+}
+
+/** The registry that an option, a profile, the environment or a properties file names. Undefined: none. */
+export function namedRegistry(io: CliIo, flags: RegistryFlags): RegistryConnection | undefined {
+  const { address, connection } = asUsage(() => connectionOf(io, flags));
+  return address.origin === "default" ? undefined : connection;
+}
+
+/** Like `namedRegistry`, but rejects if it belongs to another cluster. */
+export async function confirmedRegistry(io: CliIo, flags: RegistryFlags): Promise<RegistryConnection | undefined> {
+  const connection = namedRegistry(io, flags);
+  if (connection !== undefined) await registryOf(io, flags);
+  return connection;
 }
 
 function connectionOf(
   io: CliIo,
   flags: RegistryFlags,
-): { readonly connection: RegistryConnection; readonly isNamed: boolean } {
+): { readonly connection: RegistryConnection; readonly address: ServiceAddress } {
   const { environment } = io;
   const properties = commandConfig(io, flags);
   const own = loginFrom(
@@ -56,9 +81,9 @@ function connectionOf(
   );
   const ca = flags.registryCa ?? environment[`${variable}_CA`];
   const named = registryFromProperties(properties);
-  const givenUrl = flags.registry ?? environment[variable] ?? named.url;
-  const url = givenUrl ?? urlDefault;
-  const file = isEmpty(named) ? registryFromProperties(sameAsCluster(properties, String(url))) : named;
+  const address = serviceAddress(io, flags, "registry", flags.registry, named.url?.toString());
+  const { url } = address;
+  const file = isEmpty(named) ? registryFromProperties(sameAsCluster(properties, url)) : named;
   // The login in a properties file is meant for the registry that the file names. Another registry gets it only if the user has named both the file and this
   // registry in the options of one command.
   const isChosen = flags.commandConfig !== undefined && flags.registry !== undefined;
@@ -69,7 +94,7 @@ function connectionOf(
     ...(own ?? (isForOther ? {} : { login: file.login, token: file.token })),
     tls: ca === undefined ? file.tls : { ca: readTextFile(ca) },
   };
-  return { connection, isNamed: givenUrl !== undefined };
+  return { connection, address };
 }
 
 const isEmpty = (connection: Partial<RegistryConnection>): boolean => Object.keys(connection).length === 0;

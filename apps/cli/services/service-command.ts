@@ -8,13 +8,14 @@ import { colors } from "@blumfeld/terminal/colors";
 import {
   bootstrapOf,
   type ConnectionFlags,
-  profileVariable,
+  profileOption,
   securityPropertiesOf,
 } from "@blumfeld/terminal/connection/connection";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
 import { onParentGone } from "../base/stop-request.ts";
+import { neighbourSettings } from "./neighbour-settings.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
 import { type ServiceRow, titleWithArticle } from "./service-table.ts";
 import { besideVariable } from "./surroundings.ts";
@@ -30,8 +31,8 @@ interface ServiceFlags extends ConnectionFlags {
 export interface ServiceCommandOptions {
   /** Whether `blum NAME` alone starts the service. */
   readonly isStartDefault?: boolean;
-  /** Settings that apply unless the user sets them. */
-  readonly properties?: Readonly<Record<string, string>>;
+  /** Whether variables such as BLUM_REGISTRY name its neighbours. */
+  readonly readsVariables?: boolean;
   readonly examples?: string;
   /** Flags of this service alone. Each sets a setting to true. */
   readonly switches?: readonly { readonly option: Option; readonly setting: string }[];
@@ -45,7 +46,7 @@ const partsMsMax = 30_000;
 
 export function createServiceCommand(io: CliIo, row: ServiceRow, options: ServiceCommandOptions = {}): Command {
   const command = new Command(row.name).description(`${row.title}: a service beside a Kafka cluster.`);
-  const { properties, switches = [] } = options;
+  const { readsVariables = false, switches = [] } = options;
   const start: Command = command
     .command("start", { isDefault: options.isStartDefault === true })
     .description(`Start ${titleWithArticle(row)} on this machine.`)
@@ -58,7 +59,7 @@ export function createServiceCommand(io: CliIo, row: ServiceRow, options: Servic
     .option("--port <port>", "the port; 0 takes a free one (default: the port of the original service)")
     .option("-b, --bootstrap <host:port,…>", "the cluster's brokers, unless a setting names them")
     .option("--command-config <file>", "a Java client's properties file with the service's login to the cluster")
-    .option("--profile <name>", `the name of a cluster saved with \`blum profile\` ($${profileVariable})`)
+    .addOption(profileOption())
     .addOption(new Option("--log-level <level>").choices(["debug", "info", "warn", "error", "silent"]).default("info"))
     .option("--json", "print the ready line as JSON")
     // If `sql` and `start` have the same option, commander gives its value to `sql`. So read the options of both commands.
@@ -66,7 +67,7 @@ export function createServiceCommand(io: CliIo, row: ServiceRow, options: Servic
       const flags = start.optsWithGlobals<ServiceFlags & Record<string, unknown>>();
       const switched = switches.filter(({ option }) => flags[option.attributeName()] === true);
       const set = [...flags.set, ...switched.map(({ setting }) => `${setting}=true`)];
-      return run(io, row, { ...flags, set }, properties ?? {});
+      return run(io, row, { ...flags, set }, readsVariables);
     });
   for (const { option } of switches) start.addOption(option);
   return command.addHelpText("after", options.examples ?? examplesOf(row));
@@ -79,12 +80,7 @@ Examples:
   blum ${name} start --config service.properties       with the settings of the original service
   blum start --with ${name}                            together with a broker, for development`;
 
-async function run(
-  io: CliIo,
-  row: ServiceRow,
-  flags: ServiceFlags,
-  known: Readonly<Record<string, string>>,
-): Promise<void> {
+async function run(io: CliIo, row: ServiceRow, flags: ServiceFlags, readsVariables: boolean): Promise<void> {
   // If `blum start` was killed, its broker is gone too, so a clean stop could store nothing. And the next `blum start`
   // may come at once: it must not find this process still working beside its own.
   onParentGone(io, () => io.exit(exitCode.ok));
@@ -97,6 +93,13 @@ async function run(
     import("@blumfeld/service"),
     import("@blumfeld/host/metrics"),
   ]);
+  const cluster = clusterProperties(io, flags, service);
+  const given = parsePairs("--set", flags.set);
+  // The profile's services do not fit a cluster that the service's own settings name.
+  const bootstrapName = `${service.clusterPrefix}bootstrap.servers`;
+  const connection = bootstrapName in cluster && !(bootstrapName in given) ? flags : null;
+  const unset = Object.entries(row.neighbours ?? {}).filter(([, setting]) => !(setting in given));
+  const neighbours = await neighbourSettings(io, connection, unset, readsVariables);
   const metrics = new MetricRegistry();
   const stopMeasuring = measureProcess(metrics);
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
@@ -105,11 +108,8 @@ async function run(
       start: (onFailure, onEnd) =>
         startService(service, {
           propertiesFile: flags.config,
-          properties: {
-            ...known,
-            ...clusterProperties(io, flags, service),
-            ...parsePairs("--set", flags.set),
-          },
+          defaults: neighbours.defaults,
+          properties: { ...neighbours.properties, ...cluster, ...given },
           environment: io.environment,
           host: flags.host,
           port: flags.port === undefined ? undefined : Number(flags.port),

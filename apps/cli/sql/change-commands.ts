@@ -1,5 +1,6 @@
 // `blum sql apply` and `blum sql skip`: their options. `blum sql` has `--gateway`, `--set` and `--json` too, and
 // commander gives their values to it, so both commands read the options of their parent.
+import { profileOption } from "@blumfeld/terminal/connection/connection";
 import { withYes } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
@@ -13,6 +14,7 @@ Examples:
 const withGateway = (command: Command): Command =>
   command
     .option("--gateway <url>", `the SQL gateway ($${gatewayVariable}; default ${gatewayDefault})`)
+    .addOption(profileOption())
     .option("--json", "print the result as JSON");
 
 export const createApplyCommand = (io: CliIo): Command =>

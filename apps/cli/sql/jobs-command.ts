@@ -3,7 +3,7 @@
 import { type ListedJob, listJobs } from "@blumfeld/sql/client";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import { profileOption } from "@blumfeld/terminal/connection/connection";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
@@ -63,6 +63,7 @@ export function createJobsCommand(io: CliIo): Command {
     new Command("jobs")
       .description("List the jobs of a SQL gateway, with their rates, lag, watermarks and state sizes.")
       .option("--gateway <url>", `the SQL gateway ($${gatewayVariable}; default ${gatewayDefault})`)
+      .addOption(profileOption())
       .option("--json", "print the result as JSON")
       // `sql` has these options too, and commander gives their values to it. So read the options of both commands.
       .action((_flags: JobsFlags, command: Command) => run(io, command.optsWithGlobals<JobsFlags>()))
@@ -70,12 +71,12 @@ export function createJobsCommand(io: CliIo): Command {
 }
 
 async function run(io: CliIo, flags: JobsFlags): Promise<void> {
-  const gateway = gatewayOf(io, flags);
-  const rows = (await listJobs({ url: gateway, fetch: serviceFetch(io, flags, gateway) })).map(rowOf);
+  const gateway = await gatewayOf(io, flags);
+  const rows = (await listJobs(gateway)).map(rowOf);
   const notices = rows.flatMap((row) => named(row.id, row.notices));
   report(io, flags, rows, () =>
     rows.length === 0
-      ? `${gateway} has no jobs.\n`
+      ? `${gateway.url} has no jobs.\n`
       : textTable(columns, rows) + errorsText(rows) + noticesText(notices),
   );
   exitIfNoticed(notices);

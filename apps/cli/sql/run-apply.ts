@@ -5,7 +5,6 @@ import { cancelJob, GatewayClient, type GatewayClientOptions, listJobs } from "@
 import { placedStatements } from "@blumfeld/sql/syntax";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { parsePairs } from "@blumfeld/terminal/connection/flags";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -54,8 +53,7 @@ const columns: readonly Column<Step>[] = [
 export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Promise<void> {
   const script = await readScript(io, file);
   statementsOf(script);
-  const url = gatewayOf(io, flags);
-  const gateway = { url, fetch: serviceFetch(io, flags, url) };
+  const gateway = await gatewayOf(io, flags);
   const settings = parsePairs("--set", flags.set);
   await requireOwnGateway(gateway);
   let steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "plan" });

@@ -1,7 +1,6 @@
 // `blum sql skip`: shows the Kafka record at which a job fails, and has the job skip it.
 import { describeJobFailure, listJobs, skipJobRecord } from "@blumfeld/sql/client";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
-import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -13,8 +12,7 @@ interface SkipFlags extends ConnectionFlags {
 }
 
 export async function runSkip(io: CliIo, name: string, flags: SkipFlags): Promise<void> {
-  const url = gatewayOf(io, flags);
-  const gateway = { url, fetch: serviceFetch(io, flags, url) };
+  const gateway = await gatewayOf(io, flags);
   const named = (await listJobs(gateway)).filter((each) => each.jid === name || each.name === name);
   const { jid: job } = named.findLast(({ error }) => error) ?? named.at(-1) ?? {};
   if (job === undefined) throw new CliFailure(`there is no job ${plainText(name)}`, "blum sql jobs lists them");

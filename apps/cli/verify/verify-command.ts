@@ -4,7 +4,7 @@ import type { CopyFacts, CopyList, Verification } from "@blumfeld/connect/client
 import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
 import { backoffMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { commandConfigVariable } from "@blumfeld/terminal/connection/connection";
+import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -43,6 +43,7 @@ export function createVerifyCommand(io: CliIo): Command {
       "--command-config <file>",
       `a Java client's properties file, for a worker with the cluster's users and certificate authority ($${commandConfigVariable})`,
     )
+    .addOption(profileOption())
     .option("--json", "the result as JSON, for programs")
     .addHelpText("after", examples)
     .action((name: string, table: string | undefined, flags: VerifyFlags) => verify(io, name, table, flags));
@@ -52,7 +53,7 @@ export function createVerifyCommand(io: CliIo): Command {
 async function verify(io: CliIo, name: string, table: string | undefined, flags: VerifyFlags): Promise<void> {
   if (!/^\d+(\.\d+)?$/.test(flags.wait))
     throw new CliFailure(`--wait is ${flags.wait}`, "give a number of seconds", exitCode.usage);
-  const worker = clientOf(io, flags);
+  const worker = await clientOf(io, flags);
   const { copies, refused }: CopyList = await findCopies(worker, name, table);
   if (flags.ignore !== undefined && copies.length > 1)
     throw new CliFailure(`${name} has ${copies.length} tables`, "name one of them for --ignore", exitCode.usage);

@@ -6,7 +6,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { OutputSink } from "@blumfeld/terminal/records/streams";
 import type { Command } from "commander";
-import { withOlderName } from "../base/kafka-tool.ts";
+import { type KafkaToolFlags, withOlderName } from "../base/kafka-tool.ts";
 import { propertiesWithFile } from "./client-properties.ts";
 import type { MessageFormatter } from "./console-formatter.ts";
 import { messageFormatterOf } from "./message-formatters.ts";
@@ -14,7 +14,7 @@ import { messageFormatterOf } from "./message-formatters.ts";
 /** Without --timeout-ms, a single poll waits at most this long for records. */
 const pollMsMax = 60_000;
 
-export interface OutputFlags {
+export interface OutputFlags extends KafkaToolFlags {
   readonly maxMessages?: string;
   readonly timeoutMs?: string;
   readonly formatter: string;
@@ -66,7 +66,7 @@ export async function writeRecords<Read extends Message>(
   const properties = propertiesWithFile(flags.formatterConfig, flags.formatterProperty);
   if (flags.keyDeserializer !== undefined) properties["key.deserializer"] = flags.keyDeserializer;
   if (flags.valueDeserializer !== undefined) properties["value.deserializer"] = flags.valueDeserializer;
-  const formatter = await messageFormatterOf(io, flags.formatter, properties);
+  const formatter = await messageFormatterOf(io, flags, flags.formatter, properties);
   const countMax =
     flags.maxMessages === undefined || flags.maxMessages === "-1"
       ? Number.POSITIVE_INFINITY

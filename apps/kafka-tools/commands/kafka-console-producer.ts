@@ -85,7 +85,7 @@ async function produce(io: CliIo, flags: ConsoleFlags): Promise<void> {
   const lines = readPieces(inputOf(io), { nextStep: "convert it: iconv -f WINDOWS-1252 -t UTF-8" });
   let records: AsyncIterable<RecordRead> = reader.read(lines);
   if (kind !== undefined)
-    records = await (await import("./schema-reader.ts")).withSchemas(io, kind, topic, readerProperties, records);
+    records = await (await import("./schema-reader.ts")).withSchemas(io, flags, kind, topic, readerProperties, records);
   await produceAll(io, properties, records, false);
 }
 

@@ -5,6 +5,7 @@ import { sleep, type Uuid } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { systemTimers } from "@blumfeld/host/process";
 import { compareReplicas, type ReplicaRead } from "@blumfeld/operations/cluster/replica-comparison";
+import { namedBootstrap, profileOption } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -47,6 +48,7 @@ export function createKafkaReplicaVerificationCommand(io: CliIo): Command {
     .description("Validate that all replicas for a set of topics have the same data.")
     .option("--broker-list <host:port,…>", "brokers to connect to first")
     .option("--command-config <file>", "a Java client's properties file with the login and encryption settings")
+    .addOption(profileOption())
     .option("--topics-include <pattern>", "a regular expression for topic names", ".*")
     .option(
       "--time <time>",
@@ -60,7 +62,7 @@ export function createKafkaReplicaVerificationCommand(io: CliIo): Command {
 }
 
 async function run(io: CliIo, flags: VerificationFlags): Promise<void> {
-  const bootstrapServer = required(flags.brokerList ?? io.environment.BLUM_BOOTSTRAP, "broker-list");
+  required(flags.brokerList ?? namedBootstrap(io, flags), "broker-list");
   const reportMs = parseWhole("--report-interval-ms", flags.reportIntervalMs, 1);
   const bounds = {
     partitionMaxBytes: parseWhole("--fetch-size", flags.fetchSize, 1),
@@ -74,7 +76,7 @@ async function run(io: CliIo, flags: VerificationFlags): Promise<void> {
     io.out(`${new Date().toISOString().replace("T", " ").replace(".", ",").replace("Z", "")}: ${text}\n`);
   let differenceCount = 0;
   try {
-    await withAdmin(io, { ...flags, bootstrapServer }, async (admin) => {
+    await withAdmin(io, { ...flags, ...(flags.brokerList && { bootstrapServer: flags.brokerList }) }, async (admin) => {
       const partitions = await beginningsOf(admin, flags);
       print("verification process is started");
       let reportedMs = performance.now();

@@ -1,4 +1,5 @@
 // Maps the class names that `--formatter` accepts to formatters. Only Kafka's own classes are supported, because others would need Java.
+
 import {
   groupCoordinatorRecords,
   groupCoordinatorRecordTypes,
@@ -10,6 +11,7 @@ import {
 import { protocolJson } from "@blumfeld/operations/inspect/protocol-json";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
+import type { KafkaToolFlags } from "../base/kafka-tool.ts";
 import { transactionValueJson } from "../base/transaction-json.ts";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { ownClass } from "./deserializers.ts";
@@ -44,11 +46,12 @@ const formatters: Readonly<Record<string, (io: CliIo, properties: Properties) =>
 
 export async function messageFormatterOf(
   io: CliIo,
+  flags: KafkaToolFlags,
   className: string,
   properties: Properties,
 ): Promise<MessageFormatter> {
   const kind = kindOfClass(className, "MessageFormatter");
-  if (kind !== undefined) return (await import("./schema-formatter.ts")).schemaFormatter(io, kind, properties);
+  if (kind !== undefined) return (await import("./schema-formatter.ts")).schemaFormatter(io, flags, kind, properties);
   const create = ownClass(className, formatters);
   if (create !== undefined) return create(io, properties);
   throw new CliFailure(

@@ -3,11 +3,16 @@
 import { JsonRecordReader } from "@blumfeld/registry/json-records";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { readEscapes } from "@blumfeld/terminal/records/delimited";
-import { usageFailure } from "../base/kafka-tool.ts";
+import { type KafkaToolFlags, usageFailure } from "../base/kafka-tool.ts";
 import { ConsoleFormatter, type MessageFormatter } from "./console-formatter.ts";
 import { isRegistryProperty, isTrue, type Properties, registryOf, type SchemaKind } from "./schema-properties.ts";
 
-export async function schemaFormatter(io: CliIo, kind: SchemaKind, properties: Properties): Promise<MessageFormatter> {
+export async function schemaFormatter(
+  io: CliIo,
+  flags: KafkaToolFlags,
+  kind: SchemaKind,
+  properties: Properties,
+): Promise<MessageFormatter> {
   const { "print.schema.ids": printsIds, "schema.id.separator": idSeparator = "\\t", ...others } = properties;
   const { "key.deserializer": keyClass, "value.deserializer": valueClass } = others;
   if (valueClass !== undefined && !valueClass.startsWith("io.confluent."))
@@ -21,7 +26,7 @@ export async function schemaFormatter(io: CliIo, kind: SchemaKind, properties: P
       ),
     ),
   );
-  const reader = new JsonRecordReader(await registryOf(io, properties), "tagged");
+  const reader = new JsonRecordReader(await registryOf(io, flags, properties), "tagged");
   const parts = hasKeySchema && isTrue(others["print.key"]) ? (["key", "value"] as const) : (["value"] as const);
   return {
     async write(sink, message) {

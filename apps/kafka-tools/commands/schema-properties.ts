@@ -1,9 +1,12 @@
 // What Confluent's formatters and line readers for Avro, Protobuf and JSON Schema have in common: their names, and the
 // properties that name the Schema Registry.
+
 import type { RegistryClient } from "@blumfeld/registry/client";
+import { chosenProfile, commandConfig } from "@blumfeld/terminal/connection/connection";
+import { serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { kafkaTool } from "../base/kafka-tool.ts";
+import { connectionOf, type KafkaToolFlags, kafkaTool } from "../base/kafka-tool.ts";
 import { type SchemaKind, schemaKinds } from "../base/schema-kinds.ts";
 
 export type { SchemaKind };
@@ -25,8 +28,23 @@ export const isRegistryProperty = (name: string): boolean =>
 
 export const isTrue = (text: string | undefined): boolean => text?.trim().toLowerCase() === "true";
 
-export async function registryOf(io: CliIo, properties: Properties): Promise<RegistryClient> {
+const confluentDefault = "http://localhost:8081";
+
+/** Rejects if the registry belongs to another cluster than the tool's. */
+export async function registryOf(io: CliIo, flags: KafkaToolFlags, properties: Properties): Promise<RegistryClient> {
   const { RegistryClient, registryFromProperties } = await import("@blumfeld/registry/client");
-  const url = io.environment.BLUM_REGISTRY ?? "http://localhost:8081";
-  return new RegistryClient({ url, ...registryFromProperties(properties) });
+  const { requireSameCluster } = await import("@blumfeld/terminal/connection/same-cluster");
+  const { registryAccess, sameAsCluster } = await import("@blumfeld/terminal/connection/service-login");
+  const cluster = connectionOf(flags);
+  const own = registryFromProperties(properties);
+  const ofProfile = chosenProfile(io, cluster) === null ? new Map() : commandConfig(io, cluster);
+  const stored = registryFromProperties(ofProfile);
+  const address = serviceAddress(io, cluster, "registry", own.url?.toString(), stored.url?.toString());
+  const url = address.origin === "default" ? confluentDefault : address.url;
+  const isOfProfile = address.origin === "properties" || (address.origin === "profile" && stored.url === undefined);
+  const login = isOfProfile ? { ...registryFromProperties(sameAsCluster(ofProfile, url)), ...stored } : {};
+  const connection = { url, ...login, ...own };
+  const client = new RegistryClient(connection);
+  await requireSameCluster(io, cluster, await registryAccess({ ...address, url }, connection));
+  return client;
 }

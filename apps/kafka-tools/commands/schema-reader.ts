@@ -7,7 +7,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { InputFailure } from "@blumfeld/terminal/records/input-failure";
 import type { RecordRead } from "@blumfeld/terminal/records/produce-all";
-import { usageFailure } from "../base/kafka-tool.ts";
+import { type KafkaToolFlags, usageFailure } from "../base/kafka-tool.ts";
 import { isRegistryProperty, isTrue, type Properties, registryOf, type SchemaKind } from "./schema-properties.ts";
 
 type Part = "key" | "value";
@@ -24,6 +24,7 @@ const known = [
 /** Returns the records with their keys and values encoded. */
 export async function withSchemas(
   io: CliIo,
+  flags: KafkaToolFlags,
   kind: SchemaKind,
   topic: string,
   properties: Properties,
@@ -32,7 +33,7 @@ export async function withSchemas(
   const unknown = Object.keys(properties).find((name) => !known.includes(name) && !isRegistryProperty(name));
   if (unknown !== undefined)
     throw usageFailure(`--reader-property ${unknown} does not exist; the properties are ${known.join(", ")}`);
-  const client = await registryOf(io, properties);
+  const client = await registryOf(io, flags, properties);
   const schemaWriter = (part: Part): Promise<Encode> =>
     writerOf(client, kind, topic, part, properties).catch((error: Error) => {
       throw error.name === "SchemaError" ? new CliFailure(`${part}.schema is invalid: ${error.message}`) : error;

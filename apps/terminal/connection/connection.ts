@@ -3,7 +3,7 @@
 import type { Admin, ClientOptions } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { CliFailure } from "../failure.ts";
 import { type CliIo, exitCode } from "../io.ts";
 import { readClientFile } from "./client-file.ts";
@@ -17,11 +17,18 @@ export interface ConnectionFlags {
   readonly profile?: string;
 }
 
+interface ChosenProfile extends Profile {
+  readonly name: string;
+}
+
 const bootstrapVariable = "BLUM_BOOTSTRAP";
 export const commandConfigVariable = "BLUM_COMMAND_CONFIG";
-export const profileVariable = "BLUM_PROFILE";
+const profileVariable = "BLUM_PROFILE";
 export const bootstrapDefault = "127.0.0.1:9092";
 const timeoutSecondsDefault = 30;
+
+export const profileOption = (): Option =>
+  new Option("--profile <name>", `the name of a cluster saved with \`blum profile\` ($${profileVariable})`);
 
 /** Adds the options for the connection, which all commands that use a cluster have. */
 export function withConnection(command: Command): Command {
@@ -38,15 +45,18 @@ export function withConnection(command: Command): Command {
       "--command-config <file>",
       `a Java client's properties file with the login and encryption settings ($${commandConfigVariable})`,
     )
-    .option("--profile <name>", `the name of a cluster saved with \`blum profile\` ($${profileVariable})`)
+    .addOption(profileOption())
     .option("--json", "print the result as JSON");
 }
 
-export function bootstrapOf(io: CliIo, flags: ConnectionFlags): string {
+export const bootstrapOf = (io: CliIo, flags: ConnectionFlags): string => namedBootstrap(io, flags) ?? bootstrapDefault;
+
+/** The brokers that an option, a profile, the environment or a properties file names. */
+export function namedBootstrap(io: CliIo, flags: ConnectionFlags): string | undefined {
   const profile = chosenProfile(io, flags);
   const given =
     flags.bootstrap ?? profile?.bootstrap ?? (profile === null ? io.environment[bootstrapVariable] : undefined);
-  return given ?? commandConfig(io, flags).get("bootstrap.servers") ?? bootstrapDefault;
+  return given ?? commandConfig(io, flags).get("bootstrap.servers");
 }
 
 /**
@@ -64,15 +74,15 @@ export function securityPropertiesOf(io: CliIo, flags: ConnectionFlags): Record<
  * Returns the profile to use, or null. Options take precedence over environment variables, and environment variables over the current profile. A profile's
  * login is sent only to the profile's own address, unless `--profile` and `--bootstrap` are given together.
  */
-function chosenProfile(io: CliIo, flags: ConnectionFlags): Profile | null {
+export function chosenProfile(io: CliIo, flags: ConnectionFlags): ChosenProfile | null {
   const { environment } = io;
-  if (flags.profile !== undefined) return profileOf(readProfiles(environment), flags.profile);
+  const named = (name: string): ChosenProfile => ({ ...profileOf(readProfiles(environment), name), name });
+  if (flags.profile !== undefined) return named(flags.profile);
   if (flags.bootstrap !== undefined || flags.commandConfig !== undefined) return null;
-  const named = environment[profileVariable];
-  if (named) return profileOf(readProfiles(environment), named);
+  if (environment[profileVariable]) return named(environment[profileVariable]);
   if (environment[bootstrapVariable] || environment[commandConfigVariable]) return null;
-  const all = readProfiles(environment);
-  return all.current === null ? null : profileOf(all, all.current);
+  const { current } = readProfiles(environment);
+  return current === null ? null : named(current);
 }
 
 /** The properties file that the flags, the profile or the environment name. */

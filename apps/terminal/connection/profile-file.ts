@@ -11,6 +11,10 @@ export interface Profile {
   readonly properties?: string;
   /** The path of a file with a Java client's properties. Commands read the file each time they use the profile. */
   readonly commandConfig?: string;
+  /** The URLs of the cluster's services, by the names that `blum start --with` has for them. */
+  readonly services?: Readonly<Record<string, string>>;
+  /** The services that run on another cluster on purpose, such as one registry for several clusters. */
+  readonly shared?: readonly string[];
 }
 
 export interface Profiles {

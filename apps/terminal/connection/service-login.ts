@@ -1,10 +1,18 @@
 // Logs in to a service with the login of the cluster's properties file or profile. That fits where the service and the
 // cluster have the same certificate authority and the same users, as with `blum start --secure`.
+
 import { basicAuthorization, type HttpFetch, plainFetch } from "@blumfeld/host/http";
-import { fetchWith, RegistryCallError, registryFromProperties } from "@blumfeld/registry/client";
+import {
+  fetchWith,
+  RegistryCallError,
+  type RegistryConnection,
+  registryFromProperties,
+} from "@blumfeld/registry/client";
 import { CliFailure } from "../failure.ts";
 import { type CliIo, exitCode } from "../io.ts";
 import { type ConnectionFlags, commandConfig } from "./connection.ts";
+import { loginHeaders, type ServiceAccess } from "./same-cluster.ts";
+import type { ServiceAddress } from "./service-address.ts";
 
 /**
  * Makes the settings of a Schema Registry's client from the settings for the cluster. The user's password may be sent
@@ -47,6 +55,16 @@ export function serviceFetch(io: CliIo, flags: ConnectionFlags, url: string): Ht
     if (!(error instanceof RegistryCallError)) throw error;
     throw new CliFailure(error.message, error.nextStep || null, exitCode.usage);
   }
+}
+
+/** How to ask a Schema Registry for its cluster, with the login and the certificates of its client. */
+export async function registryAccess(address: ServiceAddress, connection: RegistryConnection): Promise<ServiceAccess> {
+  const { login, proxy, tls, token } = connection;
+  const headers = loginHeaders({
+    login: login && `${login.user}:${login.password}`,
+    token: typeof token === "function" ? await token() : token,
+  });
+  return { ...address, fetch: fetchWith(tls, proxy), headers, isShareable: true };
 }
 
 /**

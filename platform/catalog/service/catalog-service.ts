@@ -12,6 +12,7 @@ import {
   type ServiceContext,
   ServiceRefused,
   type StartedService,
+  serveClusterId,
   type TableRecord,
   TopicTable,
 } from "@blumfeld/service";
@@ -103,6 +104,7 @@ async function start(context: Context): Promise<StartedService> {
   const servesFiles = warehouse.servedBucket !== null;
   const defaults = { ...warehouse.addresses, ...(servesFiles && { [servesFilesProperty]: "true" }) };
   http.route("GET", "/v1/config", () => ({ defaults, overrides: {}, endpoints }));
+  serveClusterId(context);
   declareFileRoutes(http, { access: fileAccess, warehouse, random });
   const needsSigningKey = (): boolean => servesFiles && !hasSigningKey(state);
   for (const [method, path, handle] of routes)

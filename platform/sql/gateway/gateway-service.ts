@@ -16,6 +16,7 @@ import {
   type Service,
   type ServiceContext,
   type StartedService,
+  serveClusterId,
   serveSecrets,
 } from "@blumfeld/service";
 import type { JobHome } from "../jobs/job-home.ts";
@@ -123,6 +124,7 @@ async function start(
     context,
     routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
   );
+  serveClusterId(context);
   declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
   let timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   function checkIdle(): void {

@@ -68,6 +68,7 @@ export async function catalogTable(world: World): Promise<Table> {
         withoutLogin: 403,
       }),
       "GET /v1/config": { may: who.users },
+      "GET /v1/metadata/id": { may: who.users },
       [`GET ${spaces}`]: { may: who.users },
       [`POST ${spaces}`]: {
         may: who.writers,

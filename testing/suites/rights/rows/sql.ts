@@ -106,9 +106,12 @@ export async function sqlTable(world: World): Promise<Table> {
       'properties.bootstrap.servers' = '${world.cluster.broker.bootstrap}')`;
   const rows: Table["rows"] = {
     ...(await secretRows(world, "sql")),
-    ...each(["GET /info", "GET /api_versions", "POST /sessions", "GET /jobs", "GET /jobs/overview"], {
-      may: who.users,
-    }),
+    ...each(
+      ["GET /info", "GET /v1/metadata/id", "GET /api_versions", "POST /sessions", "GET /jobs", "GET /jobs/overview"],
+      {
+        may: who.users,
+      },
+    ),
     ...each([`GET ${inSession}`, `POST ${inSession}/heartbeat`], own()),
     [`DELETE ${inSession}`]: own({ undo: openSession }),
     ...each(
