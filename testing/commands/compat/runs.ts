@@ -18,7 +18,7 @@ import { lakeRuns } from "./lake/runs.ts";
 import { memberRuns, sets as memberSets, runMembers } from "./members/runs.ts";
 import { delayedRun, runDelayed } from "./mixed/delayed.ts";
 import { mixedRuns } from "./mixed/plans.ts";
-import { rollingUpgradeRun, runRollingUpgrade } from "./mixed/rolling-upgrade.ts";
+import { rollingUpgrades, runRollingUpgrade } from "./mixed/rolling-upgrade.ts";
 import { runMixed } from "./mixed/runs.ts";
 import { mqttRun, runMqtt } from "./mqtt/run.ts";
 import { registryRun, runRegistry } from "./registry/run.ts";
@@ -109,7 +109,12 @@ const runs: readonly Run[] = [
     }),
   ),
   { names: [delayedRun], isOnlyByName: true, places: 2, run: runDelayed },
-  { names: [rollingUpgradeRun], isOnlyByName: true, places: 2, run: runRollingUpgrade },
+  ...rollingUpgrades.map((upgrade) => ({
+    names: [upgrade.client],
+    isOnlyByName: true,
+    places: 2,
+    run: runRollingUpgrade.bind(null, upgrade),
+  })),
   { names: [clusterToolsName], isOnlyByName: true, places: 2, run: onOwnBrokers(runClusterTools) },
   { names: [transactionAnswersRun], isOnlyByName: true, places: 2, run: onOwnBrokers(runTransactionAnswers) },
   { names: [balancerRun], isOnlyByName: true, places: 2, run: runBalancer },

@@ -1,10 +1,12 @@
 // npm run check -- released: each release stores data, and the current build must open all of it and continue from there.
+
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
 import { mustRun } from "../compat/runner/process.ts";
 import { fillBrokerSample, type Outcome, upgradeBroker } from "./broker.ts";
+import { copiesPlan } from "./copies/plan.ts";
 import { machinePlan } from "./machine/plan.ts";
 import type { Ending } from "./nodes.ts";
 import { platformPlan } from "./platform/plan.ts";
@@ -12,24 +14,37 @@ import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platfo
 import { Site } from "./platform/site.ts";
 import { releasedBuild, releasedCommits } from "./release.ts";
 import { servicesPlan } from "./services/plan.ts";
+import { noticesPlan, rebuildsPlan, teamsPlan } from "./work/plans.ts";
 
-const usage = `npm run check -- released     fills directories with each release, opens them with the current build and compares what is read
-  --format 1|2|3              only with the release of this format (docs/upgrading.md); 3 adds its platform data
+const usage = `npm run check -- released [PART…]
+Fills directories with each release, opens them with the current build and compares what is read.
+  PART                        only this format and data, such as 4-copies
+  --list                      prints the names of the parts
+  --format 1|2|3|4            only with the release of this format (docs/upgrading.md); 3 adds its platform data
   --data NAME                 only this data: broker (its files), platform (what format 2 added), services (ksqlDB,
-                              the lake, owners and roles) or machine (--cores, bucket topics and the balancer)
+                              the lake, owners and roles), machine (--cores, bucket topics and the balancer), copies
+                              (a backup and a standby), notices, teams (with secrets) or rebuilds
   --nodes 1|3                 only with so many nodes
   --stop cleanly|killed       only after such an end
   --sample FILE               instead writes the archive that a test opens, of the first case that the options select
 `;
 
-const plans = { platform: platformPlan, services: servicesPlan, machine: machinePlan };
+const plans = {
+  platform: platformPlan,
+  services: servicesPlan,
+  machine: machinePlan,
+  copies: copiesPlan,
+  notices: noticesPlan,
+  teams: teamsPlan,
+  rebuilds: rebuildsPlan,
+};
 
 interface Case {
   readonly format: keyof typeof releasedCommits;
   readonly data: "broker" | keyof typeof plans;
   readonly count: 1 | 3;
   readonly how: Ending;
-  /** Whether it runs only if `--format` names its format, because it takes long. */
+  /** Whether it runs only if its part or its format is named, because it takes long. */
   readonly isOnRequest?: boolean;
 }
 
@@ -37,6 +52,7 @@ interface Case {
 const laneCount = 3;
 const allCases: readonly Case[] = [
   ...(["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
+    ...(["copies", "notices", "teams", "rebuilds"] as const).map((data): Case => ({ format: 4, data, count: 1, how })),
     { format: 2, data: "platform", count: 1, how },
     { format: 3, data: "services", count: 1, how },
     { format: 3, data: "machine", count: 1, how },
@@ -46,7 +62,14 @@ const allCases: readonly Case[] = [
   // A release also stores the data of the formats before its own. To save time, that is opened only after a kill.
   { format: 3, data: "platform", count: 1, how: "by kill -9", isOnRequest: true },
   { format: 3, data: "broker", count: 1, how: "by kill -9" },
+  ...(["platform", "services", "machine", "broker"] as const).map(
+    (data): Case => ({ format: 4, data, count: 1, how: "by kill -9" }),
+  ),
+  { format: 4, data: "broker", count: 3, how: "cleanly" },
 ];
+
+const partOf = ({ data, format }: Case): string => `${format}-${data}`;
+const partNames = [...new Set(allCases.map(partOf))].sort();
 
 const newRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-released-"));
 
@@ -92,10 +115,27 @@ async function writeSample(file: string, one: Case): Promise<void> {
 
 async function main(): Promise<boolean> {
   const text = { type: "string" } as const;
-  const options = { format: text, data: text, nodes: text, stop: text, sample: text };
-  const { values } = readCommandLine(usage, { options });
+  const options = {
+    format: text,
+    data: text,
+    nodes: text,
+    stop: text,
+    sample: text,
+    list: { type: "boolean" },
+  } as const;
+  const { positionals: parts, values } = readCommandLine(usage, { options, allowPositionals: true });
+  if (values.list === true) {
+    process.stdout.write(`${partNames.join("\n")}\n`);
+    return true;
+  }
+  const unknown = parts.find((name) => !partNames.includes(name));
+  if (unknown !== undefined) {
+    process.stderr.write(`There is no part ${unknown}. The parts are ${partNames.join(", ")}.\n`);
+    return false;
+  }
   const cases = allCases
-    .filter(({ format, isOnRequest }) => (values.format === undefined ? !isOnRequest : values.format === `${format}`))
+    .filter((one) => (parts.length > 0 ? parts.includes(partOf(one)) : !one.isOnRequest || values.format !== undefined))
+    .filter(({ format }) => values.format === undefined || values.format === `${format}`)
     .filter(({ data }) => values.data === undefined || values.data === data)
     .filter(({ count }) => values.nodes === undefined || values.nodes === `${count}`)
     .filter(({ how }) => values.stop === undefined || (values.stop === "cleanly") === (how === "cleanly"));

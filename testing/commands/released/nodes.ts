@@ -6,7 +6,7 @@ import { Asker } from "../../suites/coordinators/asker.ts";
 import { freePort, mustRun, type Service, startService } from "../compat/runner/process.ts";
 import { waitForBroker } from "../compat/runner/properties.ts";
 
-const clusterId = "cmVsZWFzZWQtYnktdXMtMQ";
+const clusterIdDefault = "cmVsZWFzZWQtYnktdXMtMQ";
 const readyMsMax = 120_000;
 
 export type Ending = "cleanly" | "by kill -9";
@@ -72,7 +72,7 @@ export class ReleasedNodes {
     return this.nodes.map(({ ports }) => `127.0.0.1:${ports.login}`).join(",");
   }
 
-  async format(build: string): Promise<void> {
+  async format(build: string, clusterId = clusterIdDefault): Promise<void> {
     for (const { propertiesFile } of this.nodes)
       await blum(build, ["kafka-storage", "format", "--cluster-id", clusterId, "--config", propertiesFile]);
   }

@@ -11,6 +11,7 @@ export const releasedCommits = {
   1: "dd7bdae6be93b41b52979f1691ca5e186815ae90",
   2: "90a4e0ac2e75162e8140ce636b176918076f4261",
   3: "d10b260ea49a6d175cae903aac643d9268a1a942",
+  4: "8dd1ecf7fa667626a481f9e7fccae62435c3f2fe",
 } as const;
 
 const installMsMax = 15 * 60_000;

@@ -18,7 +18,12 @@ import { judgeRead, NumberingLoad, partitionCount, topic } from "./load.ts";
 import { unequalReplicas } from "./replicas.ts";
 import { TableLoad, tableConfigs, tableTopic } from "./table-load.ts";
 
-export const rollingUpgradeRun = "rolling-upgrade";
+const rollingUpgradeRun = "rolling-upgrade";
+/** Release 0.3 has a run too, because its nodes follow Apache Kafka's rules for elections and tombstones. */
+export const rollingUpgrades = [
+  { client: rollingUpgradeRun, commit: releasedCommits[4] },
+  { client: `${rollingUpgradeRun}-0.3`, commit: releasedCommits[3] },
+];
 
 interface Restart {
   readonly id: number;
@@ -176,7 +181,7 @@ class RollingUpgrade {
   }
 
   /**
-   * Until now the tombstones have stayed, because the release would lose them to a node that is away. A node that still
+   * Until now the tombstones have stayed, because release 0.3 would lose them to a node that is away. A node that still
    * waited for another as it was before the upgrade would keep them for good.
    */
   async #awaitRemoval(): Promise<void> {
@@ -222,11 +227,14 @@ class RollingUpgrade {
   }
 }
 
-export async function runRollingUpgrade(options: { keep: boolean; say: (line: string) => void }) {
+export async function runRollingUpgrade(
+  { client, commit }: (typeof rollingUpgrades)[number],
+  options: { keep: boolean; say: (line: string) => void },
+) {
   const { keep, say } = options;
-  const release = await releasedBuild(releasedCommits[3]);
+  const release = await releasedBuild(commit);
   const startedMs = performance.now();
-  const list = new Checklist(rollingUpgradeRun);
+  const list = new Checklist(client);
   const root = mkdtempSync(join(tmpdir(), "blumfeld-rolling-upgrade-"));
   const nodes = await ReleasedNodes.prepare(root, ids.length, properties);
   const upgrade = new RollingUpgrade(nodes, list, say);
@@ -243,5 +251,5 @@ export async function runRollingUpgrade(options: { keep: boolean; say: (line: st
   if (keep || failed.length > 0) say(`the data and the logs are in ${root}`);
   else rmSync(root, { recursive: true, force: true });
   const seconds = (performance.now() - startedMs) / 1000;
-  return { client: rollingUpgradeRun, outcomes: judge(list.checks, []), seconds } satisfies ClientReport;
+  return { client, outcomes: judge(list.checks, []), seconds } satisfies ClientReport;
 }

@@ -1,9 +1,9 @@
 // A broker and the platform's services on one directory, each a process of its own. Any build can start them, one after
 // another, on the same ports. They run in that directory and get relative paths, so the directory can be moved.
-import { readFileSync, rmSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
-import { freePort, type Service, startService } from "../../compat/runner/process.ts";
+import { freePort, run, type Service, startService } from "../../compat/runner/process.ts";
 import { blum, type Ending, errorsIn, type Properties, ReleasedNodes, stopProcess } from "../nodes.ts";
 import { SiteBucket } from "./site-bucket.ts";
 
@@ -14,6 +14,8 @@ export const sessionMs = 6000;
 
 const serviceNames = ["registry", "connect", "mqtt", "sql", "ksql", "catalog", "balancer"] as const;
 export type ServiceName = (typeof serviceNames)[number];
+const serverNames = [...serviceNames, "streams", "webhook"] as const;
+type ServerName = (typeof serverNames)[number];
 
 /** A super user. Services with logins use it for the cluster, and requests come from it unless they name another. */
 const administrator = "keeper";
@@ -64,6 +66,7 @@ export class Site {
   ending: Ending = "cleanly";
   readonly #ports: ReadonlyMap<string, number>;
   readonly #running = new Map<string, { readonly service: Service; readonly logFile: string }>();
+  readonly #otherClusters = new Map<string, ReleasedNodes>();
   #clients: { readonly admin: Admin; readonly producer: Producer } | null = null;
 
   private constructor(plan: SitePlan, nodes: ReleasedNodes, bucket: SiteBucket, ports: ReadonlyMap<string, number>) {
@@ -78,7 +81,7 @@ export class Site {
     const bucket = await SiteBucket.start(root);
     const nodes = await ReleasedNodes.prepare(root, 1, plan.brokerSettings(bucket), plan.coreCount);
     const ports = new Map<string, number>();
-    for (const name of [...serviceNames, "streams"]) ports.set(name, await freePort());
+    for (const name of serverNames) ports.set(name, await freePort());
     return new Site(plan, nodes, bucket, ports);
   }
 
@@ -102,11 +105,11 @@ export class Site {
     return this.#clients!.producer;
   }
 
-  portOf(name: ServiceName | "streams"): number {
+  portOf(name: ServerName): number {
     return this.#ports.get(name)!;
   }
 
-  urlOf(name: ServiceName | "streams"): string {
+  urlOf(name: ServerName): string {
     return `http://127.0.0.1:${this.portOf(name)}`;
   }
 
@@ -134,6 +137,44 @@ export class Site {
     return blum(this.build, args, { BLUM_BOOTSTRAP: this.nodes.bootstrapServers });
   }
 
+  /** Like `blum`, with `--json`. A command that shows a notice has the exit code 1, so only its output counts. */
+  async blumJson<Result>(...args: string[]): Promise<Result> {
+    const env = { BLUM_BOOTSTRAP: this.nodes.bootstrapServers };
+    const { output } = await run(process.execPath, [join(this.build, "bin", "blum"), ...args, "--json"], { env });
+    try {
+      return JSON.parse(output) as Result;
+    } catch (cause) {
+      throw new Error(`blum ${args.join(" ")} has printed invalid JSON:\n${output.slice(-2000)}`, { cause });
+    }
+  }
+
+  /** Starts a further cluster in the folder `name`, unless it runs. It stops with the site. Returns its address. */
+  async startCluster(name: string): Promise<string> {
+    if (!this.#otherClusters.has(name)) {
+      const root = join(this.root, name);
+      const isNew = !existsSync(root);
+      const nodes = await ReleasedNodes.prepare(root, 1, this.plan.brokerSettings(this.bucket));
+      this.#otherClusters.set(name, nodes);
+      if (isNew) await nodes.format(this.build, Buffer.alloc(16, name).toString("base64url"));
+      nodes.beginLogs();
+      await nodes.start(this.build);
+    }
+    return this.#otherClusters.get(name)!.bootstrapServers;
+  }
+
+  /** Starts a `blum` command that runs until the site stops. */
+  startCommand(name: string, ...args: string[]): void {
+    this.#launch(name, [join(this.build, "bin", "blum"), name, ...args]);
+  }
+
+  #launch(name: string, args: readonly string[]): void {
+    if (this.#running.has(name)) return;
+    const logFile = join(this.root, `${name}.log`);
+    rmSync(logFile, { force: true });
+    const service = startService(process.execPath, args, { cwd: this.root, env: this.bucket.environment, logFile });
+    this.#running.set(name, { service, logFile });
+  }
+
   /** Starts a service unless it runs, and waits until it is healthy. */
   startService(name: ServiceName): Promise<void> {
     const login = {
@@ -154,13 +195,8 @@ export class Site {
   }
 
   /** Starts Node with these arguments, unless the program runs, and waits until its `/health` responds with 200. */
-  async startProgram(name: ServiceName | "streams", args: readonly string[]): Promise<void> {
-    const logFile = join(this.root, `${name}.log`);
-    if (!this.#running.has(name)) {
-      rmSync(logFile, { force: true });
-      const service = startService(process.execPath, args, { cwd: this.root, env: this.bucket.environment, logFile });
-      this.#running.set(name, { service, logFile });
-    }
+  async startProgram(name: ServerName, args: readonly string[]): Promise<void> {
+    this.#launch(name, args);
     await this.until(`${name} is healthy`, () =>
       fetch(`${this.urlOf(name)}/health`, { headers: this.#loginOf(administrator) }).then(
         ({ ok }) => ok,
@@ -173,13 +209,18 @@ export class Site {
   async stop(how: Ending): Promise<string[]> {
     const running = [...this.#running];
     const clients = Object.values(this.#clients ?? {});
+    const clusters = [this.nodes, ...this.#otherClusters.values()];
+    this.#otherClusters.clear();
     this.#running.clear();
     this.#clients = null;
-    const errors = [...running.flatMap(([name, { logFile }]) => errorsIn(logFile, name)), ...this.nodes.errors()];
+    const errors = [
+      ...running.flatMap(([name, { logFile }]) => errorsIn(logFile, name)),
+      ...clusters.flatMap((nodes) => nodes.errors()),
+    ];
     const stopping = Promise.all(running.map(([name, { service }]) => stopProcess(service, how, name)));
     await Promise.all(clients.map((client) => client.close()));
     const unclean = (await stopping).filter((text) => text !== null);
-    await this.nodes.stop(how);
+    await Promise.all(clusters.map((nodes) => nodes.stop(how)));
     this.bucket.save();
     return [...errors, ...unclean];
   }
@@ -201,7 +242,7 @@ export class Site {
   /**
    * Sends a request, and repeats it while the service says that it is not ready, as during an election or a rebalance.
    */
-  ask(name: ServiceName | "streams", method: string, path: string, body?: unknown, user = administrator) {
+  ask(name: ServerName, method: string, path: string, body?: unknown, user = administrator) {
     const login = this.#loginOf(user);
     const sent =
       body === undefined
@@ -217,7 +258,7 @@ export class Site {
 
   /** Like `ask`, but returns the parsed response, and throws if the request is refused. */
   async call<Body>(
-    name: ServiceName | "streams",
+    name: ServerName,
     method: string,
     path: string,
     body?: unknown,
