@@ -100,3 +100,15 @@ test("every command that takes a service's address takes a profile", async () =>
   for (const row of commandTable.filter(({ name }) => name !== "profile"))
     expect(lacking(await row.load(processIo)), row.name).toEqual([]);
 });
+
+test("kafka-replica-verification takes its brokers from the selected profile", async () => {
+  const { code, error } = await blum("kafka-replica-verification --once");
+  expect(code, error).toBe(0);
+});
+
+test.each([
+  ["--from nowhere --to prod", "--from nowhere is not NAME=HOST:PORT"],
+  ["--from dev --to prod --profile dev", "--profile names the target"],
+])("blum mirror start %s is refused", async (options, message) => {
+  expect(await blum(`mirror start ${options}`)).toMatchObject({ code: 2, error: expect.stringContaining(message) });
+});
