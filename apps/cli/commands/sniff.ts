@@ -50,7 +50,7 @@ export function createSniffCommand(io: CliIo): Command {
 async function sniff(io: CliIo, flags: SniffFlags): Promise<void> {
   const to = flags.to ?? namedBootstrap(io, flags)?.split(",")[0];
   if (to === undefined)
-    throw new CliFailure("no broker is named", "add --to HOST:PORT or --profile NAME", exitCode.usage);
+    throw new CliFailure("no broker is named", "add --to <host:port> or --profile <name>", exitCode.usage);
   const keys = flags.api === undefined ? null : new Set(flags.api.split(",").map(apiKeyOf));
   const printer = new ExchangePrinter(io, { isJson: flags.json === true, isFull: flags.full === true });
   const listen = addressOf("--listen", flags.listen);

@@ -8,7 +8,9 @@ import type { SecretFacts } from "@blumfeld/service";
 import { differencesOf } from "../differences.ts";
 import type { Site, Stored } from "../platform/site.ts";
 
-const [author, colleague, outsider] = ["author", "colleague", "outsider"];
+const author = "author";
+const colleague = "colleague";
+const outsider = "outsider";
 export const teamUsers = [author, colleague, outsider];
 export const keyFile = "secrets.key";
 
