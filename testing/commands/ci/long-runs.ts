@@ -117,7 +117,8 @@ export const longRuns: readonly LongRun[] = [
   {
     name: "rolling-upgrade",
     folders: [...replicationFolders, "broker/metadata", "broker/ownership"],
-    full: compat("rolling-upgrade"),
+    full: compat("rolling-upgrade rolling-upgrade-0.3"),
+    slice: compat("rolling-upgrade"),
     seconds: 80,
     isAlone: true,
   },

@@ -1,26 +1,28 @@
 // The parts of `npm run check -- released`, each with the folders whose stored data it opens.
+import { allCases, type Case, partNames, partOf } from "../released/cases.ts";
 import type { Check } from "./checks.ts";
 import { check } from "./steps.ts";
 
 const platform = (...names: string[]): string[] => names.map((name) => `platform/${name}`);
 
-function part(name: string, words: string, seconds: number, folders: readonly string[]): Check {
-  const command = check(`released ${words}`);
+const foldersByData: Readonly<Record<Case["data"], readonly string[]>> = {
+  broker: ["core", "broker", "host/disk", "apps/server"],
+  platform: platform("service", "registry", "connect", "connectors", "sql", "streams", "state", "mqtt"),
+  services: platform("service", "ksql", "catalog", "iceberg", "connectors/iceberg"),
+  machine: ["apps/cli/cores", "broker/bucket", "core/tiering", "platform/balancer"],
+  copies: ["platform/standby", "apps/cli/standby"],
+  notices: platform("service/notices", "connect", "sql", "ksql"),
+  teams: ["apps/operations/access", ...platform("service/secrets", "service/rights", "connect/rights")],
+  rebuilds: platform("ksql", "sql", "streams", "state"),
+};
+
+export const releasedParts: readonly Check[] = partNames.map((part) => {
+  const { data } = allCases.find((each) => partOf(each) === part)!;
   return {
     stage: "released",
-    name: `released-${name}`,
-    command,
-    seconds,
-    folders: [...folders, "testing/commands/released"],
+    name: `released-${part}`,
+    command: check(`released ${part}`),
+    folders: [...foldersByData[data], "testing/commands/released"],
+    seconds: data === "platform" ? 90 : 45,
   };
-}
-
-const services = platform("service", "registry", "connect", "connectors", "sql", "streams", "state", "mqtt");
-
-export const releasedParts: readonly Check[] = [
-  part("broker", "--data broker", 90, ["core", "broker", "host/disk", "apps/server"]),
-  part("platform", "--data platform", 120, services),
-  part("platform-3", "--data platform --format 3", 90, services),
-  part("services", "--data services", 120, platform("service", "ksql", "catalog", "iceberg", "connectors/iceberg")),
-  part("machine", "--data machine", 90, ["apps/cli/cores", "broker/bucket", "platform/balancer"]),
-];
+});

@@ -53,6 +53,7 @@ export const furtherSlices: Readonly<Record<string, readonly Slice[]>> = {
     ["mixed-joins", 180, compat(mixedJoins)],
     ["mixed-tools", 180, compat(mixedTools)],
   ],
+  "rolling-upgrade": [["rolling-upgrade-0.3", 80]],
   formats: [
     ["formats-kafka", 180, compat("formats-kafka-dynamic formats-kafka-storage-static formats-kafka-storage-dynamic")],
     ["formats-ours", 180, compat("formats-storage-static formats-start-static formats-start-dynamic")],

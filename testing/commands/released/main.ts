@@ -6,9 +6,9 @@ import { join, resolve } from "node:path";
 import { readCommandLine } from "../../support/command-line.ts";
 import { mustRun } from "../compat/runner/process.ts";
 import { fillBrokerSample, type Outcome, upgradeBroker } from "./broker.ts";
+import { allCases, type Case, partNames, partOf } from "./cases.ts";
 import { copiesPlan } from "./copies/plan.ts";
 import { machinePlan } from "./machine/plan.ts";
-import type { Ending } from "./nodes.ts";
 import { platformPlan } from "./platform/plan.ts";
 import { fillPlatform, resumeAndDamage, resumePlatform } from "./platform/platform.ts";
 import { Site } from "./platform/site.ts";
@@ -39,37 +39,8 @@ const plans = {
   rebuilds: rebuildsPlan,
 };
 
-interface Case {
-  readonly format: keyof typeof releasedCommits;
-  readonly data: "broker" | keyof typeof plans;
-  readonly count: 1 | 3;
-  readonly how: Ending;
-  /** Whether it runs only if its part or its format is named, because it takes long. */
-  readonly isOnRequest?: boolean;
-}
-
 /** How many cases run side by side. They wait for about half of their time. */
 const laneCount = 3;
-const allCases: readonly Case[] = [
-  ...(["cleanly", "by kill -9"] as const).flatMap((how): Case[] => [
-    ...(["copies", "notices", "teams", "rebuilds"] as const).map((data): Case => ({ format: 4, data, count: 1, how })),
-    { format: 2, data: "platform", count: 1, how },
-    { format: 3, data: "services", count: 1, how },
-    { format: 3, data: "machine", count: 1, how },
-    { format: 1, data: "broker", count: 3, how },
-    { format: 1, data: "broker", count: 1, how },
-  ]),
-  // A release also stores the data of the formats before its own. To save time, that is opened only after a kill.
-  { format: 3, data: "platform", count: 1, how: "by kill -9", isOnRequest: true },
-  { format: 3, data: "broker", count: 1, how: "by kill -9" },
-  ...(["platform", "services", "machine", "broker"] as const).map(
-    (data): Case => ({ format: 4, data, count: 1, how: "by kill -9" }),
-  ),
-  { format: 4, data: "broker", count: 3, how: "cleanly" },
-];
-
-const partOf = ({ data, format }: Case): string => `${format}-${data}`;
-const partNames = [...new Set(allCases.map(partOf))].sort();
 
 const newRoot = (): string => mkdtempSync(join(tmpdir(), "blumfeld-released-"));
 
