@@ -24,6 +24,8 @@ export async function withFlightsBroker(
   use: (bootstrapServers: string) => Promise<void>,
 ): Promise<void> {
   const properties = {
+    // Results and changelogs have the flights' times, so a check of retention during the run would delete them.
+    "log.retention.check.interval.ms": 86_400_000,
     "group.streams.initial.rebalance.delay.ms": 0,
     "group.streams.min.heartbeat.interval.ms": 100,
     "group.streams.heartbeat.interval.ms": 100,

@@ -11,5 +11,8 @@ export function hastenHousekeeping(): () => void {
   };
 }
 
-/** For a broker whose test writes records with fixed times in the past, which retention would delete within a second. */
-export const keepsOldRecords = { "log.retention.ms": -1 } as const;
+/**
+ * For a broker whose test writes records with fixed times in the past, which retention would delete within a second.
+ * `log.retention.ms` would not do, because the changelogs of windows have a retention of their own.
+ */
+export const keepsOldRecords = { "log.retention.check.interval.ms": 3_600_000 } as const;

@@ -10,6 +10,7 @@ import { RegistryClient } from "@blumfeld/registry/client";
 import type { RunningService } from "@blumfeld/service";
 import { scalarFunction, sql } from "@blumfeld/sql/functions";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { basicOf, startSecuredCluster } from "@blumfeld/testing/support/service/secured-cluster.ts";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -28,7 +29,12 @@ const folder = mkdtempSync(join(tmpdir(), "blumfeld-ksql-test-"));
 
 beforeAll(async () => {
   const small = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "log.retention.ms": -1, ...small });
+  broker = await startSubject({
+    ...keepsOldRecords,
+    "group.initial.rebalance.delay.ms": 0,
+    "log.retention.ms": -1,
+    ...small,
+  });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
   producer = new Producer({ bootstrapServers: broker.bootstrap });
 }, startMsMax);

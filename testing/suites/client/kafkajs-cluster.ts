@@ -2,6 +2,7 @@
 import { type ConsumerConfig, Kafka, type KafkaConfig, logLevel, type ProducerConfig } from "@blumfeld/kafkajs";
 import { startCluster } from "@blumfeld/testkit";
 import { onTestFinished, vi } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 
 export const testMsMax = 120_000;
 
@@ -10,7 +11,7 @@ export function until(condition: () => unknown): Promise<unknown> {
 }
 
 export async function kafkajsCluster(config: Partial<KafkaConfig> = {}) {
-  const cluster = await startCluster();
+  const cluster = await startCluster({ properties: keepsOldRecords });
   const clients: { disconnect(): Promise<void> }[] = [];
   onTestFinished(async () => {
     await Promise.all(clients.map((client) => client.disconnect()));

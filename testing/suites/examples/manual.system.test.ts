@@ -13,6 +13,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { publishedPackages } from "../../../tools/package/packages.ts";
 import { projectDir } from "../../commands/compat/runner/cache.ts";
 import { mustRun } from "../../commands/compat/runner/process.ts";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { developerProject, installMsMax } from "../../support/installed-packages.ts";
 import { rotated } from "../../support/rotation.ts";
 import { installed, printedBy, typeErrors, withoutTypes, writeInto } from "../../support/user-programs.ts";
@@ -98,6 +99,7 @@ beforeAll(async () => {
     storage: "memory",
     port: 0,
     properties: {
+      ...keepsOldRecords,
       "group.share.min.heartbeat.interval.ms": 100,
       "group.share.heartbeat.interval.ms": 200,
       "group.consumer.min.heartbeat.interval.ms": 100,

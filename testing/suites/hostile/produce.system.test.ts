@@ -301,7 +301,8 @@ describe("bombs: 10 or 2; memory and time within bounds", () => {
   test("snappy that announces 2 GiB", () => expectRefused(packed(2, Buffer.from("ffffffff0700", "hex"), 1), bombCodes));
   test("1 M empty records in little space", async () => {
     const builder = new RecordBatchBuilder({ bytesInitial: 16 * 1024 * 1024 });
-    for (let i = 0; i < 1_000_000; i++) builder.append(1, null, null);
+    const nowMs = Date.now();
+    for (let i = 0; i < 1_000_000; i++) builder.append(nowMs, null, null);
     const batch = builder.build({ compressor: codecByName("zstd")! });
     watch.stop();
     watch = new StallWatch();

@@ -13,6 +13,7 @@ import {
   timeWindowed,
 } from "@blumfeld/streams";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { keepsOldRecords } from "../../support/eager-housekeeping.ts";
 import { type Subject, startMsMax, startSubject } from "../client/subject.ts";
 
 const text = { key: string(), value: string() };
@@ -24,6 +25,7 @@ let instanceCount = 0;
 
 beforeAll(async () => {
   broker = await startSubject({
+    ...keepsOldRecords,
     "group.streams.initial.rebalance.delay.ms": 0,
     "group.streams.min.heartbeat.interval.ms": 50,
     "group.streams.heartbeat.interval.ms": 100,

@@ -1,4 +1,6 @@
 // The site of format 2: schemas, connectors, MQTT sessions, Streams' state and SQL jobs, without logins.
+
+import { keepsOldRecords } from "../../../support/eager-housekeeping.ts";
 import { storedConnectors } from "./connect.ts";
 import { storedSessions } from "./mqtt.ts";
 import { storedSchemas } from "./registry.ts";
@@ -7,6 +9,7 @@ import { storedJobs } from "./sql.ts";
 import { storedState } from "./streams.ts";
 
 export const platformBrokerSettings = {
+  ...keepsOldRecords,
   "remote.log.storage.system.enable": false,
   // Streams restores a store from its changelog if the folder is older than this, as the sample's will be.
   "log.cleaner.delete.retention.ms": 100 * 365 * 86_400_000,
