@@ -14,6 +14,8 @@ const taskFolder = /^\d+_\d+$/;
 const deletedSuffix = ".deleted";
 
 export class StateDirectory {
+  /** The names of the opened stores, by their folders in lower case. */
+  readonly #storeNames = new Map<string, string>();
   readonly #path: string;
   readonly #disk: Disk;
   readonly #shared: StreamsMemory["ofStores"];
@@ -53,6 +55,7 @@ export class StateDirectory {
     if (type === "memory") return new MemoryStore();
     this.claim();
     const folder = `${this.#path}/${taskId}/${store}`;
+    this.#requireOwnFolder(folder, store);
     this.#disk.makeDirectory(folder);
     const options = { disk: this.#disk, ...this.#shared, isOnlyCopy: !hasChangelog };
     try {
@@ -64,6 +67,16 @@ export class StateDirectory {
         `the file ${error.path} of the store ${store} is damaged, and the store has no changelog to restore it from: delete the folder ${folder} to continue with an empty store`,
       );
     }
+  }
+
+  #requireOwnFolder(folder: string, store: string): void {
+    const other = this.#storeNames.get(folder.toLowerCase()) ?? store;
+    // Only a disk that ignores case finds the lock file under this name.
+    if (other !== store && this.#disk.status(`${this.#path}/.LOCK`) !== null)
+      throw new StreamsError(
+        `the stores ${other} and ${store} would share the folder ${folder}, because the disk ignores case: rename one of them`,
+      );
+    this.#storeNames.set(folder.toLowerCase(), store);
   }
 
   /** When this instance last had the whole state of a task, in milliseconds since 1970. Null: it has none on disk. */
