@@ -21,7 +21,7 @@ export interface TestCoverage {
 
 export interface RunResponse {
   /** `testId` is null if the failure happened outside of a test, such as in `beforeAll`. */
-  readonly failure: { readonly testId: string | null; readonly message: string } | null;
+  readonly failure: { readonly testId: string | null; readonly message: string; readonly isUnhandled?: boolean } | null;
   readonly tests: readonly TestCoverage[];
   /** The mutants that ran only while the file's imports were loaded. */
   readonly reachedByLoading: readonly number[];

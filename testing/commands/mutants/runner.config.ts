@@ -44,12 +44,13 @@ export default class MutantRunner extends TestRunner {
   /** The first hang or unhandled error of the current request. Like a failed test, it fails a run of Vitest. */
   #trouble: RunResponse["failure"] = null;
   #testId: string | null = null;
+  #requestCount = 0;
   readonly #loadedFiles = new Set<string>();
 
   /** Serves the command's requests, and never lets Vitest run a file by itself. */
   async onBeforeCollect(): Promise<void> {
-    process.on("unhandledRejection", (error) => this.#fail(`unhandled rejection: ${error}`));
-    process.on("uncaughtException", (error) => this.#fail(`uncaught exception: ${error}`));
+    process.on("unhandledRejection", (error) => this.#fail(`unhandled rejection: ${error}`, true));
+    process.on("uncaughtException", (error) => this.#fail(`uncaught exception: ${error}`, true));
     const socket = connect({ host: "127.0.0.1", port: Number(process.env[portVariable]), noDelay: true });
     socket.write(`${process.pid}\n`);
     for await (const line of createInterface({ input: socket }))
@@ -57,12 +58,13 @@ export default class MutantRunner extends TestRunner {
     process.kill(process.pid, "SIGKILL");
   }
 
-  #fail(message: string): void {
-    this.#trouble ??= { testId: this.#testId, message };
+  #fail(message: string, isUnhandled = false): void {
+    this.#trouble ??= { testId: this.#testId, message, isUnhandled };
     switches.active = null;
   }
 
   async #serve({ file, loadsWithMutant, mutant, usualMs }: RunRequest): Promise<RunResponse> {
+    this.#requestCount++;
     this.#trouble = null;
     this.#testId = null;
     const tests: TestCoverage[] = [];
@@ -125,11 +127,13 @@ export default class MutantRunner extends TestRunner {
   }
 
   async #run(test: Test): Promise<void> {
+    const request = this.#requestCount;
     try {
       await getFn(test)();
     } catch (error) {
-      // The verdict is there. The test's clean-up is more likely to end without the mutant.
-      switches.active = null;
+      // The verdict is there. The test's clean-up is more likely to end without the mutant. But a test that was
+      // given up as hanging may fail much later, and must not turn another request's mutant off.
+      if (request === this.#requestCount) switches.active = null;
       throw error;
     }
   }

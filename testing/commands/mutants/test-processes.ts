@@ -6,6 +6,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { PassThrough } from "node:stream";
 import { createVitest, type Vitest } from "vitest/node";
 import { briefRunFlags } from "../../support/brief-runs.ts";
 import { plainExports } from "../../support/plain-exports.ts";
@@ -98,7 +99,14 @@ export class TestProcesses {
       onConsoleLog: () => false,
     };
     const mutantsPlugin = { name: "blumfeld:mutants", load: (id: string) => instrumented.get(id) ?? null };
-    const vitest = await createVitest("test", options, { plugins: [mutantsPlugin, plainImports, plainExports] });
+    // What a mutated server logs would end up in the report.
+    const stdout = new PassThrough().resume();
+    const vitest = await createVitest(
+      "test",
+      options,
+      { plugins: [mutantsPlugin, plainImports, plainExports] },
+      { stdout },
+    );
     await vitest.standalone();
     return new TestProcesses(vitest, server, folder);
   }

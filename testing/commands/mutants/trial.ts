@@ -86,7 +86,9 @@ export class Trials {
   }
 
   async #notices(mutant: Mutant, tests: readonly KnownTest[], isSecondTry = false): Promise<boolean> {
-    const { failure } = await this.#run(mutant.id, tests);
+    let { failure } = await this.#run(mutant.id, tests);
+    // An unhandled error may come from what an earlier mutant has left running, so it counts only if it repeats.
+    if (failure?.isUnhandled === true) ({ failure } = await this.#run(mutant.id, tests));
     if (failure === null) return false;
     const noticing = tests.find(({ id }) => id === failure.testId) ?? tests[0]!;
     this.#lastNoticing.set(mutant.file, noticing);
