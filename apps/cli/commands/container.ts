@@ -6,7 +6,8 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { containerEnvironment, variablesOfFile } from "../image/image-environment.ts";
-import { dataFolder, imageRoleIn, mountedSettingsFile, roleNameIn } from "../image/image-roles.ts";
+import { imageRoleIn, roleNameIn } from "../image/image-roles.ts";
+import { dataFolder, mountedSettingsFile } from "../image/image-volumes.ts";
 import { kafkaToolTable } from "../kafka-scripts/tool-table.ts";
 
 const examples = `
@@ -42,7 +43,7 @@ export function createContainerCommand(io: CliIo, commandTable: readonly Command
     .allowUnknownOption()
     .action(async (options: string[], { settings }: { readonly settings?: string }) => {
       const ofFile = settings === undefined ? {} : variablesOfFile(settings);
-      const environment = containerEnvironment({ ...io.environment, ...ofFile });
+      const environment = containerEnvironment({ ...io.environment, ...ofFile }, options);
       const [name, ...args] = imageRoleIn(environment).args;
       const command = await commandTable
         .find((row) => row.name === name)!

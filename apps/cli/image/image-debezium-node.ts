@@ -58,7 +58,7 @@ function kraftDefaults(given: Environment): Environment {
   const advertisedHost = given.KAFKA_ADVERTISED_HOST_NAME ?? (host === "0.0.0.0" ? "" : host);
   const advertised = `PLAINTEXT://${advertisedHost}:${given.KAFKA_ADVERTISED_PORT ?? port}`;
   const hasQuorum = given.KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS !== undefined;
-  return {
+  const defaults = {
     KAFKA_PROCESS_ROLES: roles,
     KAFKA_CONTROLLER_LISTENER_NAMES: "CONTROLLER",
     KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: protocolMap,
@@ -66,4 +66,5 @@ function kraftDefaults(given: Environment): Environment {
     ...(isBroker ? { KAFKA_ADVERTISED_LISTENERS: advertised } : {}),
     ...(hasQuorum ? {} : { KAFKA_CONTROLLER_QUORUM_VOTERS: `1@localhost:${controllerPort}` }),
   };
+  return Object.fromEntries(Object.entries(defaults).filter(([name]) => !(name.replace("_", "_CFG_") in given)));
 }

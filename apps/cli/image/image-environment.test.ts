@@ -1,11 +1,12 @@
 // Tests the variables that only a container understands, and the refusals that keep a container in its role.
 import { type CliIo, processIo } from "@blumfeld/terminal/io";
 import { expect, test } from "vitest";
-import { containerEnvironment } from "./image-environment.ts";
+import { containerEnvironment, variablesOfFile } from "./image-environment.ts";
 import { removeZooKeeper } from "./image-listeners.ts";
 import { awaitReadiness } from "./image-readiness.ts";
 import { roleNameIn } from "./image-roles.ts";
 import { imageNodeIn, withImageVariables } from "./image-start.ts";
+import { diskWith, fileWith, newFolder } from "./test-support/files.ts";
 
 test("a host and a port become listeners", () => {
   const given = { KAFKA_ADVERTISED_HOST_NAME: "localhost", KAFKA_ADVERTISED_PORT: "19092", KAFKA_PORT: "tcp://a:1" };
@@ -68,7 +69,8 @@ const bitnamiWithLogins = {
 };
 
 /** The warnings of a node's start. */
-function warningsOf(environment: CliIo["environment"]): string {
+function warningsOf(given: CliIo["environment"]): string {
+  const environment = { ...given, KAFKA_LOG_DIRS: newFolder() };
   let text = "";
   withImageVariables({ ...processIo, environment, error: (line) => (text += line) }, { storage: "memory" });
   return text;
@@ -101,4 +103,62 @@ test.each([
   ["topic-ready", [], "the check topic-ready does not exist"],
 ])("cub %s %o is refused", async (check, words, message) => {
   await expect(awaitReadiness(processIo, check, words)).rejects.toThrow(message);
+});
+
+test.each([
+  [{ KAFKA_HOST_NAME: "a" }, "a:9092", "a:9092"],
+  [{ KAFKA_CFG_PORT: "1" }, "0.0.0.0:1", "auto:1"],
+  [{ KAFKA_ADVERTISED_PORT: "2" }, "0.0.0.0:9092", "auto:2"],
+  [{ KAFKA_ADVERTISED_HOST_NAME: "b", KAFKA_LISTENERS: "PLAINTEXT://:3" }, ":3", "b:9092"],
+])("%o listens at %s and advertises %s", (given, listening, advertised) => {
+  expect(containerEnvironment(given)).toEqual({
+    KAFKA_LISTENERS: `PLAINTEXT://${listening}`,
+    KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://${advertised}`,
+  });
+});
+
+test("a host gives way to advertised listeners, to secure ones and to a mounted file", () => {
+  const host = { KAFKA_HOST_NAME: "a" };
+  const advertised = { KAFKA_ADVERTISED_LISTENERS: "SSL://b:1" };
+  expect(containerEnvironment({ ...host, ...advertised })).toEqual(advertised);
+  const secure = { ...host, KAFKA_LISTENERS: "SSL://:1" };
+  expect(containerEnvironment(secure)).toEqual(secure);
+  expect(containerEnvironment(host, [], diskWith({ "/mnt/shared/config/server.properties": {} }))).toEqual(host);
+});
+
+test("listeners that the image makes up never replace those of --set or --config", () => {
+  const ways = [
+    ["--json", "-s", "listeners=SSL://:1"],
+    ["--config", fileWith("listeners=SASL_SSL://:1")],
+  ];
+  for (const args of ways)
+    for (const given of [{ KAFKA_PORT: "1" }, { NODE_ROLE: "broker" }])
+      expect(Object.keys(containerEnvironment(given, args)).filter((name) => name.endsWith("LISTENERS"))).toEqual([]);
+  const withMap = containerEnvironment({ NODE_ROLE: "broker" }, ["--set=listener.security.protocol.map=PLAINTEXT:SSL"]);
+  expect(withMap).not.toHaveProperty("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP");
+  expect(containerEnvironment({ KAFKA_LISTENERS: "A://:1" }, ways[0])).toEqual({ KAFKA_LISTENERS: "A://:1" });
+});
+
+test("a worker of Connect gets Debezium's defaults, and only those", () => {
+  const given = { CONFIG_STORAGE_TOPIC: "configs", GROUP_ID: "", ADVERTISED_PORT: "2" };
+  expect(containerEnvironment(given)).toStrictEqual({
+    ...given,
+    CONNECT_CONFIG_STORAGE_TOPIC: "configs",
+    CONNECT_STATUS_STORAGE_TOPIC: "connect-status",
+    CONNECT_BOOTSTRAP_SERVERS: "kafka:9092",
+    CONNECT_GROUP_ID: "1",
+    CONNECT_REST_ADVERTISED_PORT: "2",
+    CONNECT_KEY_CONVERTER: "org.apache.kafka.connect.json.JsonConverter",
+    CONNECT_VALUE_CONVERTER: "org.apache.kafka.connect.json.JsonConverter",
+    CONNECT_CONFIG_STORAGE_REPLICATION_FACTOR: "1",
+    CONNECT_OFFSET_STORAGE_REPLICATION_FACTOR: "1",
+    CONNECT_STATUS_STORAGE_REPLICATION_FACTOR: "1",
+  });
+});
+
+test("a properties file becomes variables, and a missing one is named with its option", () => {
+  const file = fileWith("a.b_c-d=value");
+  expect(variablesOfFile(file)).toEqual({ KAFKA_A_B__C___D: "value" });
+  expect(() => variablesOfFile(`${file}.missing`)).toThrow(`--settings names ${file}.missing`);
+  expect(() => containerEnvironment({}, ["-c", `${file}.missing`])).toThrow(`--config names ${file}.missing`);
 });

@@ -4,22 +4,40 @@ import { parseProperties } from "@blumfeld/core/model/settings";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { withDebeziumVariables } from "./image-debezium.ts";
 import { withDebeziumNodeVariables } from "./image-debezium-node.ts";
-import { mountedSettingsFile, roleNameIn } from "./image-roles.ts";
+import { listenersWith, secureProtocol } from "./image-listeners.ts";
+import { ownSettingsIn } from "./image-own-settings.ts";
+import { roleNameIn } from "./image-roles.ts";
 import { readSecret } from "./image-secrets.ts";
+import { containerDisk, mountedSettingsFile } from "./image-volumes.ts";
 
 type Environment = CliIo["environment"];
 
+const listenerSettings = ["listeners", "listener.security.protocol.map", "controller.listener.names"];
 const hostOrPort = /^KAFKA_(CFG_)?(ADVERTISED_)?(HOST_NAME|PORT)$/;
 
-export function containerEnvironment(given: Environment): Environment {
+/** `args`: the further arguments of the command that the container runs. */
+export function containerEnvironment(
+  given: Environment,
+  args: readonly string[] = [],
+  disk = containerDisk,
+): Environment {
   if (roleNameIn(given) !== "broker") return withDebeziumVariables(given);
-  return mountedSettingsFile() === undefined ? withHostAndPort(withDebeziumNodeVariables(given)) : given;
+  if (mountedSettingsFile(disk) !== undefined) return given;
+  const completed = withHostAndPort(withDebeziumNodeVariables(given));
+  // The listeners that were made up here have neither logins nor TLS, and as variables they would replace the user's.
+  const own = ownSettingsIn(args);
+  const kept = [
+    ...(listenersWith(own, secureProtocol).length > 0 ? ["KAFKA_ADVERTISED_LISTENERS"] : []),
+    ...listenerSettings.filter((name) => own.has(name)).map(variableOf),
+  ];
+  return Object.fromEntries(Object.entries(completed).filter(([name]) => name in given || !kept.includes(name)));
 }
+
+const variableOf = (setting: string): string =>
+  `KAFKA_${setting.replaceAll("_", "__").replaceAll("-", "___").replaceAll(".", "_").toUpperCase()}`;
 
 /** The settings of a properties file as variables, so that one of the ZooKeeper era is completed as they would be. */
 export function variablesOfFile(path: string): Environment {
-  const variableOf = (setting: string): string =>
-    `KAFKA_${setting.replaceAll("_", "__").replaceAll("-", "___").replaceAll(".", "_").toUpperCase()}`;
   const settings = parseProperties(readSecret("--settings", path));
   return Object.fromEntries(settings.map(({ name, value }) => [variableOf(name), value]));
 }

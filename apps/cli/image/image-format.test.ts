@@ -24,3 +24,19 @@ test("it sets levels", () => {
 test.each(["--standalone -N", "--add-scram x", "standalone"])("STORAGE_FORMAT_ARGS='%s' is refused by name", (text) => {
   expect(() => planOf(text)).toThrow("STORAGE_FORMAT_ARGS");
 });
+
+test("a refusal lists the options", () => {
+  expect(() => planOf("-s -N")).toThrow(
+    expect.objectContaining({
+      message: "STORAGE_FORMAT_ARGS names several ways to create a quorum",
+      nextStep: expect.stringContaining("--standalone, --initial-controllers"),
+      exitCode: 2,
+    }),
+  );
+});
+
+test("the first voters are reached on the controllers' listener", () => {
+  const own = { shape: { ...settings.shape, controllerListenerNames: ["QUORUM"] } } as never;
+  const plan = formatPlanIn({ STORAGE_FORMAT_ARGS: "-I 1@one:9093:AAAAAAAAQACAAAAAAAAAEQ" }, own);
+  expect(JSON.stringify(plan.initialControllers)).toContain('"QUORUM"');
+});

@@ -6,6 +6,8 @@ import { exitCode } from "@blumfeld/terminal/io";
 
 type Pairs = Map<string, string>;
 
+export const secureProtocol = /\b(SASL_PLAINTEXT|SASL_SSL|SSL)\b/;
+
 const entriesOf = (list = ""): string[] => list.split(",").flatMap((entry) => entry.trim() || []);
 
 /** The same listeners on `host`. An entry that is no listener stays, so that the settings' check names it. */
@@ -90,11 +92,15 @@ function kraftLines(pairs: Pairs): string {
   return lines.map((line) => `    ${line}`).join("\n");
 }
 
+/** In lower case. */
+export const controllerListenersOf = (pairs: ReadonlyMap<string, string>): string[] =>
+  entriesOf(pairs.get("controller.listener.names")?.toLowerCase());
+
 /** The node's own listeners and those of its controllers whose protocol matches, in lower case. */
 export function listenersWith(pairs: ReadonlyMap<string, string>, protocol: RegExp): string[] {
   const protocols = new Map(
     entriesOf(pairs.get("listener.security.protocol.map")).map((entry) => {
-      const [name = "", mapped = ""] = entry.toUpperCase().split(":");
+      const [name = "", mapped = ""] = entry.toUpperCase().split(/\s*:\s*/);
       return [name, mapped];
     }),
   );

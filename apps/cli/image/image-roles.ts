@@ -1,10 +1,9 @@
 // What a container of the image runs, as its variables say: a node or one of the services.
-import { existsSync, statSync } from "node:fs";
 import { devNull } from "node:os";
-import { posix } from "node:path";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { withDebeziumVariables } from "./image-debezium.ts";
+import { type ContainerDisk, containerDisk, dataFolder, home, mountedSettingsFile } from "./image-volumes.ts";
 
 type Environment = CliIo["environment"];
 
@@ -43,23 +42,11 @@ const otherPrograms: readonly (readonly [variable: RegExp, program: string, next
   ],
 ];
 
-const home = "/var/lib/blumfeld";
-const kafkaData = "/var/lib/kafka/data";
-const bitnamiData = "/bitnami/kafka/data";
-/** Where the images apache/kafka and bitnami/kafka look for a mounted properties file. */
-const mountedSettings = ["/mnt/shared/config/server.properties", "/bitnami/kafka/config/server.properties"];
-const debeziumData = "/kafka/data";
 const metricsPort = 9400;
 const ofNode = ["PROCESS_ROLES", "LISTENERS", "ADVERTISED_LISTENERS"];
 
 const describesNode = (environment: Environment): boolean =>
   ofNode.some((name) => environment[`KAFKA_${name}`] || environment[`KAFKA_CFG_${name}`]);
-
-/** Whether the path, or the nearest folder above it that exists, is on another file system than the image. */
-function isOnVolume(path: string): boolean {
-  if (!existsSync(path)) return isOnVolume(posix.dirname(path));
-  return path !== "/" && statSync(path).dev !== statSync("/var/lib").dev;
-}
 
 /** Returns "broker" or a service's name. A service is recognized by the variable that names its cluster. */
 export function roleNameIn(given: Environment): string {
@@ -95,32 +82,19 @@ function refuseOtherProgram(names: readonly string[]): void {
   }
 }
 
-export function imageRoleIn(given: Environment): ImageRole {
+export function imageRoleIn(given: Environment, disk = containerDisk): ImageRole {
   const environment = withDebeziumVariables(given);
   const name = roleNameIn(environment);
-  return name === "broker" ? nodeRole(environment) : serviceRole(name, environment);
+  return name === "broker" ? nodeRole(environment, disk) : serviceRole(name, environment);
 }
 
-export const mountedSettingsFile = (): string | undefined => mountedSettings.find((path) => existsSync(path));
-
-/** Where the data of a node goes unless its settings say so: into the volume that its file has for another image. */
-export function dataFolder(environment: Environment): string {
-  const own = `${home}/data`;
-  if (existsSync(kafkaData) && isOnVolume(kafkaData)) return kafkaData;
-  // A node that has its data in the image's own volume keeps it there.
-  if (existsSync(`${own}/meta.properties`)) return own;
-  if (isOnVolume(bitnamiData)) return bitnamiData;
-  if (isOnVolume(debeziumData)) return `${debeziumData}/${environment.KAFKA_NODE_ID ?? 1}`;
-  return own;
-}
-
-function nodeRole(environment: Environment): ImageRole {
-  const file = mountedSettingsFile();
+function nodeRole(environment: Environment, disk: ContainerDisk): ImageRole {
+  const file = mountedSettingsFile(disk);
   const hasFile = file !== undefined;
   const args = ["start", "--env", "--no-console", "--metrics", `0.0.0.0:${metricsPort}`];
   if (hasFile) args.push("--config", file);
   if (!hasFile && !environment.KAFKA_LOG_DIR && !environment.KAFKA_CFG_LOG_DIR)
-    args.push("--data", dataFolder(environment));
+    args.push("--data", dataFolder(environment, disk));
   if (environment.BLUM_CORES) args.push("--cores", environment.BLUM_CORES);
   if (!hasFile && !describesNode(environment)) args.push("--listen", "0.0.0.0:9092");
   return { args, healthUrl: `http://127.0.0.1:${metricsPort}/health` };

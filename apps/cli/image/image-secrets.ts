@@ -96,6 +96,8 @@ export function readJaasFile(pairs: Pairs, javaOptions: string): void {
   if (!/\bPLAIN\b/.test(pairs.get("sasl.enabled.mechanisms") ?? "")) return;
   for (const listener of listenersWith(pairs, /^SASL_/)) {
     const setting = `listener.name.${listener}.plain.sasl.jaas.config`;
-    if (!pairs.has(setting)) pairs.set(setting, "org.apache.kafka.common.security.plain.PlainLoginModule required;");
+    const wider = pairs.get(`listener.name.${listener}.sasl.jaas.config`) ?? pairs.get("sasl.jaas.config");
+    if (!pairs.has(setting) && !wider?.includes("PlainLoginModule"))
+      pairs.set(setting, "org.apache.kafka.common.security.plain.PlainLoginModule required;");
   }
 }

@@ -1,6 +1,6 @@
 // `blum start --env`: starts a node as the container images of Apache Kafka and Confluent would with the same variables.
 
-import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { devNull } from "node:os";
 import { type BrokerSettings, typeOfBrokerSetting } from "@blumfeld/core/model/settings";
 import { systemRandom } from "@blumfeld/host/process";
@@ -8,11 +8,14 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { configureNode, firstAccessRecords, formatStorage, type StartOptions } from "blumfeld";
 import { clusterIdOf } from "../cluster/cluster-id.ts";
-import { bitnamiNodeIn, defaultPassword, type Login } from "./image-bitnami.ts";
+import { bitnamiNodeIn } from "./image-bitnami.ts";
+import { defaultPassword, type Login } from "./image-bitnami-logins.ts";
 import { formatPlanIn } from "./image-format.ts";
-import { addOwnController, deriveListeners, removeZooKeeper } from "./image-listeners.ts";
+import { addOwnController, deriveListeners, removeZooKeeper, secureProtocol } from "./image-listeners.ts";
+import { ownSettingsOf } from "./image-own-settings.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
-import { imageVariablesIn, topicsIn } from "./image-variables.ts";
+import { imageVariablesIn, setDefault, topicsIn } from "./image-variables.ts";
+import { checkOwners } from "./image-volumes.ts";
 
 /** The id that the image gives a cluster if CLUSTER_ID is not set, so that nodes agree on one. */
 const imageClusterId = "5L6g3nShT-eMCtK--X86sw";
@@ -24,7 +27,6 @@ const ofConfluentServer = /^(CONFLUENT_|KAFKA_CONFLUENT_(?!SCHEMA_REGISTRY_|BASI
 const formerAuthorizer = /^kafka\.security\.(authorizer\.AclAuthorizer|auth\.SimpleAclAuthorizer)$/;
 /** The settings of Confluent Server, and those of the authorizer, which the node's own list does not have. */
 const knownElsewhere = /^(confluent\.|super\.users$|allow\.everyone\.if\.no\.acl\.found$)/;
-const secureProtocol = /\b(SASL_PLAINTEXT|SASL_SSL|SSL)\b/;
 const aboutLogins = /(^|\.)(users?|passwords?)$/;
 const aboutRights = /(^|\.)(acls?|authoriz\w*|authoris\w*)(\.|$)/;
 const aboutSecurity = /(^|\.)(sasl|ssl|tls|jaas|acls?|auth\w*|users?|passwords?|security)(\.|$)/;
@@ -74,9 +76,13 @@ export function withImageVariables(original: CliIo, options: StartOptions): Star
 export function imageNodeIn(original: CliIo, options: StartOptions) {
   const bitnami = bitnamiNodeIn(original.environment);
   const io = { ...original, environment: bitnami?.environment ?? original.environment };
-  const settings = settingsOf(io, options);
+  const own = ownSettingsOf(options);
+  const settings = settingsOf(io, options, own);
   const warn = (text: string): void => io.error(`blum: ${text}\n`);
-  const users = bitnami?.secure(settings, warn) ?? [];
+  const all = new Map([...own, ...settings]);
+  readJaasFile(all, io.environment.KAFKA_OPTS ?? "");
+  const users = bitnami?.secure(all, warn) ?? [];
+  for (const [name, value] of all) if (!own.has(name)) settings.set(name, value);
   // SCRAM credentials are stored, so the public password would still work after the user has set another.
   const logins = users.filter(({ password }) => password !== defaultPassword);
   const hasDefaultPassword = logins.length < users.length;
@@ -85,7 +91,11 @@ export function imageNodeIn(original: CliIo, options: StartOptions) {
   return { io, settings, logins, hasDefaultPassword };
 }
 
-function settingsOf({ environment, error }: CliIo, options: StartOptions): Map<string, string> {
+function settingsOf(
+  { environment, error }: CliIo,
+  options: StartOptions,
+  own: ReadonlyMap<string, string>,
+): Map<string, string> {
   const { forJava, settings: named } = imageVariablesIn(environment);
   if (forJava.length > 0) error(`blum: there is no JVM, so these variables have no effect: ${forJava.join(", ")}\n`);
   const ofConfluent = Object.keys(environment).filter((name) => ofConfluentServer.test(name));
@@ -96,11 +106,14 @@ function settingsOf({ environment, error }: CliIo, options: StartOptions): Map<s
   if (warning !== null) error(`blum: ${warning}\n`);
   const hasFile = options.propertiesFile !== undefined;
   if (!hasFile && options.port === undefined && options.properties?.listeners === undefined) deriveListeners(settings);
-  if (!hasFile && !settings.has("process.roles")) addOwnController(settings);
+  if (!hasFile && !settings.has("process.roles")) {
+    for (const name of ["listener.security.protocol.map", "controller.listener.names"])
+      setDefault(settings, name, own.get(name));
+    addOwnController(settings);
+  }
   if (formerAuthorizer.test(settings.get("authorizer.class.name") ?? ""))
     settings.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
   readKeyStores(settings);
-  readJaasFile(settings, environment.KAFKA_OPTS ?? "");
   return settings;
 }
 
@@ -129,22 +142,4 @@ function refuseUnknownSecurity(
   if (ofLogins.length > 0 && hasDefaultPassword) throw refusal(ofLogins, "accept Bitnami's default password");
   const ofRights = unknown.filter((name) => aboutRights.test(name));
   if (ofRights.length > 0 && !node.get("authorizer.class.name")) throw refusal(ofRights, "allow everybody everything");
-}
-
-/** A volume that another image has filled belongs to that image's user. */
-function checkOwners(directories: readonly string[]): void {
-  for (const path of directories.filter((each) => existsSync(each))) {
-    const own = existsSync(`${path}/meta.properties`) ? `${path}/meta.properties` : path;
-    try {
-      accessSync(own, constants.W_OK);
-    } catch (error) {
-      const { uid } = statSync(own);
-      if ((error as NodeJS.ErrnoException).code !== "EACCES" || uid === process.getuid?.()) continue;
-      const asOwner = uid === 0 ? "" : `run the container with user: "${uid}", or `;
-      throw new CliFailure(
-        `${path} belongs to the user ${uid}, and this process runs as ${process.getuid?.()}`,
-        `${asOwner}change the owner: chown -R ${process.getuid?.()} ${path}`,
-      );
-    }
-  }
 }

@@ -1,16 +1,15 @@
-// Tests `blum start --env` and the names of its variables.
+// Tests the names and values of the variables that `blum start --env` reads.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Admin } from "@blumfeld/client";
-import { type CliIo, processIo } from "@blumfeld/terminal/io";
+import { processIo } from "@blumfeld/terminal/io";
 import { expect, onTestFinished, test } from "vitest";
-import { runBlum } from "../main.ts";
+import { supervisedVariable } from "../base/supervised.ts";
 import { serviceTable } from "../services/service-table.ts";
 import { removeZooKeeper } from "./image-listeners.ts";
 import { imageRoleIn, imageServices, roleNameIn } from "./image-roles.ts";
 import { readJaasFile, readKeyStores } from "./image-secrets.ts";
-import { imageVariablesIn, topicsIn } from "./image-variables.ts";
+import { imageVariablesIn, topicsIn, warnOfVariables } from "./image-variables.ts";
 
 test("names are read as the image apache/kafka reads them", () => {
   const { forJava, settings } = imageVariablesIn({
@@ -33,72 +32,7 @@ test.each([
   expect([...imageVariablesIn({ KAFKA_A: value }).settings]).toEqual([["a", joined]]);
 });
 
-/** Starts a node, and returns its cluster's id, the partitions of a new topic, and its warnings. */
-async function startedWith(environment: CliIo["environment"], ...flags: readonly string[]) {
-  const folder = mkdtempSync(join(tmpdir(), "blumfeld-env-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  let error = "";
-  let stop = (): void => {};
-  let ended!: Promise<number>;
-  const ready = await new Promise<string>((out, reject) => {
-    const onStopSignal: CliIo["onStopSignal"] = (callback) => {
-      stop = () => callback("SIGTERM");
-      return () => {};
-    };
-    const io: CliIo = { ...processIo, environment, out, onStopSignal, error: (text) => (error += text) };
-    ended = runBlum(["start", "--json", "--no-console", "--listen", "0", "--data", join(folder, "data"), ...flags], io);
-    void ended.then(() => reject(new Error(error)));
-  });
-  const { bootstrap, clusterId } = JSON.parse(ready) as { bootstrap: string; clusterId: string };
-  try {
-    await using admin = new Admin({ bootstrapServers: bootstrap });
-    if (environment.KAFKA_CREATE_TOPICS === undefined) await admin.createTopics([{ name: "new" }]);
-    return { clusterId, partitions: (await admin.describeTopics(["new"]))[0]!.partitions.length, error };
-  } finally {
-    stop();
-    await ended;
-  }
-}
-
-test("with --env a variable overrides the command, and without it the command warns", async () => {
-  const environment = { KAFKA_NUM_PARTITIONS: "5" };
-  expect(await startedWith(environment, "--env", "--set", "num.partitions=2")).toMatchObject({
-    partitions: 5,
-    error: "",
-  });
-  expect(await startedWith(environment)).toMatchObject({
-    partitions: 1,
-    error: expect.stringMatching(/num\.partitions.*--env/),
-  });
-});
-
-test("variables can describe the whole node, and CLUSTER_ID formats its directory", async () => {
-  const environment = {
-    CLUSTER_ID: "MkU3OEVBNTcwNTJENDM2Qg",
-    KAFKA_NODE_ID: "7",
-    KAFKA_PROCESS_ROLES: "broker,controller",
-    KAFKA_LISTENERS: "OUTER://127.0.0.1:0,QUORUM://127.0.0.1:0",
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: "OUTER:PLAINTEXT,QUORUM:PLAINTEXT",
-    KAFKA_INTER_BROKER_LISTENER_NAME: "OUTER",
-    KAFKA_CONTROLLER_LISTENER_NAMES: "QUORUM",
-    KAFKA_CONTROLLER_QUORUM_VOTERS: "7@127.0.0.1:0",
-    KAFKA_NUM_PARTITIONS: "3",
-  };
-  expect(await startedWith(environment, "--env")).toMatchObject({ clusterId: environment.CLUSTER_ID, partitions: 3 });
-});
-
-test("a broker of a ZooKeeper cluster becomes a single node, and has its topics when it is ready", async () => {
-  const environment = {
-    KAFKA_BROKER_ID: "4",
-    KAFKA_ZOOKEEPER_CONNECT: "127.0.0.1:2181",
-    KAFKA_LISTENERS: "PLAINTEXT://127.0.0.1:0",
-    KAFKA_CREATE_TOPICS: "other, new:4:1:compact",
-  };
-  expect(await startedWith(environment, "--env")).toMatchObject({
-    partitions: 4,
-    error: expect.stringContaining("zookeeper.connect have no effect. This node is a cluster of its own"),
-  });
-  await expect(startedWith({ KAFKA_CREATE_TOPICS: ".." }, "--env")).rejects.toThrow("the topic .. cannot be created");
+test("an invalid topic and a cluster of several brokers with ZooKeeper are refused", () => {
   expect(() => topicsIn({ KAFKA_CREATE_TOPICS: "a:0" })).toThrow("KAFKA_CREATE_TOPICS has a:0");
   const several = { "zookeeper.connect": "z", "offsets.topic.replication.factor": "3" };
   expect(() => removeZooKeeper(new Map(Object.entries(several)))).toThrow("needs several brokers");
@@ -153,4 +87,29 @@ test("the variables say what a container runs, and where its health is asked for
     "http://127.0.0.1:28083/health",
     "https://gateway:8883/health",
   ]);
+});
+
+test("KAFKA_OPTS is without effect only if it has more than the JAAS file", () => {
+  const option = "-Djava.security.auth.login.config=file";
+  expect(imageVariablesIn({ KAFKA_OPTS: ` ${option}`, KAFKA_JMX_OPTS: option }).forJava).toEqual(["KAFKA_JMX_OPTS"]);
+  expect(imageVariablesIn({ KAFKA_OPTS: `-Xmx1g ${option}` }).forJava).toEqual(["KAFKA_OPTS"]);
+});
+
+test("a topic to create needs only its name", () => {
+  expect(topicsIn({ KAFKA_CREATE_TOPICS: "a,\nb:6:3:compact, c::2," })).toEqual([
+    { name: "a" },
+    { name: "b", partitions: 6, replicationFactor: 3, configs: { "cleanup.policy": "compact" } },
+    { name: "c", replicationFactor: 2 },
+  ]);
+});
+
+test.each([
+  [{ KAFKA_NUM_PARTITIONS: "5" }, ["num.partitions"]],
+  [{ KAFKA_NODE_ID: "5", KAFKA_CREATE_TOPICS: "a" }, ["node.id, new topics"]],
+  [{ KAFKA_HOME: "/opt/kafka" }, []],
+  [{ KAFKA_NUM_PARTITIONS: "5", [supervisedVariable]: "1" }, []],
+])("without --env, %o gets a warning about %j", (environment, subjects) => {
+  const warnings: string[] = [];
+  warnOfVariables({ ...processIo, environment, error: (text) => warnings.push(text) });
+  expect(warnings).toEqual(subjects.map((names) => expect.stringContaining(`for ${names} have no effect`)));
 });

@@ -25,6 +25,13 @@ export const exampleFileDefaults = {
   KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR: "1",
 };
 
+/** Returns the value of a variable that names no setting. An empty one counts as not set. */
+export type OwnVariable = (name: string) => string | undefined;
+
+export function setDefault(pairs: Map<string, string>, name: string, value: string | undefined): void {
+  if (value !== undefined && !pairs.has(name)) pairs.set(name, value);
+}
+
 export interface ImageVariables {
   /** The settings by their Kafka names. */
   readonly settings: ReadonlyMap<string, string>;
