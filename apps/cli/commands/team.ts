@@ -1,7 +1,6 @@
 // `blum team`: gives a team a prefix with everything that its work needs, and shares topics and tables between teams.
 import { type Admin, KafkaError } from "@blumfeld/client";
 import { commaList, shellWord, someOf } from "@blumfeld/core/base";
-import { coversName } from "@blumfeld/core/security";
 import {
   type AccessChange,
   applyAccessChange,
@@ -11,7 +10,7 @@ import {
   readAccess,
   settingTeam,
 } from "@blumfeld/operations/access/access-change";
-import { belongsTo, emptyTeam, memberPrincipal, type Team } from "@blumfeld/operations/access/team";
+import { belongsTo, emptyTeam, memberPrincipal, type Team, topicsOf } from "@blumfeld/operations/access/team";
 import { differences } from "@blumfeld/operations/desired/team-changes";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -41,6 +40,11 @@ interface TeamFlags extends ConnectionFlags {
   readonly ksqlServiceId?: string;
 }
 
+interface TeamParts {
+  readonly io: CliIo;
+  readonly connect: typeof withAdmin;
+}
+
 type ShareFlags = ConnectionFlags & { readonly with: string };
 
 const appendEntries = (text: string, earlier: readonly string[] = []): string[] => [...earlier, ...commaList(text)];
@@ -60,16 +64,17 @@ function withTeamOptions(command: Command): Command {
     .option("--ksql-service-id <id>", "the ksql.service.id of the ksqlDB servers; default: default_");
 }
 
-export function createTeamCommand(io: CliIo): Command {
+export function createTeamCommand(io: CliIo, connect = withAdmin): Command {
+  const parts = { io, connect };
   const team = new Command("team")
     .description("Teams: a prefix, and the users who work on it.")
     .addHelpText("after", examples);
   withConnection(team.command("list").description("list the teams and their members")).action(
     (flags: ConnectionFlags) =>
-      withTeams(io, flags, async (_, { teams }) => report(io, flags, { teams }, () => teamsTable(teams))),
+      withTeams(parts, flags, async (_, { teams }) => report(io, flags, { teams }, () => teamsTable(teams))),
   );
   withTeamOptions(team.command("create <name>").description("create a team")).action((name: string, flags: TeamFlags) =>
-    change(io, flags, ({ teams }) => {
+    change(parts, flags, ({ teams }) => {
       if (teams.some((other) => other.name === name))
         throw new CliFailure(`the team ${name} exists already`, `change it with blum team update ${name}`);
       return withOptions(emptyTeam(name), flags);
@@ -77,35 +82,37 @@ export function createTeamCommand(io: CliIo): Command {
   );
   withTeamOptions(
     team.command("update <name>").description("replace what the options name, and restore missing ACLs"),
-  ).action((name: string, flags: TeamFlags) => change(io, flags, (access) => withOptions(teamBy(name, access), flags)));
+  ).action((name: string, flags: TeamFlags) =>
+    change(parts, flags, (access) => withOptions(teamBy(name, access), flags)),
+  );
   withConnection(team.command("add <name> <users...>").description("add members")).action(
     (name: string, users: string[], flags: ConnectionFlags) =>
-      change(io, flags, (access) => withItems(teamBy(name, access), "members", users.map(memberPrincipal))),
+      change(parts, flags, (access) => withItems(teamBy(name, access), "members", users.map(memberPrincipal))),
   );
   withConnection(
     team.command("remove <name> <users...>").description("remove members; their running work stops"),
   ).action((name: string, users: string[], flags: ConnectionFlags) =>
-    change(io, flags, (access) => withoutItems(teamBy(name, access), "members", users.map(memberPrincipal))),
+    change(parts, flags, (access) => withoutItems(teamBy(name, access), "members", users.map(memberPrincipal))),
   );
   withConnection(
     team.command("share <name> <resource>").description("let another team read a topic or a table of this one"),
   )
     .requiredOption("--with <team>", "the team that may read it")
     .action((name: string, resource: string, flags: ShareFlags) =>
-      change(io, flags, (access) =>
+      change(parts, flags, (access) =>
         withItems(teamBy(flags.with, access), "reads", [ownOf(teamBy(name, access), resource)]),
       ),
     );
   withConnection(team.command("unshare <name> <resource>").description("end what `share` has begun"))
     .requiredOption("--with <team>", "the team that may no longer read it")
     .action((name: string, resource: string, flags: ShareFlags) =>
-      change(io, flags, (access) =>
+      change(parts, flags, (access) =>
         withoutItems(teamBy(flags.with, access), "reads", [ownOf(teamBy(name, access), resource)]),
       ),
     );
   withConnection(team.command("delete <name>").description("take the permissions away; topics and tables stay")).action(
     (name: string, flags: ConnectionFlags) =>
-      withTeams(io, flags, async (admin, access) => {
+      withTeams(parts, flags, async (admin, access) => {
         await applyAccessChange(admin, deletingTeam(access, teamBy(name, access).name));
         report(
           io,
@@ -119,12 +126,12 @@ export function createTeamCommand(io: CliIo): Command {
 }
 
 async function withTeams(
-  io: CliIo,
+  { connect, io }: TeamParts,
   flags: ConnectionFlags,
   work: (admin: Admin, access: ClusterAccess) => Promise<void>,
 ): Promise<void> {
   try {
-    await withAdmin(io, flags, async (admin) => work(admin, await readAccess(admin)));
+    await connect(io, flags, async (admin) => work(admin, await readAccess(admin)));
   } catch (error) {
     const code = error instanceof KafkaError ? error.code : null;
     if (code === "SECURITY_DISABLED")
@@ -138,8 +145,9 @@ async function withTeams(
 }
 
 /** Stores the team that `decide` returns, and tells what has changed. */
-function change(io: CliIo, flags: ConnectionFlags, decide: (access: ClusterAccess) => Team): Promise<void> {
-  return withTeams(io, flags, async (admin, access) => {
+function change(parts: TeamParts, flags: ConnectionFlags, decide: (access: ClusterAccess) => Team): Promise<void> {
+  const { io } = parts;
+  return withTeams(parts, flags, async (admin, access) => {
     const team = decide(access);
     const former = access.teams.find(({ name }) => name === team.name);
     const entries = settingTeam(access, team);
@@ -169,12 +177,7 @@ async function replacedQuotas(admin: Admin, { teams }: ClusterAccess, { quotas }
 async function notesOn(admin: Admin, access: ClusterAccess, team: Team, former: Team | undefined): Promise<string[]> {
   const notes: string[] = [];
   const topics = (await admin.listTopics()).map(({ name }) => name);
-  const isProtected = (name: string): boolean =>
-    access.protectedResources.some((resource) => resource.resourceType === "topic" && coversName(resource, name));
-  const taken =
-    former?.prefix === team.prefix
-      ? []
-      : topics.filter((name) => belongsTo(team, `topic:${name}`) && !isProtected(name));
+  const taken = former?.prefix === team.prefix ? [] : topicsOf(team, topics, access.protectedResources);
   if (taken.length > 0) notes.push(`These topics exist already, and belong to the team now: ${someOf(taken, 10)}.`);
   for (const resource of team.reads.filter((one) => /^topic:[^*]+$/.test(one) && !former?.reads.includes(one)))
     if (!topics.includes(resource.slice("topic:".length))) notes.push(`${resource} does not exist yet.`);

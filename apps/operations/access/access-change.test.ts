@@ -10,6 +10,7 @@ import {
   deletingTeam,
   granting,
   protecting,
+  protectionNote,
   revoking,
   settingTeam,
 } from "./access-change.ts";
@@ -18,6 +19,7 @@ import { authorizerOf } from "./authorizer-of.ts";
 import { stored } from "./platform-access.ts";
 import { builtInRoles } from "./role.ts";
 import { emptyTeam, type Team } from "./team.ts";
+import { AccessAdmin } from "./test-support/access-admin.ts";
 
 class Cluster {
   access = accessIn([], serviceResources);
@@ -187,4 +189,72 @@ test("the doctor names an entry on *, and its repair closes the topics to all bu
   expect(readable("ana")).toEqual(["orders"]);
   expect(readable("auditor")).toEqual(["audit-log", "orders"]);
   expect(readable("registry")).toHaveLength(4);
+});
+
+test("the marker of an entry that was made by hand keeps the form in which clusters have stored it", () => {
+  const cluster = new Cluster();
+  cluster.allow("ana", "read", "topic:orders");
+  expect(cluster.setTeam("red", { ...ana, reads: ["topic:orders"] }).created).toContainEqual({
+    resourceType: "user",
+    resourceName: "HandMade",
+    patternType: "literal",
+    principal: 'HandMade:["topic","orders","literal","User:ana","*","read","allow"]',
+    host: "*",
+    operation: "describe",
+    permission: "allow",
+  });
+});
+
+test("quotas are for users only, and a deleted team leaves the others alone", () => {
+  const cluster = new Cluster();
+  const values = { request_percentage: 0.5 };
+  expect(cluster.setTeam("red", { members: ["User:ana", "Group:ops"], quotas: values }).quotas).toEqual([
+    { user: "ana", values },
+  ]);
+  const { acls } = cluster.access;
+  cluster.setTeam("blue", ana);
+  cluster.apply(deletingTeam(cluster.access, "blue"));
+  expect(cluster.access.acls).toEqual(acls);
+});
+
+test("a change writes quotas first and deletes last, and sends no empty request", async () => {
+  const cluster = new AccessAdmin();
+  await cluster.setTeam("red", ana);
+  const next = { members: ["User:ben"], quotas: { producer_byte_rate: 5 } };
+  await cluster.setTeam("red", next);
+  await cluster.setTeam("red", next);
+  expect(cluster.writes).toEqual(["createAcls", "alterQuotas", "createAcls", "deleteAcls"]);
+  expect(cluster.teams).toMatchObject([next]);
+  expect(cluster.quotas).toEqual([{ entity: { user: "ben" }, values: next.quotas }]);
+});
+
+test("the note about protection names the topics, or else whatever is denied", () => {
+  const noteOn = (permission: Acl["permission"], ...resources: string[]) => {
+    const created = resources.map((one) =>
+      newAcl(one, { principal: "User:ana", host: "*", operation: "all", permission }),
+    );
+    return protectionNote({ created, deleted: [], quotas: [] });
+  };
+  expect(noteOn("allow", "topic:a")).toBeNull();
+  expect(noteOn("deny", "topic:a", "group:b")).toMatch(/: topic:a\.$/);
+  expect(noteOn("deny", "group:a", "group:b")).toMatch(/: group:a, group:b\.$/);
+});
+
+test("protection never denies every user, because that would lock out the services", () => {
+  const cluster = new Cluster();
+  cluster.allow("*", "read", "topic:*");
+  expect(protecting(cluster.access).created).toEqual([]);
+});
+
+test("protection leaves a hand-made entry on a prefix alone", () => {
+  const cluster = new Cluster();
+  cluster.allow("ana", "read", "topic:audit*");
+  expect(protecting(cluster.access).created).toEqual([]);
+});
+
+test("a deletion names only the entries that still exist", () => {
+  const cluster = new Cluster();
+  const { created } = cluster.setTeam("red", ana);
+  cluster.apply({ created: [], deleted: created.slice(-1), quotas: [] });
+  expect(deletingTeam(cluster.access, "red").deleted).toEqual(created.slice(0, -1));
 });

@@ -1,7 +1,15 @@
 // Teams: a prefix, its members, and everything that their work needs. A team is stored as ACLs and quotas only, so it
 // works on Apache Kafka too. docs/decisions/0081 gives the reasons.
 import type { Acl, AclOperationName } from "@blumfeld/client";
-import { comparableName, defaultKsqlServiceId, type TeamFact, teamEntry, teamFactIn } from "@blumfeld/core/security";
+import {
+  comparableName,
+  coversName,
+  defaultKsqlServiceId,
+  type ServiceResource,
+  type TeamFact,
+  teamEntry,
+  teamFactIn,
+} from "@blumfeld/core/security";
 import { newAcl, refuse, resourceOf } from "./acl-text.ts";
 import { type DerivedNames, derivedNames, inUpperCase } from "./derived-names.ts";
 import { type Problem, type ResourceType, stored } from "./platform-access.ts";
@@ -126,6 +134,13 @@ export function belongsTo({ prefix }: Team, resource: string): boolean {
   return comparableName(name.replace(/\*$/, "")).startsWith(comparableName(prefix));
 }
 
+/** The topics that the team's prefix gives it. Those of the services stay theirs. */
+export function topicsOf(team: Team, topics: readonly string[], ofServices: readonly ServiceResource[]): string[] {
+  const isProtected = (name: string): boolean =>
+    ofServices.some((resource) => resource.resourceType === "topic" && coversName(resource, name));
+  return topics.filter((name) => belongsTo(team, `topic:${name}`) && !isProtected(name));
+}
+
 const namePattern = /^[A-Za-z\d][\w.-]{0,59}$/;
 /** The services put these words before the names of all teams. */
 const sharedBeginnings = ["lake-", "connect-", "CSAS_", "CTAS_", "CST_", "INSERTQUERY_"];
@@ -168,10 +183,13 @@ function nameProblem({ ksqlServiceId, name, prefix }: Team, others: readonly Tea
   };
 }
 
-function listProblem({ members, quotas, reads }: Team): Problem | null {
+function listProblem({ folders, members, quotas, reads }: Team): Problem | null {
   const member = members.find((principal) => !/^[^:\s]+:\S(.*\S)?$/.test(principal) || principal.endsWith(":*"));
   if (member !== undefined)
     return { problem: `'${member}' cannot be a member`, nextStep: "name each user, such as ana or User:ana" };
+  // The entry for an empty path would be one for the whole disk.
+  if (folders.includes(""))
+    return { problem: "a folder's path is empty", nextStep: "write it in full, such as /data/payments" };
   const read = reads.find((resource) => !/^(topic|table):[^*]+\*?$/.test(resource));
   if (read !== undefined)
     return { problem: `${read} cannot be shared`, nextStep: "write topic:NAME or table:NAMESPACE.NAME" };

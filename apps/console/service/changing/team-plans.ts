@@ -1,6 +1,7 @@
 // Plans that create, change and delete teams, as `blum team` does.
 
 import { someOf } from "@blumfeld/core/base";
+import { defaultKsqlServiceId } from "@blumfeld/core/security";
 import {
   applyAccessChange,
   deletingTeam,
@@ -8,7 +9,7 @@ import {
   readAccess,
   settingTeam,
 } from "@blumfeld/operations/access/access-change";
-import { belongsTo, emptyTeam, memberPrincipal, type Team } from "@blumfeld/operations/access/team";
+import { emptyTeam, memberPrincipal, type Team, topicsOf } from "@blumfeld/operations/access/team";
 import { differences } from "@blumfeld/operations/desired/team-changes";
 import type { TeamRow } from "../../contract/index.ts";
 import { badRequest } from "../base/console-error.ts";
@@ -27,6 +28,9 @@ function checked(team: TeamRow): TeamRow {
 
 function commandOf(verb: "create" | "update", team: Team): string {
   const given = lists.filter((list) => verb === "update" || team[list].length > 0);
+  // The console edits neither of these two, but the command that brings a deleted team back has to name them.
+  const quotas = Object.entries(team.quotas).flatMap((quota) => ["--quotas", quota.join("=")]);
+  const service = team.ksqlServiceId === defaultKsqlServiceId ? [] : ["--ksql-service-id", team.ksqlServiceId];
   return blum(
     "team",
     verb,
@@ -34,6 +38,7 @@ function commandOf(verb: "create" | "update", team: Team): string {
     "--prefix",
     team.prefix,
     ...given.flatMap((list) => [`--${list}`, team[list].join(",")]),
+    ...(verb === "create" ? [...quotas, ...service] : []),
   );
 }
 
@@ -46,7 +51,11 @@ export const planSetTeam: Planner<"team.set"> = async ({ view }, change) => {
   const before = former ?? emptyTeam(wanted.name);
   const team = { ...before, ...wanted };
   const topics = former?.prefix === team.prefix ? [] : await view.admin.listTopics();
-  const taken = topics.map(({ name }) => name).filter((name) => belongsTo(team, `topic:${name}`));
+  const taken = topicsOf(
+    team,
+    topics.map(({ name }) => name),
+    access.protectedResources,
+  );
   const note = protectionNote(settingTeam(access, team));
   const changed = differences(before, team);
   const title = `${former === undefined ? "Create" : "Change"} the team ${team.name}`;
