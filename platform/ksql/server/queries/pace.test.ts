@@ -2,10 +2,12 @@ import { VirtualTime } from "@blumfeld/host/simulated";
 import { expect, test } from "vitest";
 import { paceOf } from "./pace.ts";
 
+const settings = new Map([["blumfeld.budget.cpu.ms", 1_000]]);
+
 /** Returns a function that computes one record in the given time, and returns how long the query then rests. */
 function query(isAdministrator = false) {
   const time = new VirtualTime();
-  const server = { clock: time, timers: time, settings: { get: () => 1_000 } };
+  const server = { clock: time, timers: time, settings };
   const pace = paceOf(server as never, { name: "ana", isAdministrator });
   return async (tookMs: number): Promise<number | null> => {
     const afterRecord = pace();
@@ -28,4 +30,31 @@ test("expensive records in a row exhaust the budget, and a cheap one restores it
   for (const tookMs of [600, 1, 600, 60, 600]) await compute(tookMs);
   await expect(compute(600)).rejects.toThrow("computed for 1200 ms on expensive records");
   expect(await query(true)(5_000)).toBe(5_000);
+});
+
+test("a record is expensive from 150 ms on, and a query may use its budget to the last millisecond", async () => {
+  const compute = query();
+  expect([await compute(149), await compute(150), await compute(850)]).toEqual([0, 150, 850]);
+});
+
+test("the pauses of a server's queries follow each other", async () => {
+  const time = new VirtualTime();
+  const server = { clock: time, timers: time, settings };
+  await time.advance(1_000);
+  const startMs = time.monotonicMs();
+  const turns = ["ana", "ben"].map((name) => paceOf(server as never, { name, isAdministrator: false })());
+  await time.advance(200);
+  const ends = turns.map((afterRecord) => afterRecord()?.then(() => time.monotonicMs() - startMs));
+  expect(await time.until(Promise.all(ends))).toEqual([400, 800]);
+});
+
+test("a turn without a record restores the budget too", async () => {
+  const time = new VirtualTime();
+  const pace = paceOf({ clock: time, timers: time, settings } as never, { name: "ana", isAdministrator: false });
+  for (const tookMs of [600, 600]) {
+    const afterRecord = pace();
+    await time.advance(tookMs);
+    await expect(time.until(afterRecord()!)).resolves.toBeUndefined();
+    pace();
+  }
 });
