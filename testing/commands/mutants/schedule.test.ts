@@ -33,11 +33,11 @@ async function runFor(secondsMax: number, ...subjects: Subject[]) {
 }
 
 test("files get equal time, and the report counts what is left of each", async () => {
-  const { lines, outcomes } = await runFor(40, subject("a.ts", 100, "slow"), subject("b.ts", 100, "quick"));
+  const { lines, outcomes } = await runFor(60, subject("a.ts", 100, "slow"), subject("b.ts", 100, "quick"));
   expect(lines).toEqual([
-    "no time for 98 of the 100 mutants of a.ts",
-    "no time for 80 of the 100 mutants of b.ts",
-    "200 mutants, 2 tests, 1 s: 22 noticed, 0 not noticed, 0 equivalent, 178 not tried. Score: 100.0 % of those tried",
+    "no time for 97 of the 100 mutants of a.ts",
+    "no time for 70 of the 100 mutants of b.ts",
+    "200 mutants, 2 tests, 1 s: 33 noticed, 0 not noticed, 0 equivalent, 167 not tried. Score: 100.0 % of those tried",
   ]);
   const quarters = [...outcomes.keys()].map(({ id }) => Math.floor(id / 25));
   expect(new Set(quarters).size).toBe(4);

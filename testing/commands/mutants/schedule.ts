@@ -45,6 +45,7 @@ async function* stepsOfTests({ mutants, stages }: Subject, judge: Judge, outcome
     const open = undecided(mutants, outcomes);
     if (open.length === 0) return;
     for (const file of files) await judge.learn(file);
+    if (files === stages[0]) yield;
     for (const mutant of open) {
       const found = await judge.verdictOn(mutant, files);
       const verdict = found === "not reached" ? (outcomes.get(mutant)?.verdict ?? found) : found;
@@ -69,10 +70,12 @@ async function takeTurns(all: readonly Steps[], nowMs: () => number): Promise<vo
     const next = waiting.reduce((least, each) => (each.spentMs < least.spentMs ? each : least));
     const startedMs = nowMs();
     let step = await next.steps.next();
+    // The first file of a package loads the modules for all of them, so a file's first step is not charged to it.
+    const chargedFromMs = next.spentMs === 0 ? nowMs() : startedMs;
     const endMs = nowMs() + turnMs;
     while (step.done !== true && nowMs() < endMs) step = await next.steps.next();
     if (step.done === true) waiting.splice(waiting.indexOf(next), 1);
-    next.spentMs += nowMs() - startedMs;
+    next.spentMs += nowMs() - chargedFromMs;
   }
 }
 
