@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { S3Objects, type S3Place } from "@blumfeld/host/remote";
-import { LakeUnavailable, type Properties, TableProblem, writeWhole } from "@blumfeld/iceberg/format";
+import { FileMissing, LakeUnavailable, type Properties, TableProblem, writeWhole } from "@blumfeld/iceberg/format";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { servedBucket, servedFolderProperty } from "./locations.ts";
 import { Stores } from "./stores.ts";
@@ -65,6 +66,8 @@ test("a local location is a file, and each location is checked before it is used
   expect(String(await store.read(`${root}/a`, { start: 1, end: 3 }))).toBe("bc");
   expect(await listed(store.list(root, "a"))).toEqual([`${root}/a`]);
   await expect(store.read(`${root}/a`, { start: 1, end: 4 })).rejects.toThrow(LakeUnavailable);
+  await expect(store.read(`${root}/aborted`)).rejects.toThrow(FileMissing);
+  await expect(store.read(root)).rejects.not.toBeInstanceOf(FileMissing);
   await expect(store.create(`${root}/a`)).rejects.toThrow(LakeUnavailable);
   for (const use of [store.create, store.read, store.remove, () => listed(store.list(root, "no"))])
     await expect(use(`${root}/no`)).rejects.toThrow(RangeError);
@@ -128,4 +131,10 @@ test("a served file stays until its replacement is whole", async () => {
   expect(readFileSync(join(folder, "a"), "utf8")).toBe("old");
   await upload.finish();
   expect(readFileSync(join(folder, "a"), "utf8")).toBe("new");
+});
+
+test.each([true, false])("a missing object is told from an outage: %s", async (isMissing) => {
+  vi.spyOn(connections, "run").mockRejectedValue(new RemoteStorageError("no", { isMissing }));
+  const store = new Stores().open(() => withKeys);
+  expect(await store.read("s3://lake/a").catch((error: unknown) => error instanceof FileMissing)).toBe(isMissing);
 });

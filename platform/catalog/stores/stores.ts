@@ -1,8 +1,9 @@
 // Chooses the store for each location, and keeps the connections to buckets.
-import { mebibyte } from "@blumfeld/core/base";
+import { DiskError, mebibyte } from "@blumfeld/core/base";
+import { RemoteStorageError } from "@blumfeld/core/tiering";
 import { FileDisk } from "@blumfeld/host/disk";
 import { S3Objects } from "@blumfeld/host/remote";
-import { LakeUnavailable, type Properties, type Store, TableProblem } from "@blumfeld/iceberg/format";
+import { FileMissing, LakeUnavailable, type Properties, type Store, TableProblem } from "@blumfeld/iceberg/format";
 import { bucketStore } from "./bucket-store.ts";
 import { folderStore } from "./folder-store.ts";
 import { bucketPlaceOf, environmentKeys, localPath, objectOf, storedLocation } from "./locations.ts";
@@ -15,6 +16,9 @@ const connectionsMax = 256;
 function throwUnavailable(cause: unknown): never {
   throw cause instanceof TableProblem ? cause : new LakeUnavailable((cause as Error).message, { cause });
 }
+
+const isMissing = (cause: Error): boolean =>
+  (cause instanceof DiskError && cause.code === "ENOENT") || (cause instanceof RemoteStorageError && cause.isMissing);
 
 export class Stores {
   readonly #disk = new FileDisk();
@@ -38,7 +42,10 @@ export class Stores {
         };
       },
       async read(location, range) {
-        const bytes = await (await storeFor(location)).read(location, range).catch(throwUnavailable);
+        const bytes = await (await storeFor(location)).read(location, range).catch((cause: Error) => {
+          if (isMissing(cause)) throw new FileMissing(location, cause.message, { cause });
+          return throwUnavailable(cause);
+        });
         if (range === undefined || bytes.length === range.end - range.start) return bytes;
         throw new LakeUnavailable(`${location} has ${bytes.length} bytes between ${range.start} and ${range.end}`);
       },

@@ -39,6 +39,7 @@ import { firstSchema, renewedSchema, withIdentifiers } from "./records/new-schem
 import { rowConverter } from "./records/row-converter.ts";
 import { TableRows, type TableRules } from "./records/table-rows.ts";
 import { isKeyed, optionsBelow, type sinkSettings, tableOption } from "./settings.ts";
+import { TableDamage } from "./table-damage.ts";
 import { TableKey } from "./table-key.ts";
 import { tableRules } from "./table-rules.ts";
 
@@ -69,6 +70,7 @@ export class TableSink {
   writer: TableWriter | null = null;
   maintenance: Maintenance | null = null;
   readonly rules: TableRules;
+  readonly damage: TableDamage;
   readonly #context: Context;
   readonly #lake: Lake;
   readonly #isKeyed: boolean;
@@ -89,6 +91,7 @@ export class TableSink {
   constructor(name: string, context: Context, lake: Lake) {
     this.name = name;
     this.rules = tableRules(name, context);
+    this.damage = new TableDamage(name, context);
     this.#context = context;
     this.#lake = lake;
     this.#isKeyed = isKeyed(context.settings);
@@ -114,6 +117,23 @@ export class TableSink {
   get isOwn(): boolean {
     const { properties } = this.metadata;
     return isOwnTable(properties) || (properties[expiryProperty] === "true" && !this.hasRows);
+  }
+
+  /** Whether the table lacks a file, and no truncate has begun to rebuild it. */
+  get isHalted(): boolean {
+    return this.damage.location !== null && !this.#writer.isTruncating;
+  }
+
+  /** Resolves with whether the table is newly found to lack a manifest, or the file `suspect`. */
+  async findDamage(suspect: string): Promise<boolean> {
+    return this.writer !== null && this.damage.location === null && this.damage.check(this.writer.table, suspect);
+  }
+
+  /** Checks a halted table again. Resolves with whether it is whole, and otherwise raises its notice. */
+  async recover(): Promise<boolean> {
+    const isDamaged = await this.damage.check(this.#writer.table);
+    await (isDamaged ? this.damage.announce() : this.damage.end());
+    return !isDamaged;
   }
 
   get hasNamedKey(): boolean {

@@ -7,22 +7,8 @@ import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
 import { type Batch, type Offsets, snapshotsMaxProperty } from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
+import type { Input } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
-
-/** A partition that the task reads. */
-export interface Input {
-  readonly topic: string;
-  readonly partition: number;
-  /** Its name among a table's offsets. */
-  readonly name: string;
-  readonly partitionCount: number;
-  /** The offset at which the task has last begun to read. Null: where the consumer was. */
-  start: number | null;
-  /** All tables have their records before this offset. Null: unknown until a record arrives. */
-  stored: number | null;
-  /** The offset after the last record that the task has taken. */
-  position: number | null;
-}
 
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
 const snapshotsWithoutNoticeMax = 8000;
@@ -146,7 +132,7 @@ export class TargetTable {
     const isAhead = ranges.some(({ end, expected }) => end !== expected);
     const isDue = isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs);
     await this.announce();
-    if (this.sink.writer !== null && (isDue || isForced)) {
+    if (this.sink.writer !== null && !this.sink.isHalted && (isDue || isForced)) {
       const marks = Object.fromEntries([...this.#followed].map(([topic, followed]) => [topic, followed.marks]));
       this.batch = await this.sink.writer.seal(ranges, this.newestRecordMs, marks);
     }
@@ -160,6 +146,8 @@ export class TargetTable {
   async commit(inputs: readonly Input[], nowMs: number): Promise<boolean> {
     const { batch, sink } = this;
     if (batch === null) {
+      // A table that is whole again needs the records that it has not taken.
+      if (sink.isHalted && (await sink.recover())) return false;
       await sink.load();
       // Somebody has rolled the table back to before its columns were rewritten, so the current schema cannot read its
       // files. Beginning again restores the former schema.
@@ -175,6 +163,7 @@ export class TargetTable {
       assert(sink.writer !== null, "only a table that exists has a batch");
       const isCommitted = await sink.writer.commit(batch);
       if (!isCommitted) return false;
+      await sink.damage.end();
       // The batch's `stretches` are the ranges of offsets that it covers.
       for (const { end, input } of batch.stretches) this.offsets.set(input, end);
       this.batch = null;
@@ -189,7 +178,7 @@ export class TargetTable {
    * partition for which the table has an offset, in at least one topic.
    */
   isMaintainedBy(inputs: readonly Input[]): boolean {
-    if (this.sink.writer === null) return false;
+    if (this.sink.writer === null || this.sink.isHalted) return false;
     const { offsets } = this.#progress();
     const isLowestPartition = ({ name, partition }: Input): boolean => {
       for (let lower = 0; lower < partition; lower++)

@@ -20,9 +20,10 @@ import {
   type TopicPartition,
 } from "@blumfeld/connect";
 import { assert, groupBy, mebibyte, rareBranch, sum, withJitter } from "@blumfeld/core/base";
-import { LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
+import { FileMissing, LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
 import { withdrawRepairedGaps } from "./follow/repaired-gaps.ts";
+import { advanceTo, type Input, isOfRecreatedTopic, lowest, moveBackIfReset } from "./input.ts";
 import type { Lake } from "./lake.ts";
 import { LogOrder, type PositionedRecord } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
@@ -31,7 +32,7 @@ import { router } from "./routes.ts";
 import { rowRemovals } from "./row-removals.ts";
 import { isKeyed } from "./settings.ts";
 import { type Context, TableSink, type TaskHooks } from "./table-sink.ts";
-import { type Input, TargetTable } from "./target-table.ts";
+import { TargetTable } from "./target-table.ts";
 
 const tablesMax = 1000;
 const heldBytesMax = 32 * mebibyte;
@@ -59,6 +60,8 @@ export class IcebergSinkTask implements SinkTask {
   #state: "rewinding" | "writing" | "committing" = "rewinding";
   #commitDueMs = 0;
   #hasFailed = false;
+  /** The calls that are in progress. A worker that has given up waiting for one calls `stop` beside it. */
+  readonly #running = new Set<Promise<void>>();
 
   /**
    * Tables with keys get upserts and deletions, for which `#logOrder` puts the records into the order of the database's
@@ -102,11 +105,7 @@ export class IcebergSinkTask implements SinkTask {
    */
   async put(records: readonly SinkRecord[]): Promise<void> {
     try {
-      if (this.#state === "committing") await this.#commit();
-      if (this.#state === "rewinding") return await this.#rewind(records);
-      await this.#write(records);
-      const isOverdue = [...this.#targets.values()].some(({ sink }) => sink.writer?.isOverdue);
-      if (isOverdue || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
+      await this.#track(this.#step(records).catch((error: unknown) => this.#haltDamagedTables(error, records)));
     } catch (cause) {
       if (this.#state === "writing") this.#state = "rewinding";
       if (cause instanceof OffsetMismatch) return this.#onOffsetMismatch();
@@ -135,7 +134,7 @@ export class IcebergSinkTask implements SinkTask {
         const input = inputOf(partition);
         if (input !== undefined && !this.#logOrder?.holds(partition)) advanceTo(input, offset);
       }
-    if (worker === undefined) await this.#commit();
+    if (worker === undefined) await this.#track(this.#commit());
     else if (signal.aborted) await this.close();
     return new Map(
       [...taken].flatMap(([partition, offset]) => {
@@ -150,16 +149,53 @@ export class IcebergSinkTask implements SinkTask {
    * partition's new task has committed first, the table refuses this commit, and the records are read again.
    */
   async close(): Promise<void> {
+    if (this.#running.size > 0) return;
     try {
-      if (this.#state !== "rewinding") await this.#commit();
+      if (this.#state !== "rewinding") await this.#track(this.#commit());
     } catch (error) {
       this.#context.logger.warn({ error: String(error) }, "the last records were not committed, and are read again");
     }
     this.#state = "rewinding";
   }
 
-  /** Drops what is not committed, and closes the tables. After a failure, their key indexes are deleted as suspect. */
+  /**
+   * Closes the tables. A call that is still running may commit, so its rows, files and indexes must stay until it has
+   * ended. `stop` does not wait for that: the tables' offsets fence this task against its successor.
+   */
   async stop(): Promise<void> {
+    if (this.#running.size === 0) return this.#closeTables();
+    void Promise.allSettled(this.#running)
+      .then(() => this.#closeTables())
+      .catch((error: unknown) => this.#context.logger.warn({ error: String(error) }, "the tables were not closed"));
+  }
+
+  #track(call: Promise<void>): Promise<void> {
+    this.#running.add(call);
+    return call.finally(() => this.#running.delete(call));
+  }
+
+  async #step(records: readonly SinkRecord[]): Promise<void> {
+    if (this.#state === "committing") await this.#commit();
+    if (this.#state === "rewinding") return this.#rewind(records);
+    await this.#write(records);
+    const isOverdue = [...this.#targets.values()].some(({ sink }) => sink.writer?.isOverdue);
+    if (isOverdue || this.#lake.clock.monotonicMs() >= this.#commitDueMs) await this.#commit();
+  }
+
+  /** If the error comes from a table that lacks a file, the task rewinds and goes on without it. Others are thrown. */
+  async #haltDamagedTables(error: unknown, unread: readonly SinkRecord[]): Promise<void> {
+    if (!(error instanceof FileMissing) || this.#context.notices === undefined) throw error;
+    for (const { sink } of this.#targets.values()) {
+      if (!(await sink.findDamage(error.location))) continue;
+      this.#state = "rewinding";
+      return this.#rewind(unread);
+    }
+    throw error;
+  }
+
+  /** Drops what is not committed, and closes the tables. After a failure, their key indexes are deleted as suspect. */
+  async #closeTables(): Promise<void> {
+    this.#state = "rewinding";
     try {
       for (const target of this.#targets.values())
         await target.drop().finally(() => target.sink.close(!this.#hasFailed));
@@ -386,6 +422,13 @@ export class IcebergSinkTask implements SinkTask {
     target.isTouched = true;
     const change = this.#changeOf(record);
     if (change === null) return null;
+    if (target.sink.isHalted) {
+      target.sink.damage.heldInputs.add(input.name);
+      if (change.operation !== "truncate") {
+        this.#followedTopicOf(target, input)?.onHeld(positioned);
+        return null;
+      }
+    }
     if (target.sink.writer === null)
       // Only a write creates the table. A truncate of a missing table is still noted, for the order of later changes.
       return this.#create(target, record, change, hooks).then(async () => {
@@ -517,7 +560,8 @@ export class IcebergSinkTask implements SinkTask {
     for (const target of targets) offsetsMatch &&= await target.commit(inputs, clock.wallMs());
     this.#state = offsetsMatch ? "writing" : "rewinding";
     if (!offsetsMatch) return this.#onOffsetMismatch();
-    for (const input of inputs) input.stored = input.position;
+    const held = new Set(targets.flatMap(({ sink }) => [...sink.damage.heldInputs]));
+    for (const input of inputs) if (!held.has(input.name)) input.stored = input.position;
     this.#context.requestCommit();
     await this.#settle();
     for (const target of targets) {
@@ -538,37 +582,4 @@ export class IcebergSinkTask implements SinkTask {
       targets.filter((target) => target.follows({ topic })).map((target) => target.repairedGaps(topic)),
     );
   }
-}
-
-/**
- * Moves the input back if a record comes from before the offset that the task has sought. That happens when the offset
- * lies beyond the partition's end, so that the consumer resets its position. Each table then still skips the records
- * before its own offset.
- */
-function moveBackIfReset(input: Input, offset: number): void {
-  if (input.start === null || offset >= input.start) return;
-  input.start = offset;
-  input.stored = offset;
-  input.position = offset;
-}
-
-/** Moves the input's position forward to `offset`. If its `stored` offset is still unknown, that begins there too. */
-function advanceTo(input: Input, offset: number): void {
-  input.stored ??= offset;
-  input.position = Math.max(input.position ?? offset, offset);
-}
-
-/**
- * Whether the topic of an input was deleted and created again. Names are `TOPIC/TOPIC_ID/PARTITION`, so that shows as a
- * new name whose topic is among `knownNames` with another id.
- */
-function isOfRecreatedTopic(topic: string, name: string, knownNames: readonly string[]): boolean {
-  const topicWithId = name.replace(/\d+$/, "");
-  const hasOtherId = (other: string): boolean => other.startsWith(`${topic}/`) && !other.startsWith(topicWithId);
-  return !knownNames.includes(name) && knownNames.some(hasOtherId);
-}
-
-function lowest(offsets: readonly (number | null | undefined)[]): number | null {
-  const known = offsets.filter((offset) => typeof offset === "number");
-  return known.length === 0 ? null : Math.min(...known);
 }

@@ -9,6 +9,16 @@ export class LakeUnavailable extends Error {
   override readonly name = "LakeUnavailable";
 }
 
+/** The store has responded that it has no such file. A newer snapshot may not need it, so callers may try again. */
+export class FileMissing extends LakeUnavailable {
+  readonly location: string;
+
+  constructor(location: string, message = `${location} does not exist`, options?: ErrorOptions) {
+    super(message, options);
+    this.location = location;
+  }
+}
+
 export interface Commit {
   readonly requirements: readonly Requirement[];
   readonly updates: readonly Update[];
@@ -37,7 +47,7 @@ export interface Store {
    * bucket does. Until then a folder keeps it under its name with this suffix, which must differ for each upload.
    */
   create(location: string, draftSuffix?: string): Promise<Upload>;
-  /** The whole file, or the bytes from `start` up to `end`. */
+  /** The whole file, or the bytes from `start` up to `end`. Rejects with a FileMissing if there is none. */
   read(location: string, range?: { readonly start: number; readonly end: number }): Promise<Buffer>;
   /** It is no error if the file does not exist. */
   remove(location: string): Promise<void>;

@@ -29,6 +29,8 @@ export interface Change {
   /** New delete files, which were written for this attempt. */
   readonly deletes: readonly ContentFile[];
   readonly removed: readonly LiveFile[];
+  /** Whether all files of the parent are removed without being listed, because some of its manifests are missing. */
+  readonly isRebuild?: boolean;
   readonly summary?: Properties;
   readonly properties?: Properties;
   /** The schema of the new files, if it is not the table's yet. */
@@ -48,7 +50,9 @@ export async function nextSnapshot(
 ): Promise<{ commit: Commit; written: string[] }> {
   const { head, metadata, use } = view;
   const sequence = metadata["last-sequence-number"] + 1;
-  const { kept, rewritten } = await carryOver(view, id, change.removed);
+  const { kept, rewritten } = change.isRebuild
+    ? { kept: [], rewritten: [] }
+    : await carryOver(view, id, change.removed);
   const writtenNow = [...(await view.writeManifestsFor(change.deletes)), ...rewritten];
   const snapshot: Snapshot = {
     "snapshot-id": id,
@@ -57,7 +61,7 @@ export async function nextSnapshot(
     "timestamp-ms": Math.max(Math.floor(view.ports.clock.wallMs()), metadata["last-updated-ms"]),
     "manifest-list": view.newLocation("metadata", "-list.avro"),
     "schema-id": change.schema?.["schema-id"] ?? metadata["current-schema-id"],
-    summary: summaryOf(head, change),
+    summary: summaryOf(change.isRebuild ? undefined : head, change),
   };
   const added = [...change.manifests, ...writtenNow].map((manifest) => ({
     ...manifest,
@@ -138,9 +142,9 @@ const measures: readonly (readonly [name: string, removal: string, of: (file: Co
 ];
 
 /** Iceberg's name for what a snapshot does. "replace" means that files were rewritten and the rows are the same. */
-function operationOf({ deletes, files, isRewrite, removed }: Change): string {
+function operationOf({ deletes, files, isRebuild, isRewrite, removed }: Change): string {
   if (isRewrite) return "replace";
-  if (deletes.length + removed.length === 0) return "append";
+  if (deletes.length + removed.length === 0 && !isRebuild) return "append";
   return files.length > 0 ? "overwrite" : "delete";
 }
 

@@ -26,7 +26,7 @@ export type { TablePorts };
 /** One snapshot, through all attempts to commit it. */
 export interface Intent {
   readonly snapshotId: SnapshotId;
-  /** Whether a request got no clear response. It may have been applied or may still be, so its files must stay. */
+  /** Whether a request has no clear response yet. It may have been applied or may still be, so its files must stay. */
   isInDoubt: boolean;
 }
 
@@ -96,10 +96,7 @@ export class Table {
       if (change === null) return null;
       const { commit, written } = await nextSnapshot(view, intent.snapshotId, change);
       filesOfConflictedAttempt = written;
-      return this.#send(view, commit).catch((error: unknown) => {
-        if (!(error instanceof CommitConflict)) intent.isInDoubt = true;
-        throw error;
-      });
+      return this.#sendSnapshot(view, commit, intent);
     });
   }
 
@@ -145,6 +142,22 @@ export class Table {
     const result = this.#lastCommit.then(run, run);
     this.#lastCommit = result;
     return result;
+  }
+
+  /** Sends the commit of a snapshot. The intent is in doubt from then on, until the outcome is certain. */
+  async #sendSnapshot(view: TableView, commit: Commit, intent: Intent): Promise<TableView> {
+    const wasInDoubt = intent.isInDoubt;
+    intent.isInDoubt = true;
+    const committed = await this.#send(view, commit).catch(async (error: unknown) => {
+      if (!(error instanceof CommitConflict)) throw error;
+      // A request that a proxy has repeated conflicts with itself, so only the table can tell that it has failed.
+      const latest = await this.load();
+      if (snapshotOf(latest.metadata, intent.snapshotId) !== undefined) return latest;
+      intent.isInDoubt = wasInDoubt;
+      throw error;
+    });
+    intent.isInDoubt = wasInDoubt;
+    return committed;
   }
 
   async #send({ store }: TableView, commit: Commit): Promise<TableView> {

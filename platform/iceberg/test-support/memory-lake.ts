@@ -10,8 +10,8 @@ import {
   type Catalog,
   checkRequirements,
   currentSchema,
+  FileMissing,
   headOf,
-  LakeUnavailable,
   type LoadedTable,
   newMetadata,
   type Row,
@@ -38,7 +38,7 @@ export function memoryStore(files: Map<string, Buffer>, way = direct): Store {
     },
     read: (location, range) =>
       way("read", () => {
-        if (!files.has(location)) throw new LakeUnavailable(`${location} does not exist`);
+        if (!files.has(location)) throw new FileMissing(location);
         return files.get(location)!.subarray(range?.start, range?.end);
       }),
     remove: (location) => way("remove", () => void files.delete(location)),

@@ -2,6 +2,7 @@
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
 import {
+  CommitConflict,
   currentSchema,
   LakeUnavailable,
   type Row,
@@ -14,6 +15,7 @@ import { outage } from "../test-support/watched-lake.ts";
 import { KeyIndex } from "./key-index.ts";
 import { type DecodedRow, rowBytes } from "./row-files.ts";
 import { batchLimits, TableWriter } from "./table-writer.ts";
+import { unchanged } from "./upserts.ts";
 
 const other = "orders/id/1";
 const wider: Schema = {
@@ -146,6 +148,56 @@ test("abort keeps the files of a commit whose response was lost", async () => {
   await expect(writer.commit(batch)).rejects.toThrow(LakeUnavailable);
   await writer.abort(batch);
   expect(await lab.audit()).toEqual(tidy);
+});
+
+test.each([/^load/, /^finish.*-list/, /^commit/])(
+  "abort keeps the files of a commit that is at %s",
+  async (request) => {
+    const lab = await TableLab.create();
+    const writer = await lab.writer();
+    const batch = await lab.seal(writer, rowsOf([1]));
+    lab.after(request, () => writer.abort(batch));
+    expect([await writer.commit(batch), await lab.audit()]).toEqual([true, tidy]);
+  },
+);
+
+test("files that abort has removed are neither sealed nor committed", async () => {
+  const lab = await TableLab.create();
+  const writer = await lab.writer();
+  const batch = await lab.seal(writer, rowsOf([1]));
+  await writer.abort(batch);
+  expect(await writer.commit(batch)).toBe(false);
+  lab.after(/^finish.*-m.avro/, () => writer.abort());
+  await expect(lab.seal(writer, rowsOf([2]))).rejects.toThrow("was stopped while it finished its files");
+});
+
+test.each([0, 1])(
+  "a commit that conflicts with its own repetition keeps its files, with %i good loads",
+  async (count) => {
+    const lab = await TableLab.create();
+    const writer = await lab.writer();
+    const batch = await lab.seal(writer, rowsOf([1]));
+    lab.after(/^commit/, () => {
+      if (count === 1) lab.before(/^load/, () => {});
+      lab.before(/^load/, outage);
+      throw new CommitConflict("the branch has changed");
+    });
+    const [outcome] = await Promise.allSettled([writer.commit(batch)]);
+    await writer.abort(batch);
+    expect([outcome.status, await lab.audit()]).toEqual([count === 1 ? "fulfilled" : "rejected", tidy]);
+  },
+);
+
+test("a truncation needs none of the table's files", async () => {
+  const lab = await TableLab.create();
+  await lab.commit(await lab.keyedWriter(), rowsOf([1]));
+  lab.lake.files.clear();
+  const writer = await lab.keyedWriter();
+  await writer.truncate();
+  writer.add([2, "b"]);
+  await writer.write();
+  await lab.commit(writer, [[2, unchanged]]);
+  expect(await lab.rows()).toEqual([[2, "b"]]);
 });
 
 test("abort keeps the files of a commit after which the index has failed", async () => {

@@ -6,6 +6,7 @@
 import { assert } from "@blumfeld/core/base";
 import type { ContentFile, NewManifest } from "../files/manifest.ts";
 import {
+  LakeUnavailable,
   newestRecordProperty,
   type Row,
   type Schema,
@@ -60,6 +61,9 @@ export class TableWriter {
   readonly #limits: typeof batchLimits;
   /** `commit` can fail after the table has taken a batch, for example in the index. Its files must stay then. */
   readonly #committed = new WeakSet<Batch>();
+  /** The batches whose files `abort` has removed. */
+  readonly #discarded = new WeakSet<Batch>();
+  #runningCommitCount = 0;
   #view: TableView;
   #files: RowFiles;
   #keyed: Keyed | null = null;
@@ -96,6 +100,11 @@ export class TableWriter {
   /** Whether the caller has to wait for `write` before it adds more. */
   get isFull(): boolean {
     return (this.#keyed?.upserts ?? this.#files).isFull;
+  }
+
+  /** Whether the next commit removes all rows of earlier ones, and so needs none of their files. */
+  get isTruncating(): boolean {
+    return this.#keyed?.upserts.changes.isTruncation === true;
   }
 
   get heldBytes(): number {
@@ -198,8 +207,11 @@ export class TableWriter {
    * that can write the rows again may pass them.
    */
   async seal(ranges: readonly OffsetRange[], newestRecordMs: number, marks?: Marks): Promise<Batch> {
+    const unsealedFiles = this.#files;
     const files = await this.#finishFiles();
     const manifests = await this.#view.writeManifestsFor(files);
+    if (this.#files !== unsealedFiles)
+      throw new LakeUnavailable(`the writer of ${this.#view.use.name} was stopped while it finished its files`);
     const changes = this.#keyed?.upserts.changes ?? null;
     const marksAndColumns = marks && { marks, columnIds: files.length === 0 ? [] : [...this.#columnIds] };
     // The next rows go into a new batch. This one gets the id of its future snapshot from `newIntent`.
@@ -217,9 +229,20 @@ export class TableWriter {
 
   /**
    * Makes a sealed batch visible. Resolves with false if the table has other offsets than the batch expects: another
-   * writer has taken over, or the table was rolled back. After a LakeUnavailable, call it again with the same batch.
+   * writer has taken over, or the table was rolled back. It also does for an aborted batch. After a LakeUnavailable,
+   * call it again with the same batch.
    */
   async commit(batch: Batch): Promise<boolean> {
+    if (this.#discarded.has(batch)) return false;
+    this.#runningCommitCount++;
+    try {
+      return await this.#commit(batch);
+    } finally {
+      this.#runningCommitCount--;
+    }
+  }
+
+  async #commit(batch: Batch): Promise<boolean> {
     const { changes, files, manifests, stretches: ranges } = batch;
     const committed = await this.table.commit(batch, async (view) => {
       const { metadata, use } = view;
@@ -269,17 +292,18 @@ export class TableWriter {
   }
 
   /**
-   * Drops the rows that are not sealed, and a batch that was not committed. The batch's files stay if a commit of it
-   * got no clear response (`isInDoubt`), because the table may have them.
+   * Drops the rows that are not sealed, and a batch that was not committed. The batch's files stay if a commit is
+   * running or got no clear response (`isInDoubt`), because the table may have them or may still get them.
    */
   async abort(batch: Batch | null = null): Promise<void> {
     const unsealedFiles = this.#beginBatch({ isTruncation: false });
     await unsealedFiles.abort();
-    if (batch?.isInDoubt === false && !this.#committed.has(batch))
-      await this.#view.discard([
-        ...batch.files.map((file) => file.file_path),
-        ...batch.manifests.map((one) => one.manifest_path),
-      ]);
+    if (batch === null || batch.isInDoubt || this.#runningCommitCount > 0 || this.#committed.has(batch)) return;
+    this.#discarded.add(batch);
+    await this.#view.discard([
+      ...batch.files.map((file) => file.file_path),
+      ...batch.manifests.map((one) => one.manifest_path),
+    ]);
   }
 
   get #keys(): Keyed {

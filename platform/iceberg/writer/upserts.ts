@@ -8,7 +8,8 @@ import { assert, groupBy } from "@blumfeld/core/base";
 import { readRows } from "../files/file-reader.ts";
 import type { ContentFile } from "../files/manifest.ts";
 import { LakeUnavailable, type Row } from "../format/index.ts";
-import type { LiveFile, LiveFiles } from "../table/live-files.ts";
+import { type LiveFile, LiveFiles } from "../table/live-files.ts";
+import { missingFileOf } from "../table/missing-file.ts";
 import type { Table } from "../table/table.ts";
 import type { TableView } from "../table/table-view.ts";
 import { forEachKey, type KeyIndex } from "./key-index.ts";
@@ -123,8 +124,9 @@ export class Upserts {
   async *read({ schema }: TableView, keys: readonly string[]): AsyncGenerator<readonly [key: string, row: Row]> {
     if (keys.length === 0) return;
     const view = await this.#table.load();
-    await this.#index.catchUp(view);
-    const live = await view.files();
+    // After a truncation, no row comes from the table's files, which may be missing.
+    if (!this.changes.isTruncation) await this.#index.catchUp(view);
+    const live = this.changes.isTruncation ? new LiveFiles([]) : await view.files();
     // Rows of this batch can be read only from files that are finished.
     const newFiles = keys.some((key) => this.changes.keys.has(key)) ? await this.#files.finish() : [];
     const wanted = keys.flatMap((key) => {
@@ -155,7 +157,8 @@ export class Upserts {
  * files that the commit removes: delete files that were combined or, for a truncation, all.
  */
 export async function deletesFor(view: TableView, index: KeyIndex, files: readonly ContentFile[], changes: KeyChanges) {
-  const live = await view.files();
+  const isRebuild = changes.isTruncation && (await missingFileOf(view)) !== null;
+  const live = isRebuild ? new LiveFiles([]) : await view.files();
   const positions = new Map<ContentFile, number[]>();
   const add = (file: ContentFile, position: number): void => {
     const ofFile = positions.get(file);
@@ -182,5 +185,5 @@ export async function deletesFor(view: TableView, index: KeyIndex, files: readon
     }
     deletes.push(await view.writeDeletes(file, deleted));
   }
-  return { deletes, removed };
+  return { deletes, removed, isRebuild };
 }

@@ -136,6 +136,12 @@ export class FollowedTopic {
     return isStopped;
   }
 
+  /** Notes a change that the table does not take, because it lacks a file. */
+  onHeld({ position, record }: PositionedRecord): void {
+    this.#order.noteUnapplied(record, position);
+    this.#sink.damage.repair = this.problems.repairOf(record);
+  }
+
   /** Notes that the table lacks a record which a converter or a transform has refused. */
   onSkipped({ offset, partition, reason, topic }: Skipped): void {
     this.problems.add(
@@ -419,7 +425,7 @@ export class FollowedTopic {
       );
     const keptKeys = position === null ? [] : order.keysKeptBy(record, position);
     if (keptKeys === null) throw new DataError("a truncation came after later changes of other partitions");
-    if (this.#sink.hasRows) {
+    if (this.#sink.hasRows || this.#sink.damage.location !== null) {
       this.#findKeyColumns(change);
       await this.#sink.truncate(keptKeys);
     }

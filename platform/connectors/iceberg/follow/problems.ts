@@ -21,6 +21,9 @@ const kinds = {
 } as const;
 export type ProblemType = keyof typeof kinds;
 
+/** The part of a notice that says how to read the source's table again. */
+export type SourceRepair = Pick<NoticeInit, "repair" | "resync">;
+
 export interface ProblemMarks {
   readonly problems?: Readonly<Partial<Record<ProblemType, string>>> | undefined;
   readonly repair?: string | undefined;
@@ -169,11 +172,20 @@ export class Problems {
     const text = `${start}: ${this.#texts.get(problem)}.`;
     const notice = { subject: this.#subjectOf(problem), kind: kinds[problem], text, table };
     if (problem === "key" || problem === "documents") return notice;
+    return { ...notice, ...this.#repair };
+  }
+
+  /** How to read the table of this record again, or that of an earlier one if this names none. */
+  repairOf(record: SinkRecord): SourceRepair {
+    this.#noteSource(memberOf(record.value, "source"));
+    return this.#repair;
+  }
+
+  get #repair(): SourceRepair {
     // Without the setting, the command names the connector by its `topic.prefix`, which is a guess. The notice then
     // also has the topic and the table (`resync`), from which the worker can find the real connector.
     const isGuessed = !this.#context.settings.get("iceberg.tables.source-connector");
     return {
-      ...notice,
       ...(this.#repairCommand && { repair: this.#repairCommand }),
       ...(isGuessed && this.#sourceTable && { resync: { topic: this.#topic, table: this.#sourceTable } }),
     };

@@ -1,0 +1,52 @@
+// Tracks a table that lacks one of its files. Such a table takes no records, so that the task's other tables can go on.
+// Its offsets stay where they are, so nothing is lost if the file comes back or the table is rolled back. A truncate,
+// with which a resync begins, rebuilds it.
+import type { NoticeInit, SinkTaskContext } from "@blumfeld/connect";
+import { missingFileOf, type Table } from "@blumfeld/iceberg";
+import type { SourceRepair } from "./follow/problems.ts";
+
+type Context = Pick<SinkTaskContext, "logger" | "notices">;
+
+export class TableDamage {
+  /** The location of the missing file. Null if none is known. */
+  location: string | null = null;
+  /** The names of the inputs whose records the table has not taken. The group's offsets must not pass these. */
+  readonly heldInputs = new Set<string>();
+  repair: SourceRepair = {};
+  readonly #table: string;
+  readonly #subject: string;
+  readonly #context: Context;
+
+  constructor(table: string, context: Context) {
+    this.#table = table;
+    this.#subject = `files ${table}`;
+    this.#context = context;
+  }
+
+  /** Resolves with whether the table's newest snapshot lacks a manifest, or the file `suspect`. */
+  async check(table: Table, suspect = this.location): Promise<boolean> {
+    const location = await missingFileOf(await table.load(), suspect);
+    this.location = location ?? this.location;
+    return location !== null;
+  }
+
+  /** Raises the notice, also if it was dismissed. */
+  async announce(): Promise<void> {
+    const { logger, notices } = this.#context;
+    const remedy = this.repair.repair === undefined ? "Restore" : "Read its source again, restore";
+    const text = `The table ${this.#table} has stopped, because its file ${this.location} is missing. ${remedy} the file, or roll the table back to a snapshot without it.`;
+    if (notices?.list().some((one) => one.text === text)) return;
+    const notice: NoticeInit = { subject: this.#subject, kind: "missing", text, table: this.#table, ...this.repair };
+    logger.warn({ table: this.#table, repair: notice.repair }, text);
+    await notices?.raise(notice);
+  }
+
+  /** Call this when the table can be written. It also withdraws the notice of an earlier task. */
+  async end(): Promise<void> {
+    const { notices } = this.#context;
+    if (notices?.list().some(({ subject }) => subject === this.#subject)) await notices.withdraw(this.#subject);
+    // This comes last, so that the task cannot go on past the held records if the withdrawal fails.
+    this.location = null;
+    this.heldInputs.clear();
+  }
+}
