@@ -24,6 +24,7 @@ import { chooseTables } from "./catalog/partitions.ts";
 import { type Publication, readPublication } from "./catalog/publication.ts";
 import { TableCatalog, type TableFacts } from "./catalog/tables.ts";
 import { followLog } from "./reading/follow-log.ts";
+import { lockAllOrNone } from "./reading/locks.ts";
 import { Outbox } from "./reading/outbox.ts";
 import { tableRecordsOf } from "./reading/read-again.ts";
 import { chosenTables, type Running, withSignalTable } from "./reading/running.ts";
@@ -57,6 +58,8 @@ export interface PostgresReaderOptions {
 
 /** If the creation of a replication slot takes longer than this, the task's status says why. */
 const slotMsNoticed = 5000;
+/** A little above the default `deadlock_timeout`, after which autovacuum gives its lock to a waiting statement. */
+const setupLockMsMax = 1200;
 const slotReleaseMsMax = 10_000;
 const slotReleaseCheckMs = 100;
 
@@ -239,9 +242,13 @@ export class PostgresReader implements ChangeReader {
     const published = await withSignalTable(running, tables);
     const isShared = await mayBeShared(session, this.#slot);
     const statements = [...publicationSql(publication, config, published, isShared), ...identitySql(config, tables)];
+    const timeoutMs = Number(config["database.query.timeout.ms"] ?? 600_000);
+    const attempts = { session, timers: systemTimers, waitMs: setupLockMsMax, timeoutMs };
     for (const statement of statements) {
       logger.info({ statement }, "the connector prepares the database");
-      await session.query(statement);
+      await session.query("BEGIN");
+      await lockAllOrNone(attempts, () => session.query(statement));
+      await session.query("COMMIT");
     }
   }
 

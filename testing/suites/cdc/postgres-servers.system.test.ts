@@ -123,6 +123,32 @@ describe("a migration during the snapshot", () => {
     expect((await reading.catchUpPatiently()).rebuilt(`${name}_b`)).toEqual(rows);
   });
 
+  test("gets the first table while the snapshot waits for the second", async () => {
+    await sql(`CREATE TABLE crossed_a (id int PRIMARY KEY, v int); INSERT INTO crossed_a VALUES (1, 1), (2, 2);
+      CREATE TABLE crossed_b (id int PRIMARY KEY); CREATE PUBLICATION crossed FOR TABLE crossed_a, crossed_b`);
+    await sql("SELECT pg_create_logical_replication_slot('crossed', 'pgoutput')");
+    const other = await runs.connect();
+    await other.query("BEGIN; LOCK crossed_b");
+    await using crossed = capture("crossed", "crossed_.", { ...given, "snapshot.lock.timeout.ms": "0" });
+    const caughtUp = crossed.catchUpPatiently();
+    await vi.waitUntil(() => exists("SELECT FROM pg_locks WHERE NOT granted"), { timeout: 60_000, interval: 5 });
+    // By then PostgreSQL has looked for a deadlock on the connector's side, so it would end the migration.
+    await other.query(`SELECT pg_sleep(1.1); ${rewrite("crossed_a")}; COMMIT`);
+    await Promise.all([other.end(), caughtUp]);
+    expect((await crossed.catchUpPatiently()).rebuilt("crossed_a")).toEqual(rows);
+  });
+
+  test("passes if nobody takes the snapshot's rows", async () => {
+    await sql(
+      "CREATE TABLE stalled AS SELECT generate_series(1, 20000) AS id; ALTER TABLE stalled ADD PRIMARY KEY (id)",
+    );
+    await using stalled = capture("stalled", "stalled", { "max.queue.size": "200", "max.batch.size": "100" });
+    await stalled.until(async () => stalled.rebuilt("stalled").length > 0);
+    await sql("ALTER TABLE stalled ADD v int");
+    await expect(stalled.catchUp()).rejects.toThrow("was waiting for its locks");
+    expect((await stalled.catchUpPatiently()).rebuilt("stalled")).toHaveLength(20_000);
+  });
+
   test("makes it begin again if it comes between the new slot and the locks", async () => {
     await sql(
       "CREATE TABLE early (id int PRIMARY KEY, v int); INSERT INTO early VALUES (1, 1), (2, 2); CREATE PUBLICATION early FOR TABLE early",

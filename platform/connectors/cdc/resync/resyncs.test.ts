@@ -41,7 +41,7 @@ interface Start {
   readonly board?: MemoryNoticeBoard;
   readonly destinations?: SourceDestinations;
   /** Runs between the truncate record and the rows. */
-  readonly meanwhile?: (run: ReaderRun) => Promise<unknown>;
+  readonly meanwhile?: (run: ReaderRun, reading: TableReading) => Promise<unknown>;
 }
 
 async function start({
@@ -57,7 +57,7 @@ async function start({
     reading.hold();
     reading.setSnapshotFilter((_, [first]) => Number(first!.sourceOffset.at) <= 5);
     await reading.begin(record(name, "t", null), 2);
-    await meanwhile?.(run);
+    await meanwhile?.(run, reading);
     for (const id of [1, 2]) await reading.add(record(name, "r", id), 1);
   };
   const reader = {
@@ -278,4 +278,27 @@ test("the log waits when too many changes wait, but not while the reading waits 
   const duringRows = reading.room;
   await Promise.all([duringRows, reading.release()]);
   expect([duringRows === null, queue.recordCount]).toEqual([false, 2]);
+});
+
+test("a reading that gives way begins again, once, and the task goes on", async () => {
+  let first: TableReading | undefined;
+  await using lab = await start({
+    async meanwhile(_, reading) {
+      first ??= reading;
+      first.lockHolder.giveWay();
+    },
+  });
+  await lab.request("orders");
+  await lab.untilDone();
+  expect(shown(lab.records)).toEqual(["orders t", "orders t", "orders r 1", "orders r 2"]);
+});
+
+test.each([true, false])("a row without a key can be repeated only behind a truncate record: %s", (isRowsOnly) => {
+  const queue = new RecordQueue({ batchMax: 9, recordsMax: 9, batchBytesMax: 9, bytesMax: 9 });
+  const rest = { table: "t", id: "1", attempt: 1, isFirst: true, placeholder: "?", onHold() {} };
+  const reading = new TableReading({ ...rest, queue, isRowsOnly, signal: new AbortController().signal });
+  void reading.add(record("t", "r", 1), 1);
+  expect(reading.lockHolder.isRepeatable()).toBe(true);
+  void reading.add(record("t", "r", null), 1);
+  expect([reading.lockHolder.isRepeatable(), reading.lockHolder.rowCount()]).toEqual([!isRowsOnly, 2]);
 });

@@ -5,7 +5,7 @@
 //
 //   (none) → waiting: a user has asked for it, or `report` has found a new table or a loss
 //   waiting → reading: it is the first in line, and the table's changes begin to be held back for its snapshot
-//   reading → waiting: the connection is lost, or the task restarts; the reading then begins again
+//   reading → waiting: it gives way to a migration, the connection is lost, or the task restarts; it begins again
 //   reading → done, failed: it has ended, and Kafka has stored the offset that says so
 //   waiting → failed: an error came before the snapshot
 //
@@ -376,6 +376,7 @@ export class Resyncs implements TableResyncs {
       isFirst: planned.cause === "joined",
       placeholder: this.#placeholder,
       signal: attached.stop.signal,
+      onGiveWay: () => this.attach(attached.source),
       onHold: () => {
         // The coming snapshot repairs the table's earlier losses, so their notices give way to one about this reading.
         // A clash of topic names is not repaired by it, and is reported again.

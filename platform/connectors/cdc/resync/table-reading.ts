@@ -18,6 +18,7 @@
 import { type Header, type SourceRecord, schemaOf } from "@blumfeld/connect";
 import { mebibyte } from "@blumfeld/core/base";
 import { resyncHeader } from "../../base/log-position.ts";
+import type { LockHolder } from "../task/lock-watch.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 
 /** Whether the snapshot contains a change. `group` has the records that were added to the queue together with it. */
@@ -38,6 +39,8 @@ export interface TableReadingOptions {
   readonly signal: AbortSignal;
   /** Called when the table's changes begin to be held. All earlier losses are repaired if the reading ends. */
   readonly onHold: () => void;
+  /** Aborts `signal`, and starts another attempt. */
+  readonly onGiveWay?: () => void;
   readonly heldBytesMax?: number;
 }
 
@@ -73,6 +76,7 @@ export class TableReading {
   readonly #header: Header;
   #isHolding = false;
   #hasBegun = false;
+  #isRepeatable = true;
   #isInSnapshot: IsInSnapshot | null = null;
   #held: Held[] = [];
   #heldBytes = 0;
@@ -93,6 +97,17 @@ export class TableReading {
 
   get isHolding(): boolean {
     return this.#isHolding;
+  }
+
+  /** The reading's part in `watchingLocks`. */
+  get lockHolder(): Pick<LockHolder, "giveWay" | "isRepeatable" | "rowCount"> {
+    return {
+      isRepeatable: () => this.#isRepeatable,
+      rowCount: () => this.rows,
+      giveWay: () => {
+        if (!this.signal.aborted) this.#options.onGiveWay?.();
+      },
+    };
   }
 
   /**
@@ -138,6 +153,8 @@ export class TableReading {
     if (!isRowsOnly) return this.#send(row, this.#headersOf(row), bytes);
     if (row.key === null && !isFirst)
       throw new Error(`${table} has no key, so without a truncate record its copies would get each row twice`);
+    // Without a key and a truncate record, another attempt would give the copies this row twice.
+    if (row.key === null) this.#isRepeatable = false;
     if (this.#changedKeys.size > changedKeysMax)
       throw new Error(`more than ${changedKeysMax} rows of ${table} have changed meanwhile; try it at a quieter time`);
     const isOutdated = this.#changedKeys.size > 0 && this.#changedKeys.has(textOf(row.key));

@@ -2,11 +2,19 @@
 import { RetriableError, type SourceRecord } from "@blumfeld/connect";
 import { backoffMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import type { ChangeRecords, Table, TableId, TableReading, TableRecords } from "../../cdc/index.ts";
+import {
+  type ChangeRecords,
+  type Table,
+  type TableId,
+  type TableReading,
+  type TableRecords,
+  watchingLocks,
+} from "../../cdc/index.ts";
 import { isAtOrBefore, type LogStart } from "../position/log-position.ts";
 import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
 import { withBooleans } from "../tables/definitions.ts";
+import { HeldTables } from "./held-tables.ts";
 import type { LogProgress } from "./log-progress.ts";
 import { explained } from "./problems.ts";
 import type { SchemaStore } from "./schema-store.ts";
@@ -47,18 +55,30 @@ export function tableRecordsOf(records: ChangeRecords, source: SourceFields): Ta
  * again, because the table was altered or dropped meanwhile.
  */
 export async function readAgain(parts: ResyncParts, id: TableId, reading: TableReading): Promise<void> {
-  const { choice, sessions } = parts.options;
+  const { choice, logger, sessions } = parts.options;
   if (!choice.has(id)) throw new Error("the connector does not get its changes; add it to table.include.list");
   let connection: ServerConnection | undefined;
+  const held = new HeldTables(sessions);
+  const close = (): void => {
+    held.close();
+    if (connection !== undefined) sessions.end(connection);
+  };
+  reading.signal.addEventListener("abort", close, { once: true });
   try {
-    connection = await sessions.connect();
-    await read(parts, id, reading, connection);
+    await watchingLocks(
+      { ...reading.lockHolder, timers: systemTimers, logger, isBlocking: held.isBlocking },
+      async () => {
+        connection = await sessions.connect();
+        await read(parts, id, reading, connection, held);
+      },
+    );
   } catch (error) {
     if (error instanceof ServerError && error.number === definitionChanged)
       throw new RetriableError(`a table was altered while it was read again: ${error.message}`, { cause: error });
     throw explained(error, null);
   } finally {
-    if (connection !== undefined) sessions.end(connection);
+    reading.signal.removeEventListener("abort", close);
+    close();
   }
 }
 
@@ -66,7 +86,13 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
  * Takes the reading through its steps: holds the table's changes from the binlog's present end on, takes a snapshot,
  * lets the binlog reach the snapshot, and sends the rows. For a table that does not exist, it sends no rows.
  */
-async function read(parts: ResyncParts, id: TableId, reading: TableReading, connection: ServerConnection) {
+async function read(
+  parts: ResyncParts,
+  id: TableId,
+  reading: TableReading,
+  connection: ServerConnection,
+  held: HeldTables,
+) {
   const { options, progress } = parts;
   const { facts, formats, nowMs, records, source } = options;
   const sent = await progress.reach(await currentStart(connection, facts), reading.signal, () => reading.hold());
@@ -83,6 +109,7 @@ async function read(parts: ResyncParts, id: TableId, reading: TableReading, conn
       const isGone = cause instanceof ServerError && /doesn't exist|Unknown database/.test(cause.message);
       throw isGone ? new RetriableError(`a table was dropped while it was read again: ${cause.message}`) : cause;
     });
+    held.tables.push(found);
     await readDefinitions(connection, [found], { facts, store, wantsDatabases: false });
   }
   await progress.reach(start, reading.signal);

@@ -2,6 +2,7 @@
 import type { Position, SourceRecord } from "@blumfeld/connect";
 import { RetriableError } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import type {
   ChangeRecords,
   ColumnRules,
@@ -11,7 +12,7 @@ import type {
   SnapshotMark,
   TableChoice,
 } from "../../cdc/index.ts";
-import { heartbeatRecord, type NamePatterns } from "../../cdc/index.ts";
+import { heartbeatRecord, type LockHolder, type NamePatterns, watchingLocks } from "../../cdc/index.ts";
 import type { SchemaChange } from "../ddl/statements.ts";
 import { shownChanges } from "../history/history-record.ts";
 import type { LogStart } from "../position/log-position.ts";
@@ -19,6 +20,7 @@ import type { ServerConnection } from "../protocol/connection.ts";
 import { ServerError } from "../protocol/errors.ts";
 import type { TableDefinition, TableName } from "../tables/definitions.ts";
 import type { RowFormats } from "../values/table-format.ts";
+import { HeldTables } from "./held-tables.ts";
 import { idOf, type SchemaStore } from "./schema-store.ts";
 import type { ServerFacts } from "./server-facts.ts";
 import type { Sessions } from "./sessions.ts";
@@ -68,6 +70,17 @@ export interface SnapshotOptions {
 export const definitionChanged = 1412;
 const again = "the snapshot begins again, because";
 
+/** The connections and the progress of one attempt. */
+interface SnapshotRun {
+  readonly reader: ServerConnection;
+  readonly guard: ServerConnection;
+  readonly locker: ServerConnection | null;
+  readonly held: HeldTables;
+  /** Whether the guard has got its locks. */
+  hasBegun: boolean;
+  rowCount: number;
+}
+
 export class Snapshot {
   readonly #options: SnapshotOptions;
 
@@ -84,37 +97,56 @@ export class Snapshot {
     const reader = await sessions.connect();
     const guard = await sessions.connect();
     const locker = this.#options.isLockKept ? await sessions.connect() : null;
+    const run: SnapshotRun = { reader, guard, locker, held: new HeldTables(sessions), hasBegun: false, rowCount: 0 };
+    const close = (): void => {
+      run.held.close();
+      for (const connection of [guard, reader, locker]) if (connection !== null) sessions.end(connection);
+    };
+    const holder: LockHolder = {
+      timers: systemTimers,
+      logger,
+      isBlocking: run.held.isBlocking,
+      isRepeatable: () => !run.hasBegun,
+      rowCount: () => run.rowCount,
+      giveWay: close,
+    };
     try {
-      const found = await findTables(guard);
-      const captured = await this.#hold(guard, found);
-      const start = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
-      await this.#checkNoneIsNew(guard, found);
-      logger.info(
-        { file: start.file, position: start.position, gtids: start.gtids, tables: captured.length },
-        "the snapshot begins",
-      );
-      const offset = this.#offsetOf(start);
-      const changes = await this.#readSchema(reader, found, offset);
-      sessions.end(guard);
-      const wanted =
-        rowsOf === null
-          ? []
-          : captured.filter(({ database, name }) => rowsOf.isEmpty || rowsOf.matches(`${database}.${name}`));
-      await this.#options.onTables(wanted);
-      if (wanted.length > 0) await this.#options.sendRemovals(wanted, start);
-      await this.#sendSchema(changes, start, offset, rowsOf === null);
-      await this.#readTables(reader, this.#ordered(wanted), start, offset);
-      logger.info({}, "the snapshot is complete");
-      return start;
+      return await watchingLocks(holder, () => this.#read(run, rowsOf));
     } catch (error) {
       if (error instanceof ServerError && error.number === definitionChanged)
         throw new RetriableError(`${again} a table was altered meanwhile: ${error.message}`, { cause: error });
       throw error;
     } finally {
-      sessions.end(guard);
-      sessions.end(reader);
-      if (locker !== null) sessions.end(locker);
+      close();
     }
+  }
+
+  async #read(run: SnapshotRun, rowsOf: NamePatterns | null): Promise<LogStart> {
+    const { logger, sessions } = this.#options;
+    const { guard, locker, reader } = run;
+    const found = await findTables(guard);
+    const captured = await this.#hold(run, found);
+    run.hasBegun = true;
+    const start = await beginSnapshot(reader, { ...this.#options, tables: captured, locker });
+    await this.#checkNoneIsNew(guard, found);
+    logger.info(
+      { file: start.file, position: start.position, gtids: start.gtids, tables: captured.length },
+      "the snapshot begins",
+    );
+    const offset = this.#offsetOf(start);
+    const changes = await this.#readSchema(reader, found, offset);
+    sessions.end(guard);
+    run.held.tables = [];
+    const wanted =
+      rowsOf === null
+        ? []
+        : captured.filter(({ database, name }) => rowsOf.isEmpty || rowsOf.matches(`${database}.${name}`));
+    await this.#options.onTables(wanted);
+    if (wanted.length > 0) await this.#options.sendRemovals(wanted, start);
+    await this.#sendSchema(changes, start, offset, rowsOf === null);
+    await this.#readTables(run, this.#ordered(wanted), start, offset);
+    logger.info({}, "the snapshot is complete");
+    return start;
   }
 
   /** A table that was created between the listing and the snapshot's position is in neither the snapshot nor the binlog. */
@@ -130,18 +162,19 @@ export class Snapshot {
    * Begins a transaction on the connection `guard`, and queries each table that the connector reads. Returns the tables that exist. Until the transaction ends,
    * the server lets nobody alter these tables, so that their definitions fit the rows.
    */
-  async #hold(guard: ServerConnection, found: readonly FoundTable[]): Promise<FoundTable[]> {
-    const held: FoundTable[] = [];
+  async #hold({ guard, held }: SnapshotRun, found: readonly FoundTable[]): Promise<FoundTable[]> {
+    const existing: FoundTable[] = [];
     await guard.query("START TRANSACTION");
     for (const table of found.filter((each) => this.#options.choice.has(idOf(each))))
       try {
         await guard.query(`SELECT 1 FROM ${quoteTable(table)} LIMIT 0`);
-        held.push(table);
+        existing.push(table);
+        held.tables.push(table);
       } catch (error) {
         // A table that was dropped after the tables were listed is not part of the snapshot.
         if (!isMissing(error)) throw error;
       }
-    return held;
+    return existing;
   }
 
   /**
@@ -232,13 +265,9 @@ export class Snapshot {
     );
   }
 
-  async #readTables(
-    reader: ServerConnection,
-    tables: readonly TableName[],
-    start: LogStart,
-    offset: Position,
-  ): Promise<void> {
+  async #readTables(run: SnapshotRun, tables: readonly TableName[], start: LogStart, offset: Position): Promise<void> {
     const { facts, formats, logger, store } = this.#options;
+    const { reader } = run;
     const place = this.#placeOf(start, Number(offset.ts_sec) * 1_000_000);
     const rows = new SnapshotRows(this.#options, place, offset);
     for (const table of tables) {
@@ -248,11 +277,13 @@ export class Snapshot {
       // An ALTER TABLE that copies no rows, and a RENAME TABLE, give no error when the table is read.
       if (!(await isUnchanged(reader, definition, facts)))
         throw new RetriableError(`${again} ${name} was altered meanwhile`);
+      run.held.tables.push(table);
       const format = formats.of(definition);
       let count = 0;
       for await (const batch of tableRows(reader, definition, this.#options)) {
         count += batch.length;
         for (const row of batch) {
+          run.rowCount++;
           const wait = rows.add(definition, format.fromText(row));
           if (wait !== null) await wait;
         }

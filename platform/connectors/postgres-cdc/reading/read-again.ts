@@ -1,7 +1,14 @@
 // PostgreSQL's part in reading one table again: a snapshot on a connection of its own, and its place in the log.
 import { assert, backoffMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
-import { type Table, type TableId, type TableReading, type TableRecords, tableText } from "../../cdc/index.ts";
+import {
+  type Table,
+  type TableId,
+  type TableReading,
+  type TableRecords,
+  tableText,
+  watchingLocks,
+} from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { publicationOf } from "../base/settings.ts";
 import { readPublication } from "../catalog/publication.ts";
@@ -9,6 +16,7 @@ import type { TableShape } from "../catalog/shapes.ts";
 import type { TableCatalog, TableFacts } from "../catalog/tables.ts";
 import type { ReplicationStream } from "../replication/replication-stream.ts";
 import type { ChangeStream } from "./change-stream.ts";
+import { blockingCheck, isLockFailure, lockWaitMsMax } from "./locks.ts";
 import { asPublished, type Running } from "./running.ts";
 import { readTables } from "./snapshot.ts";
 import { checkRowSecurity, holdTables, TableAltered } from "./snapshot-guard.ts";
@@ -53,7 +61,7 @@ export function tableRecordsOf({ records, source }: Running): TableRecords {
  * Sends all rows of a table again. It opens two sessions for that, and closes them at once if the reading is aborted.
  */
 export async function readAgain(parts: ResyncParts, id: TableId, reading: TableReading): Promise<void> {
-  const { catalog, database } = parts.running;
+  const { catalog, database, logger } = parts.running;
   const opened: Session[] = [];
   const close = () => Promise.all(opened.splice(0).map((each) => each.close()));
   reading.signal.addEventListener("abort", close, { once: true });
@@ -61,7 +69,12 @@ export async function readAgain(parts: ResyncParts, id: TableId, reading: TableR
     for (let count = 0; count < 2; count++) opened.push(await database.connect());
     reading.signal.throwIfAborted();
     const [session, outside] = opened as [Session, Session];
-    await read(parts, id, reading, { session, outside, catalog: catalog.on(outside) });
+    // Queries of the catalog lock tables too. PostgreSQL would not see a deadlock that runs through both sessions.
+    await outside.query(`SET lock_timeout = ${lockWaitMsMax}`);
+    const isBlocking = await blockingCheck(session, outside);
+    await watchingLocks({ ...reading.lockHolder, timers: systemTimers, logger, isBlocking }, () =>
+      read(parts, id, reading, { session, outside, catalog: catalog.on(outside) }),
+    );
   } finally {
     reading.signal.removeEventListener("abort", close);
     await close();
@@ -180,13 +193,15 @@ async function waitForLogEnd(
 
 /**
  * Begins the snapshot's transaction and locks the table. If the table is altered in between, it tries again a few
- * times. `facts` in the result is null if there is no such table.
+ * times. While a migration is in the way, it waits without a lock.
+ * `facts` in the result is null if there is no such table.
  */
 async function takeSnapshot(parts: ResyncParts, id: TableId, { catalog, outside, session }: Sessions) {
   // The other tables go on, so the lock may take as long as a migration does.
   const config = { ...parts.running.config, "snapshot.lock.timeout.ms": "0" };
   const running = { ...parts.running, config, session };
-  for (let attempt = 1; ; attempt++) {
+  let alteredCount = 0;
+  for (let attempt = 0; ; attempt++) {
     const shape = await shapeOf(parts, id);
     await session.query(readOnly);
     const moment = await momentOf(session);
@@ -202,8 +217,11 @@ async function takeSnapshot(parts: ResyncParts, id: TableId, { catalog, outside,
       await checkRowSecurity(running, outside, [facts]);
       return { ...moment, facts };
     } catch (error) {
-      if (!(error instanceof TableAltered) || attempt === attemptsMax) throw error;
+      if (error instanceof TableAltered) alteredCount++;
+      else if (!isLockFailure(error)) throw error;
+      if (alteredCount === attemptsMax) throw error;
       await session.query("ROLLBACK");
+      await sleep(systemTimers, backoffMs(pauseMsMin, pauseMsMax, attempt));
     }
   }
 }

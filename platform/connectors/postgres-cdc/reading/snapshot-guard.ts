@@ -1,11 +1,13 @@
 // Makes sure that a snapshot gets all rows of its tables. A transaction does not see a table as it was if the table has
 // been rewritten by ALTER TABLE, truncated or replaced since: it finds the table empty. Row-level security hides rows too.
 import { RetriableError } from "@blumfeld/connect";
-import { tableText } from "../../cdc/index.ts";
+import { systemTimers } from "@blumfeld/host/process";
+import { stalledMsMax, tableText } from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { tableSql } from "../base/sql.ts";
 import { guardedTables } from "../catalog/row-security.ts";
 import { namesOf, type TableFacts } from "../catalog/tables.ts";
+import { lockAllOrNone, lockWaitMsMax } from "./locks.ts";
 import type { Running } from "./running.ts";
 
 /** A table was altered after the moment whose data the snapshot sees. A new snapshot will succeed. */
@@ -19,7 +21,6 @@ export const locksAtOnce = ({ config }: Running): boolean =>
 
 /** Takes the locks that reading takes. They block only statements such as ALTER TABLE, until the transaction ends. */
 async function lockTables({ config, session }: Running, tables: readonly TableFacts[]): Promise<void> {
-  await session.query(`SET LOCAL lock_timeout = ${Number(config["snapshot.lock.timeout.ms"] ?? 10_000)}`);
   // A table with a query of its own may be closed to the user. LOCK TABLE would need the right to read all columns.
   const readable = await session.query<{ oid: string }>(
     `SELECT oid FROM pg_catalog.pg_class WHERE oid = ANY ($1::oid[])
@@ -27,13 +28,17 @@ async function lockTables({ config, session }: Running, tables: readonly TableFa
     [oidsOf(tables)],
   );
   const oids = new Set(readable.map(({ oid }) => Number(oid)));
-  for (const table of tables.filter(({ oid }) => oids.has(oid)))
-    await session
-      .query(`SELECT FROM ${table.kind === "p" ? "" : "ONLY "}${tableSql(table)} LIMIT 0`)
-      .catch((error: Error) => {
-        throw /SQLSTATE 42P01/.test(error.message) ? altered([table]) : error;
-      });
-  await session.query("SET LOCAL lock_timeout = 0");
+  const timeoutMs = Number(config["snapshot.lock.timeout.ms"] ?? 10_000);
+  await lockAllOrNone({ session, timers: systemTimers, waitMs: lockWaitMsMax, timeoutMs }, async () => {
+    for (const table of tables.filter(({ oid }) => oids.has(oid)))
+      await session
+        .query(`SELECT FROM ${table.kind === "p" ? "" : "ONLY "}${tableSql(table)} LIMIT 0`)
+        .catch((error: Error) => {
+          throw /SQLSTATE 42P01/.test(error.message) ? altered([table]) : error;
+        });
+  });
+  // A query of the user's own may need further locks.
+  await session.query(`SET LOCAL lock_timeout = ${timeoutMs || stalledMsMax}`);
 }
 
 /** For each table, a string that changes with its name, its columns, its files or its partitions. Takes no lock. */

@@ -1,12 +1,22 @@
 // Reads whole tables: in the first snapshot, and in those that a signal asks for, during which the connector reads no changes from the write-ahead log.
 import type { Position } from "@blumfeld/connect";
-import { type Loss, NamePatterns, positionRecord, type SnapshotRequest } from "../../cdc/index.ts";
+import { systemTimers } from "@blumfeld/host/process";
+import {
+  GaveWay,
+  type LockHolder,
+  type Loss,
+  NamePatterns,
+  positionRecord,
+  type SnapshotRequest,
+  watchingLocks,
+} from "../../cdc/index.ts";
 import type { Session } from "../base/database.ts";
 import { snapshotOffset } from "../base/position.ts";
 import { isFiltered } from "../base/settings.ts";
 import { literal } from "../base/sql.ts";
 import { VisibleTransactions } from "../base/visible-transactions.ts";
 import { TableCatalog, type TableFacts } from "../catalog/tables.ts";
+import { blockingCheck } from "./locks.ts";
 import { chosenTables, type Running } from "./running.ts";
 import type { CreatedSlot, SlotFacts } from "./slot.ts";
 import { readTables, type SnapshotRow } from "./snapshot.ts";
@@ -68,7 +78,7 @@ export async function readForSignal(running: Running, request: SnapshotRequest, 
       return await readRequested(running, tables, request, offset);
     } catch (error) {
       // A signal from a topic or a file does not come again after a reconnect, so the new attempt is made here.
-      if (!(error instanceof TableAltered) || attempt === attemptsMax) throw error;
+      if (!(error instanceof TableAltered || error instanceof GaveWay) || attempt === attemptsMax) throw error;
     }
 }
 
@@ -148,8 +158,10 @@ async function readAll(
   // The first change after the snapshot may have the very LSN at which the snapshot was taken. The snapshot's rows get a smaller one, so that consumers can
   // order them before the change.
   const before = lsn - 1n;
+  let rowCount = 0;
   const onRow = ({ bytes, mark, row, table }: SnapshotRow): Promise<void> | null => {
     const place = { table: table.id, timeUs, snapshot: mark, txId, lsn: before, sequence: [null, before] } as const;
+    rowCount++;
     return queue.add(
       records.of({ op: "r", table, before: null, after: row, source: source.at(place), offset }),
       bytes * 2 + 1000,
@@ -167,7 +179,15 @@ async function readAll(
     await checkRowSecurity(running, outside, tables);
     if (locksAtOnce(running)) await holdTables(running, outside, tables);
     const { formats } = records;
-    const rows = await readTables({
+    const holder: LockHolder = {
+      timers: systemTimers,
+      logger,
+      isBlocking: await blockingCheck(session, outside),
+      isRepeatable: () => false,
+      rowCount: () => rowCount,
+      giveWay: () => void session.close(),
+    };
+    const reading = {
       session,
       catalog,
       formats,
@@ -178,7 +198,8 @@ async function readAll(
       onTable,
       onMissing,
       onRow,
-    });
+    };
+    const rows = await watchingLocks(holder, () => readTables(reading));
     logger.info({ tables: tables.length, rows }, "the snapshot has ended");
   } finally {
     await outside.close();

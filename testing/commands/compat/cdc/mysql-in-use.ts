@@ -442,6 +442,13 @@ function testSnapshots({ capture }: Lab): void {
     await c.expectEqual("t1", "t2");
   });
 
+  test("give way to a migration if nobody takes their rows", async () => {
+    await using c = await capture([table("t1"), rows("t1"), table("t2"), rows("t2")], slow, false);
+    await c.until(third);
+    await c.sql("ALTER TABLE t1 DROP a");
+    await c.expectEqual("t1", "t2");
+  });
+
   test("that were interrupted delete the rows that have vanished before the next attempt", async () => {
     await using c = await capture([table("t"), rows("t")], slow, false);
     await c.until(third);

@@ -32,8 +32,24 @@ const commonMigrations: readonly Migration[] = [
   ["DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (9)", /\w+\.t was (replaced|dropped)/],
 ];
 
+async function migrateDuringResync(open: () => Promise<Shop>): Promise<void> {
+  const shop = await open();
+  const rows = Array.from({ length: 50 }, (_, at) => `(${at + 3}, 1, 'Rome', 1)`);
+  await shop.sql(...tableT, `INSERT INTO t VALUES ${rows}`);
+  await using copy = await shop.copy("t", { ...auto, "max.queue.size": "2", "max.batch.size": "1" }).start();
+  await equal(shop, copy);
+  copy.onPolled = async () => {
+    if (!copy.operations("t").endsWith("t")) return;
+    copy.onPolled = () => {};
+    await shop.sql("ALTER TABLE t DROP COLUMN zip");
+  };
+  await copy.resync("t");
+  await equal(shop, copy);
+}
+
 export function testResyncs(open: () => Promise<Shop>, own: readonly Migration[], harmless: string): void {
   const migrations = [...commonMigrations, ...own];
+  test("a resync whose rows nobody takes gives way to a migration", () => migrateDuringResync(open));
   describe.concurrent("a migration", () => {
     test.each(migrations)(
       "%s while the connector is stopped is a notice until the resync",

@@ -1,0 +1,53 @@
+// When a snapshot gives up its locks, with timers that fire at once.
+import { expect, test } from "vitest";
+import { GaveWay, type LockHolder, watchingLocks } from "./lock-watch.ts";
+
+/** Watches a snapshot that takes a minute. Returns how and when it has ended, and the warnings. */
+async function watched(behaviour: (nowMs: () => number) => Partial<LockHolder>) {
+  let nowMs = 0;
+  let end = (_: Error): void => {};
+  const warnings: string[] = [];
+  const holder: LockHolder = {
+    timers: {
+      after(delayMs, callback) {
+        nowMs += delayMs;
+        queueMicrotask(nowMs < 60_000 ? callback : () => end(new Error("its own end")));
+        return { cancel() {} };
+      },
+    },
+    logger: {
+      warn(_, message) {
+        warnings.push(message);
+        if (message.includes("cannot be watched")) end(new Error("unwatched"));
+      },
+    },
+    isBlocking: async () => true,
+    isRepeatable: () => false,
+    rowCount: () => nowMs,
+    giveWay: () => end(new Error("closed")),
+    ...behaviour(() => nowMs),
+  };
+  const snapshot = new Promise<never>((_, reject) => {
+    end = reject;
+  });
+  const error = await watchingLocks(holder, () => snapshot).catch((cause: Error) => cause);
+  await new Promise(setImmediate);
+  return [error instanceof GaveWay ? "gave way" : error.message, nowMs, warnings.length];
+}
+
+test("a repeatable snapshot gives way as soon as a statement waits", async () => {
+  const outcome = await watched((nowMs) => ({ isRepeatable: () => true, isBlocking: async () => nowMs() > 200 }));
+  expect(outcome).toEqual(["gave way", 300, 1]);
+});
+
+test("another keeps its locks until it has read no row for ten seconds", async () => {
+  expect(await watched(() => ({}))).toEqual(["its own end", 60_000, 0]);
+  expect(await watched((nowMs) => ({ rowCount: () => Number(nowMs() >= 5000) }))).toEqual(["gave way", 15_000, 1]);
+  const answers = [true];
+  expect(await watched(() => ({ isRepeatable: () => answers.pop() ?? false }))).toEqual(["its own end", 60_000, 0]);
+});
+
+test("a check that fails is logged", async () => {
+  const isBlocking = () => Promise.reject(new Error("too many connections"));
+  expect(await watched(() => ({ isRepeatable: () => true, isBlocking }))).toEqual(["unwatched", 100, 1]);
+});

@@ -1,0 +1,62 @@
+// Makes a snapshot give up its locks for the application. A migration waits for these locks, and all other statements
+// on its table wait behind it. The database cannot end that if the snapshot waits for Kafka or for another connection.
+import { RetriableError } from "@blumfeld/connect";
+import { type Logger, sleep, type Timers } from "@blumfeld/core/base";
+
+export interface LockHolder {
+  readonly timers: Pick<Timers, "after">;
+  readonly logger: Pick<Logger, "warn">;
+  /** Whether a statement waits for one of the snapshot's locks. This must not use the snapshot's connection. */
+  isBlocking(): Promise<boolean>;
+  /** Whether beginning again does no harm. Otherwise the snapshot keeps its locks for as long as it reads rows. */
+  isRepeatable(): boolean;
+  rowCount(): number;
+  /** Releases the locks by closing the snapshot's connections, which makes the snapshot fail. */
+  giveWay(): void;
+}
+
+export class GaveWay extends RetriableError {}
+
+export const lockCheckMs = 100;
+/** A snapshot that has read no row for this long gives way in any case. */
+export const stalledMsMax = 10_000;
+
+/** Runs `snapshot`, and watches its locks meanwhile. Rejects with a GaveWay if it has failed because it gave way. */
+export async function watchingLocks<Result>(holder: LockHolder, snapshot: () => Promise<Result>): Promise<Result> {
+  const ended = new AbortController();
+  const message = "the snapshot begins again, because a statement such as ALTER TABLE was waiting for its locks";
+  let hasGivenWay = false;
+  untilInTheWay(holder, ended.signal).then(
+    () => {
+      if (ended.signal.aborted) return;
+      hasGivenWay = true;
+      holder.logger.warn({}, message);
+      holder.giveWay();
+    },
+    (error: unknown) => {
+      if (!ended.signal.aborted) holder.logger.warn({ error: String(error) }, "the snapshot's locks cannot be watched");
+    },
+  );
+  try {
+    return await snapshot();
+  } catch (cause) {
+    throw hasGivenWay ? new GaveWay(message, { cause }) : cause;
+  } finally {
+    ended.abort();
+  }
+}
+
+/** Resolves when the snapshot has to give way, or when the signal aborts. */
+async function untilInTheWay(holder: LockHolder, signal: AbortSignal): Promise<void> {
+  let stalledMs = 0;
+  let rowCount = holder.rowCount();
+  const mayGiveWay = (): boolean => holder.isRepeatable() || stalledMs >= stalledMsMax;
+  for (;;) {
+    await sleep(holder.timers, lockCheckMs, signal);
+    if (signal.aborted) return;
+    stalledMs = holder.rowCount() === rowCount ? stalledMs + lockCheckMs : 0;
+    rowCount = holder.rowCount();
+    // The snapshot may send its first rows while the database is asked.
+    if (mayGiveWay() && (await holder.isBlocking()) && mayGiveWay()) return;
+  }
+}

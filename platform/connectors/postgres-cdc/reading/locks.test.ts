@@ -1,0 +1,33 @@
+// The attempts to lock tables, with a session that only notes its statements.
+import { expect, test } from "vitest";
+import { lockAllOrNone } from "./locks.ts";
+
+/** Returns the statements and pauses, and the error if there is one. Each attempt fails with the next state. */
+async function stepsOf(timeoutMs: number, ...states: string[]): Promise<unknown[]> {
+  const steps: unknown[] = [];
+  const query = async (sql: string): Promise<never[]> => {
+    steps.push(sql);
+    return [];
+  };
+  const after = (delayMs: number, callback: () => void) => {
+    steps.push(delayMs);
+    callback();
+    return { cancel() {} };
+  };
+  await lockAllOrNone({ session: { query }, timers: { after }, waitMs: 50, timeoutMs }, async () => {
+    if (states.length > 0) throw new Error(`SQLSTATE ${states.shift()}`);
+  }).catch((error: Error) => steps.push(error.message));
+  return steps;
+}
+
+const begin = "SET LOCAL lock_timeout = 50; SAVEPOINT locks";
+const unlock = "ROLLBACK TO locks";
+
+test("no lock is held during a pause", async () => {
+  expect(await stepsOf(0, "55P03", "40P01")).toEqual([begin, unlock, 50, unlock, 100, "RELEASE locks"]);
+});
+
+test("the attempts end at the timeout, and at any other error", async () => {
+  expect(await stepsOf(150, "55P03", "55P03")).toEqual([begin, unlock, 50, "SQLSTATE 55P03"]);
+  expect(await stepsOf(0, "42501")).toEqual([begin, "SQLSTATE 42501"]);
+});
