@@ -4,6 +4,7 @@ import type { CatalogTable } from "../catalog/table.ts";
 import { SqlError } from "../errors.ts";
 import { rowKinds } from "../operators/index.ts";
 import type { PlanContext } from "./base/context.ts";
+import { areUpserts } from "./base/upserts.ts";
 import type { LogicalNode } from "./logical/node.ts";
 import { inputsOf } from "./logical/walk.ts";
 
@@ -40,20 +41,37 @@ export function refuseEndlessBatch(node: LogicalNode, context: PlanContext, use:
       if (!isBounded && sends?.includes(rowKinds.updateBefore)) throw endless(step);
       return isBounded ? null : step;
     }
-    // The right side of a lookup join is asked for single rows, and is not read.
-    const inputs = step.kind === "join" && step.asOf !== null ? [step.left] : inputsOf(step);
-    const scan = inputs.map(endlessScan).find((each) => each !== null) ?? null;
+    const scan =
+      readInputsOf(step)
+        .map(endlessScan)
+        .find((each) => each !== null) ?? null;
     if (scan === null) return null;
     if (blocking.has(step.kind) || (step.kind === "sort" && step.orderBy.length > 0)) throw endless(scan);
-    return step.kind === "sort" && Number.isFinite(step.limit) ? null : scan;
+    if (step.kind !== "sort" || !Number.isFinite(step.limit)) return scan;
+    // A later record may replace or delete any row that a LIMIT has taken.
+    const upserts = endlessUpserts(step, context);
+    if (upserts !== null) throw endless(upserts);
+    return null;
   };
   const scan = endlessScan(node);
   if (scan !== null && use === "query") throw endless(scan);
 }
 
+/** The right side of a lookup join is asked for single rows, and is not read. */
+const readInputsOf = (step: LogicalNode): readonly LogicalNode[] =>
+  step.kind === "join" && step.asOf !== null ? [step.left] : inputsOf(step);
+
+/** Finds a table with upserts that the query reads, and that has no end. */
+export function endlessUpserts(step: LogicalNode, context: PlanContext): Scan | null {
+  if (step.kind !== "scan")
+    return readInputsOf(step).flatMap((input) => endlessUpserts(input, context) ?? [])[0] ?? null;
+  const { isBounded, sends } = context.abilities(step.table);
+  return !isBounded && areUpserts(sends!) ? step : null;
+}
+
 const endless = ({ at, table }: Scan): SqlError =>
   new SqlError(
     "plan",
-    `the table ${table.path[2]} has no end, so in batch mode this statement would never finish: read it with LIMIT, bound it by its options, or set 'execution.runtime-mode' = 'streaming'`,
+    `the table ${table.path[2]} has no end, so in batch mode this statement would never finish: read it with LIMIT if it has only inserts, bound it by its options, or set 'execution.runtime-mode' = 'streaming'`,
     at,
   );

@@ -12,7 +12,7 @@ import type { PlanColumn } from "./base/column.ts";
 import { connectedTable } from "./base/connected-table.ts";
 import type { PlanContext } from "./base/context.ts";
 import { createJob, type Job, type JobHost, type PlannedOutput } from "./build/job.ts";
-import { refuseEndlessBatch, withBoundedTopics } from "./endless-batch.ts";
+import { endlessUpserts, refuseEndlessBatch, withBoundedTopics } from "./endless-batch.ts";
 import { explainPlan } from "./explain.ts";
 import { growingStateWarnings } from "./growing-state.ts";
 import type { LogicalNode } from "./logical/node.ts";
@@ -104,16 +104,24 @@ export function planQuery(query: QueryNode, context: PlanContext): QueryPlan {
 
 /** Plans INSERT statements that run as one job. A table that several of them read is read once. */
 export function planInserts(nodes: readonly InsertNode[], context: PlanContext): Plan {
-  const outputs = nodes.map((node): PlannedOutput => {
-    const insert = resolveInsert(node, context);
-    checkWatermarks(insert);
-    refuseEndlessBatch(insert.query, context, "insert");
-    const step = planSink(insert, planSteps(optimize(insert.query, context), context), context);
-    const getsUpdates = !isInsertOnly(step.inputs[0]!.changes);
-    return {
-      step,
-      table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates, overwrites: insert.overwrites },
-    };
-  });
-  return planOf(outputs, context, false);
+  return planOf(
+    nodes.map((node) => planInsert(node, context)),
+    context,
+    false,
+  );
+}
+
+function planInsert(node: InsertNode, context: PlanContext): PlannedOutput {
+  const insert = resolveInsert(node, context);
+  checkWatermarks(insert);
+  refuseEndlessBatch(insert.query, context, "insert");
+  // Upserts without an end have no final rows, so the sink gets their changes, or refuses them.
+  if (!context.settings.isStreaming && endlessUpserts(insert.query, context) !== null)
+    return planInsert(node, { ...context, settings: { ...context.settings, isStreaming: true } });
+  const step = planSink(insert, planSteps(optimize(insert.query, context), context), context);
+  const getsUpdates = !isInsertOnly(step.inputs[0]!.changes);
+  return {
+    step,
+    table: { ...connectedTable(insert.path, insert.table, "write"), getsUpdates, overwrites: insert.overwrites },
+  };
 }

@@ -16,6 +16,7 @@ import {
 import { joinedUses, type TypeKind } from "../../types/index.ts";
 import type { Row } from "../../values/value.ts";
 import { allColumns, columnAt, isDeterministic } from "../base/expression.ts";
+import { isNormalized } from "../base/upserts.ts";
 import { makeProject } from "../logical/make.ts";
 import type { FilterNode, LogicalNode, ProjectNode } from "../logical/node.ts";
 import { awaitCalls, hasAsync } from "./async-calls.ts";
@@ -41,19 +42,24 @@ export function planScan({ columns, reads, table }: Of<"scan">, { context, isStr
     ],
     inputs: [],
     columns,
-    changes: isStreaming ? { updates: has(rowKinds.updateAfter), deletes: has(rowKinds.delete) } : insertsOnly,
+    changes: { updates: has(rowKinds.updateAfter), deletes: has(rowKinds.delete) },
     keys: key.length === 0 || key.includes(-1) ? [] : [key],
     canSkipBefore: true,
     create: ({ sendsBefore }) => (sendsBefore || !has(rowKinds.updateBefore) ? null : new DropUpdateBefore()),
     isForSplit: true,
     source: { kind: "table", table, reads },
   });
-  if (isStreaming || !has(rowKinds.updateBefore)) return scan;
+  return isStreaming || isInsertOnly(scan.changes) || isNormalized(table, context) ? scan : finalRowsOf(scan);
+}
+
+/** The steps of a batch query take only inserts, so they get the rows that are left after all changes of a table. */
+function finalRowsOf(step: PhysicalNode): PhysicalNode {
   return physicalNode({
     name: "FinalRows",
-    inputs: [scan],
-    columns,
-    keys: scan.keys,
+    inputs: [step],
+    columns: step.columns,
+    changes: insertsOnly,
+    keys: step.keys,
     needsBefore: () => true,
     create: () => new FinalRows(),
   });
@@ -124,7 +130,8 @@ const timeMsOfValue = (value: (row: Row) => unknown, { type }: TypedExpression):
   timeMsOf([{ name: "", type, time: null }], 0, value);
 
 export function planNormalize({ columns, input, key }: Of<"normalize">, planner: Planner): PhysicalNode {
-  return normalized(planner.plan(input), columns, key, [], planner);
+  const step = normalized(planner.plan(input), columns, key, [], planner);
+  return planner.isStreaming ? step : finalRowsOf(step);
 }
 
 function normalized(
@@ -132,7 +139,7 @@ function normalized(
   columns: PhysicalNode["columns"],
   key: readonly number[],
   conditions: readonly TypedExpression[],
-  { context }: Planner,
+  { context, isStreaming }: Planner,
 ): PhysicalNode {
   const { sourceRepeatsChanges, stateTtlMs } = context.settings;
   const table = sourceOf(before);
@@ -158,7 +165,7 @@ function normalized(
               key,
               condition: operator.condition(conditions),
               sendsBefore: operator.sendsBefore,
-              ttlMs: stateTtlMs,
+              ttlMs: isStreaming ? stateTtlMs : 0,
             }),
           )
         : null,
@@ -178,7 +185,7 @@ export function planCalc(node: ProjectNode | FilterNode, planner: Planner): Phys
   const input = filter === null ? (node as ProjectNode).input : filter.input;
   // The filter becomes a part of the step that makes a full changelog. If an updated row no longer passes the filter, its old version has to be deleted from
   // the result, and only that step knows the old version.
-  if (filter !== null && input.kind === "normalize") {
+  if (filter !== null && input.kind === "normalize" && planner.isStreaming) {
     const before = normalized(planner.plan(input.input), input.columns, input.key, filter.conditions, planner);
     return project === null ? before : calc(before, project, []);
   }

@@ -3,13 +3,13 @@
 import type { CatalogTable, ObjectPath } from "../../catalog/table.ts";
 import { type Place, SqlError } from "../../errors.ts";
 import { columnOf, type Scope, typeExpression } from "../../expressions/index.ts";
-import { rowKinds } from "../../operators/index.ts";
 import { isTimestamp } from "../../types/index.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
 import type { PlanContext } from "../base/context.ts";
 import { columnAt } from "../base/expression.ts";
 import { checkMetadata } from "../base/metadata.ts";
+import { areUpserts, isNormalized } from "../base/upserts.ts";
 import { makeProject } from "../logical/make.ts";
 import type { LogicalNode } from "../logical/node.ts";
 
@@ -31,8 +31,7 @@ export function readTable(path: ObjectPath, table: CatalogTable, context: PlanCo
   const connected = isApplied ? { ...declared, applied: { ...repeats, ttlMs: stateTtlMs } } : declared;
   if (sends === null) throw new SqlError("plan", `${path.join(".")}: its connector cannot be read, only written`, at);
   checkMetadata(connected, abilities, "read", at);
-  const isUpsert = sends.includes(rowKinds.updateAfter) && !sends.includes(rowKinds.updateBefore);
-  if (isUpsert && table.primaryKey === null)
+  if (areUpserts(sends) && table.primaryKey === null)
     throw new SqlError(
       "validate",
       `${path.join(".")} sends updates without the old rows, so it needs a PRIMARY KEY (…) NOT ENFORCED that says which row is meant`,
@@ -58,8 +57,7 @@ export function readTable(path: ObjectPath, table: CatalogTable, context: PlanCo
         );
   const timed = table.watermark === null ? node : withWatermark(node, table, context, at);
   const { primaryKey } = table;
-  const needsKey = isUpsert || (sends.includes(rowKinds.updateAfter) && context.settings.sourceRepeatsChanges);
-  if (!needsKey || primaryKey === null || !context.settings.isStreaming) return timed;
+  if (primaryKey === null || !isNormalized(connected, context)) return timed;
   const key = primaryKey.columns.map((name) => timed.columns.findIndex((column) => column.name === name));
   return { kind: "normalize", input: timed, key, columns: timed.columns };
 }

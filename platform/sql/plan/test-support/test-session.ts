@@ -26,7 +26,7 @@ const abilities = ({ table: { options } }: ConnectedTable): Abilities => ({
   accepts: kindsOf(options.get("accepts") ?? "I,UB,UA,D"),
   deletesByKey: options.get("key-only-deletes") === "true",
   hasLookUp: options.get("lookup") === "true",
-  isBounded: true,
+  isBounded: options.get("endless") !== "true",
   metadata: new Map([
     ["timestamp", { type: timestampType(3), isReadOnly: false }],
     ["offset", { type: bigintType, isReadOnly: true }],
