@@ -189,7 +189,8 @@ export {
   replayDeadLetters,
 } from "./reading/dead-letter-replay.ts";
 export { type Spread, type SpreadOptions, spread } from "./reading/hot-keys.ts";
-export { type FailureOrigin, failureOrigin } from "./retry/failure-headers.ts";
+export { type FailureOrigin, failureOrigin, originalTimestampHeader } from "./retry/failure-headers.ts";
+export { type FailureRetention, retainFailedRecords } from "./retry/failure-retention.ts";
 export type { RetryOptions, ShareRetryOptions } from "./retry/options.ts";
 export type { SaslMechanismName, SaslOptions } from "./security/sasl.ts";
 export type { TlsOptions } from "./security/tls.ts";

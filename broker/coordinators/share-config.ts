@@ -18,6 +18,8 @@ export interface DeadLetterTarget {
   readonly isCopied: boolean;
   /** True if the topic does not exist yet. It must be created before dead letters can be written. */
   readonly isMissing: boolean;
+  /** The topic's `retention.ms`, or the one that it would get by default. */
+  readonly retentionMs?: number;
   readonly batchBytesMax: number;
   /** Why dead letters cannot be written to this topic; null if they can. */
   readonly problem: string | null;
@@ -100,7 +102,12 @@ export class ShareConfig {
         ...target,
         problem: "the topic does not exist, and errors.deadletterqueue.auto.create.topics.enable is false",
       };
-    return { ...target, batchBytesMax: ofTopic.get("max.message.bytes"), problem: null };
+    return {
+      ...target,
+      batchBytesMax: ofTopic.get("max.message.bytes"),
+      retentionMs: Number(ofTopic.get("retention.ms")),
+      problem: null,
+    };
   }
 
   offsetReset(groupId: string): ShareOffsetReset {

@@ -14,8 +14,9 @@ export class DeadLetterTopics {
   }
 
   /** Resolves once the controller has responded, whether or not it has created the topic. A new topic appears in the metadata. */
-  create(name: string): Promise<void> {
-    return this.writer.create(name, { configs: { "errors.deadletterqueue.group.enable": "true" } });
+  create(name: string, retentionMs: number | null): Promise<void> {
+    const retention = retentionMs !== null && { "retention.ms": String(retentionMs) };
+    return this.writer.create(name, { configs: { "errors.deadletterqueue.group.enable": "true", ...retention } });
   }
 
   /**

@@ -129,3 +129,39 @@ test("a topic that takes none any more lets the group go on, and a closed writer
   await settled();
   expect(made.finished).toHaveLength(2);
 });
+
+test.each([
+  [30, true, 7, 30],
+  [7, true, 7, null],
+  [-1, true, 7, -1],
+  [2 ** 63, true, 7, -1],
+  [1, false, 7, -1],
+  [30, true, -1, null],
+])(
+  "a source that keeps %d ms (deletes: %s) and a topic that keeps %d need %s",
+  async (sourceMs, deletes, retentionMs, neededMs) => {
+    const created: unknown[] = [];
+    const warnings: string[] = [];
+    const config = { retentionMs: sourceMs, cleanupPolicy: { delete: deletes } };
+    const topics = { create: async (_: string, ms: unknown) => created.push(ms), write: async () => ErrorCode.NONE };
+    const writer = new DeadLetterWriter(
+      {
+        key: { groupId: "g", topicId: "AAAAAAAAAAAAAAAAAAAAAQ" as never, partition: 0 },
+        partition: { topic: "t", name: "t-0", log: { config } } as unknown as Partition,
+        isWanted: () => true,
+        target: () => ({ ...target, retentionMs, batchBytesMax: 1, isMissing: created.length === 0 }),
+        finish: async () => ErrorCode.NONE,
+      },
+      {
+        timers: {} as never,
+        clock: { wallMs: () => 1000, monotonicMs: () => 0 },
+        logger: { ...silentLogger, warn: (_, message) => void warnings.push(message) },
+        deadLetterTopics: topics as unknown as DeadLetterTopics,
+      },
+    );
+    writer.add(ranges);
+    await new Promise(setImmediate);
+    expect([created, writer.waitingCount]).toEqual([[neededMs], 0]);
+    expect(warnings).toEqual(neededMs === null ? [] : [expect.stringContaining(`retention.ms=${neededMs}`)]);
+  },
+);

@@ -65,6 +65,7 @@ export class DeadLetterWriter {
   private isClosed = false;
   private timer: TimerHandle | null = null;
   private goOn: (() => void) | null = null;
+  private hasWarnedOfRetention = false;
   private failureCount = 0;
   /**
    * The most dead letters in the next batch. After an error that a retry cannot fix, such as a batch that is too large, this is half the number of letters in
@@ -120,11 +121,17 @@ export class DeadLetterWriter {
   private async step(): Promise<void> {
     const target = this.source.target();
     if (target.problem !== null) return this.giveUp([...this.waiting.values()], target, target.problem);
+    const retentionMs = this.longerRetentionMs(target);
     if (target.isMissing) {
-      await this.parts.deadLetterTopics.create(target.topic);
+      await this.parts.deadLetterTopics.create(target.topic, retentionMs);
       // The controller may have created the topic already. This broker learns of the topic's partitions from the cluster's metadata, which may take a moment.
       if (this.source.target().isMissing) await this.pause();
       return;
+    }
+    if (retentionMs !== null && !this.hasWarnedOfRetention) {
+      this.hasWarnedOfRetention = true;
+      const message = `${target.topic} deletes dead letters earlier than their source would; set its retention.ms=${retentionMs}`;
+      this.parts.logger.warn(this.names(), message);
     }
     const batch = await this.nextBatch(target);
     if (!this.isWanted) return;
@@ -144,6 +151,14 @@ export class DeadLetterWriter {
     if (batch.letters.length > 1) this.countMax = Math.ceil(batch.letters.length / 2);
     else if (batch.hasCopies) this.isWithoutCopies = true;
     else await this.giveUp(batch.letters, target, errorOf(errorCode).name);
+  }
+
+  /** The `retention.ms` of the source, if that keeps records longer than the dead-letter topic. Otherwise null. */
+  private longerRetentionMs({ retentionMs = -1 }: DeadLetterTarget): number | null {
+    const source = this.source.partition.log?.config;
+    if (source === undefined || retentionMs < 0) return null;
+    if (!source.cleanupPolicy.delete || source.retentionMs < 0 || !Number.isSafeInteger(source.retentionMs)) return -1;
+    return source.retentionMs > retentionMs ? source.retentionMs : null;
   }
 
   private warn({ topic }: DeadLetterTarget, errorCode: number): void {

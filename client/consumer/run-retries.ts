@@ -29,6 +29,10 @@ export class RunRetries {
     this.#failed = host.failed(this.#retry);
     this.options = {
       ...options,
+      eachMessage: (message, context) => {
+        this.#failed.restoreTimestamp(message);
+        return options.eachMessage(message, context);
+      },
       onError: (error, message, attempts) => this.#decide(options, error, message, attempts),
     };
   }

@@ -3,12 +3,21 @@
 //
 // Anyone who may write to a topic may write any header. So failure headers are trusted only in this group's own retry topics, and only within the limits of
 // the options: a record's producer cannot make it wait longer, fail earlier or go to another topic (CVE-2026-41727).
+import type { Logger } from "@blumfeld/core/base";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
+import { processWarnings } from "../base/process-warnings.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import type { Message } from "../consumer/message.ts";
 import { Producer } from "../producer/producer.ts";
-import { type Failure, type FailureOrigin, failureHeaders, failureOrigin } from "./failure-headers.ts";
+import {
+  type Failure,
+  type FailureOrigin,
+  failureHeaders,
+  failureOrigin,
+  originalTimestampHeader,
+} from "./failure-headers.ts";
+import { retainFailedRecords } from "./failure-retention.ts";
 import { delayAfter, type ResolvedRetry } from "./options.ts";
 
 /**
@@ -31,10 +40,14 @@ export class FailedMessages {
   readonly #wallMs: () => number;
   /** This group's retry topics, by name. */
   readonly #retryTopics = new Map<string, RetryTopic>();
+  /** By source topic: resolves when the dead-letter topic keeps records as long as that does. */
+  readonly #retained = new Map<string, Promise<void>>();
+  readonly #logger: Logger;
   #producer: Producer | null = null;
 
   constructor(options: ClientOptions, retry: ResolvedRetry, groupId: string, wallMs: () => number) {
     this.#options = options;
+    this.#logger = options.logger ?? processWarnings();
     this.#retry = retry;
     this.#groupId = groupId;
     this.#wallMs = wallMs;
@@ -59,6 +72,8 @@ export class FailedMessages {
         (hasTopics ? this.#retryTopicsOf(topic) : []).map((name) => ({ name, partitions: countOf.get(topic) ?? 1 })),
       );
       if (deadLetter !== null) wanted.push({ name: deadLetter, partitions: countOf.get(topics[0]!) ?? 1 });
+      for (const topic of wanted) await retainFailedRecords(admin, { topic, ...this.#retentionOf(topic.name, topics) });
+      for (const topic of topics) this.#retained.set(topic, Promise.resolve());
       const known = new Set(
         (await admin.describeTopics(wanted.map(({ name }) => name))).flatMap(({ error, name }) =>
           error ? [] : [name],
@@ -71,6 +86,14 @@ export class FailedMessages {
       await admin.close();
     }
     return retryTopics;
+  }
+
+  /** Gives a message from a retry topic the timestamp that it had at its first attempt. */
+  restoreTimestamp(message: Message): void {
+    if (!this.#retryTopics.has(message.topic)) return;
+    const value = Number(message.header(originalTimestampHeader)?.toString());
+    // An own property hides the getter, so that all other messages need no field for this.
+    if (Number.isSafeInteger(value)) Object.defineProperty(message, "timestamp", { value });
   }
 
   /** When the message may be handled, in milliseconds since 1970; 0: at once. */
@@ -97,6 +120,8 @@ export class FailedMessages {
     }
     // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
     if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
+    if (!this.#retained.has(from.topic)) this.#retained.set(from.topic, this.#retain(retry.deadLetter, from.topic));
+    await this.#retained.get(from.topic);
     await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null });
     return "done";
   }
@@ -120,6 +145,20 @@ export class FailedMessages {
     };
   }
 
+  /** A retry topic must also keep a message well beyond its delay. */
+  #retentionOf(name: string, subscribed: readonly string[]) {
+    const logger = this.#logger;
+    const where = this.#retryTopics.get(name);
+    if (where === undefined) return { logger, sources: subscribed };
+    return { logger, sources: [where.topic], retentionMsMin: Math.ceil(2 * this.#retry.delays[where.number - 1]!) };
+  }
+
+  /** For a source that `open` did not know, such as one that a pattern has selected. */
+  async #retain(name: string, source: string): Promise<void> {
+    await using admin = new Admin(this.#options);
+    await retainFailedRecords(admin, { topic: { name }, sources: [source], logger: this.#logger });
+  }
+
   #retryTopicsOf(topic: string): string[] {
     return this.#retry.delays.map((_, at) => `${topic}.${this.#groupId}.retry-${at + 1}`);
   }
@@ -127,9 +166,9 @@ export class FailedMessages {
   async #send(topic: string, message: Message, failure: Omit<Failure, "groupId">): Promise<void> {
     this.#producer ??= new Producer(this.#options);
     const headers = failureHeaders(message, { ...failure, groupId: this.#groupId });
-    const { key, timestamp, value } = message;
+    const { key, value } = message;
     try {
-      await this.#producer.send({ topic, key, value, headers, timestamp });
+      await this.#producer.send({ topic, key, value, headers });
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       const where = `${message.topic}-${message.partition} offset ${message.offset}`;

@@ -6,6 +6,11 @@ import { thrownMessage, thrownText } from "../base/thrown.ts";
 import type { Message } from "../consumer/message.ts";
 
 const prefix = "__dlq.errors.";
+/**
+ * The header with the timestamp that a failed record had in its source. The copy's own timestamp is the time of the
+ * failure, because retention counts from it.
+ */
+export const originalTimestampHeader = `${prefix}timestamp`;
 const names = {
   topic: `${prefix}topic`,
   partition: `${prefix}partition`,
@@ -73,6 +78,7 @@ export function failureHeaders(message: Message, failure: Failure): (readonly [s
     [names.topic, from.topic],
     [names.partition, String(from.partition)],
     [names.offset, String(from.offset)],
+    [originalTimestampHeader, String(message.timestamp)],
     [names.group, groupId],
     [names.attempts, String(attempts)],
     [names.message, cut(thrownMessage(error))],

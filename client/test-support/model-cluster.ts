@@ -178,6 +178,12 @@ export class ModelCluster {
         return { answer: this.#metadata(request.body as MetadataRequest) };
       case ApiKey.DescribeTopicPartitions:
         return { answer: { topics: this.#metadata(request.body as MetadataRequest).topics, nextCursor: null } };
+      case ApiKey.DescribeConfigs: {
+        const { resources } = request.body as { readonly resources: readonly object[] };
+        return {
+          answer: { results: resources.map((each) => ({ ...each, errorCode: 0, errorMessage: null, configs: [] })) },
+        };
+      }
       case ApiKey.InitProducerId:
         return {
           answer: { errorCode: 0, producerId: this.#producerIdNext++, producerEpoch: 0 } satisfies ResponseInitOf<22>,

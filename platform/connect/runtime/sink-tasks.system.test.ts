@@ -185,9 +185,11 @@ test("refused records go to the dead letter queue with their bytes, time and rea
   const headers = new Map(
     dead[0]!.headers.map(({ key, value }) => [key.replace("__connect.errors.", ""), String(value)]),
   );
-  expect([dead[0]!.keyText(), dead[0]!.valueText(), dead[0]!.timestamp]).toEqual(["k", "bad one", 1_700_000_000_123]);
+  expect([dead[0]!.keyText(), dead[0]!.valueText()]).toEqual(["k", "bad one"]);
+  expect(dead[0]!.timestamp).toBeGreaterThan(1_700_000_000_123);
   expect(Object.fromEntries(headers)).toMatchObject({
     mine: "1",
+    "__dlq.errors.timestamp": "1700000000123",
     topic,
     partition: "0",
     offset: "1",

@@ -3,6 +3,7 @@ import { type ProducerRecord, type RecordMetadata, string } from "@blumfeld/clie
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
 import { StreamsBuilder } from "../index.ts";
+import { LeftOutRecords } from "../task/left-out-records.ts";
 import { Task } from "../task/task.ts";
 import { TaskOutput, taskPartitioner } from "./task-output.ts";
 
@@ -191,4 +192,17 @@ test("an error of the partitioner reaches the producer, which refuses only this 
   output.flush();
   await output.written();
   expect(errors).toEqual(["no idea"]);
+});
+
+test("a dead letter leaves its timestamp to the producer, and has its own time in a header", () => {
+  const sent: ProducerRecord[] = [];
+  const output = new TaskOutput(async (records) => {
+    sent.push(...records);
+    return [];
+  }, onePartition);
+  const leftOut = new LeftOutRecords({ applicationId: "app", deadLetterTopic: "dead" }, output.collector(0, new Map()));
+  leftOut.addDeadLetter("no", { topic: "in", partition: 0, offset: 3, timestamp: 7, headers: [] }, null);
+  output.flush();
+  expect(sent).toMatchObject([{ topic: "dead", timestamp: undefined }]);
+  expect(sent[0]!.headers).toContainEqual({ key: "__dlq.errors.timestamp", value: Buffer.from("7") });
 });

@@ -2,6 +2,7 @@
 
 import {
   KafkaError,
+  originalTimestampHeader,
   type Partitioner,
   type ProducerRecord,
   type RecordMetadata,
@@ -16,9 +17,14 @@ import { mayPass } from "./passing-errors.ts";
 import { namingRecord } from "./refused-record.ts";
 import { type ChangelogOffsets, TaskRecord, WaitingRecords } from "./task-record.ts";
 
-/** Converts a record that is written in the place of another one. Its key determines its partition. */
-const replacementOf = ({ headers = [], key, timestamp, topic, value }: SentRecord): TaskRecord =>
-  new TaskRecord(topic, key, value, timestamp, headers, undefined, null);
+/**
+ * Converts a dead letter or a dropped record. Its key determines its partition. The producer gives it the present time,
+ * because with its own, retention could delete it at once.
+ */
+function replacementOf({ headers = [], key, timestamp, topic, value }: SentRecord): TaskRecord {
+  const time = timestamp === undefined ? [] : [{ key: originalTimestampHeader, value: Buffer.from(String(timestamp)) }];
+  return new TaskRecord(topic, key, value, undefined, [...headers, ...time], undefined, null);
+}
 
 /** The partitioner of the producer that sends the tasks' records. */
 export const taskPartitioner: Partitioner = (record, partitionCount) => {
@@ -86,6 +92,8 @@ export class TaskOutput {
         const where = partition instanceof Uint8Array ? Buffer.from(partition) : (partition ?? undefined);
         this.#add(new TaskRecord(topic, copied(key), copied(value), timestamp, headers, where, null));
       },
+      sendLeftOut: (topic, key, value, timestamp, headers) =>
+        this.#add(replacementOf({ topic, key: copied(key), value: copied(value), timestamp, headers })),
       // A store never changes the bytes that it has passed on, so they need no copy.
       log: (topic, { headers, key, timestamp, value }) => {
         const time = timestamp === noTimestamp ? undefined : timestamp;

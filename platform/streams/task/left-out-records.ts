@@ -57,6 +57,8 @@ export class LeftOutRecords {
     const all = { ...fields, ...(source === null ? {} : { topic: source, partition, offset }) };
     const added = headersOf(prefix, all);
     const { key = null, value = null } = input ?? {};
+    if (this.#collector.sendLeftOut !== undefined)
+      return this.#collector.sendLeftOut(topic, key, value, timestamp, [...headers, ...added]);
     // A record may have been left out just because its time is negative or too large. Producers refuse such a time, so 0 is written instead.
     const time = timestamp >= 0 && Number.isSafeInteger(timestamp) ? timestamp : 0;
     this.#collector.send(topic, key, value, time, [...headers, ...added], null);

@@ -30,6 +30,8 @@ export interface RecordCollector {
     /** The partition's number, the bytes whose hash determines it, or a function that returns it. Null: the hash of the whole key determines it. */
     partition: number | Uint8Array | ChoosePartition | null,
   ): void;
+  /** Takes dead letters and dropped records in place of `send`, if the topics have a retention that they must outlast. */
+  sendLeftOut?(topic: string, key: EncodedPart, value: EncodedPart, time: number, headers: Headers): void;
   /** Takes a record for a store's changelog topic. The record is written to the partition with the same number as the task's. */
   log(topic: string, record: ChangelogRecord): void;
 }

@@ -17,10 +17,6 @@ export interface SentRecord {
 
 const unknownPlace = { topic: null, partition: -1, offset: -1 };
 
-/** The timestamp for the copy of a refused record. If the brokers have refused its own, the copy gets the present time. */
-const acceptedTime = (timestamp: number | undefined, error: unknown): number | undefined =>
-  (error as { readonly code?: unknown } | null)?.code === "INVALID_TIMESTAMP" ? undefined : timestamp;
-
 export class UnwrittenRecords {
   readonly #streams: StreamsOptions;
   readonly #counter = new DropCounter();
@@ -39,16 +35,10 @@ export class UnwrittenRecords {
     const { headers = [], key, timestamp, topic, value } = record;
     if (productionErrorHandler?.({ ...unknownPlace, processor: topic, error, key, value }) !== "continue") return null;
     this.#logSkipped(topic, error);
-    const dropped = this.#drop(record, "refused").map((each) => ({
-      ...each,
-      timestamp: acceptedTime(timestamp, error),
-    }));
+    const dropped = this.#drop(record, "refused");
     if (deadLetterTopic === undefined || deadLetterTopic === topic) return dropped;
     const all = [...headers, ...headersOf(errorHeader, errorFields(error))];
-    return [
-      { topic: deadLetterTopic, key, value, timestamp: acceptedTime(timestamp, error), headers: all },
-      ...dropped,
-    ];
+    return [{ topic: deadLetterTopic, key, value, timestamp, headers: all }, ...dropped];
   }
 
   /** Returns the record to write instead, if the application has a topic for dropped records. */

@@ -63,7 +63,7 @@ const cases: readonly Case[] = [
   {
     service: "the dead letter queue of a sink",
     run: deadLetterQueue,
-    kinds: copied,
+    kinds: copied.filter((kind) => kind !== "too old for the topic"),
     modes: [["at least once", "asked to skip", "fails"]],
   },
   { service: "the mirror", run: mirror, kinds: copied, modes: withSkipping },
@@ -190,6 +190,12 @@ describe.each(cases)("$service", ({ kinds, modes, run, told }) => {
     // The first row may have had a transaction of its own.
     if (result === "fails" && trial.isExactlyOnce) expect([[], ["before"]]).toContainEqual(values);
   });
+});
+
+test("a dead letter is never too old for its topic, because it has the time of its failure", async () => {
+  const trial = await newTrial(refusals["too old for the topic"], ["at least once", "asked to skip", "skips"]);
+  expect(await deadLetterQueue(trial)).toMatchObject({ failure: null, isPassed: true });
+  expect(await committedValues(trial.output)).toHaveLength(3);
 });
 
 test.each([fails, failsOnce])("a source is not restarted for a refused record, %s", async (...mode) => {

@@ -78,3 +78,22 @@ test("results that are refused or have no partition are written to the topic for
   await producer.send({ topic: "sizes", key: "large", value: large });
   expect(await world.recordsOf("unwritten", 2)).toEqual(["nowhere=x", `large=${large}`]);
 });
+
+test("the topics for left-out records get the retention of the input, not that of a repartition topic", {
+  timeout,
+}, async () => {
+  const value = "2592000000";
+  await world.admin.createTopic({ name: "month", partitions: 1, configs: { "retention.ms": value } });
+  await world.createTopics({ "month-dead": 1 });
+  const builder = new StreamsBuilder();
+  builder
+    .stream("month", text)
+    .repartition(text)
+    .foreach(() => {});
+  const topics = { deadLetterTopic: "month-dead", droppedRecordsTopic: "month-dropped" };
+  await using app = world.newApp(builder.build(), { applicationId: "month", ...topics });
+  await app.start();
+  const resources = Object.values(topics).map((name) => ({ type: "topic", name }) as const);
+  const described = await world.admin.describeConfigs(resources, { keys: ["retention.ms"] });
+  expect(described.flatMap(({ entries }) => entries)).toMatchObject([{ value }, { value }]);
+});

@@ -1,6 +1,15 @@
-// The dead letter queue: a topic for records that a sink connector skips, with their original bytes and timestamp, and with headers that say what was wrong.
+// The dead letter queue: a topic for records that a sink connector skips, with their original bytes, and with headers that say what was wrong.
 
-import { type Admin, type Bytes, KafkaError, type Message, type Producer } from "@blumfeld/client";
+import {
+  type Admin,
+  type Bytes,
+  type FailureRetention,
+  KafkaError,
+  type Message,
+  originalTimestampHeader,
+  type Producer,
+  retainFailedRecords,
+} from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
 import { StageError } from "../../pipeline/pipeline.ts";
 import type { ErrorCounts } from "../base/task-counts.ts";
@@ -39,8 +48,8 @@ export class DeadLetters {
     const { key, timestamp, value } = message;
     this.#isOpen = true;
     this.#counts.deadLetterRequests++;
-    // A message of an old format has no timestamp (-1). Its dead letter then gets the time at which it is written.
-    const record = { topic, key, value, headers, ...(timestamp < 0 ? {} : { timestamp }) };
+    // With the message's own timestamp, retention could delete the dead letter at once.
+    const record = { topic, key, value, headers: [...headers, [originalTimestampHeader, String(timestamp)] as const] };
     producer.send(record).catch((cause: unknown) => {
       this.#counts.deadLetterFailures++;
       this.#failure ??= { error: cause };
@@ -71,15 +80,18 @@ export async function ensureDeadLetterTopic(
   topic: string,
   replicationFactor: number,
   isChosen: boolean,
+  retention: Omit<FailureRetention, "topic">,
 ): Promise<void> {
+  const wanted = { name: topic, partitions: 1, ...(replicationFactor >= 0 && { replicationFactor }) };
+  await retainFailedRecords(admin, { ...retention, topic: wanted });
   const [described] = await admin.describeTopics([topic]);
   if (described!.error === null) return;
   if (described!.error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw described!.error;
-  const replicas = replicationFactor < 0 ? {} : { replicationFactor };
-  const [created] = await admin.createTopics([{ name: topic, partitions: 1, ...replicas }]);
+  const [created] = await admin.createTopics([wanted]);
   const { error } = created!;
   if (error === null || error.code === "TOPIC_ALREADY_EXISTS") return;
-  if (error.code === "INVALID_REPLICATION_FACTOR" && !isChosen) return ensureDeadLetterTopic(admin, topic, -1, true);
+  if (error.code === "INVALID_REPLICATION_FACTOR" && !isChosen)
+    return ensureDeadLetterTopic(admin, topic, -1, true, retention);
   throw new KafkaError({
     code: error.code,
     message: `the dead letter queue ${topic} cannot be created: ${error.message}`,

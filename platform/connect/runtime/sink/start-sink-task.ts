@@ -125,7 +125,12 @@ async function deadLettersOf(
   if (topic === "") return null;
   await using admin = new Admin(adminOptions(taskClient(parts, control, "adminclient", id, logger)));
   const factor = "errors.deadletterqueue.topic.replication.factor";
-  await ensureDeadLetterTopic(admin, topic, settings.get(factor), config[factor] !== undefined);
+  const subscription = subscriptionOf(settings);
+  const sources =
+    subscription instanceof RegExp
+      ? (await admin.listTopics()).map(({ name }) => name).filter((name) => subscription.test(name))
+      : settings.get("topics");
+  await ensureDeadLetterTopic(admin, topic, settings.get(factor), config[factor] !== undefined, { sources, logger });
   const producer = new Producer(deadLetterProducerOptions(taskClient(parts, control, "dlq-producer", id, logger)));
   closers.add(() => producer.close({ timeoutMs: 0 }));
   const hasContextHeaders = settings.get("errors.deadletterqueue.context.headers.enable");

@@ -1,5 +1,5 @@
 // Prepares one run of a persistent query on this server: its topics, its notices, and its Streams application.
-import type { Admin, NewTopic } from "@blumfeld/client";
+import { type Admin, type NewTopic, retainFailedRecords } from "@blumfeld/client";
 import { assert, unlessAborted } from "@blumfeld/core/base";
 import { removePredecessors } from "@blumfeld/service";
 import type { KafkaStreams } from "@blumfeld/streams";
@@ -130,7 +130,11 @@ async function prepareRun(
   const limits = await topicLimitsOf(admin, sinkTopic ?? topics[0]!, tuning);
   const { replicationFactor } = tuning;
   const deadLetterTopic = settings.get("blumfeld.ksql.dead.letter.topic");
-  if (deadLetterTopic) await ensureTopic(admin, { name: deadLetterTopic, replicationFactor });
+  if (deadLetterTopic) {
+    const topic = { name: deadLetterTopic, replicationFactor };
+    await retainFailedRecords(admin, { topic, sources: topics, logger: context.logger });
+    await ensureTopic(admin, topic);
+  }
   if (building?.isStaged === true) {
     assert(sinkTopic !== undefined, "a query that is rebuilt has a sink");
     const partitions = inputs.partitionCountOf(sinkTopic);

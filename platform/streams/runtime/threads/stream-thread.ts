@@ -1,5 +1,5 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
-import type { StreamsStatus } from "@blumfeld/client";
+import { retainFailedRecords, type StreamsStatus } from "@blumfeld/client";
 import { type Clock, type Logger, settledOrAborted, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { StreamsError, TopologyError } from "../../errors.ts";
@@ -222,9 +222,11 @@ export class StreamThread implements ApplicationThread {
 
   async #join(signal: AbortSignal): Promise<void> {
     const { admin, commits, globalTables, group, missingTopics, outputTopics, parts, streams, tasks } = this.#parts;
-    void missingTopics.look([...this.#sourceTopics(), ...globalTables.topics, ...outputTopics]);
+    void missingTopics.look([...this.#sourceTopics(), ...globalTables.topics]);
     await globalTables.fill(signal);
     await parts.update(signal);
+    await this.#retainLeftOutRecords(signal);
+    void missingTopics.look(outputTopics);
     await commits.ready(signal);
     await configureGroup(group, streams, { admin, logger: this.#logger, signal });
     signal.throwIfAborted();
@@ -361,6 +363,16 @@ export class StreamThread implements ApplicationThread {
     await tasks.beginAgain();
     await standbys.closeCopies();
     await globalTables.fill(this.#stop.signal);
+  }
+
+  /** Repartition topics do not count as sources here: they never expire, because the application empties them. */
+  async #retainLeftOutRecords(signal: AbortSignal): Promise<void> {
+    const { admin, parts, streams } = this.#parts;
+    const internal = parts.list.flatMap(({ group }) => group.repartitionSources ?? []).map(({ name }) => name);
+    const sources = this.#sourceTopics().filter((name) => !internal.includes(name));
+    for (const name of [streams.deadLetterTopic, streams.droppedRecordsTopic])
+      if (name !== undefined)
+        await retainFailedRecords(admin, { topic: { name }, sources, logger: this.#logger, signal });
   }
 
   #sourceTopics(): string[] {

@@ -1,0 +1,74 @@
+// Which retention a topic for failed records gets, with a model of the topics' settings.
+import { expect, test } from "vitest";
+import type { Admin } from "../admin/admin.ts";
+import { KafkaError } from "../base/errors.ts";
+import { retainFailedRecords } from "./failure-retention.ts";
+
+type Configs = Readonly<Record<string, string>>;
+
+interface Case {
+  readonly source?: Configs;
+  readonly dead?: Configs;
+  readonly retentionMsMin?: number;
+  readonly refused?: Readonly<Record<string, string>>;
+}
+
+const days = (count: number): Configs => ({ "retention.ms": String(count * 86_400_000) });
+const forever = { "retention.ms": "-1" };
+const denied = "TOPIC_AUTHORIZATION_FAILED";
+const errorOf = (code: string | undefined) =>
+  code === undefined ? null : new KafkaError({ code: code as typeof denied, message: code, retriable: false });
+
+/** The settings of the topic afterwards, and the warnings. The cluster's default is two days. */
+async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source }: Case) {
+  const topics: Record<string, Configs | undefined> = { source, dead };
+  const warnings: string[] = [];
+  const set = (request: string, configs: Configs | undefined) => {
+    if (refused[request] === undefined) topics.dead = configs;
+    return [{ error: errorOf(refused[request]) }] as never;
+  };
+  const describe = (own: Configs | undefined) => ({
+    error: errorOf(own === undefined ? "UNKNOWN_TOPIC_OR_PARTITION" : refused.describe),
+    entries: Object.entries({ ...days(2), "cleanup.policy": "delete", ...own }).map(([name, value]) => ({
+      name,
+      value,
+      source: own?.[name] === undefined ? "default" : "dynamic-topic",
+    })),
+  });
+  const admin: Pick<Admin, "alterConfigs" | "createTopics" | "describeConfigs"> = {
+    describeConfigs: async (resources) => resources.map(({ name }) => describe(topics[name])) as never,
+    createTopics: async ([topic]) => set("create", topic!.configs),
+    alterConfigs: async ([one]) => set("alter", { [one!.changes[0]!.name]: one!.changes[0]!.value! }),
+  };
+  const logger = { info() {}, warn: (_: object, message: string) => void warnings.push(message) };
+  await retainFailedRecords(admin, { topic: { name: "dead" }, sources: ["source"], retentionMsMin, logger });
+  return [topics.dead, ...warnings];
+}
+
+test.each<[Case, Configs | undefined]>([
+  [{}, undefined],
+  [{ source: {} }, undefined],
+  [{ source: days(1) }, {}],
+  [{ source: days(3) }, days(3)],
+  [{ source: days(30), refused: { alter: denied } }, days(30)],
+  [{ source: days(30), refused: { create: "TOPIC_ALREADY_EXISTS" } }, undefined],
+  [{ source: days(30), refused: { create: "INVALID_REPLICATION_FACTOR" } }, undefined],
+  [{ source: {}, retentionMsMin: 20 * 86_400_000 }, days(20)],
+  [{ source: forever }, forever],
+  [{ source: { "retention.ms": "9223372036854775807" } }, forever],
+  [{ source: { "cleanup.policy": "compact" } }, forever],
+  [{ source: {}, dead: {} }, {}],
+  [{ source: days(30), dead: {} }, days(30)],
+  [{ source: days(30), dead: forever }, forever],
+])("%j gives %j", async (given, expected) => {
+  expect(await outcomeOf(given)).toEqual([expected]);
+});
+
+test.each<[Case, string]>([
+  [{ dead: days(1) }, "dead deletes failed records after 86400000 ms; set retention.ms=2592000000"],
+  [{ dead: {}, refused: { alter: denied } }, "AlterConfigs on dead"],
+  [{ dead: {}, refused: { describe: denied } }, "DescribeConfigs"],
+  [{ refused: { create: "POLICY_VIOLATION" } }, "dead may delete failed records earlier than source"],
+])("%j changes nothing, and warns", async (given, warning) => {
+  expect(await outcomeOf({ source: days(30), ...given })).toEqual([given.dead, expect.stringContaining(warning)]);
+});

@@ -1,0 +1,93 @@
+// Makes a topic for dead letters or retries keep its records at least as long as the topics that they come from.
+import type { Logger } from "@blumfeld/core/base";
+import type { Admin } from "../admin/admin.ts";
+import type { DescribedConfigs } from "../admin/configs.ts";
+import type { NewTopic } from "../admin/topics.ts";
+import { KafkaError } from "../base/errors.ts";
+
+/** The options of `retainFailedRecords`. */
+export interface FailureRetention {
+  /** The topic for the failed records, as it is to be created if it is missing. */
+  readonly topic: NewTopic;
+  /** The topics that the records come from. */
+  readonly sources: readonly string[];
+  /** The shortest retention, whatever the sources have. */
+  readonly retentionMsMin?: number;
+  readonly logger: Pick<Logger, "info" | "warn">;
+  readonly signal?: AbortSignal;
+}
+
+type TopicAdmin = Pick<Admin, "alterConfigs" | "createTopics" | "describeConfigs">;
+
+interface Retention {
+  /** Infinity if records never expire. */
+  readonly ms: number;
+  /** Whether `ms` is the cluster's default. */
+  readonly isDefault: boolean;
+}
+
+/** Kafka's default of seven days. A client needs permissions on the cluster to read the actual one. */
+const usualRetentionMs = 604_800_000;
+
+/**
+ * Gives a topic for failed records the retention of its sources. A missing topic is created only if the cluster's
+ * default may be too short. A `retention.ms` that was set on the topic is never changed. If it is too short, or if the
+ * brokers refuse a request, this logs a warning: the failed records still have to be written.
+ */
+export async function retainFailedRecords(admin: TopicAdmin, options: FailureRetention): Promise<void> {
+  const { logger, sources, topic } = options;
+  try {
+    await lengthenRetention(admin, options);
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error;
+    logger.warn(
+      { topic: topic.name, error: error.message },
+      `${topic.name} may delete failed records earlier than ${sources.join(", ")} would; compare their retention.ms, or grant DescribeConfigs on these topics and AlterConfigs on ${topic.name}`,
+    );
+  }
+}
+
+async function lengthenRetention(admin: TopicAdmin, options: FailureRetention): Promise<void> {
+  const { logger, retentionMsMin = 0, signal, sources, topic } = options;
+  const { name } = topic;
+  const describe = async (names: readonly string[]): Promise<Retention[]> => {
+    const resources = names.map((each) => ({ type: "topic", name: each }) as const);
+    const described = await admin.describeConfigs(resources, { keys: ["retention.ms", "cleanup.policy"], signal });
+    return described.flatMap((each) => retentionOf(each) ?? []);
+  };
+  const ofSources = await describe(sources);
+  const neededMs = Math.max(retentionMsMin, ...ofSources.map(({ ms }) => ms));
+  const value = Number.isFinite(neededMs) ? String(neededMs) : "-1";
+  let [own] = await describe([name]);
+  if (own === undefined) {
+    if (neededMs === 0 || ofSources.some(({ isDefault, ms }) => isDefault && ms === neededMs)) return;
+    // Unlike a later change, this needs no permission to alter the topic.
+    const configs = { ...topic.configs, ...(neededMs > usualRetentionMs && { "retention.ms": value }) };
+    const { error } = (await admin.createTopics([{ ...topic, configs }], { signal }))[0]!;
+    // Too many replicas say nothing about retention. The caller meets this error when it creates the topic.
+    if (error !== null && !["TOPIC_ALREADY_EXISTS", "INVALID_REPLICATION_FACTOR"].includes(error.code)) throw error;
+    [own] = await describe([name]);
+  }
+  if (own === undefined || own.ms >= neededMs) return;
+  if (!own.isDefault) {
+    const advice = `set retention.ms=${value} to keep them as long as those of ${sources.join(", ")}`;
+    return logger.warn({ topic: name }, `${name} deletes failed records after ${own.ms} ms; ${advice}`);
+  }
+  const changes = [{ name: "retention.ms", operation: "set", value }] as const;
+  const { error } = (await admin.alterConfigs([{ type: "topic", name, changes }], { signal }))[0]!;
+  if (error !== null) throw error;
+  logger.info({ topic: name, retentionMs: value }, "a topic for failed records has got the retention of its sources");
+}
+
+/** Null if the topic does not exist. */
+function retentionOf({ entries, error }: DescribedConfigs): Retention | null {
+  if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return null;
+  if (error !== null) throw error;
+  const retention = entries.find(({ name }) => name === "retention.ms");
+  const policy = entries.find(({ name }) => name === "cleanup.policy");
+  if (policy?.value?.includes("delete") === false) return { ms: Number.POSITIVE_INFINITY, isDefault: false };
+  const ms = Number(retention?.value ?? usualRetentionMs);
+  // Java's Long.MAX_VALUE is another common way to write "forever".
+  const isForever = ms < 0 || !Number.isSafeInteger(ms);
+  return { ms: isForever ? Number.POSITIVE_INFINITY : ms, isDefault: retention?.source !== "dynamic-topic" };
+}

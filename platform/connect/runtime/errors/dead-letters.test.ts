@@ -1,0 +1,34 @@
+// The dead letter of an old record does not expire earlier than its source.
+import type { Admin, Message, NewTopic, Producer } from "@blumfeld/client";
+import { silentLogger } from "@blumfeld/host/logging";
+import { expect, test, vi } from "vitest";
+import type { ErrorCounts } from "../base/task-counts.ts";
+import { DeadLetters, ensureDeadLetterTopic } from "./dead-letters.ts";
+
+test("a dead letter leaves its timestamp to the producer, and has the record's in a header", () => {
+  const send = vi.fn(async () => {});
+  const producer = { send } as unknown as Producer;
+  const options = { id: { connector: "sink", task: 0 }, topic: "dead", hasContextHeaders: false, hide: String };
+  const message = { key: null, value: null, timestamp: 7, headers: [] } as unknown as Message;
+  new DeadLetters({ ...options, producer }, {} as ErrorCounts).write(message, "no");
+  const headers = [["__dlq.errors.timestamp", "7"]];
+  expect(send.mock.calls).toEqual([[{ topic: "dead", key: null, value: null, headers }]]);
+});
+
+test("a new queue has the retention of its source, also on a cluster that is too small for three replicas", async () => {
+  const created: NewTopic[] = [];
+  const forever = { error: null, entries: [{ name: "retention.ms", value: "-1", source: "dynamic-topic" }] };
+  const describe = (name: string) =>
+    name === "orders" || created.length > 0 ? forever : { error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } };
+  const admin = {
+    describeTopics: async (names: string[]) => names.map(describe),
+    describeConfigs: async (topics: NewTopic[]) => topics.map(({ name }) => describe(name)),
+    async createTopics([topic]: [NewTopic]) {
+      if (topic.replicationFactor === 3) return [{ error: { code: "INVALID_REPLICATION_FACTOR" } }];
+      created.push(topic);
+      return [{ error: null }];
+    },
+  } as unknown as Admin;
+  await ensureDeadLetterTopic(admin, "dead", 3, false, { sources: ["orders"], logger: silentLogger });
+  expect(created).toEqual([{ name: "dead", partitions: 1, configs: { "retention.ms": "-1" } }]);
+});
