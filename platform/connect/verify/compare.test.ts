@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Cell, RowsRequest } from "../api/comparison.ts";
+import { RetriableError } from "../api/connector.ts";
 import { schemaOf } from "../data/schema.ts";
 import { Comparison } from "./compare.ts";
 
@@ -138,4 +139,19 @@ test("a row whose key is not valid UTF-8 is found in the range that its bytes ha
   };
   const parts = { ...usual, copy, source: { async read() {} }, mark: async () => async () => null, async sleep() {} };
   expect((await new Comparison({ ...parts, nowMs: () => 0 }).run()).differences).toMatchObject([{ kind: "extra" }]);
+});
+
+test("a copy that cannot be read for now is read again when it has caught up", async () => {
+  const repairedAfter = (lagMs: number, error: Error) =>
+    compare({
+      lagMs,
+      source: () => rowsOf(2),
+      copy(nowMs) {
+        if (nowMs < lagMs) throw error;
+        return rowsOf(2);
+      },
+    });
+  expect(await repairedAfter(5000, new RetriableError("no file"))).toMatchObject({ copyRows: 2, differenceCount: 0 });
+  await expect(repairedAfter(40_000, new RetriableError("no file"))).rejects.toThrow("no file");
+  await expect(repairedAfter(5000, new Error("denied"))).rejects.toThrow("denied");
 });

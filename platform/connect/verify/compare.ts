@@ -10,6 +10,7 @@
 //   waiting → locating: all were equal, and another batch is left
 import { sum } from "@blumfeld/core/base";
 import type { Cell, ComparedColumn, RowsRequest } from "../api/comparison.ts";
+import { RetriableError } from "../api/connector.ts";
 import { RangeSums, RowChecksum, rangeCount } from "./checksums.ts";
 import type { ComparedRows, RowDifference, VerificationProgress } from "./verification.ts";
 
@@ -101,8 +102,12 @@ export class Comparison {
 
   /** Runs the comparison. It ends after the first batch of ranges that has a difference or leaves rows in doubt. */
   async run(): Promise<ComparedRows> {
-    const sums = new RangeSums();
-    await this.#onBothSides((side, signal) => this.#sum(side, sums, signal));
+    const sums = await this.#sumBothSides().catch(async (error: unknown) => {
+      if (!(error instanceof RetriableError)) throw error;
+      // A resync that is still on its way may repair a copy that cannot be read now.
+      await this.#untilCaughtUp();
+      return this.#sumBothSides();
+    });
     const { copy: copyRows, source: sourceRows } = this.#rows;
     this.#rowsEstimate = sourceRows + copyRows;
     const batches = sums.differing(this.#parts.batchRowsMax ?? batchRowsMaxDefault);
@@ -116,6 +121,21 @@ export class Comparison {
     const differenceCount = this.#differenceCount;
     const differences = this.#differences;
     return { sourceRows, copyRows, differenceCount, differences, unsettled, rangesLeft };
+  }
+
+  async #sumBothSides(): Promise<RangeSums> {
+    const sums = new RangeSums();
+    await this.#onBothSides((side, signal) => this.#sum(side, sums, signal));
+    return sums;
+  }
+
+  /** Resolves when the copy has the source's changes until now, or after `waitMs`. */
+  async #untilCaughtUp(): Promise<void> {
+    const { mark, nowMs, sleep, waitMs } = this.#parts;
+    const deadlineMs = nowMs() + waitMs;
+    await sleep(markDelayMs);
+    const whyBehind = await mark();
+    while (nowMs() < deadlineMs && (await whyBehind()) !== null) await sleep(pollMs);
   }
 
   /** Reads both at once, so that neither server waits for the other. The failure of one ends the other. */

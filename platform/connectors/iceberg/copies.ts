@@ -3,8 +3,15 @@
 //
 // `blum verify` compares a table with the source table of which it is a copy. It turns the values of both into cells, a
 // common form in which they can be compared.
-import type { ComparedColumn, CopiesContext, RowsRequest, SinkCopies, TableCopy } from "@blumfeld/connect";
-import { type FileColumn, recordNameOf, Table } from "@blumfeld/iceberg";
+import {
+  type ComparedColumn,
+  type CopiesContext,
+  RetriableError,
+  type RowsRequest,
+  type SinkCopies,
+  type TableCopy,
+} from "@blumfeld/connect";
+import { type FileColumn, FileMissing, recordNameOf, Table } from "@blumfeld/iceberg";
 import { kindOf as kindOfType } from "@blumfeld/iceberg/format";
 import { storedCellOf } from "./copy-cells.ts";
 import { type Match, readFile } from "./copy-file.ts";
@@ -96,7 +103,14 @@ class LakeCopy implements TableCopy {
    * since the comparison began, or if another writer has deleted rows by value (equality deletes), which this reader
    * does not apply.
    */
-  async read(request: RowsRequest): Promise<void> {
+  read(request: RowsRequest): Promise<void> {
+    return this.#read(request).catch((cause: unknown) => {
+      if (!(cause instanceof FileMissing)) throw cause;
+      throw new RetriableError(`${cause.message}. Restore the file, or rebuild the table with blum resync.`, { cause });
+    });
+  }
+
+  async #read(request: RowsRequest): Promise<void> {
     const view = await this.#load();
     if (view === null) return;
     const matches = request.columns.map((column) => {
