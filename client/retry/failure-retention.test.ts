@@ -10,6 +10,8 @@ interface Case {
   readonly source?: Configs;
   readonly dead?: Configs;
   readonly retentionMsMin?: number;
+  /** The broker's settings among the synonyms. */
+  readonly told?: Configs;
   readonly refused?: Readonly<Record<string, string>>;
 }
 
@@ -20,7 +22,7 @@ const errorOf = (code: string | undefined) =>
   code === undefined ? null : new KafkaError({ code: code as typeof denied, message: code, retriable: false });
 
 /** The settings of the topic afterwards, and the warnings. The cluster's default is two days. */
-async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source }: Case) {
+async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source, told = {} }: Case) {
   const topics: Record<string, Configs | undefined> = { source, dead };
   const warnings: string[] = [];
   const set = (request: string, configs: Configs | undefined) => {
@@ -32,6 +34,7 @@ async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source }: Cas
     entries: Object.entries({ ...days(2), "cleanup.policy": "delete", ...own }).map(([name, value]) => ({
       name,
       value,
+      synonyms: [{ name, value }, ...Object.entries(told).map((pair) => ({ name: pair[0], value: pair[1] }))],
       source: own?.[name] === undefined ? "default" : "dynamic-topic",
     })),
   });
@@ -54,6 +57,10 @@ test.each<[Case, Configs | undefined]>([
   [{ source: days(30), refused: { create: "TOPIC_ALREADY_EXISTS" } }, undefined],
   [{ source: days(30), refused: { create: "INVALID_REPLICATION_FACTOR" } }, undefined],
   [{ source: {}, retentionMsMin: 20 * 86_400_000 }, days(20)],
+  [{ source: days(3), told: { "log.retention.hours": "48" }, refused: { alter: denied } }, days(3)],
+  [{ source: days(2), told: { "log.retention.hours": "48" } }, {}],
+  [{ source: days(2), told: { "log.retention.minutes": "2880" } }, {}],
+  [{ source: days(2), told: { "log.retention.ms": "-1" } }, {}],
   [{ source: forever }, forever],
   [{ source: { "retention.ms": "9223372036854775807" } }, forever],
   [{ source: { "cleanup.policy": "compact" } }, forever],

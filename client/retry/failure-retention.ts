@@ -24,10 +24,17 @@ interface Retention {
   readonly ms: number;
   /** Whether `ms` is the cluster's default. */
   readonly isDefault: boolean;
+  /** What a new topic gets. */
+  readonly defaultMs: number;
 }
 
-/** Kafka's default of seven days. A client needs permissions on the cluster to read the actual one. */
+/** Kafka's default of seven days, for brokers that do not tell theirs. */
 const usualRetentionMs = 604_800_000;
+const unitsMs: Readonly<Record<string, number>> = {
+  "log.retention.ms": 1,
+  "log.retention.minutes": 60_000,
+  "log.retention.hours": 3_600_000,
+};
 
 /**
  * Gives a topic for failed records the retention of its sources. A missing topic is created only if the cluster's
@@ -52,7 +59,11 @@ async function lengthenRetention(admin: TopicAdmin, options: FailureRetention): 
   const { name } = topic;
   const describe = async (names: readonly string[]): Promise<Retention[]> => {
     const resources = names.map((each) => ({ type: "topic", name: each }) as const);
-    const described = await admin.describeConfigs(resources, { keys: ["retention.ms", "cleanup.policy"], signal });
+    const described = await admin.describeConfigs(resources, {
+      keys: ["retention.ms", "cleanup.policy"],
+      includeSynonyms: true,
+      signal,
+    });
     return described.flatMap((each) => retentionOf(each) ?? []);
   };
   const ofSources = await describe(sources);
@@ -61,8 +72,9 @@ async function lengthenRetention(admin: TopicAdmin, options: FailureRetention): 
   let [own] = await describe([name]);
   if (own === undefined) {
     if (neededMs === 0 || ofSources.some(({ isDefault, ms }) => isDefault && ms === neededMs)) return;
+    const defaultMs = ofSources[0]?.defaultMs ?? usualRetentionMs;
     // Unlike a later change, this needs no permission to alter the topic.
-    const configs = { ...topic.configs, ...(neededMs > usualRetentionMs && { "retention.ms": value }) };
+    const configs = { ...topic.configs, ...(neededMs > defaultMs && { "retention.ms": value }) };
     const { error } = (await admin.createTopics([{ ...topic, configs }], { signal }))[0]!;
     // Too many replicas say nothing about retention. The caller meets this error when it creates the topic.
     if (error !== null && !["TOPIC_ALREADY_EXISTS", "INVALID_REPLICATION_FACTOR"].includes(error.code)) throw error;
@@ -85,9 +97,13 @@ function retentionOf({ entries, error }: DescribedConfigs): Retention | null {
   if (error !== null) throw error;
   const retention = entries.find(({ name }) => name === "retention.ms");
   const policy = entries.find(({ name }) => name === "cleanup.policy");
-  if (policy?.value?.includes("delete") === false) return { ms: Number.POSITIVE_INFINITY, isDefault: false };
-  const ms = Number(retention?.value ?? usualRetentionMs);
-  // Java's Long.MAX_VALUE is another common way to write "forever".
-  const isForever = ms < 0 || !Number.isSafeInteger(ms);
-  return { ms: isForever ? Number.POSITIVE_INFINITY : ms, isDefault: retention?.source !== "dynamic-topic" };
+  const ofBroker = retention?.synonyms.find(({ name }) => name in unitsMs);
+  const defaultMs =
+    ofBroker === undefined ? usualRetentionMs : limitOf(Number(ofBroker.value) * unitsMs[ofBroker.name]!);
+  if (policy?.value?.includes("delete") === false) return { ms: Number.POSITIVE_INFINITY, isDefault: false, defaultMs };
+  const ms = limitOf(Number(retention?.value ?? defaultMs));
+  return { ms, isDefault: retention?.source !== "dynamic-topic", defaultMs };
 }
+
+/** Besides -1, Java's Long.MAX_VALUE is a common way to write "forever". */
+const limitOf = (ms: number): number => (ms < 0 || !Number.isSafeInteger(ms) ? Number.POSITIVE_INFINITY : ms);

@@ -8,7 +8,7 @@ import { World } from "./world.ts";
 
 const text = { key: string(), value: string() };
 const timeout = 60_000;
-const world = new World();
+const world = new World({ "log.retention.ms": 604_800_000 });
 
 test("a global table counts the records that it leaves out, and writes them to no topic", { timeout }, async () => {
   await world.createTopics({ towns: 1, unread: 1 });

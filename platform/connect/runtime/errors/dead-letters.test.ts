@@ -17,7 +17,10 @@ test("a dead letter leaves its timestamp to the producer, and has the record's i
 
 test("a new queue has the retention of its source, also on a cluster that is too small for three replicas", async () => {
   const created: NewTopic[] = [];
-  const forever = { error: null, entries: [{ name: "retention.ms", value: "-1", source: "dynamic-topic" }] };
+  const forever = {
+    error: null,
+    entries: [{ name: "retention.ms", value: "-1", source: "dynamic-topic", synonyms: [] }],
+  };
   const describe = (name: string) =>
     name === "orders" || created.length > 0 ? forever : { error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } };
   const admin = {
