@@ -46,7 +46,7 @@ export const systemTimers: Timers = {
     const text = process.env.BLUMFELD_HOUSEKEEPING_MS ?? "";
     if (text === "") return undefined;
     if (/^[1-9]\d*$/.test(text)) return Number(text);
-    throw new RangeError(`BLUMFELD_HOUSEKEEPING_MS is "${text}"; set it to a whole number of at least 1, or unset it`);
+    throw new RangeError(`BLUMFELD_HOUSEKEEPING_MS is "${text}"; set it to an integer of at least 1, or unset it`);
   },
   after(delayMs, callback) {
     let handle: NodeJS.Timeout;

@@ -22,7 +22,7 @@ export function housekeepingFindings({ path, text }: SourceFile): Finding[] {
   if (!serverCode.test(path) || !isTypeScript(path) || isTest(path) || isGenerated(path)) return [];
   const findings: Finding[] = [];
   const add = (position: number, interval: string, remedy: string): void => {
-    const message = `no test waits for ${interval}: ${remedy}, or say in tools/tidy/other-intervals.ts why it is no periodic check`;
+    const message = `no test waits for ${interval}: ${remedy}, or say in tools/tidy/other-intervals.ts why it is not a periodic check`;
     findings.push({ file: path, line: lineAt(text, position), rule: "housekeeping", message });
   };
   const delays = [...text.matchAll(timerDelay)];

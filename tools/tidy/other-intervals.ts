@@ -42,7 +42,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
 
 export const otherSettings: readonly (readonly [name: RegExp, reason: string])[] = [
   [/heartbeat|keep\.alive|^metadata\.max\.idle\./, keepAlive],
-  [/\.bytes$/, "it is no time"],
+  [/\.bytes$/, "it is a size"],
   [/^interval\.ms$|\.assignment\./, ofClients],
   [/^metadata\.log\.max\.snapshot\.|min-cleanup-interval$|failure-rate-interval$|^timestamp\.delay\./, age],
   [/^(offset\.flush|transaction\.boundary|iceberg\.control\.commit|execution\.checkpointing)\./, "it sizes commits"],
