@@ -12,6 +12,7 @@
 import {
   type Clock,
   type Disk,
+  housekeepingMs,
   type Logger,
   type Network,
   type Random,
@@ -263,6 +264,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
       limits: {
         ...snapshotLimitsDefault,
         snapshotBytesMax: settings.get("metadata.log.max.record.bytes.between.snapshots"),
+        cleaningIntervalMs: housekeepingMs(options.timers, snapshotLimitsDefault.cleaningIntervalMs),
         snapshotIntervalMs: settings.get("metadata.log.max.snapshot.interval.ms"),
         retentionBytes: settings.get("metadata.max.retention.bytes"),
         retentionMs: settings.get("metadata.max.retention.ms"),

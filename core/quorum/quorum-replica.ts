@@ -2,7 +2,7 @@
 // replicates the log and never votes. A quorum's only voter leads as soon as it has started.
 //
 // This class answers the requests of other nodes; the transport only carries them. An append is acknowledged when a majority has synced it.
-import { assert, housekeepingMs, type TimerHandle, type Uuid, within } from "../base/index.ts";
+import { assert, type TimerHandle, type Uuid, within } from "../base/index.ts";
 import type { ReadOutcome } from "../log/index.ts";
 import type { Offset } from "../model/index.ts";
 import type {
@@ -117,7 +117,7 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
 
   private scheduleCleaning(): void {
     const { limits, timers } = this.core.options;
-    this.cleaning = timers.after(housekeepingMs(timers, limits.cleaningIntervalMs), () => {
+    this.cleaning = timers.after(limits.cleaningIntervalMs, () => {
       this.core.keeper.clean();
       this.scheduleCleaning();
     });
