@@ -6,8 +6,9 @@ import { chosenProfile, commandConfig } from "@blumfeld/terminal/connection/conn
 import { serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
-import { connectionOf, type KafkaToolFlags, kafkaTool } from "../base/kafka-tool.ts";
+import { connectionOf, kafkaTool } from "../base/kafka-tool.ts";
 import { type SchemaKind, schemaKinds } from "../base/schema-kinds.ts";
+import type { ClientFlags } from "./client-properties.ts";
 
 export type { SchemaKind };
 export type Properties = Readonly<Record<string, string>>;
@@ -31,11 +32,11 @@ export const isTrue = (text: string | undefined): boolean => text?.trim().toLowe
 const confluentDefault = "http://localhost:8081";
 
 /** Rejects if the registry belongs to another cluster than the tool's. */
-export async function registryOf(io: CliIo, flags: KafkaToolFlags, properties: Properties): Promise<RegistryClient> {
+export async function registryOf(io: CliIo, flags: ClientFlags, properties: Properties): Promise<RegistryClient> {
   const { RegistryClient, registryFromProperties } = await import("@blumfeld/registry/client");
   const { requireSameCluster } = await import("@blumfeld/terminal/connection/same-cluster");
   const { registryAccess, sameAsCluster } = await import("@blumfeld/terminal/connection/service-login");
-  const cluster = connectionOf(flags);
+  const cluster = { ...connectionOf(flags), property: flags.commandProperty };
   const own = registryFromProperties(properties);
   const ofProfile = chosenProfile(io, cluster) === null ? new Map() : commandConfig(io, cluster);
   const stored = registryFromProperties(ofProfile);

@@ -7,6 +7,7 @@ import { type Command, Option } from "commander";
 import { CliFailure } from "../failure.ts";
 import { type CliIo, exitCode } from "../io.ts";
 import { readClientFile } from "./client-file.ts";
+import { parsePairs } from "./flags.ts";
 import { type Profile, profileOf, readProfiles } from "./profile-file.ts";
 
 export interface ConnectionFlags {
@@ -15,6 +16,8 @@ export interface ConnectionFlags {
   readonly json?: boolean;
   readonly commandConfig?: string;
   readonly profile?: string;
+  /** The settings of `-X`, each as `name=value`. In `clientOptionsOf`, they override all other sources. */
+  readonly property?: readonly string[] | undefined;
 }
 
 interface ChosenProfile extends Profile {
@@ -26,6 +29,7 @@ export const commandConfigVariable = "BLUM_COMMAND_CONFIG";
 const profileVariable = "BLUM_PROFILE";
 export const bootstrapDefault = "127.0.0.1:9092";
 const timeoutSecondsDefault = 30;
+const securityName = /^(security|sasl|ssl|config\.providers)(\.|$)/;
 
 export const profileOption = (): Option =>
   new Option("--profile <name>", `the name of a cluster saved with \`blum profile\` ($${profileVariable})`);
@@ -64,9 +68,7 @@ export function namedBootstrap(io: CliIo, flags: ConnectionFlags): string | unde
  * accept them all. Empty without a file or profile.
  */
 export function securityPropertiesOf(io: CliIo, flags: ConnectionFlags): Record<string, string> {
-  const pairs = [...commandConfig(io, flags)].filter(([name]) =>
-    /^(security|sasl|ssl|config\.providers)(\.|$)/.test(name),
-  );
+  const pairs = [...commandConfig(io, flags)].filter(([name]) => securityName.test(name));
   return Object.fromEntries(pairs);
 }
 
@@ -122,7 +124,14 @@ export function timeoutMsOf(flags: ConnectionFlags): number {
 /** The options that producers, consumers and admin clients have in common: the address, the login and the timeout. */
 export async function clientOptionsOf(io: CliIo, flags: ConnectionFlags): Promise<ClientOptions> {
   const { adminOptionsFromProperties } = await import("@blumfeld/client");
-  const pairs = { "bootstrap.servers": bootstrapOf(io, flags), ...securityPropertiesOf(io, flags) };
+  const overrides = (flags.property ?? []).filter(
+    (text) => text.startsWith("bootstrap.servers=") || securityName.test(text),
+  );
+  const pairs = {
+    "bootstrap.servers": bootstrapOf(io, flags),
+    ...securityPropertiesOf(io, flags),
+    ...parsePairs("-X", overrides),
+  };
   const { options } = asUsage(() => adminOptionsFromProperties(pairs));
   return { ...options, clientId: "blum", apiTimeoutMs: timeoutMsOf(flags) };
 }
