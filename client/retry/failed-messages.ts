@@ -40,7 +40,9 @@ export class FailedMessages {
   readonly #wallMs: () => number;
   /** This group's retry topics, by name. */
   readonly #retryTopics = new Map<string, RetryTopic>();
-  /** By source topic: resolves when the dead-letter topic keeps records as long as that does. */
+  /** The sources that existed when `open` gave their retention to the retry and dead-letter topics. */
+  readonly #knownSources = new Set<string>();
+  /** For the other sources, by target and source: resolves when the target keeps records as long as the source. */
   readonly #retained = new Map<string, Promise<void>>();
   readonly #logger: Logger;
   #producer: Producer | null = null;
@@ -73,7 +75,7 @@ export class FailedMessages {
       );
       if (deadLetter !== null) wanted.push({ name: deadLetter, partitions: countOf.get(topics[0]!) ?? 1 });
       for (const topic of wanted) await retainFailedRecords(admin, { topic, ...this.#retentionOf(topic.name, topics) });
-      for (const topic of topics) this.#retained.set(topic, Promise.resolve());
+      for (const { error, name } of described) if (error === null) this.#knownSources.add(name);
       const known = new Set(
         (await admin.describeTopics(wanted.map(({ name }) => name))).flatMap(({ error, name }) =>
           error ? [] : [name],
@@ -120,8 +122,6 @@ export class FailedMessages {
     }
     // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
     if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
-    if (!this.#retained.has(from.topic)) this.#retained.set(from.topic, this.#retain(retry.deadLetter, from.topic));
-    await this.#retained.get(from.topic);
     await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null });
     return "done";
   }
@@ -153,10 +153,10 @@ export class FailedMessages {
     return { logger, sources: [where.topic], retentionMsMin: Math.ceil(2 * this.#retry.delays[where.number - 1]!) };
   }
 
-  /** For a source that `open` did not know, such as one that a pattern has selected. */
+  /** For a source that `open` did not know: a pattern has selected it, or it was created later. */
   async #retain(name: string, source: string): Promise<void> {
     await using admin = new Admin(this.#options);
-    await retainFailedRecords(admin, { topic: { name }, sources: [source], logger: this.#logger });
+    await retainFailedRecords(admin, { topic: { name }, ...this.#retentionOf(name, [source]) });
   }
 
   #retryTopicsOf(topic: string): string[] {
@@ -164,6 +164,12 @@ export class FailedMessages {
   }
 
   async #send(topic: string, message: Message, failure: Omit<Failure, "groupId">): Promise<void> {
+    const source = failure.from.topic;
+    if (!this.#knownSources.has(source)) {
+      const pair = `${topic} ${source}`;
+      if (!this.#retained.has(pair)) this.#retained.set(pair, this.#retain(topic, source));
+      await this.#retained.get(pair);
+    }
     this.#producer ??= new Producer(this.#options);
     const headers = failureHeaders(message, { ...failure, groupId: this.#groupId });
     const { key, value } = message;
