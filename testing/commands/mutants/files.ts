@@ -1,7 +1,7 @@
 // Finds the sources and the tests of a mutation run, and the mutants that are known not to alter behaviour.
 
 import { readFileSync, statSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
+import { dirname, join, posix, relative, sep } from "node:path";
 import { filesBelow } from "../../support/project-files.ts";
 import { importersByFile } from "../ci/import-graph.ts";
 import type { TestIndex } from "./nearest-tests.ts";
@@ -18,7 +18,9 @@ function filesAt(path: string): string[] {
 
 export function sourceFiles(paths: readonly string[]): string[] {
   const isSource = (file: string) => file.endsWith(".ts") && !testSuffix.test(file) && !notShipped.test(file);
-  return [...new Set(paths.flatMap(filesAt))].filter(isSource);
+  // Under another name than git's, a changed file would get no mutants, and the run would pass.
+  const fromRoot = (file: string) => relative(".", file).replaceAll(sep, "/");
+  return [...new Set(paths.flatMap(filesAt).map(fromRoot))].filter(isSource);
 }
 
 /** The quick tests in these folders, and the test files that are named themselves, whatever their tier. */
