@@ -101,3 +101,8 @@ export function keptByTruncate(id: TableId, topic: string, reason: string): Loss
 export function changeSkipped(id: TableId, reason: string): Loss {
   return staleRows(id, "skipped", `A change of ${tableText(id)} was skipped: ${reason}.`);
 }
+
+export function rowsRepeated(id: TableId): Loss {
+  const text = `${tableText(id)} has no key, and its reading began again because of a migration, so copies have some rows twice.`;
+  return staleRows(id, "repeated", text);
+}

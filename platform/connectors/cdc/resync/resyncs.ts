@@ -34,7 +34,7 @@ import { type TableId, tableText } from "../table.ts";
 import type { Notices } from "../task/notices.ts";
 import type { RecordQueue } from "../task/record-queue.ts";
 import { CaptureState, capturedIn, type KnownTables, type PlannedReading } from "./capture-state.ts";
-import { keptByTruncate, type Loss, staleRows } from "./losses.ts";
+import { keptByTruncate, type Loss, rowsRepeated, staleRows } from "./losses.ts";
 import { type Naming, nameClashes } from "./name-clashes.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { StateMarks } from "./state-marks.ts";
@@ -376,7 +376,10 @@ export class Resyncs implements TableResyncs {
       isFirst: planned.cause === "joined",
       placeholder: this.#placeholder,
       signal: attached.stop.signal,
-      onGiveWay: () => this.attach(attached.source),
+      onGiveWay: () => {
+        if (!reading.lockHolder.isRepeatable()) notices.lose(rowsRepeated(planned.table));
+        this.attach(attached.source);
+      },
       onHold: () => {
         // The coming snapshot repairs the table's earlier losses, so their notices give way to one about this reading.
         // A clash of topic names is not repaired by it, and is reported again.
