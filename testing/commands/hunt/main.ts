@@ -87,7 +87,13 @@ const leftSeconds = (): number => minutes * 60 - process.uptime();
 const historyNameOf = (name: string): string => (fresh.some((check) => check.name === name) ? `fresh-${name}` : name);
 
 function runInCopy(command: string, hungSeconds: number): Promise<CommandResult> {
-  const env = { NO_COLOR: "1", FORCE_COLOR: undefined, BLUMFELD_COMPAT_CACHE: cacheDir, TMPDIR: copy.temporary };
+  const env = {
+    BLUMFELD_CHECK_SKIPS: "1",
+    NO_COLOR: "1",
+    FORCE_COLOR: undefined,
+    BLUMFELD_COMPAT_CACHE: cacheDir,
+    TMPDIR: copy.temporary,
+  };
   const deadlineMs = Math.max(1, 1000 * Math.min(leftSeconds(), hungSeconds));
   return run("bash", ["-c", command], { cwd: copy.project, env, deadlineMs, graceMs });
 }
@@ -108,7 +114,9 @@ async function takeTurn(batch: Batch): Promise<void> {
   const result = await runInCopy(command, hungSecondsOf(batch));
   const isCutOff = result.timedOut && leftSeconds() <= 1;
   if (isCutOff) console.log(`${step.name} was stopped, because the hunt's time is over.`);
-  for (const check of batch) history.record(historyNameOf(check.name), result.code === 0);
+  // A check that was cut off stays first in line, unless it has had the whole hunt, and would take every later one too.
+  if (!isCutOff || tallies.size === 1)
+    for (const check of batch) history.record(historyNameOf(check.name), result.code === 0);
   tally.seedCount += Number(/^\S+: (\d+) seeds? from /m.exec(result.output)?.[1] ?? (isCutOff ? 0 : 1));
   tally.seconds += result.seconds;
   for (const [index, finding] of findingsOfTurn(result, command, isCutOff).entries()) {

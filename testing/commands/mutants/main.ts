@@ -114,6 +114,8 @@ const leftMs = (): number => minutes * 60_000 - closingMs - performance.now();
 
 const hasCommit = values.changed && positionals.length > 0 && !existsSync(positionals[0]!);
 const changes = values.changed ? changesSince(hasCommit ? positionals.shift()! : "HEAD") : null;
+if (changes?.size === 0 && !hasCommit)
+  refuse("No .ts file differs from HEAD. Name the commit on which your change began.");
 const paths = positionals.length === 0 && values.changed ? shippedFolders : positionals;
 if (paths.length === 0) refuse("Name the files or folders to mutate, or give --changed.");
 const missing = [...paths, ...(values.tests ?? [])].find((path) => !existsSync(path));
