@@ -83,12 +83,17 @@ describe.each([
       "%2e%2e",
       "~",
     ];
+    // The broker writes its checkpoints at any time.
+    const storedNames = (): string[] =>
+      readdirSync(join(folder, "data"))
+        .filter((name) => !/^[a-z-]+-checkpoint(\.tmp)?$/.test(name))
+        .sort();
     test.each(invalid.map((name) => [JSON.stringify(name).slice(0, 40), name]))(
       "%s: 17, and no path is made",
       async (_shown, name) => {
-        const before = readdirSync(join(folder, "data")).sort();
+        const before = storedNames();
         expect(await create([name])).toEqual([ErrorCode.INVALID_TOPIC_EXCEPTION]);
-        expect(readdirSync(join(folder, "data")).sort()).toEqual(before);
+        expect(storedNames()).toEqual(before);
         expect(readdirSync(folder)).toEqual(["data"]);
         expect(existsSync(join(dirname(folder), "up-0"))).toBe(false);
       },
