@@ -51,6 +51,11 @@ export interface Abilities {
   /** Whether a deleted row that is read has values only in the columns of the primary key. */
   readonly deletesByKey: boolean;
   /**
+   * Set if the upserts of one key may be in several splits. These are keys of `metadata`: first a record's timestamp,
+   * and then what names its split.
+   */
+  readonly upsertOrigin?: readonly string[];
+  /**
    * Set if the source is change data capture, which sends a stretch of changes again after a crash.
    * `readsFromBeginning`: whether a new job gets all changes that the other system has.
    */

@@ -39,6 +39,7 @@ export * from "./ranks/window-rank.ts";
 export * from "./sinks/apply-changes.ts";
 export * from "./sinks/enforce-rows.ts";
 export * from "./sinks/final-rows.ts";
+export * from "./sinks/final-upserts.ts";
 export * from "./sinks/materialize.ts";
 export * from "./sinks/normalize.ts";
 export {

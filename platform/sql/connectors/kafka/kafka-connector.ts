@@ -77,6 +77,7 @@ export function kafkaConnector(findFormat: FindFormat, isUpsert: boolean): Conne
       return {
         sends: isUpsert ? upserts : formats.value.kinds,
         deletesByKey: isUpsert,
+        ...(isUpsert && { upsertOrigin: ["timestamp", "topic", "partition"] }),
         ...(formats.value.mayRepeat && { repeats: { readsFromBeginning: options.start.at === "earliest" } }),
         isBounded: options.end !== null,
         accepts: canWrite ? (isUpsert ? upsertsTaken : formats.value.kinds) : null,

@@ -272,7 +272,10 @@ class JobBuilder {
       byTable.set(key, [...(byTable.get(key) ?? []), reader]);
     }
     return [...byTable.values()].map((readers): PlannedSource => {
-      const { table } = readers[0]!;
+      // A reader in batch mode may have added columns at the table's end.
+      const { table } = readers.reduce((one, other) =>
+        other.table.columns.length > one.table.columns.length ? other : one,
+      );
       const needed = [...readers.flatMap(({ reads }) => reads), ...(table.applied ? table.primaryKey : [])];
       const columns = [...new Set(needed)].sort((one, other) => one - other);
       const applied = table.applied ? this.#apply(table, columns) : null;

@@ -225,6 +225,8 @@ export interface NormalizeNode extends Node {
   readonly input: LogicalNode;
   /** The columns of the primary key. */
   readonly key: readonly number[];
+  /** In batch mode: the table's name, and the columns with its connector's `upsertOrigin`. */
+  readonly origin?: { readonly tableName: string; readonly columns: readonly number[] };
 }
 
 /** A Top-N, such as ROW_NUMBER() <= 10: keeps the rows from number `first` to number `last` of each partition. */

@@ -7,6 +7,7 @@ import {
   DelayWatermarks,
   DropUpdateBefore,
   FinalRows,
+  FinalUpserts,
   Normalize,
   type RowKind,
   rowKinds,
@@ -129,7 +130,18 @@ export function planWatermark(
 const timeMsOfValue = (value: (row: Row) => unknown, { type }: TypedExpression): ((row: Row) => number | null) =>
   timeMsOf([{ name: "", type, time: null }], 0, value);
 
-export function planNormalize({ columns, input, key }: Of<"normalize">, planner: Planner): PhysicalNode {
+export function planNormalize({ columns, input, key, origin }: Of<"normalize">, planner: Planner): PhysicalNode {
+  if (origin !== undefined)
+    return physicalNode({
+      name: "FinalUpserts",
+      details: [["key", namesOf(columns, key)]],
+      inputs: [planner.plan(input)],
+      columns,
+      changes: insertsOnly,
+      keys: [key],
+      needsBefore: () => false,
+      create: () => new FinalUpserts(origin.tableName, key, origin.columns),
+    });
   const step = normalized(planner.plan(input), columns, key, [], planner);
   return planner.isStreaming ? step : finalRowsOf(step);
 }

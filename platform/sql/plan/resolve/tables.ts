@@ -7,7 +7,7 @@ import { isTimestamp } from "../../types/index.ts";
 import { type PlanColumn, plainColumn } from "../base/column.ts";
 import { connectedTable } from "../base/connected-table.ts";
 import type { PlanContext } from "../base/context.ts";
-import { columnAt } from "../base/expression.ts";
+import { allColumns, columnAt } from "../base/expression.ts";
 import { checkMetadata } from "../base/metadata.ts";
 import { areUpserts, isNormalized } from "../base/upserts.ts";
 import { makeProject } from "../logical/make.ts";
@@ -37,29 +37,39 @@ export function readTable(path: ObjectPath, table: CatalogTable, context: PlanCo
       `${path.join(".")} sends updates without the old rows, so it needs a PRIMARY KEY (…) NOT ENFORCED that says which row is meant`,
       at,
     );
-  const stored = connected.columns.map(({ name, type }) => plainColumn(name, type));
-  const scan: LogicalNode = { kind: "scan", table: connected, reads: [...stored.keys()], columns: stored, at };
-  const scope = tableScope(stored, context);
+  // Only batch mode reads the origin, because further columns would change the stored state of streaming jobs.
+  const originKeys = context.settings.isStreaming ? [] : (abilities.upsertOrigin ?? []);
+  const hidden = originKeys.map((metadata) => ({
+    name: `$${metadata}`,
+    type: abilities.metadata.get(metadata)!.type,
+    metadata,
+  }));
+  const read = { ...connected, columns: [...connected.columns, ...hidden] };
+  const stored = read.columns.map(({ name, type }) => plainColumn(name, type));
+  const scan: LogicalNode = { kind: "scan", table: read, reads: [...stored.keys()], columns: stored, at };
+  const scope = tableScope(stored.slice(0, connected.columns.length), context);
+  const names = table.columns.map(({ name }) => name);
+  const values = table.columns.map(({ computed, name }) =>
+    computed === undefined
+      ? columnAt(
+          stored,
+          stored.findIndex((column) => column.name === name),
+        )
+      : typeExpression(computed, scope),
+  );
+  const hiddenValues = allColumns(stored).slice(connected.columns.length);
   const node =
-    stored.length === table.columns.length
+    connected.columns.length === table.columns.length
       ? scan
-      : makeProject(
-          scan,
-          table.columns.map(({ computed, name }) =>
-            computed === undefined
-              ? columnAt(
-                  stored,
-                  stored.findIndex((column) => column.name === name),
-                )
-              : typeExpression(computed, scope),
-          ),
-          table.columns.map(({ name }) => name),
-        );
+      : makeProject(scan, [...values, ...hiddenValues], [...names, ...hidden.map(({ name }) => name)]);
   const timed = table.watermark === null ? node : withWatermark(node, table, context, at);
   const { primaryKey } = table;
   if (primaryKey === null || !isNormalized(connected, context)) return timed;
   const key = primaryKey.columns.map((name) => timed.columns.findIndex((column) => column.name === name));
-  return { kind: "normalize", input: timed, key, columns: timed.columns };
+  const normalized = { kind: "normalize", input: timed, key, columns: timed.columns } as const;
+  if (hidden.length === 0) return normalized;
+  const origin = { tableName: path[2], columns: [...timed.columns.keys()].slice(names.length) };
+  return makeProject({ ...normalized, origin }, allColumns(timed.columns).slice(0, names.length), names);
 }
 
 function withWatermark(node: LogicalNode, table: CatalogTable, context: PlanContext, at: Place): LogicalNode {

@@ -95,9 +95,16 @@ function prune(node: LogicalNode, needed: ReadonlySet<number>): Pruned {
       };
     }
     case "normalize": {
-      const input = only(node.input, [...needed, ...node.key]);
+      const input = only(node.input, [...needed, ...node.key, ...(node.origin?.columns ?? [])]);
+      const origin = node.origin && { ...node.origin, columns: node.origin.columns.map(input.place) };
       return {
-        node: { ...node, input: input.node, key: node.key.map(input.place), columns: input.node.columns },
+        node: {
+          ...node,
+          input: input.node,
+          key: node.key.map(input.place),
+          columns: input.node.columns,
+          ...(origin && { origin }),
+        },
         place: input.place,
       };
     }
