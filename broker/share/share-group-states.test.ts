@@ -55,3 +55,9 @@ test.each([
   await states.reset(key, 2, 40);
   expect(writes).toEqual([{ stateEpoch, startOffset: 40 }]);
 });
+
+test("a further partition of a topic on which the group has begun starts at its first record", async () => {
+  const { states, writes } = statesWith(null);
+  await states.initialize("g", { stateEpoch: 2, topics, begun: new Set([key.topicId]) });
+  expect(writes[0]).toEqual({ stateEpoch: 2, startOffset: 0 });
+});

@@ -64,12 +64,13 @@ export class ShareGroupStates {
    * Creates the missing share state. Call this after a heartbeat that assigns partitions which the group does not list.
    * State that exists is kept: releases up to 0.4 deleted idle groups and left it behind, with the waiting jobs.
    */
-  async initialize(groupId: string, { stateEpoch, topics }: ShareInitialization): Promise<void> {
+  async initialize(groupId: string, { begun, stateEpoch, topics }: ShareInitialization): Promise<void> {
     const outcomes = await this.each(groupId, topics, (key) =>
       this.shares.persistently(async () => {
         const found = await this.shares.anywhere.summary(key);
         if (found.errorCode !== ErrorCode.NONE || found.state) return found;
-        return this.shares.anywhere.initialize(key, { stateEpoch, startOffset: startOffsetUnset });
+        const startOffset = begun?.has(key.topicId) ? 0 : startOffsetUnset;
+        return this.shares.anywhere.initialize(key, { stateEpoch, startOffset });
       }),
     );
     const isDone = outcomes.every(({ errorCode }) => errorCode === ErrorCode.NONE);

@@ -42,6 +42,8 @@ type Answer = ShareGroupHeartbeatResponseInit;
 export interface ShareInitialization {
   readonly stateEpoch: number;
   readonly topics: ReadonlyMap<Uuid, SharedTopic>;
+  /** The topics on which the group has begun already. Their further partitions start at their first record. */
+  readonly begun?: ReadonlySet<Uuid>;
 }
 
 export interface ShareHeartbeatAnswer {
@@ -312,7 +314,7 @@ export class ShareGroups {
       records.push(
         shareStatesRecord(group.groupId, { ...states, initializing: joinedTopics(states.initializing, missing) }),
       );
-    return { stateEpoch: groupEpoch, topics: missing };
+    return { stateEpoch: groupEpoch, topics: missing, begun: new Set(states.initialized.keys()) };
   }
 
   /**
