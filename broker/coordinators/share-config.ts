@@ -20,6 +20,7 @@ export interface DeadLetterTarget {
   readonly isMissing: boolean;
   /** The topic's `retention.ms`, or the one that it would get by default. */
   readonly retentionMs?: number;
+  readonly isCompacted?: boolean;
   readonly batchBytesMax: number;
   /** Why dead letters cannot be written to this topic; null if they can. */
   readonly problem: string | null;
@@ -106,6 +107,7 @@ export class ShareConfig {
       ...target,
       batchBytesMax: ofTopic.get("max.message.bytes"),
       retentionMs: Number(ofTopic.get("retention.ms")),
+      isCompacted: ofTopic.get("cleanup.policy").includes("compact"),
       problem: null,
     };
   }

@@ -165,3 +165,25 @@ test.each([
     expect(warnings).toEqual(neededMs === null ? [] : [expect.stringContaining(`retention.ms=${neededMs}`)]);
   },
 );
+
+test("a compacted topic gets its letters, and the log one warning", async () => {
+  const warnings: string[] = [];
+  const writer = new DeadLetterWriter(
+    {
+      key: { groupId: "g", topicId: "AAAAAAAAAAAAAAAAAAAAAQ" as never, partition: 0 },
+      partition: { topic: "t", name: "t-0", log: {} } as unknown as Partition,
+      isWanted: () => true,
+      target: () => ({ ...target, isCompacted: true, batchBytesMax: 1 }),
+      finish: async () => ErrorCode.NONE,
+    },
+    {
+      timers: {} as never,
+      clock: { wallMs: () => 1000, monotonicMs: () => 0 },
+      logger: { ...silentLogger, warn: (_, message) => void warnings.push(message) },
+      deadLetterTopics: { write: async () => ErrorCode.NONE } as unknown as DeadLetterTopics,
+    },
+  );
+  writer.add(ranges);
+  await new Promise(setImmediate);
+  expect([writer.waitingCount, warnings]).toEqual([0, [expect.stringContaining("cleanup.policy=delete")]]);
+});

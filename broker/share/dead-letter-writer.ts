@@ -66,6 +66,7 @@ export class DeadLetterWriter {
   private timer: TimerHandle | null = null;
   private goOn: (() => void) | null = null;
   private hasWarnedOfRetention = false;
+  private hasWarnedOfCompaction = false;
   private failureCount = 0;
   /**
    * The most dead letters in the next batch. After an error that a retry cannot fix, such as a batch that is too large, this is half the number of letters in
@@ -131,6 +132,12 @@ export class DeadLetterWriter {
     if (retentionMs !== null && !this.hasWarnedOfRetention) {
       this.hasWarnedOfRetention = true;
       const message = `${target.topic} deletes dead letters earlier than their source would; set its retention.ms=${retentionMs}`;
+      this.parts.logger.warn(this.names(), message);
+    }
+    // A refusal would drop all letters, so they are still written.
+    if (target.isCompacted && !this.hasWarnedOfCompaction) {
+      this.hasWarnedOfCompaction = true;
+      const message = `${target.topic} is compacted, so it loses dead letters that have the same key; set its cleanup.policy=delete`;
       this.parts.logger.warn(this.names(), message);
     }
     const batch = await this.nextBatch(target);

@@ -61,6 +61,7 @@ test.each<[Case, Configs | undefined]>([
   [{ source: days(2), told: { "log.retention.hours": "48" } }, {}],
   [{ source: days(2), told: { "log.retention.minutes": "2880" } }, {}],
   [{ source: days(2), told: { "log.retention.ms": "-1" } }, {}],
+  [{ source: {}, told: { "log.cleanup.policy": "compact" } }, { "cleanup.policy": "delete" }],
   [{ source: forever }, forever],
   [{ source: { "retention.ms": "9223372036854775807" } }, forever],
   [{ source: { "cleanup.policy": "compact" } }, forever],
@@ -78,4 +79,12 @@ test.each<[Case, string]>([
   [{ refused: { create: "POLICY_VIOLATION" } }, "dead may delete failed records earlier than source"],
 ])("%j changes nothing, and warns", async (given, warning) => {
   expect(await outcomeOf({ source: days(30), ...given })).toEqual([given.dead, expect.stringContaining(warning)]);
+});
+
+test.each(["compact", "compact,delete"])("a topic with cleanup.policy=%s is refused", async (policy) => {
+  await expect(outcomeOf({ dead: { "cleanup.policy": policy } })).rejects.toMatchObject({
+    code: "INVALID_CONFIG",
+    retriable: false,
+    message: expect.stringMatching(/dead is compacted.*cleanup.policy=delete/),
+  });
 });

@@ -26,6 +26,17 @@ interface Retention {
   readonly isDefault: boolean;
   /** What a new topic gets. */
   readonly defaultMs: number;
+  readonly isCompacted: boolean;
+  /** Whether a new topic would be compacted. */
+  readonly isCompactionDefault: boolean;
+}
+
+class CompactedTopicError extends KafkaError {
+  constructor(topic: string) {
+    const nextStep = `Name another topic, or run: blum topic alter ${topic} --set cleanup.policy=delete --set retention.ms=-1`;
+    const message = `topic ${topic} is compacted, so it would lose failed records that have the same key. ${nextStep}`;
+    super({ code: "INVALID_CONFIG", message, retriable: false, nextStep });
+  }
 }
 
 /** Kafka's default of seven days, for brokers that do not tell theirs. */
@@ -40,13 +51,14 @@ const unitsMs: Readonly<Record<string, number>> = {
  * Gives a topic for failed records the retention of its sources. A missing topic is created only if the cluster's
  * default may be too short. A `retention.ms` that was set on the topic is never changed. If it is too short, or if the
  * brokers refuse a request, this logs a warning: the failed records still have to be written.
+ * Rejects with INVALID_CONFIG if the topic is compacted.
  */
 export async function retainFailedRecords(admin: TopicAdmin, options: FailureRetention): Promise<void> {
   const { logger, sources, topic } = options;
   try {
     await lengthenRetention(admin, options);
   } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
+    if (!(error instanceof KafkaError) || error instanceof CompactedTopicError) throw error;
     logger.warn(
       { topic: topic.name, error: error.message },
       `${topic.name} may delete failed records earlier than ${sources.join(", ")} would; compare their retention.ms, or grant DescribeConfigs on these topics and AlterConfigs on ${topic.name}`,
@@ -66,15 +78,22 @@ async function lengthenRetention(admin: TopicAdmin, options: FailureRetention): 
     });
     return described.flatMap((each) => retentionOf(each) ?? []);
   };
+  let [own] = await describe([name]);
+  if (own?.isCompacted) throw new CompactedTopicError(name);
   const ofSources = await describe(sources);
   const neededMs = Math.max(retentionMsMin, ...ofSources.map(({ ms }) => ms));
   const value = Number.isFinite(neededMs) ? String(neededMs) : "-1";
-  let [own] = await describe([name]);
   if (own === undefined) {
-    if (neededMs === 0 || ofSources.some(({ isDefault, ms }) => isDefault && ms === neededMs)) return;
+    const wouldCompact = ofSources[0]?.isCompactionDefault;
+    const isDefaultEnough = neededMs === 0 || ofSources.some(({ isDefault, ms }) => isDefault && ms === neededMs);
+    if (isDefaultEnough && !wouldCompact) return;
     const defaultMs = ofSources[0]?.defaultMs ?? usualRetentionMs;
     // Unlike a later change, this needs no permission to alter the topic.
-    const configs = { ...topic.configs, ...(neededMs > defaultMs && { "retention.ms": value }) };
+    const configs = {
+      ...topic.configs,
+      ...(wouldCompact && { "cleanup.policy": "delete" }),
+      ...(neededMs > defaultMs && { "retention.ms": value }),
+    };
     const { error } = (await admin.createTopics([{ ...topic, configs }], { signal }))[0]!;
     // Too many replicas say nothing about retention. The caller meets this error when it creates the topic.
     if (error !== null && !["TOPIC_ALREADY_EXISTS", "INVALID_REPLICATION_FACTOR"].includes(error.code)) throw error;
@@ -100,9 +119,15 @@ function retentionOf({ entries, error }: DescribedConfigs): Retention | null {
   const ofBroker = retention?.synonyms.find(({ name }) => name in unitsMs);
   const defaultMs =
     ofBroker === undefined ? usualRetentionMs : limitOf(Number(ofBroker.value) * unitsMs[ofBroker.name]!);
-  if (policy?.value?.includes("delete") === false) return { ms: Number.POSITIVE_INFINITY, isDefault: false, defaultMs };
+  const compacts = (value: string | null | undefined): boolean => value?.includes("compact") === true;
+  const common = {
+    defaultMs,
+    isCompacted: compacts(policy?.value),
+    isCompactionDefault: compacts(policy?.synonyms.find(({ name }) => name === "log.cleanup.policy")?.value),
+  };
+  if (policy?.value?.includes("delete") === false) return { ms: Number.POSITIVE_INFINITY, isDefault: false, ...common };
   const ms = limitOf(Number(retention?.value ?? defaultMs));
-  return { ms, isDefault: retention?.source !== "dynamic-topic", defaultMs };
+  return { ms, isDefault: retention?.source !== "dynamic-topic", ...common };
 }
 
 /** Besides -1, Java's Long.MAX_VALUE is a common way to write "forever". */
