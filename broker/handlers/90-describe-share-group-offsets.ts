@@ -12,7 +12,7 @@ import {
 import type { Handler, RequestContext } from "../base/request-context.ts";
 import { AclOperation, ResourceType } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
-import { latestOffsets } from "../share/latest-offsets.ts";
+import { logOffsets } from "../share/log-offsets.ts";
 import type { ShareGroupStates } from "../share/share-group-states.ts";
 import { type GroupHandlerParts, mayOnGroup } from "./group-rules.ts";
 
@@ -62,8 +62,9 @@ async function describeGroup(
       const rows = partitions.map((partitionIndex) => ({ partitionIndex, ...unknown, errorCode }));
       return { topicName, topicId, partitions: rows };
     }
-    const ends = latestOffsets(parts, topicName, partitions);
-    const rows = partitions.map((partition) => describePartition(parts, { groupId, topicId, partition }, ends));
+    const ends = logOffsets(parts, topicName, partitions, "highWatermark");
+    const starts = logOffsets(parts, topicName, partitions, "logStartOffset");
+    const rows = partitions.map((partition) => describePartition(parts, { groupId, topicId, partition }, starts, ends));
     return { topicName, topicId, partitions: await Promise.all(rows) };
   });
   return { groupId, topics: await Promise.all(described), errorCode: ErrorCode.NONE };
@@ -72,6 +73,7 @@ async function describeGroup(
 async function describePartition(
   parts: Parts,
   key: ShareKey,
+  starts: Promise<ReadonlyMap<number, number>>,
   ends: Promise<ReadonlyMap<number, number>>,
 ): Promise<DescribedPartition> {
   const partitionIndex = key.partition;
@@ -81,7 +83,9 @@ async function describePartition(
   const { deliveryCompleteCount, leaderEpoch, startOffset } = state;
   const end = (await ends).get(partitionIndex);
   const isKnown = end !== undefined && startOffset >= 0 && deliveryCompleteCount >= 0;
-  const lag = isKnown ? Math.max(0, end - startOffset - deliveryCompleteCount) : -1;
+  // The stored start stays behind when retention deletes records, which then wait no longer.
+  const passed = Math.max(startOffset + deliveryCompleteCount, (await starts).get(partitionIndex) ?? 0);
+  const lag = isKnown ? Math.max(0, end - passed) : -1;
   const offsets = { startOffset: int64FromNumber(startOffset), leaderEpoch, lag: BigInt(lag) };
   return { partitionIndex, ...offsets, errorCode: ErrorCode.NONE };
 }

@@ -7,7 +7,7 @@ import { afterEach, expect, test } from "vitest";
 import { ShareCoordinator } from "../coordinators/share-coordinator.ts";
 import { DataCluster } from "../test-support/data-cluster.ts";
 import { DeadLetterTopics } from "./dead-letter-topics.ts";
-import { latestOffsets } from "./latest-offsets.ts";
+import { logOffsets } from "./log-offsets.ts";
 
 let cluster: DataCluster | null = null;
 afterEach(async () => {
@@ -64,12 +64,14 @@ test("the ends of partitions are known wherever they are led", { timeout: 30_000
     }
   }
   for (const node of [1, 2, 3])
-    expect([...(await latestOffsets(made.node(node).broker.parts, "t", [0, 1, 2]))].sort()).toEqual([
+    expect([...(await logOffsets(made.node(node).broker.parts, "t", [0, 1, 2], "highWatermark"))].sort()).toEqual([
       [0, 1],
       [1, 2],
       [2, 3],
     ]);
-  expect(await latestOffsets(made.node(1).broker.parts, "missing", [0])).toEqual(new Map());
+  expect(await logOffsets(made.node(1).broker.parts, "missing", [0], "highWatermark")).toEqual(new Map());
+  const starts = await logOffsets(made.node(1).broker.parts, "t", [0, 1, 2], "logStartOffset");
+  expect([...starts.values()]).toEqual([0, 0, 0]);
 });
 
 test("who asks a coordinator that never comes stops within a second of the broker", { timeout: 30_000 }, async () => {

@@ -172,3 +172,15 @@ test("a topic is forgotten, then the group is deleted; a consumer group of the n
   expect(await admin.listGroupOffsets("ledger")).toHaveLength(1);
   await admin.close();
 });
+
+test("deleted records do not count as lag", async () => {
+  await using admin = new Admin({ bootstrapServers: broker.bootstrap });
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  const place = { topic: "short", partition: 0 };
+  await producer.send(["a", "b", "c", "d"].map((value) => ({ ...place, value })));
+  await admin.alterShareGroupOffsets("late", [{ ...place, startOffset: 0 }]);
+  for (const offset of [1, 4]) {
+    await admin.deleteRecords([{ ...place, beforeOffset: offset }]);
+    expect((await json("describe", "late")).lag).toBe(4 - offset);
+  }
+});
