@@ -55,7 +55,7 @@ export class ShareCoordinator {
     const config = new ShareConfig(parts);
     this.config = config;
     const { settings } = parts.cluster;
-    this.creator = new TopicCreator(settings, parts.controllerChannel);
+    this.creator = new TopicCreator(settings, parts.controllerChannel, parts.logger);
     this.host = new CoordinatorShards<ShareStateShard, ShareCoordinatorRecord, never>(
       {
         topic: shareGroupStateTopic,

@@ -22,7 +22,10 @@ import { operationsOmitted } from "./60-describe-cluster.ts";
 import { originOf } from "./forward.ts";
 import { anyUnfencedBrokerId, isReachable, offlineReplicas, reachableBrokers } from "./reachable-brokers.ts";
 
-type MetadataParts = Pick<BrokerParts, "authorizer" | "metadata" | "cluster" | "clusterId" | "controllerChannel">;
+type MetadataParts = Pick<
+  BrokerParts,
+  "authorizer" | "metadata" | "cluster" | "clusterId" | "controllerChannel" | "logger"
+>;
 type Request = RequestOf<typeof ApiKey.Metadata>;
 type Context = RequestContext<typeof ApiKey.Metadata>;
 type Topic = ResponseInitOf<typeof ApiKey.Metadata>["topics"][number];
@@ -35,7 +38,7 @@ const topicIdFrom = 12;
 const creationMsMax = 30_000;
 
 export function createMetadataHandler(parts: MetadataParts): Handler<typeof ApiKey.Metadata> {
-  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel);
+  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel, parts.logger);
   return (request, context) => {
     const { image } = parts.metadata;
     const { apiVersion } = context;

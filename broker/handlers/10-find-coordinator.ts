@@ -10,7 +10,7 @@ import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
 import { reachableBrokers } from "./reachable-brokers.ts";
 
-type Parts = Pick<BrokerParts, "authorizer" | "metadata" | "cluster" | "controllerChannel">;
+type Parts = Pick<BrokerParts, "authorizer" | "metadata" | "cluster" | "controllerChannel" | "logger">;
 type Context = RequestContext<typeof ApiKey.FindCoordinator>;
 
 export const coordinatorKeyTypes = { group: 0, transaction: 1, share: 2 } as const;
@@ -19,7 +19,7 @@ const shareKeysFrom = 6;
 const creationMsMax = 30_000;
 
 export function createFindCoordinatorHandler(parts: Parts): Handler<typeof ApiKey.FindCoordinator> {
-  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel);
+  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel, parts.logger);
   return (request, context) => {
     const { apiVersion } = context;
     if (apiVersion < severalKeysFrom) {

@@ -24,7 +24,7 @@ const topicPollMs = 20;
 
 export function createAddOffsetsToTxnHandler(parts: Parts): Handler<typeof ApiKey.AddOffsetsToTxn> {
   const { authorizer, coordinators } = parts;
-  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel);
+  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel, parts.logger);
   return async (request, context) => {
     const { groupId, producerEpoch, producerId, transactionalId } = request;
     const answer = (errorCode: number) => ({ throttleTimeMs: 0, errorCode });

@@ -1,7 +1,9 @@
 // Creates topics on demand: the coordinators' internal topics, and topics that a Metadata request names while auto.create.topics.enable is on. One request for
 // a topic at a time.
+import type { Logger } from "@blumfeld/core/base";
 import {
   consumerOffsetsTopic,
+  isInternalTopic,
   shareGroupStateTopic,
   topicNameProblem,
   transactionStateTopic,
@@ -62,8 +64,12 @@ export class TopicCreator {
   private readonly settings: BrokerSettings;
   private readonly channel: ControllerChannel;
   private readonly underWay = new Set<string>();
+  private readonly logger: Pick<Logger, "warn">;
+  /** The last logged refusal of each internal topic. Clients ask again many times a second. */
+  private readonly refusals = new Map<string, string>();
 
-  constructor(settings: BrokerSettings, channel: ControllerChannel) {
+  constructor(settings: BrokerSettings, channel: ControllerChannel, logger: Pick<Logger, "warn">) {
+    this.logger = logger;
     this.settings = settings;
     this.channel = channel;
   }
@@ -90,10 +96,21 @@ export class TopicCreator {
     return outcomes;
   }
 
+  private warnOfReplicas(topic: string, reason: string): void {
+    if (!isInternalTopic(topic) || this.refusals.get(topic) === reason) return;
+    this.refusals.set(topic, reason);
+    this.logger.warn(
+      { topic, reason },
+      `${topic} cannot be created, so the clients that need it wait; start the missing brokers, or lower its replication factor in the brokers' settings`,
+    );
+  }
+
   private async request(topics: NewTopic[], origin: ControllerOrigin): Promise<void> {
     try {
       const request = { topics, timeoutMs: origin.timeoutMs, validateOnly: false };
-      await this.channel.request(ApiKey.CreateTopics, request, origin);
+      const response = await this.channel.request(ApiKey.CreateTopics, request, origin);
+      for (const { errorCode, errorMessage, name } of response.topics ?? [])
+        if (errorCode === ErrorCode.INVALID_REPLICATION_FACTOR) this.warnOfReplicas(name!, String(errorMessage));
     } catch {
       // If the request to create the topics fails, the error is ignored: the client that needs a topic retries, and the controller logs its own errors.
     } finally {

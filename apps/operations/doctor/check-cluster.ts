@@ -6,6 +6,7 @@ import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
+import { checkCoordinators } from "./coordinators.ts";
 import { checkCopies } from "./copies.ts";
 import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
@@ -53,6 +54,7 @@ export async function checkCluster(
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("transactions", () => checkTransactions(admin, seen)),
     ),
+    guarded("coordinators", () => checkCoordinators(admin, cluster.nodes)),
     guarded("features", () => checkFeatures(admin)),
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("hot topics", () => checkHotTopics(admin, seen, options)),
