@@ -46,6 +46,7 @@ export async function serveStatements(
     closing(part);
   if (log.failure === null) await queries.removeOldState(history);
   followCommands(log, queries, cleaner, () => backend.isTerminating || context.end());
+  server.parts.processingLog.onOpen = () => void declareProcessingLog(server, backend);
   await declareProcessingLog(server, backend);
   await warnOfUnimportedCommands(parts, log);
   cleaner.start();

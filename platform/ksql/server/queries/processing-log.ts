@@ -1,6 +1,6 @@
 // Writes the processing log: ksqlDB's JSON entries in a topic. It never holds up a query: what does not fit is counted.
-import { Producer } from "@blumfeld/client";
-import { type Counter, errorMessage, mebibyte } from "@blumfeld/core/base";
+import { KafkaError, Producer } from "@blumfeld/client";
+import { type Counter, errorMessage, mebibyte, type TimerHandle } from "@blumfeld/core/base";
 import type { Context } from "../base/server-settings.ts";
 import { topicExists } from "../users/user-cluster.ts";
 
@@ -29,6 +29,9 @@ export interface LogEntry {
 export const textLengthMax = 2000;
 const causesMax = 5;
 const unsentBytesMax = 4 * mebibyte;
+/** Missing brokers usually come within moments. Other obstacles, such as permissions, wait for a person. */
+const brokersRetryMs = 2000;
+const otherRetryMs = 60_000;
 
 /** Returns the messages of an error and of its causes, the outermost first. */
 function messagesOf(error: unknown): string[] {
@@ -60,12 +63,17 @@ export function entryText(logger: string, time: number, entry: LogEntry, shown: 
 
 export class ProcessingLog {
   readonly topic: string;
+  /** Called when the topic has become usable. */
+  onOpen: (() => void) | null = null;
   readonly #context: Context;
   readonly #shown: "nothing" | "errors" | "rows";
   readonly #omitted: Counter;
   #producer: Producer | null = null;
   #unsentBytes = 0;
   #isFailing = false;
+  #isClosed = false;
+  /** Null unless an attempt to open the log has failed. */
+  #retry: TimerHandle | null = null;
 
   /**
    * Chooses the log's topic, and how much its entries show. On a server with logins, the readers of the log may lack
@@ -95,10 +103,10 @@ export class ProcessingLog {
 
   /**
    * Creates the topic if the settings ask for that, and opens the producer. If the topic cannot be used, the server
-   * runs without the log.
+   * runs without the log, and tries again.
    */
   async start(): Promise<void> {
-    const { admin, cluster, logger, settings } = this.#context;
+    const { admin, cluster, logger, settings, timers } = this.#context;
     try {
       if (!(await topicExists(admin, this.topic))) {
         if (!settings.get("ksql.logging.processing.topic.auto.create")) return;
@@ -107,9 +115,16 @@ export class ProcessingLog {
         const { error } = (await admin.createTopics([{ name: this.topic, partitions, replicationFactor }]))[0]!;
         if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
       }
+      if (this.#isClosed) return;
       this.#producer = new Producer({ ...cluster, allowAutoTopicCreation: false });
+      if (this.#retry !== null) logger.info({ topic: this.topic }, "the processing log is on");
+      this.onOpen?.();
     } catch (err) {
-      logger.warn({ err, topic: this.topic }, "the processing log is off, because its topic cannot be used");
+      if (this.#isClosed) return;
+      if (this.#retry === null)
+        logger.warn({ err, topic: this.topic }, "the processing log is off until its topic can be used");
+      const lacksBrokers = err instanceof KafkaError && err.code === "INVALID_REPLICATION_FACTOR";
+      this.#retry = timers.after(lacksBrokers ? brokersRetryMs : otherRetryMs, () => void this.start());
     }
   }
 
@@ -133,6 +148,8 @@ export class ProcessingLog {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#retry?.cancel();
     const producer = this.#producer;
     this.#producer = null;
     await producer?.close({ timeoutMs: 2000 });
