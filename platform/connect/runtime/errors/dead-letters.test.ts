@@ -35,3 +35,16 @@ test("a new queue has the retention of its source, also on a cluster that is too
   await ensureDeadLetterTopic(admin, "dead", 3, false, { sources: ["orders"], logger: silentLogger });
   expect(created).toEqual([{ name: "dead", partitions: 1, configs: { "retention.ms": "-1" } }]);
 });
+
+test("each source gives the queue its retention once, before its offsets may be committed", async () => {
+  const producer = { send: async () => {}, flush: async () => {} } as unknown as Producer;
+  const retain = vi.fn(async (source: string) => {
+    await new Promise(setImmediate);
+    if (source === "late") throw new Error("it is compacted");
+  });
+  const options = { id: { connector: "sink", task: 0 }, topic: "dead", hasContextHeaders: false, hide: String };
+  const letters = new DeadLetters({ ...options, producer, retain }, {} as ErrorCounts);
+  for (const topic of ["early", "early", "late"]) letters.write({ topic, headers: [] } as unknown as Message, "no");
+  await expect(letters.settled()).rejects.toThrow("it is compacted");
+  expect(retain.mock.calls).toEqual([["early"], ["late"]]);
+});

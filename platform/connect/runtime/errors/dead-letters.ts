@@ -23,6 +23,8 @@ export interface DeadLettersOptions {
   readonly producer: Producer;
   /** Returns the text without the connector's secrets. */
   readonly hide: (text: string) => string;
+  /** Gives the queue the retention of a topic. It is called once, at the topic's first dead letter. */
+  readonly retain?: (source: string) => Promise<void>;
 }
 
 const prefix = "__connect.errors.";
@@ -32,6 +34,7 @@ const errorTextCharactersMax = 16_384;
 export class DeadLetters {
   readonly #options: DeadLettersOptions;
   readonly #counts: ErrorCounts;
+  readonly #retained = new Map<string, Promise<void>>();
   #isOpen = false;
   #failure: { readonly error: unknown } | null = null;
 
@@ -42,7 +45,13 @@ export class DeadLetters {
 
   /** Starts to write a dead letter with this message. Wait for `settled` before the message's offset is committed. */
   write(message: Message, error: unknown): void {
-    const { hasContextHeaders, hide, id, producer, topic } = this.#options;
+    const { hasContextHeaders, hide, id, producer, retain, topic } = this.#options;
+    if (retain !== undefined && !this.#retained.has(message.topic)) {
+      const retained = retain(message.topic).catch((cause: unknown) => {
+        this.#failure ??= { error: cause };
+      });
+      this.#retained.set(message.topic, retained);
+    }
     const own = message.headers.map(({ key, value }): readonly [string, Bytes] => [key, value]);
     const headers = hasContextHeaders ? [...own, ...contextHeaders(id, message, error, hide)] : own;
     const { key, timestamp, value } = message;
@@ -61,6 +70,7 @@ export class DeadLetters {
     if (this.#isOpen) {
       this.#isOpen = false;
       await this.#options.producer.flush();
+      await Promise.all(this.#retained.values());
     }
     if (this.#failure === null) return;
     const { error } = this.#failure;

@@ -1,6 +1,6 @@
 // Creates what one run of a sink task needs, such as its Kafka clients, runs the task, and closes everything again.
 
-import { Admin, Consumer, Producer, type Subscription } from "@blumfeld/client";
+import { Admin, Consumer, Producer, retainFailedRecords, type Subscription } from "@blumfeld/client";
 import { javaRegExp } from "@blumfeld/core/java";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { isBesideBroker, removePredecessors } from "@blumfeld/service";
@@ -123,7 +123,8 @@ async function deadLettersOf(
   const { config, id, logger, secrets } = control;
   const topic = settings.get("errors.deadletterqueue.topic.name");
   if (topic === "") return null;
-  await using admin = new Admin(adminOptions(taskClient(parts, control, "adminclient", id, logger)));
+  const newAdmin = () => new Admin(adminOptions(taskClient(parts, control, "adminclient", id, logger)));
+  await using admin = newAdmin();
   const factor = "errors.deadletterqueue.topic.replication.factor";
   const subscription = subscriptionOf(settings);
   const sources =
@@ -134,7 +135,12 @@ async function deadLettersOf(
   const producer = new Producer(deadLetterProducerOptions(taskClient(parts, control, "dlq-producer", id, logger)));
   closers.add(() => producer.close({ timeoutMs: 0 }));
   const hasContextHeaders = settings.get("errors.deadletterqueue.context.headers.enable");
-  return new DeadLetters({ id, topic, hasContextHeaders, producer, hide: secrets.hide }, counts.errors);
+  // A source may be created after the task has started, whether a pattern selects it or a list.
+  const retain = async (source: string): Promise<void> => {
+    await using later = newAdmin();
+    await retainFailedRecords(later, { topic: { name: topic }, sources: [source], logger });
+  };
+  return new DeadLetters({ id, topic, hasContextHeaders, producer, retain, hide: secrets.hide }, counts.errors);
 }
 
 function errorsOf(
