@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { decodeText } from "@blumfeld/core/base";
 import { parseProperties } from "@blumfeld/core/model/settings";
+import { bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import {
   type Profile,
@@ -224,4 +225,8 @@ function remove(io: CliIo, names: readonly string[]): void {
   const current = all.current !== null && names.includes(all.current) ? null : all.current;
   writeProfiles(io.environment, { current, profiles });
   io.out(names.map((name) => `deleted ${name}\n`).join(""));
+  const ofShell = io.environment.BLUM_PROFILE;
+  if (ofShell) {
+    if (names.includes(ofShell)) io.out(`BLUM_PROFILE still names ${ofShell}, so commands fail until you unset it\n`);
+  } else if (current !== all.current) io.out(`no profile is in use, so commands now go to ${bootstrapOf(io, {})}\n`);
 }

@@ -9,9 +9,13 @@ import { neighbourSettings } from "../services/neighbour-settings.ts";
 const environment = { HOME: mkdtempSync(join(tmpdir(), "blumfeld-services-")), BLUM_CONNECT: "http://shell" };
 afterAll(() => rmSync(environment.HOME, { recursive: true }));
 
-async function profile(line: string): Promise<string> {
+async function profile(line: string, variables = {}): Promise<string> {
   const texts: string[] = [];
-  const io = { ...processIo, environment, out: (text: string) => void texts.push(text) };
+  const io = {
+    ...processIo,
+    environment: { ...environment, ...variables },
+    out: (text: string) => void texts.push(text),
+  };
   await createProfileCommand(io).parseAsync(line.split(" "), { from: "user" });
   return texts.join("");
 }
@@ -47,4 +51,15 @@ test("a service that starts on a profile's cluster gets the profile's other serv
   expect(await neighbourSettings(io, { profile: "east" }, neighbours, true)).toEqual(ofProfile);
   expect(await neighbourSettings(io, { bootstrap: "west:9092" }, neighbours, true)).toEqual(ofShell);
   expect(await neighbourSettings(io, null, neighbours, true)).toEqual(ofShell);
+});
+
+test.each([
+  [" --use", {}, "no profile is in use, so commands now go to 127.0.0.1:9092\n"],
+  [" --use", { BLUM_BOOTSTRAP: "west:9092" }, "no profile is in use, so commands now go to west:9092\n"],
+  [" --use", { BLUM_PROFILE: "other" }, ""],
+  ["", { BLUM_PROFILE: "old" }, "BLUM_PROFILE still names old, so commands fail until you unset it\n"],
+  ["", {}, ""],
+])("deleting a profile%s with %j says where commands go", async (use, variables, told) => {
+  await profile(`create old -b old:9092${use}`);
+  expect(await profile("delete old", variables)).toBe(`deleted old\n${told}`);
 });
