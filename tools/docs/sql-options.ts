@@ -56,6 +56,7 @@ export async function sqlOptionsDocument(): Promise<string> {
     "## Settings of a session",
     "Set them with `SET 'name' = 'value';` or `blum sql -s name=value`. [Jobs](jobs.md) explains those for checkpoints,\n" +
       "restarts and state. `blum sql` runs statements from its command line in batch mode unless you set another mode.",
+    "If one of them is an `INSERT`, or if a gateway runs them, the default for all of them is streaming mode.",
     table("setting", after(await sqlSettingLines(), "sql setting "), new Map()),
   ];
   return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
