@@ -155,8 +155,12 @@ export class FailedMessages {
 
   /** For a source that `open` did not know: a pattern has selected it, or it was created later. */
   async #retain(name: string, source: string): Promise<void> {
-    await using admin = new Admin(this.#options);
-    await retainFailedRecords(admin, { topic: { name }, ...this.#retentionOf(name, [source]) });
+    const admin = new Admin(this.#options);
+    try {
+      await retainFailedRecords(admin, { topic: { name }, ...this.#retentionOf(name, [source]) });
+    } finally {
+      await admin.close();
+    }
   }
 
   #retryTopicsOf(topic: string): string[] {
