@@ -133,6 +133,8 @@ test("a topic that takes none any more lets the group go on, and a closed writer
 test.each([
   [30, true, 7, 30],
   [7, true, 7, null],
+  [0, true, 7, null],
+  [7, true, 0, 7],
   [-1, true, 7, -1],
   [2 ** 63, true, 7, -1],
   [1, false, 7, -1],

@@ -78,15 +78,15 @@ test.each([
   { kind: "earliest", startOffset: -1, errorCode: ErrorCode.NONE, stored: [] },
 ])("a beginning that a restart would change is stored before any delivery: %j", async (row) => {
   const { errorCode, kind, startOffset } = row;
-  const partition = { leaderEpoch: 1, isLeader: true, log: { logStartOffset: 0, highWatermark: 7 }, park() {} };
-  const stored: number[] = [];
+  const partition = { leaderEpoch: 4, isLeader: true, log: { logStartOffset: 0, highWatermark: 7 }, park() {} };
+  const stored: object[] = [];
   const shares = {
     config: { limits: () => ({}), offsetReset: () => ({ kind }) },
     persistently: (ask: () => unknown) => ask(),
     anywhere: {
       read: async () => ({ errorCode: ErrorCode.NONE, state: { stateEpoch: 1, startOffset, batches: [] } }),
-      write: async (_key: unknown, write: { startOffset: number }) => {
-        stored.push(write.startOffset);
+      write: async (_key: unknown, write: object) => {
+        stored.push(write);
         return { errorCode };
       },
     },
@@ -94,7 +94,8 @@ test.each([
   const key = { groupId: "g", topicId: "AAAAAAAAAAAAAAAAAAAAAQ" as never, partition: 0 };
   const hosted = new HostedSharePartition(key, partition as unknown as Partition, { shares } as unknown as HostedParts);
   await hosted.loaded;
-  expect(stored).toEqual(row.stored);
+  const untouched = { stateEpoch: 1, leaderEpoch: 4, deliveryCompleteCount: 0, stateBatches: [] };
+  expect(stored).toEqual(row.stored.map((offset) => ({ ...untouched, startOffset: offset })));
   expect(hosted.state === null).toBe(errorCode !== ErrorCode.NONE);
   if (errorCode !== ErrorCode.NONE) expect(hosted.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER);
 });

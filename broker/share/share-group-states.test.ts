@@ -1,5 +1,6 @@
 // Tests groups that meet share state which they do not list, as releases up to 0.4 left it behind.
 import type { Uuid } from "@blumfeld/core/base";
+import { TestShard } from "@blumfeld/core/coordinator/group/test-support";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { ShareGroupStates } from "./share-group-states.ts";
@@ -60,4 +61,15 @@ test("a further partition of a topic on which the group has begun starts at its 
   const { states, writes } = statesWith(null);
   await states.initialize("g", { stateEpoch: 2, topics, begun: new Set([key.topicId]) });
   expect(writes[0]).toEqual({ stateEpoch: 2, startOffset: 0 });
+});
+
+test("a topic's partitions are all known, also while only some of them have their state", async () => {
+  const both = new Map([[key.topicId, { name: "jobs", partitions: new Set([0, 1]) }]]);
+  const coordinator = TestShard.empty();
+  coordinator.decide(({ share }) => share.alterOffsets("g", both));
+  coordinator.decide(({ share }) => share.initialized("g", topics));
+  const read = (_groupId: string, _what: string, look: (shard: unknown) => unknown, reply: (outcome: object) => void) =>
+    reply({ errorCode: ErrorCode.NONE, answer: look(coordinator.shard) });
+  const { group } = await new ShareGroupStates({ read } as never, null as never, null as never).known("g");
+  expect([group?.initialized, group?.all]).toEqual([topics, both]);
 });

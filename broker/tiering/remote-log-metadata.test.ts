@@ -1,4 +1,5 @@
-import { ErrorCode } from "@blumfeld/core/protocol";
+import { uuidZero } from "@blumfeld/core/base";
+import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { remoteLogMetadataTopic } from "@blumfeld/core/tiering";
 import { expect, test, vi } from "vitest";
 import { RemoteLogMetadata, type RemoteLogMetadataParts } from "./remote-log-metadata.ts";
@@ -21,7 +22,9 @@ function look(partition: object, errorCode: number = ErrorCode.NONE) {
 }
 
 test("the topic gets its missing replica on a running broker", () => {
-  expect(look({}).request.mock.calls[0]![1]).toMatchObject({
+  const [key, request] = look({}).request.mock.calls[0]!;
+  expect(key).toBe(ApiKey.AlterPartitionReassignments);
+  expect(request).toMatchObject({
     topics: [{ name: remoteLogMetadataTopic, partitions: [{ partitionIndex: 0, replicas: [1, 2, 4] }] }],
     allowReplicationFactorChange: true,
   });
@@ -38,3 +41,25 @@ test("a refusal is logged", async () => {
   const { warn } = look({}, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
   await expect.poll(() => warn.mock.calls[0]?.[1]).toContain("no room");
 });
+
+test.each<[number, Record<string, string>, number, number, string]>([
+  [1, {}, 1, 50, "-1"],
+  [4, {}, 3, 50, "-1"],
+  [4, { "replication.factor": "2", "num.partitions": "5", "retention.ms": "9000" }, 2, 5, "9000"],
+])(
+  "with %i brokers and %j, the new topic has %i replicas",
+  (brokerCount, given, replicationFactor, numPartitions, value) => {
+    const request = vi.fn(async (_key: number, _request: unknown) => ({ topics: [] }));
+    const parts = {
+      image: () => ({ brokers: { size: brokerCount }, topics: new Map() }),
+      settings: {
+        get: (name: string) => (name === "remote.log.metadata.manager.impl.prefix" ? "own." : ""),
+        textOfUnknown: (name: string) => given[name.replace("own.remote.log.metadata.topic.", "")],
+      },
+      channel: { request },
+    };
+    new RemoteLogMetadata(parts as unknown as RemoteLogMetadataParts).segmentsOf(uuidZero, 0);
+    const configs = expect.arrayContaining([{ name: "retention.ms", value }]);
+    expect(request.mock.calls[0]![1]).toMatchObject({ topics: [{ numPartitions, replicationFactor, configs }] });
+  },
+);

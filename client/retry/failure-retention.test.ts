@@ -5,6 +5,7 @@ import { KafkaError } from "../base/errors.ts";
 import { retainFailedRecords } from "./failure-retention.ts";
 
 type Configs = Readonly<Record<string, string>>;
+type Asked = Parameters<Admin["describeConfigs"]>[1];
 
 interface Case {
   readonly source?: Configs;
@@ -29,17 +30,23 @@ async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source, told 
     if (refused[request] === undefined) topics.dead = configs;
     return [{ error: errorOf(refused[request]) }] as never;
   };
-  const describe = (own: Configs | undefined) => ({
+  const ofBroker = (setting: string) =>
+    Object.entries(told)
+      .filter(([name]) => name.startsWith(`log.${setting.split(".")[0]}.`))
+      .map(([name, value]) => ({ name, value }));
+  const describe = (own: Configs | undefined, { includeSynonyms, keys }: Asked = {}) => ({
     error: errorOf(own === undefined ? "UNKNOWN_TOPIC_OR_PARTITION" : refused.describe),
-    entries: Object.entries({ ...days(2), "cleanup.policy": "delete", ...own }).map(([name, value]) => ({
-      name,
-      value,
-      synonyms: [{ name, value }, ...Object.entries(told).map((pair) => ({ name: pair[0], value: pair[1] }))],
-      source: own?.[name] === undefined ? "default" : "dynamic-topic",
-    })),
+    entries: Object.entries({ "cleanup.policy": "delete", ...days(2), ...own })
+      .filter(([name]) => keys?.includes(name) ?? true)
+      .map(([name, value]) => ({
+        name,
+        value,
+        synonyms: includeSynonyms ? [{ name, value }, ...ofBroker(name)] : [],
+        source: own?.[name] === undefined ? "default" : "dynamic-topic",
+      })),
   });
   const admin: Pick<Admin, "alterConfigs" | "createTopics" | "describeConfigs"> = {
-    describeConfigs: async (resources) => resources.map(({ name }) => describe(topics[name])) as never,
+    describeConfigs: async (resources, asked) => resources.map(({ name }) => describe(topics[name], asked)) as never,
     createTopics: async ([topic]) => set("create", topic!.configs),
     alterConfigs: async ([one]) => set("alter", { [one!.changes[0]!.name]: one!.changes[0]!.value! }),
   };
@@ -51,6 +58,7 @@ async function outcomeOf({ dead, refused = {}, retentionMsMin = 0, source, told 
 test.each<[Case, Configs | undefined]>([
   [{}, undefined],
   [{ source: {} }, undefined],
+  [{ source: days(0) }, undefined],
   [{ source: days(1) }, {}],
   [{ source: days(3) }, days(3)],
   [{ source: days(30), refused: { alter: denied } }, days(30)],

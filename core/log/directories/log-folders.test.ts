@@ -1,10 +1,10 @@
 // A new log never gets the files or the offsets of another, whatever the disk does with names and renames.
 import { DesktopDisk } from "@blumfeld/testing/support/log/desktop-disk.ts";
 import { asClient, logWorld, manualTimers, plainBatch, quietLogger } from "@blumfeld/testing/support/log/fixtures.ts";
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { randomUuid, seededRandom } from "../../base/index.ts";
 import { offsetOf, type TopicPartition } from "../../model/index.ts";
-import { LogManager, type LogManagerOptions, logConfigDefaults, type PartitionLog } from "../index.ts";
+import { directoryFile, LogManager, type LogManagerOptions, logConfigDefaults, type PartitionLog } from "../index.ts";
 
 const random = seededRandom(1);
 const partitionOf = (topic: string): TopicPartition => ({ topic, partition: 0 }) as TopicPartition;
@@ -34,10 +34,14 @@ beforeEach(() => {
 
 function create(topic: string, recordCount: number, directory = "/one"): PartitionLog {
   const log = manager.getOrCreate(partitionOf(topic), { topicId: randomUuid(random), directory });
+  append(log, recordCount);
+  return log;
+}
+
+function append(log: PartitionLog, recordCount: number): void {
   log.append(plainBatch(recordCount), asClient(logWorld()));
   log.writePending();
   log.setHighWatermark(log.logEndOffset);
-  return log;
 }
 
 function foldersIn(directory = "/one"): string[] {
@@ -56,6 +60,10 @@ function allowRenames(): void {
 async function move(topic: string, directory: string, meanwhile = (): unknown => null): Promise<void> {
   manager.moveReplica(partitionOf(topic), directory);
   meanwhile();
+  await finishMoves();
+}
+
+async function finishMoves(): Promise<void> {
   while ([...manager.replicaMoves()].length > 0) {
     await new Promise(setImmediate);
     timers.advance(100);
@@ -181,4 +189,97 @@ test.each(["EPERM", "EIO"])("a move whose second rename fails with %s keeps the 
   expect(foldersIn("/two")).toEqual(["orders-0"]);
   await start();
   expect(manager.log(orders)?.logEndOffset).toBe(3);
+});
+
+test("records that arrive while a move syncs its copy are moved too", async () => {
+  const log = create("orders", 3);
+  await move("orders", "/two", () => {
+    const { future } = [...manager.replicaMoves()][0]!;
+    vi.spyOn(future, "flushAsync").mockImplementationOnce(async () => append(log, 2));
+  });
+  const moved = manager.log(orders)!;
+  expect(moved).toMatchObject({ path: "/two/orders-0", logEndOffset: 5 });
+  expect(moved.read(offsetOf(4), { bytesMax: 1000, upTo: moved.logEndOffset, minOneBatch: true }).kind).toBe("slice");
+});
+
+test("a move makes its first rename durable before the second, so a power cut leaves one replica", async () => {
+  create("orders", 3);
+  const syncs: string[] = [];
+  disk.syncDirectory = (path) => void syncs.push(`${path}: ${foldersIn("/one")}, ${foldersIn("/two")}`);
+  await move("orders", "/two");
+  expect(syncs.slice(-2)).toEqual(["/one: orders-0-delete, orders-0-future", "/two: orders-0-delete, orders-0"]);
+});
+
+test.each([
+  { event: "nothing", meanwhile: () => {}, path: "/two/orders-0" },
+  { event: "a twin", meanwhile: () => create("ORDERS", 1, "/two"), path: "/one/orders-0" },
+  { event: "a deletion", meanwhile: () => manager.delete(orders), path: undefined },
+])("with $event in the way of an interrupted move, the replica ends in $path", async ({ meanwhile, path }) => {
+  create("orders", 3);
+  manager.moveReplica(orders, "/two");
+  await manager.close({ brokerEpoch: 1 });
+  await start();
+  meanwhile();
+  await new Promise(setImmediate);
+  await finishMoves();
+  expect(manager.log(orders)?.path).toBe(path);
+});
+
+test("after a crash between the renames of a move, the copy is the replica", async () => {
+  create("orders", 3);
+  failRenames(/-future$/);
+  await move("orders", "/two");
+  allowRenames();
+  await start();
+  expect(manager.log(orders)).toMatchObject({ path: "/two/orders-0", logEndOffset: 3 });
+});
+
+test("a deleted folder is removed after its delay, and a stray one is kept", async () => {
+  let nowMs = 0;
+  await start({ clock: { wallMs: () => nowMs, monotonicMs: () => nowMs } });
+  create("orders", 3);
+  create("orders", 1);
+  manager.delete(orders);
+  nowMs = logConfigDefaults.fileDeleteDelayMs - 1;
+  await manager.removalTick();
+  expect(foldersIn()).toEqual(["orders-0-delete", "orders-0-stray"]);
+  nowMs++;
+  await manager.removalTick();
+  expect(foldersIn()).toEqual(["orders-0-stray"]);
+});
+
+test.each([false, true])("another program's file stays where it is when its log goes (stray: %s)", async (isStray) => {
+  create("orders", 3);
+  disk.writeFileAtomic("/one/orders-0/notes.txt", Buffer.from("mine"));
+  await manager.close({ brokerEpoch: 1 });
+  await start({ isStray: () => isStray });
+  manager.delete(orders);
+  expect(String(disk.readFile("/one/orders-0/notes.txt"))).toBe("mine");
+});
+
+test("a caller that knows no topic id gets the existing log", () => {
+  const log = create("orders", 3);
+  expect(manager.getOrCreate(orders, { topicId: null })).toBe(log);
+});
+
+test("a name leaves the checkpoints before it is used again, even if others were deleted after it", async () => {
+  const topics = ["orders", "other"];
+  for (const topic of topics) create(topic, 1);
+  const checkpoints = [directoryFile.cleanedOffsets, directoryFile.logStartOffsets].map((name) => `/one/${name}`);
+  await manager.close({ brokerEpoch: 1 });
+  for (const path of checkpoints) disk.writeFileAtomic(path, Buffer.from("0\n1\norders 0 1\n"));
+  await start();
+  for (const topic of topics) manager.delete(partitionOf(topic));
+  create("orders", 3);
+  for (const path of checkpoints) expect(String(disk.readFile(path))).not.toContain("orders 0 1");
+});
+
+test("a disk that tells cases apart opens each folder under its own name", async () => {
+  disk = new DesktopDisk();
+  await start();
+  const topics = ["orders", "Orders", "users"];
+  const ids = topics.map((topic) => create(topic, 1).topicId);
+  disk.makeDirectory("/one/lost+found");
+  await start({ spellingOf: (topic) => (topic === "users" ? "Users" : "Orders") });
+  expect(topics.map((topic) => manager.log(partitionOf(topic))?.topicId)).toEqual(ids);
 });

@@ -1,8 +1,9 @@
 // Tests the check for expired offsets. It looks at the groups in many short steps, so that a million groups do not block the event loop. Every group must be
 // checked, even if groups are created and deleted in the meantime.
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { expiryWorkMax } from "../group-administration.ts";
 import { TestShard } from "../test-support/test-shard.ts";
+import { deletionBytesMax } from "./group-offsets.ts";
 
 function commit(test: TestShard, groupId: string, partitionIndex = 0): void {
   const partition = { partitionIndex, committedOffset: 1n, committedLeaderEpoch: -1, committedMetadata: "" };
@@ -65,21 +66,73 @@ test("a share group without members never expires", () => {
   expect(shard.reloaded().shard.group("queue")?.stateName()).toBe("Empty");
 });
 
+const firstJoin = {
+  groupId: "new",
+  memberId: "",
+  groupInstanceId: null,
+  sessionTimeoutMs: 10_000,
+  rebalanceTimeoutMs: 10_000,
+  protocolType: "consumer",
+  protocols: [{ name: "range", metadata: Buffer.alloc(0) }],
+  reason: null,
+};
+
 test("a classic group stays as long as its first member may come back with its id", () => {
   const shard = TestShard.empty({ config });
-  const request = {
-    groupId: "new",
-    memberId: "",
-    groupInstanceId: null,
-    sessionTimeoutMs: 10_000,
-    rebalanceTimeoutMs: 10_000,
-    protocolType: "consumer",
-    protocols: [{ name: "range", metadata: Buffer.alloc(0) }],
-    reason: null,
-  };
-  shard.decide((groups, nowMs) => groups.joinGroup(request, client, () => {}, nowMs));
+  shard.decide((groups, nowMs) => groups.joinGroup(firstJoin, client, () => {}, nowMs));
   shard.pass(9000);
   expect(shard.shard.group("new")?.stateName()).toBe("Empty");
   shard.pass(3000);
   expect(shard.shard.group("new")).toBeUndefined();
+});
+
+test("a classic group without offsets stays while it has a member", () => {
+  const shard = TestShard.empty({ config });
+  // Before version 4, a member joins without asking for its id first.
+  shard.decide((groups, nowMs) => groups.joinGroup(firstJoin, { ...client, apiVersion: 3 }, () => {}, nowMs));
+  shard.pass(5000);
+  expect(shard.shard.group("new")?.isEmpty).toBe(false);
+});
+
+test("a consumer group without offsets expires only after its last member has left", () => {
+  const shard = TestShard.empty({ config });
+  const request = {
+    groupId: "new",
+    memberId: "m",
+    instanceId: null,
+    rackId: null,
+    rebalanceTimeoutMs: 10_000,
+    subscribedTopicNames: ["t"],
+    subscribedTopicRegex: null,
+    serverAssignor: null,
+    topicPartitions: [],
+  };
+  const existsAfterHeartbeat = (memberEpoch: number): boolean => {
+    shard.decide((groups, nowMs) => groups.consumerGroupHeartbeat({ ...request, memberEpoch }, client, nowMs));
+    shard.pass(3000);
+    return shard.shard.group("new") !== undefined;
+  };
+  expect(existsAfterHeartbeat(0)).toBe(true);
+  expect(existsAfterHeartbeat(-1)).toBe(false);
+});
+
+test("a step ends with the tombstone that fills it, for expired offsets and for those of a deleted topic", () => {
+  const shard = TestShard.empty({ config });
+  // With the topic's name and 48 bytes of framing, a tombstone takes a 16th of a step.
+  const groupId = "g".repeat(deletionBytesMax / 16 - "t".length - 48);
+  for (let partition = 0; partition < 20; partition++) commit(shard, groupId, partition);
+  shard.commit();
+  expect(shard.shard.offsets.deleteTopics(new Set(["t"])).records).toHaveLength(16);
+  shard.pass(1500);
+  expect(shard.shard.store.ofGroup(groupId)?.get("t")?.size).toBe(4);
+});
+
+test("an old offset does not expire while a transaction is about to replace it", () => {
+  const shard = TestShard.empty({ config });
+  for (const partition of [0, 1]) commit(shard, "g", partition);
+  shard.commit();
+  const { store } = shard.shard;
+  vi.spyOn(store, "hasPending").mockImplementation((...place) => place.join() === "g,t,1");
+  shard.pass(1500);
+  expect([...store.ofGroup("g")!.get("t")!.keys()]).toEqual([1]);
 });

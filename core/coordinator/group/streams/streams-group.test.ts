@@ -404,3 +404,13 @@ function obey(test: TestShard, member: Believer): void {
   if (answer.activeTasks != null)
     member.owned = { active: answer.activeTasks as TaskIds[], standby: answer.standbyTasks as TaskIds[] };
 }
+
+it("a group without offsets expires only after its last member has left", () => {
+  const shard = TestShard.empty({ config: { streams: streamsConfig({}), offsetsRetentionCheckIntervalMs: 1000 } });
+  beat(shard, "a", 0);
+  shard.pass(2000);
+  expect(groupOf(shard).isEmpty).toBe(false);
+  beat(shard, "a", -1);
+  shard.pass(2000);
+  expect(shard.shard.group(groupId)).toBeUndefined();
+});

@@ -48,3 +48,16 @@ test("each source gives the queue its retention once, before its offsets may be 
   await expect(letters.settled()).rejects.toThrow("it is compacted");
   expect(retain.mock.calls).toEqual([["early"], ["late"]]);
 });
+
+test.each([
+  { code: "INVALID_REPLICATION_FACTOR", isChosen: true, factors: [3] },
+  { code: "INVALID_REPLICATION_FACTOR", isChosen: false, factors: [3, undefined] },
+  { code: "POLICY_VIOLATION", isChosen: false, factors: [3] },
+])("only a default that is too high gives way to the cluster's, and only once: %j", async (row) => {
+  const createTopics = vi.fn(async (_: NewTopic[]) => [{ error: { code: row.code, message: "refused" } }]);
+  const missing = async () => [{ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } }];
+  const admin = { describeTopics: missing, describeConfigs: missing, createTopics } as unknown as Admin;
+  const ensured = ensureDeadLetterTopic(admin, "dead", 3, row.isChosen, { sources: ["orders"], logger: silentLogger });
+  await expect(ensured).rejects.toThrow("the dead letter queue dead cannot be created: refused");
+  expect(createTopics.mock.calls.map(([[topic]]) => topic!.replicationFactor)).toEqual(row.factors);
+});

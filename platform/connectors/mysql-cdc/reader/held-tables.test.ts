@@ -29,3 +29,10 @@ test("a connection that opens after the snapshot's end is closed", async () => {
   await Promise.all([held.isBlocking(), held.close()]);
   expect(end).toHaveBeenCalledOnce();
 });
+
+test("all checks share one connection", async () => {
+  const { held, query } = holding();
+  await held.isBlocking();
+  await held.isBlocking();
+  expect(query.mock.calls.filter(([sql]) => sql.startsWith("SET SESSION"))).toHaveLength(1);
+});

@@ -1,6 +1,6 @@
 // The attempts to lock tables, with a session that only notes its statements.
-import { expect, test } from "vitest";
-import { lockAllOrNone } from "./locks.ts";
+import { expect, test, vi } from "vitest";
+import { blockingCheck, lockAllOrNone } from "./locks.ts";
 
 /** Returns the statements and pauses, and the error if there is one. Each attempt fails with the next state. */
 async function stepsOf(timeoutMs: number, ...states: string[]): Promise<unknown[]> {
@@ -30,4 +30,13 @@ test("no lock is held during a pause", async () => {
 test("the attempts end at the timeout, and at any other error", async () => {
   expect(await stepsOf(150, "55P03", "55P03")).toEqual([begin, unlock, 50, "SQLSTATE 55P03"]);
   expect(await stepsOf(0, "42501")).toEqual([begin, "SQLSTATE 42501"]);
+});
+
+test("another session is asked who waits for the snapshot, whose own session is busy", async () => {
+  const own = vi.fn().mockResolvedValue([{ pid: "42" }]);
+  const outside = vi.fn().mockResolvedValueOnce([]).mockResolvedValueOnce([{}]);
+  const isBlocking = await blockingCheck({ query: own }, { query: outside });
+  expect([await isBlocking(), await isBlocking()]).toEqual([false, true]);
+  expect(own).toHaveBeenCalledOnce();
+  expect(outside).toHaveBeenCalledWith(expect.stringContaining("pg_blocking_pids"), ["42"]);
 });
