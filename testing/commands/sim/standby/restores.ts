@@ -1,12 +1,16 @@
 // The restores with which each run of the standby's simulation ends, and their comparison with the source.
+import { KafkaError } from "@blumfeld/client";
+import { mebibyte } from "@blumfeld/core/base";
+import { iterateBatches } from "@blumfeld/core/model";
 import { verifyBackup } from "@blumfeld/standby/backup";
+import { markerOf, partitionsOf } from "@blumfeld/standby/base";
 import { interruptedRestores, planRestore, restore, restoreTargets } from "@blumfeld/standby/restore";
 import type { Copiers } from "./copiers.ts";
 import { orders, payments, type Shop } from "./shop.ts";
 import type { Daemon, LoggedRecord, Sites } from "./sites.ts";
 import { groupOffsets, judgeRestore, must } from "./verdicts.ts";
 
-/** Ends the backup once it has caught up, and restores it to three random moments and to its end. */
+/** Ends the backup once it has caught up, and restores it to three random moments, to its end and into a commit. */
 export async function judgeBackup(
   sites: Sites,
   copiers: Copiers,
@@ -46,6 +50,45 @@ export async function judgeBackup(
     String([...restored]) === String([...original]),
     `the group's offsets are ${[...restored]} after the restore, not ${[...original]}`,
   );
+  const claimAt = (atMs: number) => claims.findLast((claim) => claim.atMs <= atMs);
+  const atMs = sites.world.pick((await momentsInsideCommits(sites)).filter((moment) => claimAt(moment) !== undefined));
+  if (atMs === undefined) return;
+  await restoreAs(sites, "-commit", atMs);
+  await judgeRestore(sites, shop, source, {
+    atMs,
+    completeMs: claimAt(atMs)!.completeMs,
+    isFinal: false,
+    suffix: "-commit",
+  });
+}
+
+/** A producer's commit markers that are closer to each other than this mostly belong to one transaction. */
+const markerSpreadMs = 20;
+
+/** The moments at which only some partitions had a transaction's marker. Chance hardly ever hits one. */
+async function momentsInsideCommits(sites: Sites): Promise<number[]> {
+  const east = await sites.connect(sites.east);
+  const topic = east.topics.get(payments)!;
+  const positions = partitionsOf(topic).map((place) => ({
+    ...place,
+    topicId: topic.id,
+    offset: 0,
+    bytesMax: mebibyte,
+  }));
+  const markers: { producerId: number; atMs: number }[] = [];
+  for (const fetched of (await east.fetch(positions)).values()) {
+    // A partition whose leader is changing only offers no moments.
+    if (fetched instanceof KafkaError) continue;
+    for (const batch of iterateBatches(fetched.records))
+      if (markerOf(batch) === "commit") markers.push({ producerId: batch.producerId, atMs: batch.maxTimestamp });
+  }
+  return markers
+    .filter(({ atMs, producerId }) =>
+      markers.some(
+        (later) => later.producerId === producerId && later.atMs > atMs && later.atMs < atMs + markerSpreadMs,
+      ),
+    )
+    .map(({ atMs }) => atMs);
 }
 
 /** Restores the shop's topics into the west, with a suffix on their names. A null time means the backup's end. */
