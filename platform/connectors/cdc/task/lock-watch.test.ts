@@ -18,7 +18,6 @@ async function watched(behaviour: (nowMs: () => number) => Partial<LockHolder>) 
     logger: {
       warn(_, message) {
         warnings.push(message);
-        if (message.includes("cannot be watched")) end(new Error("unwatched"));
       },
     },
     isBlocking: async () => true,
@@ -47,7 +46,13 @@ test("another keeps its locks until it has read no row for ten seconds", async (
   expect(await watched(() => ({ isRepeatable: () => answers.pop() ?? false }))).toEqual(["its own end", 60_000, 0]);
 });
 
-test("a check that fails is logged", async () => {
+test("a check that fails is logged once and repeated, and a snapshot that stalls meanwhile gives way", async () => {
   const isBlocking = () => Promise.reject(new Error("too many connections"));
-  expect(await watched(() => ({ isRepeatable: () => true, isBlocking }))).toEqual(["unwatched", 100, 1]);
+  expect(await watched(() => ({ isRepeatable: () => true, isBlocking }))).toEqual(["its own end", 60_100, 1]);
+  expect(await watched(() => ({ rowCount: () => 0, isBlocking }))).toEqual(["gave way", 10_000, 2]);
+  const recovered = await watched((nowMs) => ({
+    isRepeatable: () => true,
+    isBlocking: async () => (nowMs() === 100 ? isBlocking() : nowMs() > 2100),
+  }));
+  expect(recovered).toEqual(["gave way", 2200, 2]);
 });

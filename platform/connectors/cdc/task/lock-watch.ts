@@ -18,6 +18,7 @@ export interface LockHolder {
 export class GaveWay extends RetriableError {}
 
 export const lockCheckMs = 100;
+const failureBackoffMs = 2_000;
 /** A snapshot that has read no row for this long gives way in any case. */
 export const stalledMsMax = 10_000;
 
@@ -26,17 +27,12 @@ export async function watchingLocks<Result>(holder: LockHolder, snapshot: () => 
   const ended = new AbortController();
   const message = "the snapshot begins again, because a statement such as ALTER TABLE was waiting for its locks";
   let hasGivenWay = false;
-  untilInTheWay(holder, ended.signal).then(
-    () => {
-      if (ended.signal.aborted) return;
-      hasGivenWay = true;
-      holder.logger.warn({}, message);
-      holder.giveWay();
-    },
-    (error: unknown) => {
-      if (!ended.signal.aborted) holder.logger.warn({ error: String(error) }, "the snapshot's locks cannot be watched");
-    },
-  );
+  void untilInTheWay(holder, ended.signal).then(() => {
+    if (ended.signal.aborted) return;
+    hasGivenWay = true;
+    holder.logger.warn({}, message);
+    holder.giveWay();
+  });
   try {
     return await snapshot();
   } catch (cause) {
@@ -51,12 +47,26 @@ async function untilInTheWay(holder: LockHolder, signal: AbortSignal): Promise<v
   let stalledMs = 0;
   let rowCount = holder.rowCount();
   const mayGiveWay = (): boolean => holder.isRepeatable() || stalledMs >= stalledMsMax;
+  let pauseMs = lockCheckMs;
+  const isBlocking = async (): Promise<boolean> => {
+    try {
+      const answer = await holder.isBlocking();
+      pauseMs = lockCheckMs;
+      return answer;
+    } catch (error) {
+      if (pauseMs === lockCheckMs && !signal.aborted)
+        holder.logger.warn({ error: String(error) }, "the snapshot's locks cannot be watched");
+      pauseMs = failureBackoffMs;
+      // A snapshot that stands still must not keep its locks only because it cannot see who waits for them.
+      return stalledMs >= stalledMsMax;
+    }
+  };
   for (;;) {
-    await sleep(holder.timers, lockCheckMs, signal);
+    await sleep(holder.timers, pauseMs, signal);
     if (signal.aborted) return;
-    stalledMs = holder.rowCount() === rowCount ? stalledMs + lockCheckMs : 0;
+    stalledMs = holder.rowCount() === rowCount ? stalledMs + pauseMs : 0;
     rowCount = holder.rowCount();
     // The snapshot may send its first rows while the database is asked.
-    if (mayGiveWay() && (await holder.isBlocking()) && mayGiveWay()) return;
+    if (mayGiveWay() && (await isBlocking()) && mayGiveWay()) return;
   }
 }

@@ -27,6 +27,9 @@ export class HeldTables {
       return false;
     } catch (error) {
       if (error instanceof ServerError && error.number === lockTimeoutNumber) return true;
+      // The connection may be lost, so the next check opens another.
+      if (this.#connection !== null) this.#sessions.end(this.#connection);
+      this.#connection = null;
       throw error;
     }
   };
