@@ -158,5 +158,9 @@ const run = {
 const { percent, text } = reportOf(run, (["json", "keys"] as const).find((form) => values[form]) ?? "lines");
 for (const failure of trials.failures) console.error(failure);
 console.log(text);
+// Remembered verdicts alone would make a run that had no time for any survivor look perfect.
+const hasTriedNone = outcomes.size === known.length && known.length < mutants.length;
+if (hasTriedNone) console.error("There was no time to try a mutant. Give more --minutes.");
 // Vitest sets the exit code, because its workers were killed.
-process.exitCode = percent !== null && percent >= noticedPercentMin && trials.failures.length === 0 ? 0 : 1;
+process.exitCode =
+  percent !== null && percent >= noticedPercentMin && trials.failures.length === 0 && !hasTriedNone ? 0 : 1;
