@@ -39,6 +39,14 @@ function changed(bytes: Buffer, change: (bytes: Buffer) => void): Buffer {
 describe("buffered records", () => {
   beforeEach(() => void partition.seek(0));
 
+  test("do not keep their response alive if they are few and wait behind others", () => {
+    add(batch(0));
+    add(batch(2));
+    expect([take(), take()]).toEqual([0, 1]);
+    const value = partition.takeMessage(options)!.value!;
+    expect([String(value), value.buffer.byteLength]).toEqual(["a", batchBytes]);
+  });
+
   test("count as buffered until all of their fetch are handed out", () => {
     expect([partition.hasData, add(batch(0), batch(2)), add(batch(4))]).toEqual([false, 2 * batchBytes, batchBytes]);
     expect(partition).toMatchObject({ hasData: true, fetchOffset: 6, position: 0, progress });

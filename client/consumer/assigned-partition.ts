@@ -28,6 +28,20 @@ interface Chunk {
   readonly progress: PartitionProgress;
 }
 
+/** Node takes buffers below this size from pooled blocks of twice the size. */
+const pooledBytesMax = 4096;
+
+/**
+ * Copies a few batches that have to wait behind others. They would keep a whole pooled block or a whole response alive,
+ * so a consumer that is behind on small records would hold many times the bytes that it counts.
+ */
+function withoutSurroundings(batches: Buffer): Buffer {
+  if (batches.length >= pooledBytesMax) return batches;
+  const copy = Buffer.allocUnsafeSlow(batches.length);
+  batches.copy(copy);
+  return copy;
+}
+
 export interface DecodeOptions {
   readonly isReadCommitted: boolean;
   readonly checkCrcs: boolean;
@@ -188,7 +202,8 @@ export class AssignedPartition {
         null,
       );
     }
-    this.#chunks.push({ buffer: buffer.subarray(0, at), at: 0, aborted: new AbortedTransactions(aborted), progress });
+    const batches = this.#chunks.length === 0 ? buffer.subarray(0, at) : withoutSurroundings(buffer.subarray(0, at));
+    this.#chunks.push({ buffer: batches, at: 0, aborted: new AbortedTransactions(aborted), progress });
     this.fetchOffset = next;
     this.bufferedBytes += at;
     return at;
