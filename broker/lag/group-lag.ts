@@ -1,8 +1,10 @@
 // Computes the lag of groups, in records and in seconds. Covers the groups that this broker coordinates, and the partitions that have a replica on this broker.
 // Computes the lag on request, in slices: between them the event loop handles other work. Timestamps that were read from a log are cached by partition and
 // offset.
+
 import { type Clock, DiskError, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import type { Group, GroupShard } from "@blumfeld/core/coordinator";
+import { isCheckpointCommit } from "@blumfeld/core/model";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import { type NextRecord, nextRecord } from "./next-record.ts";
 
@@ -141,6 +143,7 @@ function namesOf(shard: GroupShard): string[] {
 function offsetsOf(shard: GroupShard, groupId: string): { topic: string; partition: number; offset: number }[] {
   const found: { topic: string; partition: number; offset: number }[] = [];
   for (const [topic, partitions] of shard.store.ofGroup(groupId) ?? [])
-    for (const [partition, stored] of partitions) found.push({ topic, partition, offset: Number(stored.offset) });
+    for (const [partition, stored] of partitions)
+      if (!isCheckpointCommit(stored)) found.push({ topic, partition, offset: Number(stored.offset) });
   return found;
 }

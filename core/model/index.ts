@@ -9,9 +9,12 @@
 //   const bytes = builder.build({ producerId, producerEpoch, baseSequence });
 //
 // Compressed batches are read and rewritten by core/compression (readBatchRecords, repackBatch).
+
+export * from "./checkpoint-commit.ts";
 export * from "./control-record.ts";
 export * from "./copied-log.ts";
 export { crc32c, crc32cIsNative } from "./crc32c.ts";
+export * from "./gap-ranges.ts";
 export * from "./ids.ts";
 export { writeInt32 } from "./int32.ts";
 export * from "./int64.ts";

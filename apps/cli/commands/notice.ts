@@ -1,16 +1,16 @@
-// `blum notice`: lists and dismisses the notices of connectors, SQL jobs and ksqlDB's queries.
+// `blum notice`: lists and dismisses the notices of connectors, SQL jobs, ksqlDB's queries, standbys and backups.
 import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command, Option } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
+import { type CopyHolder, copyHolders, copyKinds } from "../notices/copy-notices.ts";
 import {
-  type Holder,
-  type HolderKind,
   holderKinds,
   type NoticeFlags,
   type NoticeSurvey,
+  type Holder as ServiceHolder,
   servicesOf,
   survey,
   withNoticeServices,
@@ -18,25 +18,27 @@ import {
 
 const examples = `
 Examples:
-  blum notice list                              of all connectors, jobs and queries
+  blum notice list                              of all connectors, jobs, queries, standbys and backups
   blum notice list lake-events --json
   blum notice dismiss lake-events gap:events-0  the list prints this command for each notice
   blum notice dismiss lake-events --all
 
 A list has the exit code ${exitCode.failed} if it shows a notice. If flags name services, only those are asked.`;
 
+type Holder = ServiceHolder | CopyHolder;
+
 interface Flags extends NoticeFlags {
   readonly all?: boolean;
-  readonly of?: HolderKind;
+  readonly of?: Holder["kind"];
 }
 
 export function createNoticeCommand(io: CliIo): Command {
   const notice = new Command("notice")
-    .description("Notices: what connectors, SQL jobs and queries know to be missing or doubtful.")
+    .description("Notices: what connectors, SQL jobs, queries, standbys and backups know to be missing or doubtful.")
     .addHelpText("after", examples);
   const add = (text: string, description: string): Command =>
     withNoticeServices(notice.command(text).description(description))
-      .addOption(new Option("--of <kind>", "only those of this kind").choices(holderKinds))
+      .addOption(new Option("--of <kind>", "only those of this kind").choices([...holderKinds, ...copyKinds]))
       .option(
         "--command-config <file>",
         `take the login and the certificates from this file ($${commandConfigVariable})`,
@@ -52,13 +54,26 @@ export function createNoticeCommand(io: CliIo): Command {
   return notice;
 }
 
-async function ask(io: CliIo, flags: Flags): Promise<NoticeSurvey> {
+async function ask(
+  io: CliIo,
+  flags: Flags,
+): Promise<{ holders: readonly Holder[]; failures: NoticeSurvey["failures"] }> {
   const services = servicesOf(io, flags).filter(({ kind }) => kind === (flags.of ?? kind));
-  const found = await survey(io, flags, services);
-  if (found.answeredCount === 0 && found.refusal !== undefined) throw found.refusal;
+  const wantsCopies = copyKinds.some((kind) => kind === (flags.of ?? kind));
+  const [found, allCopies] = await Promise.all([
+    survey(io, flags, services),
+    wantsCopies ? copyHolders(io, flags, services) : null,
+  ]);
+  const copies = (allCopies ?? []).filter(({ kind }) => kind === (flags.of ?? kind));
+  // A standby cluster often runs no service. But "no notices" must not stand for services that were not reached.
+  const hasAnswer =
+    found.answeredCount > 0 ||
+    copies.some(({ notices }) => notices.length > 0) ||
+    (allCopies !== null && services.length === 0);
+  if (!hasAnswer && found.refusal !== undefined) throw found.refusal;
   for (const { message, service } of found.failures)
     io.error(`${plainText(`the notices of ${service.url} are unknown: ${message}`)}\n`);
-  if (found.answeredCount > 0) return found;
+  if (hasAnswer) return { holders: [...found.holders, ...copies], failures: found.failures };
   throw new CliFailure(
     `no service has responded at ${services.map(({ url }) => url).join(", ") || "any address"}`,
     "name a Connect worker with --worker, a SQL gateway with --gateway, or a ksqlDB server with --ksql",

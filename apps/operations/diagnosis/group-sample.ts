@@ -1,5 +1,7 @@
 // Reads where groups stand in their partitions at one moment, and how old their next records are.
+
 import type { Admin, GroupDescription } from "@blumfeld/client";
+import { isCheckpointCommit } from "@blumfeld/core/model";
 import type { Place } from "../groups/offsets.ts";
 import { sumOf } from "./heat.ts";
 import { briefly, nameOf, offsetsByName } from "./sampling.ts";
@@ -58,7 +60,7 @@ export async function sampleGroups(
     const assigned = (membersOf.get(groupId) ?? []).flatMap(({ assignment }) => assignment);
     const all = [
       ...assigned.map((place) => ({ ...place, offset: -1 })),
-      ...offsets.filter(({ offset }) => offset >= 0),
+      ...offsets.filter((commit) => commit.offset >= 0 && !isCheckpointCommit(commit)),
     ];
     return { error, groupId, offsets: [...new Map(all.map((one) => [nameOf(one), one])).values()] };
   });

@@ -1,14 +1,10 @@
 // The notices about gaps in the input of a sink, a mirror, a SQL job or a query. Each partition has its own, so that
 // tasks on different workers never overwrite each other's.
 import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import { gapRangesText } from "@blumfeld/core/model";
 import type { Notice, NoticeBoard } from "./notice.ts";
 
-/** How many ranges of offsets a notice names. Beyond that, it keeps the first ones and the latest. */
-const rangeCountMax = 8;
-const andOthers = " and others";
 const nextStep = "Write them to the topic again if their source still has them, and then dismiss this notice.";
-
-type Range = readonly [first: number, last: number];
 
 export const recreatedSubject = ({ partition, topic }: TopicPartitionInput): string =>
   `recreated:${topic}-${partition}`;
@@ -23,7 +19,7 @@ export async function raiseGap(board: NoticeBoard, gap: PositionGap): Promise<vo
   if (reason === "deleted") {
     const subject = `gap:${topic}-${partition}`;
     const before = board.list().find((notice) => notice.subject === subject)?.text ?? "";
-    const ranges = rangesText(before, [offset, nextOffset - 1]);
+    const ranges = gapRangesText(before, [offset, nextOffset - 1]);
     const text =
       `Records are missing: offsets ${ranges} of ${place} were never read, ` +
       `because retention or a deletion of records came first. ${nextStep}`;
@@ -40,23 +36,6 @@ export async function raiseGap(board: NoticeBoard, gap: PositionGap): Promise<vo
     `Records may be missing: ${what}. What came after that offset is lost, and what was made of the old records ` +
     "stays. Compare the result with its source, and then dismiss this notice.";
   await board.raise({ subject, kind: "missing", text });
-}
-
-/**
- * Returns the list of missing offsets for a notice: the ranges that its earlier text names, and the added one. Ranges
- * that touch are merged. The text is the only place in which they are stored.
- */
-function rangesText(before: string, added: Range): string {
-  const named = [...before.matchAll(/(\d+) to (\d+)/g)].map(([, first, last]): Range => [Number(first), Number(last)]);
-  const ranges: Range[] = [];
-  for (const [first, last] of [...named, added].sort((one, other) => one[0] - other[0])) {
-    const previous = ranges.at(-1);
-    if (previous === undefined || first > previous[1] + 1) ranges.push([first, last]);
-    else ranges[ranges.length - 1] = [previous[0], Math.max(previous[1], last)];
-  }
-  const omitted = ranges.splice(rangeCountMax - 1, Math.max(0, ranges.length - rangeCountMax));
-  const more = omitted.length > 0 || before.includes(andOthers) ? andOthers : "";
-  return ranges.map(([first, last]) => `${first} to ${last}`).join(", ") + more;
 }
 
 /** Returns the partition in the subject of a gap's notice, or null for any other subject. */

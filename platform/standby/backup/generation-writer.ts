@@ -168,7 +168,7 @@ export class GenerationWriter implements CopySink {
   }
 
   async onGap(cursor: Cursor): Promise<void> {
-    this.note(gapProblem(cursor));
+    this.note(gapProblem(cursor, [...this.contents.notices.values(), ...this.#notices]));
   }
 
   /** Whether the generation's first or last file is gone, as after somebody has emptied the place. */

@@ -2,8 +2,10 @@
 //
 // A *problem* is a warning for the user, and its `subject` is a key that identifies it. A *cursor* tracks the copy of
 // one partition, and its `completeMs` is the time up to which that copy has all of the source's records.
+
 import type { KafkaError } from "@blumfeld/client";
 import { groupBy, sum } from "@blumfeld/core/base";
+import { gapRangesText } from "@blumfeld/core/model";
 import { type CopiedSettings, isRefusal, keyOf, type Problem, settingOf, someNames, timeText } from "../base/index.ts";
 import type { Cursor } from "./cursor.ts";
 
@@ -30,11 +32,14 @@ export function failureProblems(cursors: readonly Cursor[], nowMs: number): Prob
   }));
 }
 
-export const gapProblem = (cursor: Cursor): Problem => ({
-  subject: `gap:${keyOf(cursor)}`,
-  kind: "missing",
-  text: `The source has deleted the offsets ${cursor.endOffset} to ${cursor.sourceStart - 1} of ${keyOf(cursor)} before they were copied.`,
-});
+export function gapProblem(cursor: Cursor, notices: Iterable<Problem>): Problem {
+  const subject = `gap:${keyOf(cursor)}`;
+  // The result replaces the partition's notice, so it has to name the earlier gaps too.
+  const before = [...notices].findLast((notice) => notice.subject === subject)?.text ?? "";
+  const ranges = gapRangesText(before, [cursor.endOffset, cursor.sourceStart - 1]);
+  const text = `The source has deleted the offsets ${ranges} of ${keyOf(cursor)} before they were copied.`;
+  return { subject, kind: "missing", text };
+}
 
 /**
  * Returns a problem if the copy of a compacted topic may have missed tombstones, and so keeps deleted keys. The source

@@ -88,7 +88,7 @@ export class Follower {
     this.#sink = new StandbySink(
       target,
       ({ topicId }) => this.followsOf(topicId),
-      (cursor) => state.raise(source.id, gapProblem(cursor)),
+      (cursor) => state.raise(source.id, gapProblem(cursor, state.noticesOf(source.id))),
     );
     this.copier = new LogCopier(source, this.#sink);
   }

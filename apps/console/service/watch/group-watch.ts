@@ -1,6 +1,8 @@
 // What is known about all groups of a cluster: how far their offsets are from the ends of the partitions, how long they have stood still, and who reads which
 // topic.
+
 import type { Admin, ListedGroup } from "@blumfeld/client";
+import { isCheckpointCommit } from "@blumfeld/core/model";
 import type { PartitionFacts } from "@blumfeld/operations/diagnosis/cause";
 import { WaitingTimes } from "@blumfeld/operations/diagnosis/waiting-times";
 import type { Cause, GroupRow, Place } from "../../contract/index.ts";
@@ -207,7 +209,9 @@ export class GroupWatch {
       for (const { groupId, offsets } of await this.#admin.listOffsetsOfGroups(names.slice(at, at + groupsAtOnceMax)))
         offsetsOf.set(
           groupId,
-          offsets.map(({ offset, partition, topic }) => this.#placeOf(topic, partition, offset)),
+          offsets
+            .filter((commit) => !isCheckpointCommit(commit))
+            .map(({ offset, partition, topic }) => this.#placeOf(topic, partition, offset)),
         );
   }
 

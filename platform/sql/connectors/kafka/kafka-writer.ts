@@ -4,6 +4,7 @@
 
 import { Admin, Producer, type ProducerRecord, type Transaction } from "@blumfeld/client";
 import { mebibyte } from "@blumfeld/core/base";
+import { checkpointCommitMetadata } from "@blumfeld/core/model";
 import type { ConnectorHost, SinkTransaction } from "../connector.ts";
 import { adminOptionsOf, producerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
@@ -120,7 +121,10 @@ export class KafkaWriter implements SinkTransaction {
     const { topic, transactionalId } = this.#options;
     const transaction = this.#openTransaction();
     const group = { groupId: transactionalId!, generation: -1, memberId: "", groupInstanceId: null };
-    await transaction.sendOffsets([{ topic, partition: 0, offset: checkpoint }], group);
+    await transaction.sendOffsets(
+      [{ topic, partition: 0, offset: checkpoint, metadata: checkpointCommitMetadata }],
+      group,
+    );
     await transaction.commit();
     this.#transaction = null;
   }
