@@ -30,4 +30,5 @@ export const checkSummaries: Readonly<Record<string, string>> = {
   "streams-restarts": "the golden cases of Streams on disk, with restarts and with the cache",
   "streams-tables": "random joins and aggregates of Streams against a plain computation",
   types: "every column type through every source, converter and sink",
+  world: "every kind of lasting work stays right while time passes, processes die, and topics and logins change",
 };

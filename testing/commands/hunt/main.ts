@@ -47,13 +47,18 @@ const seeded = [
   ),
   onFreshSeed("properties", "properties --jobs 1", 120),
 ];
-const fresh = [...seeded, ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds))];
+const fresh = [
+  ...seeded,
+  ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds)),
+  onFreshSeed("world-steps", "world --steps 8", 180),
+];
 const overdue = [
   ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
   // Only a long run demands that every rare branch is reached. It uses both cores.
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
     onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),
   ),
+  onFreshSeed("world-long", "world --long", 2400),
 ];
 
 function chosenChecks(): Check[] {

@@ -1,0 +1,30 @@
+// The table of parts and events: how often each part has met each event in each of its states.
+import { type Named, type Step, statesOf } from "./calendar.ts";
+
+export class Coverage {
+  readonly #events: readonly string[];
+  readonly #rows = new Map<string, number[]>();
+
+  constructor(parts: readonly Named[], events: readonly string[]) {
+    this.#events = events;
+    for (const part of parts)
+      for (const state of statesOf(part)) this.#rows.set(`${part.name} ${state}`, Array(events.length).fill(0));
+  }
+
+  count(step: Step, part: string): void {
+    this.#rows.get(`${part} ${step.states.get(part)}`)![this.#events.indexOf(step.event)]!++;
+  }
+
+  get unreachedCount(): number {
+    return [...this.#rows.values()].flat().filter((count) => count === 0).length;
+  }
+
+  table(): string {
+    const width = Math.max(...[...this.#rows.keys()].map(({ length }) => length));
+    const line = (head: string, cells: readonly (string | number)[]): string =>
+      [head.padEnd(width), ...cells.map((cell, index) => `${cell || "."}`.padStart(this.#events[index]!.length))].join(
+        " ",
+      );
+    return [line("", this.#events), ...[...this.#rows].map(([head, counts]) => line(head, counts))].join("\n");
+  }
+}

@@ -1,0 +1,8 @@
+// The families of events. An event that is added here meets every part.
+import type { WorldEvent } from "./event.ts";
+import { loginEvents } from "./logins.ts";
+import { processEvents } from "./processes.ts";
+import { timeEvents } from "./time.ts";
+import { topicEvents } from "./topics.ts";
+
+export const allEvents: readonly WorldEvent[] = [...timeEvents, ...processEvents, ...topicEvents, ...loginEvents];

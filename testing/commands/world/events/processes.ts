@@ -1,0 +1,88 @@
+// The events of processes: one or all are stopped, killed or frozen. In a busy step that can interrupt a commit.
+import { isAlive } from "../../../support/service/started-command.ts";
+import { dayMs, minuteMs, yearMs } from "../machine/clocks.ts";
+import type { ProcessName, ServiceName } from "../machine/machine.ts";
+import { housekeeping } from "../waiting.ts";
+import type { World } from "../world.ts";
+import { durationsBetween, durationText } from "./durations.ts";
+import { fixedEvent, type WorldEvent } from "./event.ts";
+
+/** The services that some part needs. */
+const services: readonly ServiceName[] = ["registry", "catalog", "connect", "mqtt", "sql", "ksql"];
+
+async function whileFrozen(world: World, name: ProcessName, action: () => Promise<void>): Promise<void> {
+  const pid = world.machine.pidOf(name);
+  process.kill(pid, "SIGSTOP");
+  try {
+    await action();
+  } finally {
+    if (isAlive(pid)) process.kill(pid, "SIGCONT");
+  }
+}
+
+function ofOneService(
+  name: string,
+  text: string,
+  happen: (world: World, service: ServiceName) => Promise<void>,
+): WorldEvent {
+  return {
+    name,
+    draw(choose) {
+      const service = choose(services);
+      return { text: `${service} ${text}`, happen: (world) => happen(world, service) };
+    },
+  };
+}
+
+/** The services are frozen before they are killed, because the command would restart them at once. */
+async function takeAway(world: World, names: readonly ServiceName[], ms: number): Promise<void> {
+  const { clocks, machine } = world;
+  const pids = names.map((name) => machine.pidOf(name));
+  await machine.untilStarted(names, async () => {
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    // Their groups must be empty before the long time begins.
+    await clocks.pass(2 * minuteMs);
+    await housekeeping();
+    await clocks.pass(ms);
+    await housekeeping();
+    for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
+  });
+}
+
+export const processEvents: readonly WorldEvent[] = [
+  fixedEvent("restart", "blum is stopped and started", async ({ machine }) => {
+    await machine.stop();
+    await machine.start();
+  }),
+  fixedEvent("crash", "blum is killed and started", async ({ machine }) => {
+    await machine.kill();
+    await machine.start();
+  }),
+  ofOneService("kill", "is killed", ({ machine }, name) =>
+    machine.untilStarted([name], () => process.kill(machine.pidOf(name), "SIGKILL")),
+  ),
+  {
+    name: "freeze",
+    draw(choose) {
+      const name = choose<ProcessName>(["broker", ...services]);
+      return { text: `${name} is frozen for some seconds`, happen: (world) => whileFrozen(world, name, housekeeping) };
+    },
+  },
+  ofOneService("hang", "hangs until it is replaced", (world, name) =>
+    whileFrozen(world, name, () =>
+      world.machine.untilStarted([name], async () => {
+        for (let stride = 0; stride < 30; stride++) await world.clocks.pass(5000);
+      }),
+    ),
+  ),
+  {
+    name: "away",
+    draw(choose) {
+      const ms = choose(durationsBetween(7 * dayMs, yearMs));
+      return {
+        text: `the broker runs without its services for ${durationText(ms)}`,
+        happen: (world) => takeAway(world, services, ms),
+      };
+    },
+  },
+];

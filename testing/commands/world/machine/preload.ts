@@ -1,0 +1,104 @@
+// Runs first in every process and thread of the world. It moves their clocks and timers as the file of `clocks.ts` says.
+import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { Socket } from "node:net";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { isMainThread } from "node:worker_threads";
+import type { Shift, ShiftChange } from "./clocks.ts";
+
+/** Node has no public way to move a timer, or to ask whether it has ended. */
+type Timer = NodeJS.Timeout & { _idleTimeout: number; readonly _destroyed: boolean };
+
+const lookMs = 100;
+/** Shorter timers fire soon enough by themselves. */
+const movedDelayMsMin = 1000;
+
+const folder = process.env.WORLD_FOLDER!;
+const realWallMs = Date.now;
+const realMonotonicMs = performance.now.bind(performance);
+const readChange = (): ShiftChange => JSON.parse(readFileSync(`${folder}/clocks.json`, "utf8"));
+
+let change = readChange();
+let readMs = realWallMs();
+
+function shift(): Shift {
+  const nowMs = realWallMs();
+  if (nowMs - readMs >= lookMs) {
+    change = readChange();
+    readMs = nowMs;
+  }
+  return nowMs < change.atMs ? change.before : change.after;
+}
+
+const first = shift();
+Date.now = () => realWallMs() + shift().wallMs;
+performance.now = () => realMonotonicMs() + shift().monotonicMs - first.monotonicMs;
+globalThis.Date = new Proxy(Date, {
+  construct: (target, args, subclass) => Reflect.construct(target, args.length > 0 ? args : [Date.now()], subclass),
+});
+
+const dueTimes = new Map<Timer, number>();
+const sockets = new Set<Socket>();
+let applied = first;
+const { refresh } = setInterval(applyShift, lookMs).unref();
+
+function applyShift(): void {
+  const current = shift();
+  for (const [timer, dueMs] of dueTimes) {
+    if (timer._destroyed) dueTimes.delete(timer);
+    else if (current.monotonicMs !== applied.monotonicMs) reschedule(timer, dueMs);
+  }
+  if (current.sleepCount !== applied.sleepCount)
+    for (const socket of sockets) socket.destroy(Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" }));
+  applied = current;
+}
+
+function reschedule(timer: Timer, dueMs: number): void {
+  const delayMs = timer._idleTimeout;
+  timer._idleTimeout = Math.max(1, Math.ceil(dueMs - performance.now()));
+  refresh.call(timer);
+  timer._idleTimeout = delayMs;
+}
+
+function movable<Start extends typeof setTimeout | typeof setInterval>(start: Start): Start {
+  return new Proxy(start, {
+    apply(target, self, [callback, delayMs, ...args]) {
+      if (!(delayMs >= movedDelayMsMin)) return Reflect.apply(target, self, [callback, delayMs, ...args]);
+      const noteStart = () => dueTimes.set(timer, performance.now() + delayMs);
+      const fire = (): void => {
+        noteStart();
+        callback.apply(timer, args);
+      };
+      const timer: Timer = Reflect.apply(target, self, [fire, delayMs]);
+      timer.refresh = () => {
+        noteStart();
+        refresh.call(timer);
+        return timer;
+      };
+      noteStart();
+      return timer;
+    },
+  });
+}
+
+globalThis.setTimeout = movable(setTimeout);
+globalThis.setInterval = movable(setInterval);
+Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
+  apply(target, socket: Socket, args) {
+    sockets.add(socket.once("close", () => sockets.delete(socket)));
+    return Reflect.apply(target, socket, args);
+  },
+});
+
+function reportCost(): void {
+  setFlagsFromString("--expose-gc");
+  // The second collection waits until the buffers that the first has found are freed.
+  runInNewContext("gc(); gc()");
+  const { external, heapUsed } = process.memoryUsage();
+  const file = `${folder}/cost-${process.pid}.json`;
+  const cost = { memoryBytes: heapUsed + external, descriptors: readdirSync("/proc/self/fd").length };
+  writeFileSync(`${file}.new`, JSON.stringify(cost));
+  renameSync(`${file}.new`, file);
+}
+
+if (isMainThread) process.on("SIGURG", reportCost);

@@ -1,0 +1,27 @@
+// The parts of the world. One that is added here meets every event.
+import { consumerGroups, shareGroup, streams } from "./applications.ts";
+import { avroSink } from "./avro-sink.ts";
+import { delayedRecords, retainedWeek } from "./broker-topics.ts";
+import { httpSink } from "./http-sink.ts";
+import { ksqlTable } from "./ksql-table.ts";
+import { lakeTable } from "./lake-table.ts";
+import { mqttSubscriptions } from "./mqtt-subscriptions.ts";
+import type { Part } from "./part.ts";
+import { postgresSource } from "./postgres-source.ts";
+import { sqlCopy, sqlWindows } from "./sql-jobs.ts";
+
+export const allParts: readonly Part[] = [
+  httpSink,
+  avroSink,
+  postgresSource,
+  lakeTable,
+  sqlCopy,
+  sqlWindows,
+  ksqlTable,
+  streams,
+  ...consumerGroups,
+  shareGroup,
+  ...mqttSubscriptions,
+  delayedRecords,
+  retainedWeek,
+];

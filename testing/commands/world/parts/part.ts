@@ -1,0 +1,52 @@
+// What a kind of lasting work must offer to take part in the world.
+import type { Producer } from "@blumfeld/client";
+import type { Guarantee } from "../judge.ts";
+import type { World } from "../world.ts";
+
+/** The states besides "running". */
+export type Hold = "paused" | "stopped" | "failed" | "cut off";
+export type State = "running" | Hold;
+
+/** Puts work into a state, and resolves with the function that ends this state. */
+export type EnterHold = () => Promise<() => unknown>;
+
+/** An order as a record's value. */
+export interface Row {
+  readonly id: number;
+  readonly customer: string;
+  /** The time by the clock of the customer's device. */
+  readonly ms: number;
+}
+
+export interface Work {
+  /** One for each that its part names. */
+  readonly holds?: Partial<Record<Hold, EnterHold>>;
+  /** Gives orders to work that does not read `ordersTopic`. Resolves when they are acknowledged. */
+  accept?(rows: readonly Row[], producer: Producer): Promise<unknown>;
+  /** The ids of the orders in the output, each as often as it was processed. */
+  output(): Promise<readonly number[]>;
+  /** What the product says about the work, for the report of a fault. */
+  status?(): Promise<unknown>;
+}
+
+export interface Part {
+  readonly name: string;
+  readonly guarantee: Guarantee;
+  readonly holds: readonly Hold[];
+  start(world: World): Promise<Work>;
+}
+
+export const ordersTopic = "shop-orders";
+
+/** The ids of all orders in a text with JSON. */
+export const idsIn = (text: string): number[] => [...text.matchAll(/"id":(-?\d+)/g)].map(([, id]) => Number(id));
+
+export async function idsInTopic(world: World, topic: string): Promise<number[]> {
+  return (await world.users.recordsOf(topic)).flatMap(([, value]) => idsIn(value));
+}
+
+/** For an aggregate that lists each customer's orders. Unlike a sum, a list shows which order was added twice. */
+export async function idsInTable(world: World, topic: string): Promise<number[]> {
+  const latest = new Map(await world.users.recordsOf(topic));
+  return [...latest.values()].flatMap((list) => list.match(/-?\d+/g) ?? []).map(Number);
+}

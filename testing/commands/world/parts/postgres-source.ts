@@ -1,0 +1,36 @@
+// Change data capture from a real PostgreSQL, whose clock is not moved.
+import { databasePassword, startPostgresql } from "../../compat/connect/databases.ts";
+import { connectTo } from "../../migrations/sql-client.ts";
+import { plainJson, startConnector } from "./connector.ts";
+import { idsInTopic, type Part } from "./part.ts";
+
+const topic = "database.public.orders";
+
+export const postgresSource: Part = {
+  name: "postgres-source",
+  guarantee: { delivery: "exactly once" },
+  holds: ["paused", "stopped"],
+  async start(world) {
+    const server = await startPostgresql(["wal_level=logical", "fsync=off"]);
+    world.atEnd(() => server[Symbol.asyncDispose]());
+    const client = await connectTo("postgresql", server.port, "postgres");
+    world.atEnd(() => client[Symbol.asyncDispose]());
+    await client.query("CREATE TABLE orders (line serial PRIMARY KEY, id int)");
+    await world.users.createTopic(topic);
+    const connector = await startConnector(world, "admin", "postgres-source", {
+      ...plainJson,
+      "connector.class": "PostgresCdc",
+      "database.hostname": "127.0.0.1",
+      "database.port": `${server.port}`,
+      "database.user": "postgres",
+      "database.password": databasePassword,
+      "database.dbname": "postgres",
+      "topic.prefix": "database",
+    });
+    return {
+      ...connector,
+      accept: (rows) => client.query(`INSERT INTO orders (id) VALUES ${rows.map(({ id }) => `(${id})`)}`),
+      output: () => idsInTopic(world, topic),
+    };
+  },
+};

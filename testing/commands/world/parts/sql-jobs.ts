@@ -1,0 +1,75 @@
+// Two exactly-once SQL jobs: one copies the orders, and one collects them in windows of their devices' time.
+import { GatewayClient } from "@blumfeld/sql/client";
+import { noOrder } from "../judge.ts";
+import type { World } from "../world.ts";
+import { ordersTopic, type Part, type Work } from "./part.ts";
+
+/** Returns the first field of the last result. */
+async function run(world: World, settings: Record<string, string>, statements: readonly string[]): Promise<string> {
+  const gateway = { url: world.machine.urlOf("sql"), fetch: world.users.fetchAs("admin") };
+  const client = await GatewayClient.open(gateway, settings);
+  let field = "";
+  for (const statement of statements)
+    for await (const { rows } of client.run(statement)) field = rows[0]?.fields[0] ?? field;
+  await client.close();
+  return field;
+}
+
+async function startJob(world: World, name: string, input: string, columns: string, query: string): Promise<Work> {
+  const kafka = `'connector' = 'kafka', 'format' = 'json', 'properties.bootstrap.servers' = '${world.machine.bootstrap}'`;
+  const statements = [
+    `CREATE TABLE orders (${columns}) WITH (${kafka}, 'topic' = '${input}',
+       'scan.startup.mode' = 'earliest-offset', 'json.ignore-parse-errors' = 'true', 'properties.isolation.level' = 'read_committed')`,
+    `CREATE TABLE results (id INT, n BIGINT) WITH (${kafka}, 'topic' = '${name}',
+       'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = '${name}')`,
+    `INSERT INTO results ${query}`,
+  ];
+  const settings = {
+    "pipeline.name": name,
+    "execution.checkpointing.interval": "1 s",
+    "execution.checkpointing.savepoint-dir": "savepoints",
+  };
+  await world.users.createTopic(name);
+  let jobId = await run(world, settings, statements);
+  return {
+    async output() {
+      const rows = (await world.users.recordsOf(name)).map(([, value]): { id: number; n: number } => JSON.parse(value));
+      return rows.flatMap(({ id, n }) => Array<number>(n).fill(id));
+    },
+    status: () => world.users.call("admin", "sql", `GET /jobs/${jobId}/exceptions`),
+    holds: {
+      async stopped() {
+        const savepoint = await run(world, settings, [`STOP JOB '${jobId}' WITH SAVEPOINT`]);
+        return async () => {
+          jobId = await run(world, { ...settings, "execution.state-recovery.path": savepoint }, statements);
+        };
+      },
+    },
+  };
+}
+
+export const sqlCopy: Part = {
+  name: "sql-copy",
+  guarantee: { delivery: "exactly once" },
+  holds: ["stopped"],
+  start: (world) => startJob(world, "sql-copy", ordersTopic, "id INT", "SELECT id, 1 FROM orders"),
+};
+
+export const sqlWindows: Part = {
+  name: "sql-windows",
+  guarantee: { delivery: "exactly once" },
+  holds: ["stopped"],
+  async start(world) {
+    // With a single partition no order is late, so each must be in the result.
+    const topic = "shop-timed";
+    const columns = "id INT, ms BIGINT, ts AS TO_TIMESTAMP_LTZ(ms, 3), WATERMARK FOR ts AS ts";
+    const query = `SELECT id, COUNT(*) FROM TABLE(TUMBLE(TABLE orders, DESCRIPTOR(ts), INTERVAL '1' SECOND))
+      GROUP BY id, window_start, window_end`;
+    await world.users.createTopic(topic);
+    return {
+      ...(await startJob(world, "sql-windows", topic, columns, query)),
+      // The added row closes the window of the last order.
+      accept: (rows, producer) => producer.send(world.recordsOf(topic, [...rows, world.rowOf(noOrder)])),
+    };
+  },
+};
