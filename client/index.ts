@@ -1,5 +1,6 @@
 // The Kafka client: producer, consumer, admin. Works with any Kafka cluster.
 
+export { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
 export {
   type Acl,
   type AclFilter,

@@ -1,5 +1,7 @@
 // The client's only error class: a code, whether a retry may succeed, what the client does before it retries, and what the caller can do. Brokers' codes have
 // Kafka's names; the client's own codes begin with CLIENT_.
+
+import type { FailureClass } from "@blumfeld/core/base";
 import { ErrorCode, type ErrorName, errorOf } from "@blumfeld/core/protocol";
 import { nextSteps } from "./next-steps.ts";
 
@@ -88,6 +90,15 @@ const recoveries: Partial<Record<ErrorName, Recovery>> = {
   REBOOTSTRAP_REQUIRED: "rebootstrap",
 };
 
+const configurationCodes = /_(AUTHORIZATION|AUTHENTICATION|TLS)_FAILED|CLIENT_CODEC_UNAVAILABLE/;
+
+/** These are retriable, but one record can cause them for ever, for example by naming a topic that does not exist. */
+const ambiguousCodes: ReadonlySet<string> = new Set([
+  "CLIENT_SERDE_FAILED",
+  "CORRUPT_MESSAGE",
+  "UNKNOWN_TOPIC_OR_PARTITION",
+]);
+
 export interface KafkaErrorOptions {
   readonly code: ErrorName | ClientErrorCode;
   readonly message: string;
@@ -122,6 +133,12 @@ export class KafkaError extends Error {
     this.recovery = options.recovery ?? (options.retriable ? "retry" : "none");
     this.nextStep = options.nextStep ?? stepFor(options.code);
     this.isCollateral = options.isCollateral ?? false;
+  }
+
+  /** Whose fault the error is. Null: the code does not tell, but the error's cause may. */
+  get failureClass(): FailureClass | null {
+    if (configurationCodes.test(this.code)) return "configuration";
+    return this.retriable && !ambiguousCodes.has(this.code) ? "unavailable" : null;
   }
 }
 

@@ -2,7 +2,7 @@
 // topic for writing, which is replaced after a time, and those of the records that the program has read. Calls the key provider once per data key, not per
 // record.
 
-import type { Clock, Random } from "@blumfeld/core/base";
+import { type Clock, failureClassOf, type Random, withFailureClass } from "@blumfeld/core/base";
 import { keyBytes, nonceBytes, seal } from "@blumfeld/host/security";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { thrownMessage } from "../base/thrown.ts";
@@ -132,7 +132,9 @@ export class DataKeys {
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const reason = thrownMessage(error);
-      throw clientError("CLIENT_SERDE_FAILED", `the key provider failed: ${reason}`, error);
+      const failure = clientError("CLIENT_SERDE_FAILED", `the key provider failed: ${reason}`, error);
+      // A provider returns null for a key that it does not know, and throws only if it cannot answer now.
+      throw withFailureClass(failure, failureClassOf(error, "unavailable"));
     }
   }
 }

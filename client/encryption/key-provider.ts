@@ -1,6 +1,7 @@
 // The keys that wrap data keys: from a file, an environment variable, or a key management service behind the same interface. Only with a service do the keys
 // stay outside this process. The other two are for development, or for files that are protected in another way.
 
+import { withFailureClass } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
 import { keyBytes, nonceBytes, open, readSecretFile, seal } from "@blumfeld/host/security";
 import { clientError } from "../base/errors.ts";
@@ -62,7 +63,8 @@ class LocalKeys implements KeyProvider {
       text = this.#read();
     } catch (error) {
       const reason = thrownMessage(error);
-      throw clientError("CLIENT_KEY_UNAVAILABLE", `${this.#where} cannot be read: ${reason}`, error);
+      const failure = clientError("CLIENT_KEY_UNAVAILABLE", `${this.#where} cannot be read: ${reason}`, error);
+      throw withFailureClass(failure, "configuration");
     }
     const keys = new Map<string, Buffer>();
     for (const [at, line] of text.split(/[\n,]/).entries()) {

@@ -3,10 +3,11 @@
 //
 // Anyone who may write to a topic may write any header. So failure headers are trusted only in this group's own retry topics, and only within the limits of
 // the options: a record's producer cannot make it wait longer, fail earlier or go to another topic (CVE-2026-41727).
-import type { Logger } from "@blumfeld/core/base";
+import { failureClassOf, type Logger, outageDelayMs } from "@blumfeld/core/base";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
 import { processWarnings } from "../base/process-warnings.ts";
+import { thrownMessage } from "../base/thrown.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import type { Message } from "../consumer/message.ts";
 import { Producer } from "../producer/producer.ts";
@@ -22,9 +23,9 @@ import { delayAfter, type ResolvedRetry } from "./options.ts";
 
 /**
  * What happens to a message after its handler failed. "done": the message was copied to another topic. "exhausted": no attempts are left. `retryAfterMs`: this
- * consumer calls the handler again after that delay.
+ * consumer calls the handler again after that delay. "stop": the configuration is at fault, so the run ends.
  */
-export type Fate = "done" | "exhausted" | { readonly retryAfterMs: number };
+export type Fate = "done" | "exhausted" | "stop" | { readonly retryAfterMs: number };
 
 interface RetryTopic {
   /** The topic whose failed messages wait in this retry topic. */
@@ -44,6 +45,8 @@ export class FailedMessages {
   readonly #knownSources = new Set<string>();
   /** For the other sources, by target and source: resolves when the target keeps records as long as the source. */
   readonly #retained = new Map<string, Promise<void>>();
+  /** How many of a message's calls have failed because another system was unavailable. They are not attempts. */
+  readonly #waits = new WeakMap<Message, number>();
   readonly #logger: Logger;
   #producer: Producer | null = null;
 
@@ -108,10 +111,21 @@ export class FailedMessages {
    * called since the message was read from its topic. Rejects if the copy could not be written.
    */
   async fateOf(message: Message, error: unknown, attemptsHere: number): Promise<Fate> {
+    const failureClass = failureClassOf(error);
+    if (failureClass === "configuration") return "stop";
+    const { offset, partition, topic } = message;
+    const waits = this.#waits.get(message) ?? 0;
+    if (failureClass === "unavailable") {
+      this.#waits.set(message, waits + 1);
+      const fields = { topic, partition, offset, error: thrownMessage(error) };
+      // One line for each message is enough, because thousands of them may wait for hours.
+      if (waits === 0) this.#logger.warn(fields, "another system is unavailable, so a message waits until it is back");
+      return { retryAfterMs: outageDelayMs(waits) };
+    }
     const retry = this.#retry;
     const before = this.#failureOf(message);
     const from = before ?? message;
-    const attempts = (before?.attempts ?? 0) + attemptsHere;
+    const attempts = (before?.attempts ?? 0) + attemptsHere - waits;
     if (attempts < retry.attempts && (await retry.isRetriable(error))) {
       const delayMs = delayAfter(retry, attempts);
       if (!retry.hasTopics) return { retryAfterMs: delayMs };
@@ -123,6 +137,9 @@ export class FailedMessages {
     // A subscription may include the dead-letter topic. A copy of a dead letter would then be read and copied for ever.
     if (retry.deadLetter === null || retry.deadLetter === message.topic) return "exhausted";
     await this.#send(retry.deadLetter, message, { from, attempts, error, dueMs: null });
+    // The error may quote the record, so it is only in the dead letter's headers.
+    const text = `a message has failed, and was written to the dead-letter topic ${retry.deadLetter}`;
+    this.#logger.warn({ topic, partition, offset, attempts }, text);
     return "done";
   }
 

@@ -127,7 +127,7 @@ test("a record is not skipped because the Schema Registry is away", async () => 
     "errors.tolerance": "all",
   });
   await connector("create", file);
-  await prints(["logs", "greetings"], /starts it again[\s\S]*greetings-0 at offset 0 cannot be converted now/);
+  await prints(["logs", "greetings"], /the task waits[\s\S]*greetings-0 at offset 0 cannot be converted now/);
   isAway = false;
   await vi.waitFor(() => expect(readFileSync(output, "utf8")).toBe("hi\n"), soon);
   await connector("delete", "greetings");

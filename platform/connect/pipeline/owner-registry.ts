@@ -57,6 +57,7 @@ export function withOwnerRegistry(
       return user.authorization().catch((error: Error) => Promise.reject(new RegistryCallError(error.message)));
     if (user.isAdministrator) return workerAuthorization(settings);
     throw new RegistryCallError(`the Schema Registry at ${bareUrl} cannot recognise the connector's owner`, {
+      isFinal: true,
       nextStep: `give the converter a login of its own in ${prefix}basic.auth.user.info`,
     });
   };

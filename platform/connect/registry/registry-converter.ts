@@ -1,6 +1,6 @@
 // What the converters with a Schema Registry have in common. Each record carries the id of its schema. The registry is
 // asked once for each schema and topic; after that no record waits.
-import { RecentMap } from "@blumfeld/core/base";
+import { isRecordsFault, RecentMap } from "@blumfeld/core/base";
 import { systemClock } from "@blumfeld/host/process";
 import {
   type RecordRules,
@@ -268,12 +268,9 @@ class RegistryRunningConverter implements RunningConverter {
 }
 
 function rethrow(error: unknown): never {
-  throw isAboutConnection(error) ? new RegistryAway((error as Error).message, { cause: error }) : error;
+  const isAboutConnection = error instanceof RegistryCallError && !isRecordsFault(error);
+  throw isAboutConnection ? new RegistryAway(error.message, { cause: error }) : error;
 }
-
-/** Whether a request has failed for a reason that says nothing about the record: an outage, a certificate, a login or a right. */
-const isAboutConnection = (error: unknown): boolean =>
-  error instanceof RegistryCallError && (error.isOutage || error.isForeign || [0, 401, 403].includes(error.status));
 
 const isChangeEvent = ({ fields = [], name = "" }: Schema): boolean =>
   name.endsWith("Envelope") && ["before", "after", "op"].every((each) => fields.some((field) => field.name === each));

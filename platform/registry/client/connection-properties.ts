@@ -17,7 +17,8 @@ const own = /^(schema\.registry\.|basic\.auth\.|bearer\.auth\.|sasl\.|rule\.exec
 export function registryFromProperties(source: PropertiesSource): Partial<RegistryConnection> {
   const texts = new Map([...propertyTexts(source)].filter(([name]) => own.test(name)));
   const { pairs, problems } = resolvePlaceholders(texts, { isSecret: looksSecret });
-  if (problems.length > 0) throw new RegistryCallError(problems.map(({ message }) => message).join("; "));
+  if (problems.length > 0)
+    throw new RegistryCallError(problems.map(({ message }) => message).join("; "), { isFinal: true });
   // As in Confluent's clients, the settings of the login may have the prefix `schema.registry.` or not.
   const text = (name: string): string | undefined => pairs.get(prefix + name) || pairs.get(name) || undefined;
   const ssl = [...pairs].filter(([name]) => name.startsWith(`${prefix}ssl.`));
@@ -75,9 +76,9 @@ function saslLogin(text: (name: string) => string | null): RegistryLogin {
   if ("username" in credentials) return { user: credentials.username, password: credentials.password };
   const nextStep = "use a login with a name and a password, or basic.auth.credentials.source=USER_INFO";
   if ("problem" in credentials)
-    throw new RegistryCallError(`${credentials.setting} ${credentials.problem}`, { nextStep });
+    throw new RegistryCallError(`${credentials.setting} ${credentials.problem}`, { isFinal: true, nextStep });
   throw refused("sasl.mechanism", credentials.mechanism, nextStep);
 }
 
 const refused = (name: string, value: string, nextStep: string): RegistryCallError =>
-  new RegistryCallError(`${name} is ${value}`, { nextStep });
+  new RegistryCallError(`${name} is ${value}`, { isFinal: true, nextStep });

@@ -54,7 +54,7 @@ export class MockRegistry {
   }
 
   versionWith(): never {
-    throw new RegistryCallError("a mock registry has no metadata", { nextStep: "use a real one" });
+    throw new RegistryCallError("a mock registry has no metadata", { isFinal: true, nextStep: "use a real one" });
   }
 
   schema(key: number | string): RegisteredSchema {

@@ -1,4 +1,5 @@
 // The error of a call to a registry: what the registry refused, or why no registry could be reached, and what the caller can do about it.
+import type { FailureClass } from "@blumfeld/core/base";
 
 export interface RegistryFailure {
   /** The HTTP status; 0 if there was no response. */
@@ -37,6 +38,12 @@ export class RegistryCallError extends Error {
   get isOutage(): boolean {
     if (this.isForeign && (this.status < 400 || this.status === 404 || this.status === 408)) return true;
     return !this.isFinal && (this.status === 0 || this.status === 429 || this.status >= 500);
+  }
+
+  /** Only the registry's own refusal of a schema or an id says anything about a record. */
+  get failureClass(): FailureClass {
+    if (this.isOutage) return "unavailable";
+    return this.isForeign || [0, 401, 403].includes(this.status) ? "configuration" : "record";
   }
 }
 

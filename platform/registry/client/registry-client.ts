@@ -84,7 +84,8 @@ export class RegistryClient {
     const http = this.mock === null ? new RegistryHttp(connection) : null;
     this.address = http?.addresses.join() ?? String(connection.url);
     this.#http = http ?? {
-      ask: (method, path) => Promise.reject(new RegistryCallError(`a mock registry does not serve ${method} ${path}`)),
+      ask: (method, path) =>
+        Promise.reject(new RegistryCallError(`a mock registry does not serve ${method} ${path}`, { isFinal: true })),
     };
   }
 
@@ -215,7 +216,7 @@ export class RegistryClient {
       const key = `${name}\n${subject}\n${version}`;
       if (seen.has(key)) return;
       if (seen.add(key).size > referenceCountMax)
-        throw new RegistryCallError(`the references lead to more than ${referenceCountMax} schemas`);
+        throw new RegistryCallError(`the references lead to more than ${referenceCountMax} schemas`, { isFinal: true });
       // `deleted=true` also finds soft-deleted versions, because the referenced schema may have been deleted since.
       const schema = schemaOf(await this.#askOnce(`${pathOf(subject)}/versions/${version}?deleted=true`));
       for (const inner of schema.references) await visit(inner);

@@ -148,7 +148,10 @@ export class RegistryHttp {
 }
 
 const notAnAddress = (): RegistryCallError =>
-  new RegistryCallError("the registry's address is not a valid URL", { nextStep: "write it as http://HOST:8081" });
+  new RegistryCallError("the registry's address is not a valid URL", {
+    isFinal: true,
+    nextStep: "write it as http://HOST:8081",
+  });
 
 function addressOf(text: string): URL {
   const url = /^https?:\/\//.test(text) ? text : `http://${text}`;
@@ -173,7 +176,7 @@ export function fetchWith(options: TlsOptions | undefined, proxy?: HttpProxy): H
   if (options === undefined) return proxy === undefined ? plainFetch : new HttpClient({ proxy }).fetch;
   const tls = tlsForClient(options, { clock: systemClock, logger: silentLogger, what: "the registry's client" });
   if (typeof tls !== "function")
-    throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { nextStep: tls.nextStep });
+    throw new RegistryCallError(`${tls.setting} ${tls.problem}`, { isFinal: true, nextStep: tls.nextStep });
   const client = new HttpClient({ tls, proxy });
   return (url, init) => (proxy !== undefined || /^https:/i.test(url) ? client.fetch : plainFetch)(url, init);
 }

@@ -10,6 +10,7 @@ import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import { isGlobal, subtopologiesOf } from "../topology/subtopologies.ts";
+import type { OutageOptions } from "./outage-waits.ts";
 import { RecordPreparation } from "./record-preparation.ts";
 import { placeOf } from "./restore.ts";
 import type { StateDirectory } from "./state-directory.ts";
@@ -47,11 +48,12 @@ export class GlobalTables {
     directory: StateDirectory,
     clock: Clock,
     tell: TellStoreEvent,
+    outages: OutageOptions,
   ) {
     const nodes = subtopologiesOf(topology).filter(isGlobal).flat();
     this.#consumer = consumer;
     this.#clock = clock;
-    this.#preparation = new RecordPreparation(topology, streams);
+    this.#preparation = new RecordPreparation(topology, streams, outages);
     this.#tell = tell;
     this.#topics = new Map(
       nodes.flatMap((node) => {

@@ -140,6 +140,11 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    * `task.timeout.ms`.
    */
   readonly taskTimeoutMs?: number;
+  /**
+   * How long the application waits for an unavailable system that a serde needs, such as a Schema Registry, before it
+   * stops. Default: `taskTimeoutMs` if that is set, and otherwise forever.
+   */
+  readonly outageMsMax?: number;
   /** How many unprocessed records of a partition a task holds before it stops fetching them. Default: 1,000. */
   readonly bufferedRecordsMax?: number;
 }
@@ -155,6 +160,7 @@ export interface ResolvedOptions {
   readonly stateCleanupDelayMs: number;
   readonly streamThreads: number;
   readonly taskTimeoutMs: number;
+  readonly outageMsMax: number;
 }
 
 export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory: string): ResolvedOptions {
@@ -190,7 +196,8 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
     if (!(Number.isSafeInteger(value) && value >= 1))
       throw new RangeError(`${name} is ${value}: it must be an integer of at least 1`);
   const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs } = options;
-  for (const [name, value] of Object.entries({ cacheBytesMax, futureMsMax }))
+  const { outageMsMax = options.taskTimeoutMs ?? Number.POSITIVE_INFINITY } = options;
+  for (const [name, value] of Object.entries({ cacheBytesMax, futureMsMax, outageMsMax }))
     if (value !== undefined && !(typeof value === "number" && value >= 0))
       throw new RangeError(`${name} is ${value}: it must be a number of at least 0`);
   if (maxTaskIdleMs !== undefined && !(typeof maxTaskIdleMs === "number" && !Number.isNaN(maxTaskIdleMs)))
@@ -207,6 +214,7 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   checkLogin(options);
   return {
     ...numbers,
+    outageMsMax,
     isExactlyOnce,
     autoOffsetReset,
     stateDirectory: stateDirectory ?? `${temporaryDirectory}/blumfeld-streams`,
@@ -301,6 +309,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     stateDirectory: true,
     stateCleanupDelayMs: true,
     taskTimeoutMs: true,
+    outageMsMax: true,
     bufferedRecordsMax: true,
   };
   return Object.fromEntries(Object.entries(options).filter(([name]) => !(name in own))) as unknown as ClientOptions;

@@ -5,6 +5,7 @@ import type { StreamsOptions } from "../options.ts";
 import { Fetches, fetchFailures } from "../task/fetching-serdes.ts";
 import { TaskNodes } from "../task/task-nodes.ts";
 import { matchesTopic, type TopologyDefinition } from "../topology/definition.ts";
+import { type OutageOptions, OutageWaits } from "./outage-waits.ts";
 import { placeOf } from "./restore.ts";
 
 interface Part {
@@ -26,8 +27,12 @@ export class RecordPreparation {
   readonly #held = new Map<string, Message[]>();
   /** The partitions whose first record in `#held` cannot be read yet, because its serdes are still fetching something, such as its schema. */
   readonly #fetching = new Set<string>();
+  /** For the records whose serdes have found another system unavailable. */
+  readonly #outages = new WeakMap<Message, OutageWaits>();
+  readonly #options: OutageOptions;
 
-  constructor(topology: TopologyDefinition, streams: StreamsOptions) {
+  constructor(topology: TopologyDefinition, streams: StreamsOptions, options: OutageOptions) {
+    this.#options = options;
     const nodes = new TaskNodes(topology, streams, new Fetches(() => {}));
     this.#sources = [...topology.nodes.values()].flatMap((node) => {
       if (node.kind !== "source") return [];
@@ -59,7 +64,7 @@ export class RecordPreparation {
     if (this.#sources.length === 0) return messages;
     const ready: Message[] = [];
     for (const [place, held] of [...this.#held]) {
-      if (this.#fetching.has(place)) continue;
+      if (this.#fetching.has(place) || (this.#outages.get(held[0]!)?.leftMs ?? 0) > 0) continue;
       this.#held.delete(place);
       for (const message of held) this.#take(message, ready);
     }
@@ -88,8 +93,10 @@ export class RecordPreparation {
       if (this.#held.get(place) === waiting) this.#fetching.delete(place);
     };
     missing.then(end, (error: unknown) => {
-      // The task gets the record all the same, and its `deserializationErrorHandler` decides about this error.
-      fetchFailures.set(message, error);
+      const outage = this.#outages.get(message) ?? new OutageWaits(this.#options);
+      if (outage.waitsAfter(error)) this.#outages.set(message, outage);
+      // The task gets the record all the same. It then fails, or asks its `deserializationErrorHandler`.
+      else fetchFailures.set(message, error);
       end();
     });
   }

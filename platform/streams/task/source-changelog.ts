@@ -1,6 +1,7 @@
 // A table without a changelog topic of its own is restored from its source topic. The records are read as in normal processing, with the program's serdes and
 // timestamp extractor. Records that the task skipped in normal processing are skipped here too.
 
+import { isRecordsFault } from "@blumfeld/core/base";
 import type { ChangelogRecord } from "../stores/context.ts";
 import { StoreSerde } from "../stores/formats.ts";
 import { missingSchemaOf } from "./fetching-serdes.ts";
@@ -18,7 +19,7 @@ export class SourceChangelog {
       // Records that cannot be decoded, or whose time is negative, were already reported and left out when the task first read them. So skip them here without
       // another report.
       onUnreadable(_record, error) {
-        if (missingSchemaOf(error) !== null) throw error;
+        if (missingSchemaOf(error) !== null || !isRecordsFault(error)) throw error;
       },
       onUnusableTime() {},
     });

@@ -8,7 +8,7 @@
 //   task.commit(changelogOffsets);
 
 import type { Serde } from "@blumfeld/client";
-import { errorMessage, isPromise } from "@blumfeld/core/base";
+import { errorMessage, isPromise, isRecordsFault } from "@blumfeld/core/base";
 import { type StateStore as ByteStore, StateDamagedError, StateWriteError } from "@blumfeld/state";
 import { outcomeOf } from "../calls/calls.ts";
 import { Hold } from "../calls/hold.ts";
@@ -422,7 +422,11 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     const { processingErrorHandler, productionErrorHandler = processingErrorHandler } = this.#options.streams;
     const isSink = this.#topology.nodes.get(processor)?.kind === "sink";
     const handler = isSink ? productionErrorHandler : processingErrorHandler;
-    if (isStateLost || handler?.({ topic, partition, offset, error, processor, key, value }) !== "continue")
+    if (
+      isStateLost ||
+      !isRecordsFault(error) ||
+      handler?.({ topic, partition, offset, error, processor, key, value }) !== "continue"
+    )
       throw this.#fail(`${processor} failed`, this.record(), error);
     this.#leftOut.addDeadLetter(error, this.record(), this.#record.input);
     this.onDropped(operator, "failed");
@@ -432,7 +436,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
     const { key, offset, partition, topic, value } = record;
     const handler = this.#options.streams.deserializationErrorHandler;
     if (missingSchemaOf(error) !== null) throw this.#fail("a record cannot be read yet", record, error);
-    if (handler?.({ topic, partition, offset, error, key, value }) !== "continue")
+    if (!isRecordsFault(error) || handler?.({ topic, partition, offset, error, key, value }) !== "continue")
       throw this.#fail("a record cannot be read", record, error);
     this.#leftOut.addDeadLetter(error, record, record);
     this.#leftOut.add(this.#sources.inputOf(topic)!.source.definition.name, "unreadable", record, record);

@@ -1,11 +1,10 @@
 // Handles records that a converter or transform has refused: waits for another attempt, writes the log line and the dead letter, or fails the task.
 
 import type { Message } from "@blumfeld/client";
-import { errorMessage, sleep } from "@blumfeld/core/base";
+import { errorMessage, failureClassOf, sleep } from "@blumfeld/core/base";
 import { RecordFailure, RetriableError } from "../../api/connector.ts";
 import type { SourceRecord } from "../../api/record.ts";
 import { StageError } from "../../pipeline/pipeline.ts";
-import { RegistryAway } from "../../registry/registry-away.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { ErrorCounts } from "../base/task-counts.ts";
 import type { DeadLetters } from "./dead-letters.ts";
@@ -37,10 +36,11 @@ export class RecordErrors {
 
   /**
    * Decides what to do with a record that could not be converted. `retry`: try it again now. `skip`: go on without it; its dead letter may still be on its way,
-   * so wait for `settled` before the offset is committed. `end`: the task ends, and the next one reads the record again. Rejects if the task has to fail.
+   * so wait for `settled` before the offset is committed. `end`: the task ends, and the next one reads the record again. Rejects if the task has to fail,
+   * or with a RetriableError if it has to wait for another system.
    */
   async handle(record: Message | SourceRecord, error: unknown): Promise<"retry" | "skip" | "end"> {
-    const { control, policy } = this.#options;
+    const { control, policy, settings } = this.#options;
     const cause = error instanceof StageError ? error.cause : error;
     this.#counts.recordFailures++;
     this.#counts.lastErrorMs = control.clock.wallMs();
@@ -50,9 +50,15 @@ export class RecordErrors {
       await sleep(control.timers, decision.delayMs, control.signal);
       return control.signal.aborted ? "end" : "retry";
     }
-    // The task fails with an ordinary error, after which it starts again by itself and reads the record again.
-    if (cause instanceof RegistryAway || (cause instanceof RetriableError && decision.action === "fail"))
-      throw new Error(`The record ${placeOf(record)} cannot be converted now: ${cause.message}`, { cause: error });
+    const failureClass = failureClassOf(cause);
+    // As in Kafka Connect, `errors.tolerance=all` skips a record after a plug-in's RetriableError without a class.
+    if (failureClass !== "record" || (cause instanceof RetriableError && decision.action === "fail")) {
+      const message = `The record ${placeOf(record)} cannot be converted now: ${errorMessage(cause)}`;
+      const hasNoLimit = failureClass === "record" && settings.retryTimeoutMs === 0;
+      if (failureClass === "unavailable" || hasNoLimit) throw new RetriableError(message, { cause: error });
+      // After an ordinary error, the task starts again by itself and reads the record again.
+      throw new Error(message, { cause: error });
+    }
     this.#skip(record, error, decision.action === "fail");
     return "skip";
   }

@@ -1,13 +1,10 @@
 // Calls a task again after a RetriableError, which says that another system is not available but may come back. The waits between the calls grow. The task's
 // status shows that it waits, and also if a single call takes long.
-import { sleep, type TimerHandle } from "@blumfeld/core/base";
+import { outageDelayMsFirst, outageDelayMsMax, sleep, type TimerHandle } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import { RetrySchedule } from "../errors/retry-schedule.ts";
 
-/** The wait before the first retry. It is short, because many systems are unavailable only for a moment. */
-const delayMsFirst = 300;
-const delayMsMax = 60_000;
 /** If a call of the task takes this long, its status says that the other system is slow. */
 export const slowCallMs = 30_000;
 
@@ -25,7 +22,7 @@ export class TaskRetrier {
   constructor(control: TaskControl, timeoutMs: number) {
     this.#control = control;
     this.#timeoutMs = timeoutMs;
-    this.#retries = new RetrySchedule({ delayMsFirst, delayMsMax, timeoutMs });
+    this.#retries = new RetrySchedule({ delayMsFirst: outageDelayMsFirst, delayMsMax: outageDelayMsMax, timeoutMs });
   }
 
   /**

@@ -10,7 +10,9 @@ import type { SinkOffsets } from "./sink-offsets.ts";
 
 export class SinkBatch {
   #messages: readonly Message[];
-  #records: readonly SinkRecord[] | null = null;
+  #records: SinkRecord[] = [];
+  /** How many of the messages are converted or skipped. After an outage, the work continues behind them. */
+  #doneCount = 0;
   /** The messages that could not be converted, and are left out of the records. */
   skipped: { readonly message: Message; readonly reason: string }[] = [];
   /** Whether the notices of the gaps before these messages are stored. A gap that is found later lies behind them. */
@@ -28,9 +30,10 @@ export class SinkBatch {
   drop(partitions: readonly TopicPartition[]): void {
     const isKept = (where: TopicPartition): boolean =>
       !partitions.some(({ partition, topic }) => partition === where.partition && topic === where.topic);
+    this.#doneCount = this.#messages.slice(0, this.#doneCount).filter(isKept).length;
     this.#messages = this.#messages.filter(isKept);
     this.skipped = this.skipped.filter(({ message }) => isKept(message));
-    this.#records = this.#records?.filter(({ original }) => isKept(original)) ?? null;
+    this.#records = this.#records.filter(({ original }) => isKept(original));
   }
 
   /** The records for `put`. Null if the task has to end before all of them are converted. */
@@ -40,12 +43,11 @@ export class SinkBatch {
     turns: Turns,
     task?: JsonDecoding,
   ): Promise<readonly SinkRecord[] | null> {
-    if (this.#records !== null) return this.#records;
-    const records: SinkRecord[] = [];
+    const records = this.#records;
     const messages = this.#messages;
     turns.begin();
-    for (let index = 0; index < messages.length; index++) {
-      const message = messages[index]!;
+    for (; this.#doneCount < messages.length; this.#doneCount++) {
+      const message = messages[this.#doneCount]!;
       try {
         const result = pipeline.fromKafka(message, task);
         const record = result instanceof Promise ? await result : result;
@@ -54,14 +56,13 @@ export class SinkBatch {
         if (!(error instanceof StageError)) throw error;
         const action = await errors.handle(message, error);
         if (action === "end") return null;
-        if (action === "retry") index--;
+        if (action === "retry") this.#doneCount--;
         else this.skipped.push({ message, reason: error.message });
       }
       const turn = turns.next();
       if (turn !== null) await turn;
     }
     await errors.settled();
-    this.#records = records;
     return records;
   }
 

@@ -7,7 +7,7 @@
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
 import type { Consumer, Message, Subscription } from "@blumfeld/client";
 import type { ConsumerWatch } from "@blumfeld/service/notices";
-import type { SinkTask } from "../../api/connector.ts";
+import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
 import type { SinkRecord } from "../../api/record.ts";
 import type { SinkPipeline } from "../../pipeline/pipeline.ts";
@@ -197,7 +197,13 @@ export class SinkTaskRun {
       return retrier.failed(error);
     }
     this.#onTopics(batch);
-    const records = await batch.records(pipeline, errors, this.#turns, task);
+    let records: readonly SinkRecord[] | null;
+    try {
+      records = await batch.records(pipeline, errors, this.#turns, task);
+    } catch (error) {
+      if (error instanceof RetriableError) return retrier.failed(error);
+      throw error;
+    }
     if (records === null) return 0;
     const beganMs = control.clock.monotonicMs();
     retrier.begin();

@@ -68,6 +68,7 @@ export class SourceTaskRun {
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);
     if (batch === null) return;
+    retrier.succeeded();
     counts.written += batch.converted.length;
     const room = delivery.send(batch);
     if (room !== null) await room;
@@ -106,7 +107,7 @@ export class SourceTaskRun {
       } catch (error) {
         if (control.signal.aborted) return null;
         if (!(error instanceof StageError)) throw error;
-        const action = await errors.handle(record, error);
+        const action = await errors.handle(record, error).catch((failure: unknown) => this.#waitAfter(failure));
         if (action === "end") return null;
         if (action === "retry") index--;
         else dropped.push(index);
@@ -115,6 +116,14 @@ export class SourceTaskRun {
       if (turn !== null) await turn;
     }
     return { polled, converted, dropped, copyCounts };
+  }
+
+  /** Waits if a converter needs a system that is unavailable. Rejects after any other error. */
+  async #waitAfter(error: unknown): Promise<"retry" | "end"> {
+    const { control, retrier } = this.#parts;
+    await sleep(control.timers, retrier.failed(error), control.signal);
+    await control.resumed();
+    return control.signal.aborted ? "end" : "retry";
   }
 
   /** Tells the task that these offsets are stored in Kafka. The other system may then forget the data before them. */

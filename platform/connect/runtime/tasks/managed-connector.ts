@@ -128,7 +128,7 @@ export class ManagedConnector {
     const { clock, logger, name } = this.#options;
     const ranMs = this.#started === null ? 0 : clock.monotonicMs() - this.#started.beganMs;
     await this.#stop();
-    const restart = this.#restarts?.failed(ranMs) ?? null;
+    const restart = this.#restarts?.failed(ranMs, error) ?? null;
     const next = this.#restarts?.describe(restart) ?? "";
     const trace = secrets.trace(error);
     logger.error({ connector: name, error: trace }, `the connector has failed. ${next}`.trimEnd());

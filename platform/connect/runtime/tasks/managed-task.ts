@@ -174,7 +174,7 @@ export class ManagedTask implements TaskControl {
         this.#isStarted = false;
         this.#forgetFailure?.cancel();
         if (this.#isOver(error)) return;
-        const restart = error instanceof RecordFailure ? null : restarts.failed(clock.monotonicMs() - beganMs);
+        const restart = error instanceof RecordFailure ? null : restarts.failed(clock.monotonicMs() - beganMs, error);
         const next = error instanceof RecordFailure ? "" : restarts.describe(restart);
         this.logger.error({ ...this.id, err: error }, `the task has failed. ${next}`.trimEnd());
         this.#tell("FAILED", [this.secrets.trace(error), next].filter((text) => text !== "").join("\n"));

@@ -103,6 +103,8 @@ export class Applications {
       memory: this.#memory[kind],
       logger: context.logger.child({ application: applicationId }),
       deserializationErrorHandler: report.unreadableHandler(sources, settings, registry),
+      // The server restarts a query after an outage, and the query's status shows the error meanwhile.
+      outageMsMax: 0,
       lostInputHandler: options.onGap,
       productionErrorHandler: ({ error }) => {
         report.logUnwritten(error);

@@ -1,6 +1,7 @@
 // Counts what a query has skipped or changed, and reports it to the processing log.
 
-import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
+import { isRecordsFault } from "@blumfeld/core/base";
+import type { RegistryClient } from "@blumfeld/registry/client";
 import type { DroppedReason, DroppedRecords, ErrorDecision, FailedRecord, UnreadableRecord } from "@blumfeld/streams";
 import type { QueryFacts } from "../../api/index.ts";
 import { errorText } from "../../base/errors.ts";
@@ -46,15 +47,6 @@ export const droppedAsSkipped = (dropped: readonly DroppedRecords[]): Skipped =>
     const text = dropReasons[reason];
     return text === undefined ? [] : [{ reason: text, count, example: last === null ? "" : placeText(last) }];
   });
-
-/**
- * Whether an error or one of its causes says that the registry cannot be used now. A record whose schema cannot be
- * fetched for that reason is not at fault, and must not be skipped.
- */
-export function isRegistryUnavailable(error: unknown): boolean {
-  if (error instanceof RegistryCallError) return error.isOutage || error.isForeign || [401, 403].includes(error.status);
-  return error instanceof Error && isRegistryUnavailable(error.cause);
-}
 
 /** Returns a row as JSON for a log entry, cut to `textLengthMax`. */
 export const rowText = (row: unknown): string | null =>
@@ -121,7 +113,7 @@ export class QueryReport {
       const { error, topic } = record;
       const source = sources.find((each) => each.topic === topic);
       // A record of an internal topic was readable when it was written, so skipping it would lose data.
-      if (source === undefined || error instanceof InvalidTime || isRegistryUnavailable(error)) return "fail";
+      if (source === undefined || error instanceof InvalidTime || !isRecordsFault(error)) return "fail";
       if (!mustFail) this.count("unreadable", error, placeText(record));
       this.logUnreadable(record, source, registry);
       return mustFail ? "fail" : "continue";

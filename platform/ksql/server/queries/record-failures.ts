@@ -1,6 +1,7 @@
 // Decides what a persistent query does with a record that it cannot read, process or write. It skips the record and
 // raises a notice, or it fails and remembers the record, so that a user can look at it and have it skipped.
 import { createHash } from "node:crypto";
+import { isRecordsFault } from "@blumfeld/core/base";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import type { ErrorDecision, FailedRecord, StreamsOptions, UnreadableRecord } from "@blumfeld/streams";
 import { errorText } from "../../base/errors.ts";
@@ -10,7 +11,7 @@ import type { FailedRecordFacts } from "../../client/entities.ts";
 import { InvalidTime, UnwritableRecord } from "../../plan/index.ts";
 import type { PendingNotices } from "./pending-notices.ts";
 import { textLengthMax } from "./processing-log.ts";
-import { isRegistryUnavailable, placeText, type QueryReport, rowText } from "./query-report.ts";
+import { placeText, type QueryReport, rowText } from "./query-report.ts";
 
 export type ErrorHandlers = Pick<
   StreamsOptions,
@@ -64,7 +65,7 @@ export class RecordFailures {
   #onUnreadable(record: UnreadableRecord, registry: RegistryClient | null): ErrorDecision {
     const { report, settings, sources } = this.#options;
     const { error, topic } = record;
-    if (isRegistryUnavailable(error)) return "fail";
+    if (!isRecordsFault(error)) return "fail";
     // The record has a time that the brokers would refuse in its results.
     if (error instanceof UnwritableRecord) return this.#onUnwritten(record);
     const source = sources.find((each) => each.topic === topic);

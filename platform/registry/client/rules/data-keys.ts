@@ -1,5 +1,6 @@
 // Gets the data keys (DEKs) of one rule and subject from the registry, and creates them for a writer.
 
+import { isRecordsFault, withFailureClass } from "@blumfeld/core/base";
 import type { KeyEncryptionKey, KeyService } from "../field-keys.ts";
 import { RegistryCallError } from "../registry-call-error.ts";
 import type { RegistryClient } from "../registry-client.ts";
@@ -47,8 +48,9 @@ export class DataKeys {
   forReading(version: number): Promise<DataKey> {
     return this.#explained(async () => {
       const dek = await this.#dek(version);
-      if (dek === null) throw new Error(`the registry has no version ${version} of the data key of ${this.#subject}`);
-      return this.#opened(dek);
+      if (dek !== null) return this.#opened(dek);
+      const missing = new Error(`the registry has no version ${version} of the data key of ${this.#subject}`);
+      throw withFailureClass(missing, "record");
     });
   }
 
@@ -74,8 +76,7 @@ export class DataKeys {
       return await work();
     } catch (error) {
       // An outage, a login or a right says nothing about the rule, and callers try again.
-      const isAway = error instanceof RegistryCallError && (error.isOutage || [401, 403].includes(error.status));
-      if (isAway || error instanceof RuleError) throw error;
+      if (!isRecordsFault(error) || error instanceof RuleError) throw error;
       throw this.#rule.refusal(`needs a key of the KEK ${this.#rule.kekName}: ${(error as Error).message}`, error);
     }
   }

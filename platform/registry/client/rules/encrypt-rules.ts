@@ -1,6 +1,7 @@
 // Reads the rules of a schema. ENCRYPT rules are executed. A schema with any other rule is refused, because the rule
 // would change or check its records.
 
+import { type FailureClass, failureClassOf } from "@blumfeld/core/base";
 import { type Algorithm, algorithmOf, algorithms } from "../../keys/key-record.ts";
 import type { SchemaRule, StoredSchema } from "../registry-client.ts";
 
@@ -9,6 +10,11 @@ export type Direction = "write" | "read";
 /** Thrown if a schema has a rule that cannot be executed. */
 export class RuleError extends Error {
   override readonly name = "RuleError";
+
+  /** A rule that cannot be followed stops all records of its schema. */
+  get failureClass(): FailureClass {
+    return failureClassOf(this.cause, "configuration");
+  }
 }
 
 export interface EncryptRule {

@@ -1,6 +1,6 @@
 // Encrypts or decrypts the content of single fields by one rule. The ciphertext of a string is in Base64. If the rule
 // rotates its keys, a ciphertext begins with a zero byte and the key's version.
-import { type Clock, RecentMap } from "@blumfeld/core/base";
+import { type Clock, RecentMap, withFailureClass } from "@blumfeld/core/base";
 import type { FieldChange } from "@blumfeld/schemas";
 import type { Cipher } from "./ciphers.ts";
 import type { DataKey, DataKeys } from "./data-keys.ts";
@@ -89,7 +89,8 @@ export function decryptor(rule: EncryptRule, keys: DataKeys, clock: Pick<Clock, 
       const plain = typeof cipher === "object" ? cipher.open(sealed) : null;
       if (plain !== null) return plain;
       if (rule.passesCiphertext) return content;
-      throw rule.refusal("cannot decrypt a field: it is clear text, was changed, or was encrypted with another key");
+      const problem = "cannot decrypt a field: it is clear text, was changed, or was encrypted with another key";
+      throw withFailureClass(rule.refusal(problem), "record");
     },
   };
 }

@@ -1,12 +1,13 @@
 // Where data streams can come from: topics, files, and anything else that a program can read.
 
 import type { MessageBatch, Topic, TypedMessage } from "@blumfeld/client";
-import { copied, unlessAborted } from "@blumfeld/core/base";
+import { copied, errorMessage, unlessAborted } from "@blumfeld/core/base";
 import type { ConnectedTable, ConnectorHost, Source } from "../../connectors/connector.ts";
 import { FileSource } from "../../connectors/files/file-source.ts";
 import { fileTable } from "../../connectors/files/file-table.ts";
 import { lineReading } from "../../connectors/files/line-files.ts";
-import { notePosition } from "../../connectors/kafka/failed-record.ts";
+import { BatchPreparation } from "../../connectors/kafka/batch-preparation.ts";
+import { notePosition, positionText } from "../../connectors/kafka/failed-record.ts";
 import { kafkaTableOptions } from "../../connectors/kafka/kafka-options.ts";
 import { KafkaSource } from "../../connectors/kafka/kafka-source.ts";
 import type { BatchReader } from "../../connectors/kafka/record-reader.ts";
@@ -97,6 +98,7 @@ class TopicReader<Key, Value> implements BatchReader {
   readonly #topic: Topic<Key, Value>;
   readonly #elementOf: (record: TypedMessage<Key, Value>) => unknown;
   readonly #host: ConnectorHost;
+  readonly #preparations = new WeakMap<MessageBatch, BatchPreparation>();
 
   constructor(topic: Topic<Key, Value>, elementOf: (record: TypedMessage<Key, Value>) => unknown, host: ConnectorHost) {
     this.#topic = topic;
@@ -107,18 +109,22 @@ class TopicReader<Key, Value> implements BatchReader {
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null {
     const { key, value } = this.#topic;
     if (key.prepareRead === undefined && value.prepareRead === undefined) return null;
-    const waits: Promise<void>[] = [];
-    for (const message of batch) {
-      const wait = message.offset < until ? this.#topic.read(message).prepare() : null;
-      if (wait !== null) waits.push(wait);
-    }
-    return waits.length === 0 ? null : Promise.all(waits);
+    const preparation = new BatchPreparation();
+    this.#preparations.set(batch, preparation);
+    for (const message of batch)
+      if (message.offset < until) preparation.add(message.offset, () => this.#topic.read(message).prepare());
+    return preparation.ended();
   }
 
   read(batch: MessageBatch, from: number, until: number, input: RowInput): void {
+    const failures = this.#preparations.get(batch)?.failures;
     for (const message of batch) {
       if (message.offset < from) continue;
       if (message.offset >= until) return;
+      if (failures?.has(message.offset)) {
+        const cause = failures.get(message.offset);
+        throw new Error(`${positionText(message)}: ${errorMessage(cause)}`, { cause });
+      }
       if (message.valueLength < 0 && this.#topic.value.isNullable !== true) {
         const place = `${message.topic}-${message.partition}, offset ${message.offset}`;
         this.#host.dropped("a record without a value", place);

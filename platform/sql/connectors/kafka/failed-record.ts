@@ -3,6 +3,7 @@
 
 import { isUtf8 } from "node:buffer";
 import type { MessageBatch } from "@blumfeld/client";
+import { isRecordsFault } from "@blumfeld/core/base";
 import { isOfWatermark } from "../../operators/index.ts";
 
 export interface RecordPosition {
@@ -31,7 +32,7 @@ export const positionText = ({ offset, partition, topic }: RecordPosition): stri
   `${topic}-${partition}, offset ${offset}`;
 
 export function failedRecordOf(error: unknown): FailedRecord | null {
-  if (!(error instanceof Error)) return null;
+  if (!(error instanceof Error) || !isRecordsFault(error)) return null;
   const known = records.get(error);
   if (known !== undefined) return known;
   const [, topic, partition, offset] = /^([\w.-]+)-(\d+), offset (\d+): /.exec(error.message) ?? [];

@@ -16,6 +16,7 @@ import {
 } from "../../operators/index.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { ConnectedTable, ConnectorHost, TableStop } from "../connector.ts";
+import { BatchPreparation } from "./batch-preparation.ts";
 import { ChangeOrder } from "./change-order.ts";
 import { positionText } from "./failed-record.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
@@ -65,6 +66,7 @@ export class RecordReader implements BatchReader {
   /** What a truncate does that the job cannot follow. A table with an end fails, because its result would be final. */
   readonly #unfollowed: "stops" | "fails" | "is dropped";
   readonly #stops = new Map<string, PartitionStop>();
+  readonly #preparations = new WeakMap<MessageBatch, BatchPreparation>();
   #isAtTruncate = false;
 
   constructor(
@@ -150,22 +152,24 @@ export class RecordReader implements BatchReader {
   /** Fetches what the formats need to decode the records before the offset `until`, such as schemas. Null: nothing is missing. */
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null {
     if (this.#value.prepare === undefined && this.#key?.prepare === undefined) return null;
-    const waits: Promise<void>[] = [];
-    const prepare = (reader: RowReader | null, bytes: Buffer | null | Promise<Buffer>): void => {
-      const wait =
-        bytes instanceof Promise
-          ? bytes.then((framed) => reader?.prepare?.(framed) ?? undefined)
-          : bytes && reader?.prepare?.(bytes);
-      if (wait) waits.push(wait);
-    };
+    const preparation = new BatchPreparation();
+    this.#preparations.set(batch, preparation);
     const cursor = batch.cursor();
+    const preparer = (reader: RowReader | null, part: "key" | "value") => () => {
+      const bytes = this.#bytes(cursor, part);
+      if (bytes instanceof Promise) return bytes.then((framed) => reader?.prepare?.(framed));
+      return bytes && reader?.prepare?.(bytes);
+    };
+    const ofKey = preparer(this.#key, "key");
+    const ofValue = preparer(this.#value, "value");
+    const ofTombstone = preparer(this.#tombstones, "key");
     while (cursor.next() && cursor.offset < until) {
-      if (this.#key !== null) prepare(this.#key, this.#bytes(cursor, "key"));
-      if (cursor.valueLength >= 0) prepare(this.#value, this.#bytes(cursor, "value"));
+      if (this.#key !== null) preparation.add(cursor.offset, ofKey);
+      if (cursor.valueLength >= 0) preparation.add(cursor.offset, ofValue);
       if (this.#tombstones !== null && (cursor.valueLength < 0 || this.#isKeyChecked(cursor, batch)))
-        prepare(this.#tombstones, this.#bytes(cursor, "key"));
+        preparation.add(cursor.offset, ofTombstone);
     }
-    return waits.length === 0 ? null : Promise.all(waits);
+    return preparation.ended();
   }
 
   /** Decodes the batch's records from the offset `from` to before the offset `until`, and sends their rows to `input`. */
@@ -174,12 +178,14 @@ export class RecordReader implements BatchReader {
     const place = { topic, partition, leaderEpoch: batch.view.leaderEpoch };
     const cursor = batch.cursor();
     const { kept } = input;
+    const failures = this.#preparations.get(batch)?.failures;
     const take = (kind: RowKind, row: Row): void => input.onRow(kind, row);
     while (cursor.next()) {
       const { offset } = cursor;
       if (offset < from) continue;
       if (offset >= until) break;
       try {
+        if (failures?.has(offset)) throw failures.get(offset);
         if (kept !== undefined && this.#order?.admits(cursor, partition, kept) === false) continue;
         if (this.#isPlain) {
           const value = this.#prepared(cursor, "value");

@@ -92,15 +92,15 @@ export const jsonConfluent = (session: SessionRegistry): Format => ({
 
 /**
  * Fetches the schemas of records for their rules. Only decimals in Base64 need the schema otherwise, so a record is still
- * read if the registry does not give its schema.
+ * read if the registry refuses to give its schema. An outage must not change what is read, so it fails the run.
  */
 function schemaLoader(connection: RegistryConnection, subject: string, onSchema: (id: number, text: string) => void) {
-  const client = new RegistryClient({ ...connection, retryCount: 0 });
+  const client = new RegistryClient(connection);
   const loads = new RecentMap<number, Promise<void> | null>(checkedSchemasMax);
   const rulesOf = new Map<number, RecordRules>();
   const load = async (id: number): Promise<void> => {
     const stored = await client.schema(id, subject).catch((error: unknown) => {
-      if (error instanceof RegistryCallError) return null;
+      if (error instanceof RegistryCallError && !error.isOutage) return null;
       throw error;
     });
     const rules = stored && (await rulesFor(client, stored, { subject, direction: "read" }));

@@ -12,6 +12,7 @@ import { instanceIdsOf, type NamedId } from "../client-instance-ids.ts";
 import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
+import { OutageWaits } from "../outage-waits.ts";
 import { DamagedFiles, mayPass } from "../passing-errors.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import { type RunningTask, taskName } from "../running-task.ts";
@@ -65,6 +66,7 @@ export class StreamThread implements ApplicationThread {
   #running: Promise<void> | null = null;
   /** The time since when errors have kept the tasks from committing anything. Null: the last commit succeeded. */
   #failingSinceMs: number | null = null;
+  #outage: OutageWaits | null = null;
   #failure: unknown = null;
   /** After a failure: whether the thread has to ask all members of the group to stop. */
   #endsApplication: boolean | Promise<boolean> = false;
@@ -288,7 +290,10 @@ export class StreamThread implements ApplicationThread {
         const commitMs = meter.now();
         const hasCommitted = await running.commit();
         if (hasCommitted) meter.committed(commitMs);
-        if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) this.#failingSinceMs = null;
+        if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) {
+          this.#failingSinceMs = null;
+          this.#outage = null;
+        }
         const now = this.#clock.monotonicMs();
         this.#nextCommitMs = now + commitIntervalMs;
         this.#hasUncommitted = false;
@@ -414,10 +419,19 @@ export class StreamThread implements ApplicationThread {
   }
 
   #mayTryAgain(error: unknown): boolean {
-    if (!this.#parts.globalTables.isWhole || !(mayPass(error) || this.#damagedFiles.isNew(error))) return false;
+    if (!this.#parts.globalTables.isWhole) return false;
+    if (!(mayPass(error) || this.#damagedFiles.isNew(error))) return this.#waitsAfter(error);
     const now = this.#clock.monotonicMs();
     this.#failingSinceMs ??= now;
     return now - this.#failingSinceMs < this.#parts.options.taskTimeoutMs;
+  }
+
+  #waitsAfter(error: unknown): boolean {
+    const { outageMsMax } = this.#parts.options;
+    this.#outage ??= new OutageWaits({ clock: this.#clock, logger: this.#logger, outageMsMax });
+    // The time of an outage does not count towards `taskTimeoutMs`.
+    this.#failingSinceMs = null;
+    return this.#outage.waitsAfter(error);
   }
 
   /** Called after an error that may go away by itself. All tasks begin again from their last commit. */
@@ -429,8 +443,15 @@ export class StreamThread implements ApplicationThread {
     await this.#parts.tasks.beginAgain();
     const { signal } = this.#stop;
     const missing = missingSchemaOf(error);
-    // If a schema was missing, wait until it has been fetched. If it cannot be fetched, this throws, and the application ends with that error.
-    await (missing === null ? sleep(systemTimers, retryMs, signal) : settledOrAborted(missing.fetched, signal));
+    if (missing !== null) {
+      try {
+        await settledOrAborted(missing.fetched, signal);
+        return;
+      } catch (failure) {
+        if (!this.#waitsAfter(failure)) throw failure;
+      }
+    }
+    await sleep(systemTimers, Math.max(retryMs, this.#outage?.leftMs ?? 0), signal);
   }
 
   #onStatus(status: readonly StreamsStatus[]): void {

@@ -144,8 +144,22 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     memory,
   );
   const ofGlobal = streams.handlesGlobalErrors === false ? { ...streams, processingErrorHandler: undefined } : streams;
-  const globalTables = new GlobalTables(definition, ofGlobal, newConsumer("globalConsumer"), directory, clock, tell);
-  const inputs = new TaskInputs(consumer, clock, bufferedRecordsMax, new RecordPreparation(definition, streams));
+  const outages = { clock, logger, outageMsMax: options.outageMsMax };
+  const globalTables = new GlobalTables(
+    definition,
+    ofGlobal,
+    newConsumer("globalConsumer"),
+    directory,
+    clock,
+    tell,
+    outages,
+  );
+  const inputs = new TaskInputs(
+    consumer,
+    clock,
+    bufferedRecordsMax,
+    new RecordPreparation(definition, streams, outages),
+  );
   const running = new TaskSet(clock, inputs, commits, processedRecords, group.lease, streams.beforeCommit);
   const { autoOffsetReset } = options;
   const lostInput = new LostInput({
