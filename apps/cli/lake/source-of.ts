@@ -57,6 +57,14 @@ export function sourceNoticesOf<Notice extends { readonly table?: string }>(
   });
 }
 
+/** The names of the connectors that write a sink's topics. One that the sink names may have been deleted. */
+export function sourcesOf(sink: Config, configs: Readonly<Record<string, Config>>): string[] {
+  const named = sink["iceberg.tables.source-connector"];
+  if (named) return [named];
+  const topics = (sink.topics ?? "").split(",");
+  return [...new Set(topics.flatMap((topic) => sourceOf(topic.trim(), configs)?.connector ?? []))];
+}
+
 /** Empty if the table is known to follow a TRUNCATE. */
 export function truncateAdvice(source: TopicSource | null): string {
   if (source?.skipsTruncates === false) return "";

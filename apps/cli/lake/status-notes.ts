@@ -1,19 +1,22 @@
 // The lines below the table of `blum lake status`.
 import { groupBy } from "@blumfeld/core/base";
+import { type SourceState, stalledOf, stalledText } from "./source-state.ts";
 
 interface Noted {
   readonly table: string;
   readonly connector: string | null;
   readonly problem: string | null;
+  readonly sources?: readonly SourceState[];
   readonly refused: number | null;
   readonly deadLetters: string | null;
   readonly notices: readonly { readonly kind: string; readonly text: string; readonly repair?: string }[];
 }
 
-function notesOf({ deadLetters, notices, problem, refused }: Noted): string[] {
+function notesOf({ deadLetters, notices, problem, refused, sources = [] }: Noted): string[] {
   const isNoticed = notices.some(({ text }) => text === problem);
   return [
     ...notices.map(({ kind, repair, text }) => `${kind}: ${text}${repair ? `\n  repair: ${repair}` : ""}`),
+    ...stalledOf(sources).map(stalledText),
     ...(problem && !isNoticed ? [problem] : []),
     ...(refused ? [`the topic ${deadLetters} has the refused records, with the reasons in their headers`] : []),
   ];

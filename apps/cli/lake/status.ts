@@ -13,7 +13,8 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { clientOf } from "../connect/worker-flags.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
-import { sourceNoticesOf } from "./source-of.ts";
+import { sourceNoticesOf, sourcesOf } from "./source-of.ts";
+import { sourceStateOf, stalledOf } from "./source-state.ts";
 import { refusedCell, statusNotes } from "./status-notes.ts";
 
 type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
@@ -40,6 +41,7 @@ async function sinksOf(io: CliIo, flags: LakeFlags) {
       tables: [...named.filter(Boolean), ...sourceNotices.flatMap(({ copy }) => copy ?? [])],
       notices: noticesOf(name),
       sourceNotices,
+      sources: sourcesOf(info.config, configs).map((source) => sourceStateOf(source, all[source]?.status)),
       deadLetters: info.config["errors.deadletterqueue.topic.name"] || null,
       state: (parts.find(({ state }) => state !== "RUNNING") ?? parts[0])?.state ?? "UNASSIGNED",
       problem: parts.find(({ trace }) => trace)?.trace?.split("\n")[0] ?? null,
@@ -76,6 +78,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
       connector,
       state,
       problem,
+      sources: sink?.sources ?? [],
       notices: [
         ...(sink?.notices.filter((one) => one.table === table || !tables.includes(one.table ?? "")) ?? []),
         ...(sink?.sourceNotices.filter(({ copy }) => (copy ?? table) === table).map(({ notice }) => notice) ?? []),
@@ -86,6 +89,10 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   await withAdmin(io, flags, async (admin) => {
     for (const table of tables) rows.push(await describe(admin, table));
   });
+  const stateCell = ({ notices, sources, state }: (typeof rows)[number]): string => {
+    const stalled = stalledOf(sources).map((source) => `, source ${source.state}`);
+    return `${state ?? "-"}${stalled.join("")}${notices.length > 0 ? ", with notices" : ""}`;
+  };
   const notes = statusNotes(rows);
   report(io, flags, rows, () =>
     rows.length === 0
@@ -104,10 +111,15 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
             { title: "SIZE", align: "right", cell: (row) => bytesText(row.bytes) },
             { title: "REFUSED", align: "right", cell: (row) => refusedCell(row, rows) },
             { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
-            { title: "STATE", cell: (row) => `${row.state ?? "-"}${row.notices.length > 0 ? ", with notices" : ""}` },
+            { title: "STATE", cell: stateCell },
           ],
           rows,
         ) + notes.map((note) => `${plainText(note)}\n`).join(""),
   );
-  if (rows.some(({ notices, state }) => notices.length > 0 || state === "FAILED")) process.exitCode = exitCode.failed;
+  if (
+    rows.some(
+      ({ notices, sources, state }) => notices.length > 0 || stalledOf(sources).length > 0 || state === "FAILED",
+    )
+  )
+    process.exitCode = exitCode.failed;
 }
