@@ -29,6 +29,7 @@ const kinds = {
   ownership: 9,
   notices: 10,
   skips: 11,
+  limitsWatermarks: 12,
 } as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
@@ -153,6 +154,15 @@ export class Checkpoints {
 
   set skips(text: string) {
     this.#store.write([{ key: keyOf(kinds.skips), value: Buffer.from(text) }]);
+  }
+
+  /** False for a job that was started when rows from the future still moved the watermark. It keeps that meaning. */
+  get limitsWatermarks(): boolean {
+    return this.#store.get(keyOf(kinds.limitsWatermarks)) !== null;
+  }
+
+  limitWatermarks(): void {
+    this.#store.write([{ key: keyOf(kinds.limitsWatermarks), value: Buffer.of(1) }]);
   }
 
   /** Stores what the next process needs to plan the job again. */

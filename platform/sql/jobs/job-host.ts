@@ -1,10 +1,12 @@
 // What a job provides to its operators and to the connectors of its tables, such as a clock. It also counts dropped rows and changed values.
 import { createHash } from "node:crypto";
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import type { NoticeInit } from "@blumfeld/service/notices";
 import type { ConnectorHost, LookUp, SinkHost } from "../connectors/connector.ts";
 import type { Connectors } from "../connectors/index.ts";
 import type { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import type { Subtask } from "../operators/index.ts";
+import { EventTimeWatch } from "./event-time-watch.ts";
 import { JobSecrets } from "./job-secrets.ts";
 import { type ReasonCount, ReasonCounts } from "./reason-counts.ts";
 import type { PlanHost, PlannedSubtask } from "./runnable-plan.ts";
@@ -30,6 +32,9 @@ export interface JobHostOptions {
   readonly onWarning?: (message: string) => void;
   readonly onGap?: ConnectorHost["onGap"];
   readonly onStop?: ConnectorHost["onStop"];
+  /** How far a watermark may be ahead of the clock. 0 or missing: there is no limit. */
+  readonly aheadMsMax?: number | undefined;
+  readonly onNotice?: (notice: NoticeInit) => void;
   readonly skips?: ConnectorHost["skips"];
   readonly storedSecrets?: ReadonlyMap<string, string> | undefined;
 }
@@ -135,7 +140,9 @@ export class JobHost {
   /** What one run of the job provides to its plan. Adds the tables that the plan opens for lookups to `lookUps`. */
   ofPlan(lookUps: LookUp[]): PlanHost {
     const { connector } = this;
+    const { aheadMsMax = 0, onNotice: raise } = this.#options;
     return {
+      eventTimes: raise && new EventTimeWatch({ aheadMsMax, now: connector.now, raise }),
       now: steadyClock(connector.now),
       random: connector.random,
       onChanged: this.connector.changed,

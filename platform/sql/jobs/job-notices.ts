@@ -4,6 +4,7 @@ import type { PositionGap } from "@blumfeld/client";
 import type { Clock, Logger } from "@blumfeld/core/base";
 import {
   type NoticeBoard,
+  type NoticeInit,
   NoticeStore,
   passingNotices,
   raiseGap,
@@ -51,6 +52,10 @@ export class JobNotices {
   }
 
   readonly onGap = (gap: PositionGap): Promise<void> => raiseGap(this.#boardOf(""), gap);
+
+  raise(notice: NoticeInit): Promise<void> {
+    return this.#boardOf("").raise(notice);
+  }
 
   onStop({ cause, path, split }: TableStop): Promise<void> {
     const table = path.join(".");

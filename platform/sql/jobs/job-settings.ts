@@ -3,6 +3,7 @@
 import { temporaryDirectory } from "@blumfeld/host/process";
 import { sizeBytes } from "../connectors/table-options.ts";
 import { SettingReader } from "../setting-reader.ts";
+import { aheadMsDefault, aheadSetting } from "./event-time-watch.ts";
 import { folderOf } from "./savepoint.ts";
 import { skipSetting } from "./skipped-records.ts";
 import { bytesLimitSetting, recordsLimitSetting } from "./state-limit.ts";
@@ -16,6 +17,10 @@ export type CheckpointRetention = "never" | "afterFailure" | "always";
 export interface JobSettings {
   /** Whether the job runs in batch mode. It then has no checkpoints before its end, because its operators keep their rows until then. */
   readonly isBatch?: boolean;
+  /** How far a watermark may be ahead of the clock. 0 or missing: there is no limit. */
+  readonly aheadMsMax?: number;
+  /** Whether the user has set `aheadMsMax`. Only then does it hold for a job that was stored without such a limit. */
+  readonly isAheadSet?: boolean;
   /** How many subtasks the job should have, each in a thread of its own. Default: 1. */
   readonly parallelism?: number;
   /** The time between two checkpoints, in milliseconds. 0: the only checkpoint is taken at the end of the job. */
@@ -77,6 +82,8 @@ export function readJobSettings(settings: ReadonlyMap<string, string>): JobSetti
     parallelism: read.integer(parallelisms, 1, 1),
     checkpointIntervalMs: read.duration("execution.checkpointing.interval", checkpointMsDefault),
     idleTimeoutMs: read.duration("table.exec.source.idle-timeout", 0),
+    aheadMsMax: read.duration(aheadSetting, aheadMsDefault),
+    isAheadSet: settings.has(aheadSetting),
     ...restartSettings(read),
     skipsFailingRecords: read.flag(skipSetting, false),
     stateRecordsMax: read.integer(recordsLimitSetting, Number.POSITIVE_INFINITY, 0),

@@ -93,6 +93,7 @@ export class Jobs {
         );
       // This comes before the script, because a stored job without an owner runs without limits.
       if (job.guard !== undefined && !isStored) checkpoints.ownership = { ...job.guard.ownership, id, name: job.name };
+      if (!isContinued) checkpoints.limitWatermarks();
       copy = beginState(job, store.state, disk);
     } catch (error) {
       store

@@ -4,6 +4,7 @@ import type { StateReader } from "@blumfeld/state";
 import type { ConnectedTable, ConnectorHost, Sink, SinkHost, Source } from "../connectors/connector.ts";
 import type {
   DividedOperators,
+  EventTimes,
   Exchanges,
   LookUpRows,
   ObjectForms,
@@ -35,6 +36,7 @@ export interface PlanHost {
    * `3: WindowAggregate`.
    */
   onDropped?(operator: string, reason: RowDropReason): void;
+  readonly eventTimes?: EventTimes | undefined;
   /** Called when a computed value does not fit its type. */
   readonly onChanged?: ((reason: string, sample: string) => void) | undefined;
   /**

@@ -55,6 +55,7 @@ export class RunningJob {
   #last: JobStatus | null = null;
   #error: unknown = null;
   readonly #skips: SkippedRecords;
+  readonly #aheadMsMax: number;
   #restarts = 0;
   /** The times at which the job has failed. Only those that the limit `failureRate` still counts are kept. */
   #failuresMs: number[] = [];
@@ -73,6 +74,7 @@ export class RunningJob {
       this.#host.connector.logger.warn({ job: name, id, error: error.message }, "a job skips a record");
       return this.notices.onSkip(record);
     });
+    this.#aheadMsMax = aheadMsMaxOf(job.settings, new Checkpoints(beginning.store.state));
     const checkFile = guard?.checkFile.bind(guard);
     this.#host = new JobHost({
       ...options,
@@ -87,6 +89,8 @@ export class RunningJob {
       onGap: (gap) => this.notices.onGap(gap),
       onStop: (stop) => this.#onStop(stop),
       skips: this.#skips,
+      aheadMsMax: this.#aheadMsMax,
+      onNotice: (notice) => void this.notices.raise(notice).catch((error: unknown) => this.#run?.fail(error)),
     });
     const { logger } = this.#host.connector;
     this.notices = new JobNotices({
@@ -506,9 +510,13 @@ export class RunningJob {
       login: this.#login?.data,
       storedSecrets: this.#host.secrets.stored,
       skips,
+      aheadMsMax: this.#aheadMsMax,
     };
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);
-    const onInputNews = (news: InputNews) => ("gap" in news ? this.notices.onGap(news.gap) : this.#onStop(news.stop));
+    const onInputNews = (news: InputNews) => {
+      if ("notice" in news) return this.notices.raise(news.notice);
+      return "gap" in news ? this.notices.onGap(news.gap) : this.#onStop(news.stop);
+    };
     return { count: subtasks.count, job, threads: threads!, timers, logger, onCounts, onInputNews };
   }
 
@@ -516,6 +524,10 @@ export class RunningJob {
   #onStop(stop: TableStop): Promise<void> {
     return this.#results === null ? this.notices.onStop(stop) : Promise.reject(new SqlError("run", stop.cause));
   }
+}
+
+function aheadMsMaxOf({ aheadMsMax = 0, isAheadSet, isBatch }: NewJob["settings"], stored: Checkpoints): number {
+  return isBatch !== true && (isAheadSet === true || stored.limitsWatermarks) ? aheadMsMax : 0;
 }
 
 /** Returns the error that a failed run is remembered by. */

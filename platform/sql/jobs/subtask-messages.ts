@@ -1,6 +1,7 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
 
 import type { PositionGap } from "@blumfeld/client";
+import type { NoticeInit } from "@blumfeld/service/notices";
 import type { TableStop } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import type { RecordSkips } from "../connectors/kafka/failed-record.ts";
@@ -36,6 +37,8 @@ export interface SubtaskJob extends SubtaskSettings {
   readonly login?: LoginData | undefined;
   /** The values of the stored secrets that the job's tables name. */
   readonly storedSecrets?: ReadonlyMap<string, string>;
+  /** How far a watermark may be ahead of the clock. */
+  readonly aheadMsMax?: number;
   readonly skips?: Pick<RecordSkips, "records">;
 }
 
@@ -124,4 +127,4 @@ export function receivedError({ answer, message, name, sql, stack }: SentError):
 }
 
 /** What a subtask has met in its input that needs a notice. */
-export type InputNews = { readonly gap: PositionGap } | { readonly stop: TableStop };
+export type InputNews = { readonly gap: PositionGap } | { readonly stop: TableStop } | { readonly notice: NoticeInit };

@@ -92,6 +92,7 @@ class ThreadSubtask {
       print() {},
       onGap: (gap) => this.#tell({ gap }),
       onStop: (stop) => this.#tell({ stop }),
+      onNotice: (notice) => void this.#tell({ notice }),
     });
     const plan = planned.createJob(this.#host.ofSubtask(subtask, job, []));
     this.#plan = plan;

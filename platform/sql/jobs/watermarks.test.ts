@@ -6,6 +6,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { type Connector, sinkOnly } from "../connectors/connector.ts";
 import { type Row, rowKinds } from "../operators/index.ts";
 import { SqlEngine } from "../session/engine.ts";
+import { Checkpoints } from "./checkpoints.ts";
 
 const windows = `INSERT INTO counts SELECT CAST(window_start AS STRING), COUNT(*)
   FROM TUMBLE(TABLE events, DESCRIPTOR(ts), INTERVAL '10' SECOND) GROUP BY window_start, window_end`;
@@ -153,4 +154,36 @@ test.each([
 ])("%s = %s is refused", async (name, value) => {
   const runner = new SqlEngine().openRunner(new Map([[name, value]]));
   await expect(runner.execute("SELECT 1")).rejects.toThrow(`${name} is '${value}'`);
+});
+
+const future = 2_000_000_000;
+const repeated = (second: number, count: number): number[] => new Array<number>(count).fill(second);
+
+test.each([
+  ["a new job", false, {}, 21, /from the future.*2033-05-18/],
+  ["a job without a limit", false, { "blumfeld.watermark.ahead.max": "0" }, 1, /rows were late.*2033-05-18/],
+  ["a job of an earlier release", true, {}, 1, /rows were late/],
+  ["such a job with a limit", true, { "blumfeld.watermark.ahead.max": "1 d" }, 21, /from the future/],
+])("a row from the future in %s", async (_, isOld, settings, count, warning) => {
+  const world = new World();
+  const spy = isOld ? vi.spyOn(Checkpoints.prototype, "limitWatermarks").mockReturnValue() : null;
+  await world.start({ ...inUtc, ...settings }).finally(() => spy?.mockRestore());
+  await world.add([1], []);
+  await world.start(inUtc);
+  await world.add([future], [future]);
+  await world.add([...repeated(2, 20), 15], [15]);
+  await world.stop();
+  expect(world.written).toEqual([["1970-01-01 00:00:00.000", count]]);
+  expect(world.warnings).toEqual([expect.stringMatching(warning)]);
+});
+
+test("late rows raise a notice only if twenty come one after another", async () => {
+  const world = new World();
+  await world.start(inUtc);
+  await world.add([30], [30]);
+  await world.add([...repeated(1, 19), 31, ...repeated(1, 19)], []);
+  expect(world.warnings).toEqual([]);
+  await world.add([1], []);
+  await world.stop();
+  expect(world.warnings).toEqual([expect.stringContaining("rows were late")]);
 });

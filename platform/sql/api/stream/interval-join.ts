@@ -27,7 +27,7 @@ export class IntervalJoin extends ElementOperator {
   protected override onElement(input: number, value: unknown, time: number | null): unknown {
     if (time === null)
       throw new Error("intervalJoin got an element without an event time: call assignTimestampsAndWatermarks");
-    if (time < this.watermark) return this.drop("late");
+    if (this.noteLate(time < this.watermark)) return this.drop("late");
     const isFirst = input === 0;
     const [from, to] = isFirst ? [this.#lowerMs, this.#upperMs] : [-this.#upperMs, -this.#lowerMs];
     const own = sides[input]!;

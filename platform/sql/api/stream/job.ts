@@ -167,6 +167,7 @@ class JobAssembly {
     operator.host = {
       now: () => this.#host.now(),
       onDropped: (_, reason) => this.#host.onDropped?.(name, reason),
+      eventTimes: this.#host.eventTimes,
     };
     const hold = holdOf(operator);
     if (hold === null) return (input) => input;

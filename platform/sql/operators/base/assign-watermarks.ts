@@ -36,11 +36,13 @@ export class SendWatermarks extends TimedRows {
  */
 export class AssignWatermarks extends TimedRows {
   readonly #watermarkOf: RowFunction<number | null>;
+  readonly #hasNoZone: boolean;
   /** The watermark that was sent last. It begins at 0 because Flink sends no watermark before 1970. */
   #sent = 0;
 
-  constructor(timeOf: RowFunction<number | null>, watermarkOf: RowFunction<number | null>) {
+  constructor(timeOf: RowFunction<number | null>, watermarkOf: RowFunction<number | null>, hasNoZone = false) {
     super(timeOf);
+    this.#hasNoZone = hasNoZone;
     this.#watermarkOf = watermarkOf;
   }
 
@@ -48,6 +50,7 @@ export class AssignWatermarks extends TimedRows {
     super.onRow(kind, row);
     const watermark = this.#watermarkOf(row);
     if (watermark === null || watermark <= this.#sent) return;
+    if (this.host.eventTimes?.admits(watermark, this.#hasNoZone) === false) return;
     this.#sent = watermark;
     try {
       super.onWatermark(watermark);

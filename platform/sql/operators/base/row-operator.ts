@@ -18,7 +18,19 @@ export interface RowHost {
   /** The wall clock, in milliseconds since 1970. The time to live of state is measured by it. */
   now(): number;
   onDropped(operator: RowOperator, reason: RowDropReason): void;
+  /** Missing: any time is believed, and nobody is told about late rows. */
+  readonly eventTimes?: EventTimes | undefined;
 }
+
+/** Keeps one wrong event time from doing lasting damage in silence. */
+export interface EventTimes {
+  /** Whether a row may raise a watermark to this time. `hasNoZone`: it may be the local time of any zone. */
+  admits(watermark: number, hasNoZone: boolean): boolean;
+  /** Called for each late row of an operator whose last `lateInRowMin` rows were all late. */
+  onAllLate(watermark: number): void;
+}
+
+export const lateInRowMin = 20;
 
 /** Receives the rows and watermarks of one input of an operator. */
 export interface RowInput {
@@ -82,6 +94,7 @@ export abstract class RowOperator implements StateOwner {
 
   /** The rows that the operator holds outside of its tables. Null: it has none. */
   #held: { readonly gauge: StateGauge; readonly count: () => number } | null = null;
+  #lateInRow = 0;
 
   constructor() {
     this.#savedState.add(this.#saved);
@@ -119,6 +132,13 @@ export abstract class RowOperator implements StateOwner {
   /** Raises the operator's watermark to the one that its copy in another subtask has reached. */
   catchUp(watermark: number): void {
     if (watermark > this.watermark) this.raiseWatermark(watermark);
+  }
+
+  /** An operator that leaves out late rows calls this for each row. Returns `isLate`. */
+  protected noteLate(isLate: boolean): boolean {
+    this.#lateInRow = isLate ? this.#lateInRow + 1 : 0;
+    if (this.#lateInRow >= lateInRowMin) this.host.eventTimes?.onAllLate(this.watermark);
+    return isLate;
   }
 
   protected drop(reason: RowDropReason): void {

@@ -88,7 +88,7 @@ export class AssignTimestamps extends HeldInput {
     this.output.onRow(rowKinds.insert, [value, time]);
     if (outOfOrderMs === null || time === null) return;
     const watermark = time - outOfOrderMs - 1;
-    if (watermark <= this.#sent) return;
+    if (watermark <= this.#sent || this.host.eventTimes?.admits(watermark, false) === false) return;
     this.#sent = watermark;
     try {
       super.onWatermark(watermark);

@@ -113,6 +113,7 @@ export class WindowElements extends ElementOperator {
     const addTo = (pane: Pane | null) => {
       if (pane === null) return undefined;
       isSkipped = false;
+      this.noteLate(false);
       // A window that gets its first element may take it as its accumulator, and change it.
       const isShared = windows.length > 1 || pane.contents === undefined;
       return this.#addAndTrigger(pane, { value: isShared ? copied(value) : value, time: at });
@@ -127,6 +128,7 @@ export class WindowElements extends ElementOperator {
   #onSkipped(value: unknown, time: number | null, at: number): void {
     const { allowedLatenessMs, assigner, lateTag } = this.#options;
     if (!assigner.isEventTime || at + allowedLatenessMs > this.watermark) return;
+    this.noteLate(lateTag === null);
     if (lateTag === null) this.drop("late");
     else this.onSide(lateTag, [value, time]);
   }

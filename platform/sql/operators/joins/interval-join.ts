@@ -98,6 +98,7 @@ export class IntervalJoin extends SeveralInputs {
     let isMatched = false;
     if (key !== undefined && this.#expiredUntil[1 - side]! < latestMatch)
       isMatched = this.#sendMatches(side, key, row, time);
+    this.noteLate(!isMatched && Math.max(time, latestMatch) < this.watermark);
     // A row whose key is null never finds a match, but in an outer join it waits like all others until it is sent without one.
     if ((key !== undefined || own.keepsAll) && this.#time < latestMatch) {
       const waiting = new WaitingRow(side, row, time, isMatched);

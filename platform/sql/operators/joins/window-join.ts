@@ -37,7 +37,7 @@ export class WindowJoin extends SeveralInputs {
 
   override onRow(input: number, _kind: RowKind, row: Row): void {
     const closesAt = (input === 0 ? this.#options.left : this.#options.right).closesAt(row);
-    if (closesAt <= this.watermark) return this.drop("late");
+    if (this.noteLate(closesAt <= this.watermark)) return this.drop("late");
     this.#rows.add(input, this.#keyOf(input, row), row, closesAt);
   }
 

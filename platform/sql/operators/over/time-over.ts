@@ -100,7 +100,7 @@ export class TimeOver extends SingleInput {
     // As in Flink: if the frame has no bound, a row is late when the watermark has reached its time. With a bound, it is late only when its partition already
     // has results for the same time or a later one.
     const lateUntil = preceding === Number.POSITIVE_INFINITY ? this.watermark : (partition?.answeredUntil ?? -Infinity);
-    if (time <= lateUntil) return this.drop("late");
+    if (this.noteLate(time <= lateUntil)) return this.drop("late");
     if (partition === undefined) {
       partition = new Partition(key, aggregates.create());
       this.#partitions.set(key, partition);

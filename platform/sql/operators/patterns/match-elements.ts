@@ -85,6 +85,7 @@ export class MatchElements extends ElementOperator {
       throw new Error(
         "a pattern got an element without an event time: call assignTimestampsAndWatermarks, or inProcessingTime",
       );
+    if (lateTag === null) this.noteLate(time <= this.watermark);
     if (time <= this.watermark) return lateTag === null ? this.drop("late") : this.sendAside(lateTag, value, time);
     const same = (this.states.get("waiting", time) as unknown[] | undefined) ?? [];
     same.push(value);

@@ -143,7 +143,7 @@ export class Match extends SingleInput {
   override onRow(_kind: RowKind, row: Row): void {
     const { partitionBy, timeOf } = this.#options;
     const time = timeOf === null ? this.host.now() : timeOf(row);
-    if (timeOf !== null && time <= this.watermark) return this.drop("late");
+    if (this.noteLate(timeOf !== null && time <= this.watermark)) return this.drop("late");
     const key = this.#keyOf(row);
     let partition = this.#partitions.get(key);
     if (partition === undefined) {

@@ -86,7 +86,7 @@ export class KeepFirstByTime extends Deduplicate {
 
   override onRow(_kind: RowKind, row: Row): void {
     const time = this.#timeOf(row);
-    if (time < this.watermark) return this.drop("late");
+    if (this.noteLate(time < this.watermark)) return this.drop("late");
     const key = this.keyOf(row);
     let kept = this.find(key);
     if (kept === undefined) kept = this.keep(key, row, false);

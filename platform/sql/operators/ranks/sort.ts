@@ -65,7 +65,7 @@ export class Sort extends SingleInput {
   }
 
   override onRow(kind: RowKind, row: Row): void {
-    if (this.#timeOf !== null && this.#timeOf(row) <= this.#sentTime()) return this.drop("late");
+    if (this.noteLate(this.#timeOf !== null && this.#timeOf(row) <= this.#sentTime())) return this.drop("late");
     if (this.#lastNeeded !== null && this.#order(row, this.#lastNeeded) >= 0) return;
     const waiting = new WaitingRow(kind, row);
     this.#wait(waiting);

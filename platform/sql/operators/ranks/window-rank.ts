@@ -32,7 +32,7 @@ export class WindowRank extends SingleInput {
 
   override onRow(_kind: RowKind, row: Row): void {
     const closesAt = this.#options.closesAt(row);
-    if (closesAt <= this.watermark) return this.drop("late");
+    if (this.noteLate(closesAt <= this.watermark)) return this.drop("late");
     this.#rows.add(0, this.#keyOf(row), row, closesAt);
   }
 

@@ -82,7 +82,7 @@ export class SessionAggregate extends SingleInput {
     const sessions = this.#sessions.get(this.#keyOf(row)) ?? [];
     const [touched, ...more] = sessions.filter((session) => session.start <= end && session.end >= start);
     // A row that the watermark has already passed still counts if it belongs to a session that has not ended.
-    if (touched === undefined && zone.closesAt(end) <= this.watermark) return this.drop("late");
+    if (this.noteLate(touched === undefined && zone.closesAt(end) <= this.watermark)) return this.drop("late");
     let session = touched;
     if (session === undefined) {
       session = new Session(

@@ -84,7 +84,7 @@ export class WindowAggregate extends SingleInput {
     const time = timeOf(row);
     if (time === null) return this.drop("nullTime");
     const end = windows.sliceOf(zone.toLocal(time));
-    if (!this.#isOpen(end)) return this.drop("late");
+    if (this.noteLate(!this.#isOpen(end))) return this.drop("late");
     const slice = this.#slice(end);
     const key = this.#keyOf(row);
     let group = slice.get(key);

@@ -86,7 +86,8 @@ export class AssignSessions extends SingleInput {
     if (time === null) return this.drop("nullTime");
     const waiting = new SessionRow(kind, row, zone.toLocal(time));
     const touched = this.#touching(waiting);
-    if (touched.length === 0 && zone.closesAt(waiting.time + gapMs) <= this.watermark) return this.drop("late");
+    if (this.noteLate(touched.length === 0 && zone.closesAt(waiting.time + gapMs) <= this.watermark))
+      return this.drop("late");
     this.#put(waiting, touched);
     this.#state.add(waiting);
   }

@@ -16,6 +16,7 @@ import type {
 } from "../../jobs/runnable-plan.ts";
 import {
   type ApplyChanges,
+  type EventTimes,
   endOfInput,
   JoinedSplits,
   LookUpJoin,
@@ -52,6 +53,7 @@ export interface JobHost {
   random(): number;
   /** Called when an operator has left out a row. `operator` is the operator's number in the plan and its name, such as `3: WindowAggregate`. */
   onDropped?(operator: string, reason: RowDropReason): void;
+  readonly eventTimes?: EventTimes | undefined;
   readonly onChanged?: RunContext["changed"];
   readonly openLookUp: OpenLookUp;
   /** The subtask for which the operators are made. Missing: the job has only one. */
@@ -188,6 +190,7 @@ class JobBuilder {
     const operatorHost: RowHost = {
       now: () => host.now(),
       onDropped: (_, reason) => host.onDropped?.(name, reason),
+      eventTimes: host.eventTimes,
     };
     operator.host = operatorHost;
     return operator;

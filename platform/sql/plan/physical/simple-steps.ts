@@ -85,6 +85,7 @@ export function planWatermark(
   const before = planner.plan(input);
   const timeOf = timeMsOf(columns, timeColumn);
   const name = columns[timeColumn]!.name;
+  const hasNoZone = columns[timeColumn]!.type.kind === "TIMESTAMP";
   const { miniBatch, watermarkIntervalMs } = planner.context.settings;
   const options = sourceOf(before)?.table.table.options;
   const connector = options?.get("connector");
@@ -111,7 +112,7 @@ export function planWatermark(
     create: (context) =>
       watermark === null
         ? context.own(new SendWatermarks(timeOf))
-        : context.own(new AssignWatermarks(timeOf, timeMsOfValue(context.value(watermark), watermark))),
+        : context.own(new AssignWatermarks(timeOf, timeMsOfValue(context.value(watermark), watermark), hasNoZone)),
   });
   if (miniBatch === null) return assigner;
   const intervalMs = planner.needsWatermarks ? miniBatch.latencyMs : Number.POSITIVE_INFINITY;
