@@ -1,6 +1,6 @@
 // Records that a running application leaves out where no ordinary task sees them: in global tables, and on the way to a topic.
 
-import { json, Producer, type Serde, string } from "@blumfeld/client";
+import { json, Producer, type Serde, string, withFailureClass } from "@blumfeld/client";
 import { StreamsBuilder } from "@blumfeld/streams";
 import { expect, test } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
@@ -96,4 +96,24 @@ test("the topics for left-out records get the retention of the input, not that o
   const resources = Object.values(topics).map((name) => ({ type: "topic", name }) as const);
   const described = await world.admin.describeConfigs(resources, { keys: ["retention.ms"] });
   expect(described.flatMap(({ entries }) => entries)).toMatchObject([{ value }, { value }]);
+});
+
+test("no record is left out because the registry is unavailable for reading or writing", { timeout }, async () => {
+  await world.createTopics({ waiting: 1, waited: 1 });
+  const outage = withFailureClass(new Error("the registry is away"), "unavailable");
+  const failingTwice = () => {
+    let calls = 0;
+    return () => (calls++ < 2 ? Promise.reject(outage) : null);
+  };
+  const builder = new StreamsBuilder();
+  builder
+    .stream("waiting", { key: string(), value: { ...string(), prepareRead: failingTwice() } })
+    .to("waited", { key: string(), value: { ...string(), prepareWrite: failingTwice() } });
+  await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
+  await producer.send(["1", "2"].map((value) => ({ topic: "waiting", key: "a", value })));
+  const skip = () => "continue" as const;
+  const handlers = { deserializationErrorHandler: skip, processingErrorHandler: skip };
+  await using app = world.newApp(builder.build(), { applicationId: "waiting", ...handlers });
+  await app.start();
+  expect(await world.recordsOf("waited", 2)).toEqual(["a=1", "a=2"]);
 });

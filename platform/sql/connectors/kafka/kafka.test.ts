@@ -1,12 +1,15 @@
 // Tests the source and the sink of Kafka tables without a job around them.
-import { Admin, Producer } from "@blumfeld/client";
+import { Admin, Producer, topic } from "@blumfeld/client";
 import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { avro } from "@blumfeld/registry/serdes";
 import { startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { expect, test } from "vitest";
+import { kafkaSource } from "../../api/stream/sources.ts";
 import { formatFinder } from "../../formats/index.ts";
 import { stringType } from "../../types/index.ts";
 import type { ConnectedTable, SinkHost, SourceOutput } from "../connector.ts";
+import { failedRecordOf } from "./failed-record.ts";
 import { kafkaConnector } from "./kafka-connector.ts";
 
 const kafka = kafkaConnector(formatFinder(), false);
@@ -159,6 +162,34 @@ test("records that were deleted from an added partition before the job found it 
     };
     expect(await gapsWith(new Map())).toEqual([]);
     expect(await gapsWith(new Map([["grown-0", 0]]))).toMatchObject([{ partition: 1, offset: 0, nextOffset: 2 }]);
+  } finally {
+    await broker.close();
+  }
+});
+
+test("a table and a data stream name a record without a known schema, and can skip it", async () => {
+  const broker = await startSubject({});
+  try {
+    const bootstrapServers = broker.bootstrap;
+    await using producer = new Producer({ bootstrapServers });
+    const values = [Buffer.from('{"line":"a"}'), Buffer.of(0, 0, 0, 0, 99, 0)];
+    await producer.send(values.map((value) => ({ topic: "poison", partition: 0, value })));
+    const url = "mock://poison";
+    const format = { format: "avro-confluent", "avro-confluent.url": url };
+    const table = tableOf(bootstrapServers, { topic: "poison", "scan.startup.mode": "earliest-offset", ...format });
+    const stream = kafkaSource(topic("poison", avro({ registry: { url }, schema: '"string"' })), { bootstrapServers });
+    const output: SourceOutput = {
+      open: () => null,
+      deliver: async (_split, _position, send) => send({ onRow() {}, onWatermark() {}, onIdle() {} }),
+      async end() {},
+    };
+    for (const records of [[], [{ topic: "poison", partition: 0, offset: 0 }]]) {
+      const host = { ...jobHost(), skips: { records } };
+      for (const source of [kafka.source!(table, [0], host), stream.open(host)]) {
+        const failed = await source.run(output, new AbortController().signal, null).catch(failedRecordOf);
+        expect(failed).toMatchObject({ topic: "poison", offset: records.length });
+      }
+    }
   } finally {
     await broker.close();
   }
