@@ -128,6 +128,7 @@ test("a record is not skipped because the Schema Registry is away", async () => 
   });
   await connector("create", file);
   await prints(["logs", "greetings"], /the task waits[\s\S]*greetings-0 at offset 0 cannot be converted now/);
+  await prints(["status", "greetings"], /Waits for the other system/);
   isAway = false;
   await vi.waitFor(() => expect(readFileSync(output, "utf8")).toBe("hi\n"), soon);
   await connector("delete", "greetings");

@@ -1,5 +1,5 @@
 // The state of a connector that feeds the lake. A table is stale if its source stands still, however well its sink runs.
-import type { ShownStatus } from "@blumfeld/connect/client";
+import { type ShownStatus, waitReasonOf } from "@blumfeld/connect/client";
 
 export interface SourceState {
   readonly connector: string;
@@ -8,17 +8,14 @@ export interface SourceState {
   readonly problem: string | null;
 }
 
-/** Connect has no state for a task that waits. It is RUNNING, and its trace begins like this. */
-const waitingTrace = /^(Waits|Has waited) for the other system/;
-
 export function sourceStateOf(connector: string, status: ShownStatus | undefined): SourceState {
   if (status === undefined) return { connector, state: "MISSING", problem: null };
   const parts = [status.connector, ...status.tasks];
   const stopped = parts.find(({ state }) => state !== "RUNNING");
-  const part = stopped ?? parts.find(({ trace }) => waitingTrace.test(trace ?? ""));
-  if (part === undefined)
-    return { connector, state: status.tasks.length > 0 ? "RUNNING" : "UNASSIGNED", problem: null };
-  return { connector, state: stopped?.state ?? "WAITING", problem: part.trace?.split("\n")[0] ?? null };
+  if (stopped !== undefined) return { connector, state: stopped.state, problem: stopped.trace?.split("\n")[0] ?? null };
+  if (status.tasks.length === 0) return { connector, state: "UNASSIGNED", problem: null };
+  const problem = waitReasonOf(status.tasks);
+  return { connector, state: problem === null ? "RUNNING" : "WAITING", problem };
 }
 
 export const stalledOf = (sources: readonly SourceState[]): SourceState[] =>

@@ -41,7 +41,7 @@ export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin):
   const isUsual = bootstrapOf(io, flags).replace(/^localhost:/, "127.0.0.1:") === bootstrapDefault;
   const usual = isUsual ? given.filter((service) => !isIn(known, service)) : [];
   const { answeredCount, failures, holders } = await survey(io, flags, [...known, ...usual]);
-  findings.push(...holders.flatMap(findingsOf), ...failureFindings(holders));
+  findings.push(...holders.flatMap(findingsOf), ...failureFindings(holders), ...holders.flatMap(waitFindings));
   for (const { message, service } of failures)
     findings.push(
       warning(
@@ -68,6 +68,11 @@ function failureFindings(holders: readonly Holder[]): Finding[] {
     const text = `${names.length === 1 ? `a ${kind} has` : `${names.length} of the ${kind.replace(/y$/, "ie")}s have`} failed: ${someOf(names, 5)}`;
     return [(kind === "job" ? warning : problem)("failures", text, failureSteps[kind])];
   });
+}
+
+function waitFindings({ kind, name, waitReason }: Holder): Finding[] {
+  const nextStep = `bring that system back, and the ${kind} continues by itself`;
+  return waitReason ? [problem("failures", `the ${kind} ${name} stands still. ${waitReason}`, nextStep)] : [];
 }
 
 /** Those about missing data come first, so that they are never among the ones left out. */

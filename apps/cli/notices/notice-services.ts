@@ -1,6 +1,6 @@
 // The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
 
-import { ConnectClient } from "@blumfeld/connect/client";
+import { ConnectClient, waitReasonOf } from "@blumfeld/connect/client";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import type { ShownNotice } from "@blumfeld/service/notices";
@@ -30,6 +30,8 @@ export interface Holder {
   readonly notices: readonly ShownNotice[];
   /** Whether it has stopped for an error. */
   readonly hasFailed: boolean;
+  /** Set if it stands still because another system is unavailable. */
+  readonly waitReason?: string | null;
   /** Null dismisses all stored notices. Resolves with their subjects. */
   dismiss(subject: string | null): Promise<readonly string[]>;
 }
@@ -127,7 +129,14 @@ async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: N
   const worker = new ConnectClient({ url, fetch, ...(origin !== "found" && workerLogin(io, flags)) });
   return (await worker.connectors()).map(({ connector, name, notices = [], tasks }) => {
     const hasFailed = [connector, ...tasks].some(({ state }) => state === "FAILED");
-    return { kind, name, notices, hasFailed, dismiss: (subject) => worker.dismissNotices(name, subject) };
+    return {
+      kind,
+      name,
+      notices,
+      hasFailed,
+      waitReason: waitReasonOf(tasks),
+      dismiss: (subject) => worker.dismissNotices(name, subject),
+    };
   });
 }
 

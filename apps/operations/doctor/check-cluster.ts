@@ -2,12 +2,14 @@
 
 import type { Admin } from "@blumfeld/client";
 import { type Finding, problem } from "@blumfeld/core/base/findings";
+import { systemClock } from "@blumfeld/host/process";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
 import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
 import { checkCoordinators } from "./coordinators.ts";
 import { checkCopies } from "./copies.ts";
+import { checkDeadLetters } from "./dead-letters.ts";
 import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
 import { checkExposure } from "./exposure.ts";
@@ -58,6 +60,9 @@ export async function checkCluster(
     guarded("features", () => checkFeatures(admin)),
     partitions.then((seen) =>
       Array.isArray(seen) ? [] : guarded("hot topics", () => checkHotTopics(admin, seen, options)),
+    ),
+    partitions.then((seen) =>
+      Array.isArray(seen) ? [] : guarded("dead letters", () => checkDeadLetters(admin, seen.led, systemClock.wallMs())),
     ),
     guarded("protection", () => checkExposure(admin, options.serviceTopics)),
     guarded("standbys and backups", () => checkCopies(admin)),

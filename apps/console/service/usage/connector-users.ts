@@ -1,6 +1,6 @@
 // The connectors of a Connect cluster as users of topics, and the worker itself with its three topics.
 
-import { ConnectCallError, type ConnectClient, pathOf } from "@blumfeld/connect/client";
+import { ConnectCallError, type ConnectClient, pathOf, waitReasonOf } from "@blumfeld/connect/client";
 import { commaList } from "@blumfeld/core/base";
 import type { Lag } from "../../contract/index.ts";
 import { shownNotices } from "../base/notices.ts";
@@ -55,6 +55,8 @@ export function connectorUser(
   const { error, failedTasks, state, type } = connectorRowOf(name, expanded);
   const system = systemOfConnector(config);
   const hasFailed = state === "FAILED" || failedTasks > 0;
+  const waitReason = waitReasonOf(expanded.status?.tasks ?? []);
+  const wait = waitReason === null ? null : faultOf("warning", "waiting", `connector ${name} stands still`, waitReason);
   const common = {
     id: `connector ${name}`,
     kind: "connector",
@@ -62,7 +64,7 @@ export function connectorUser(
     name,
     about: { kind: "connector", name },
     idle: state === "RUNNING" || hasFailed ? null : state.toLowerCase(),
-    fault: hasFailed ? faultOf("problem", "failed", `connector ${name} has stopped`, error) : null,
+    fault: hasFailed ? faultOf("problem", "failed", `connector ${name} has stopped`, error) : wait,
     notices: shownNotices(expanded.status?.notices),
   } as const;
   if (type === "source")

@@ -2,6 +2,7 @@
 // status shows that it waits, and also if a single call takes long.
 import { outageDelayMsFirst, outageDelayMsMax, sleep, type TimerHandle } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
+import { waitingText } from "../../client/waiting.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import { RetrySchedule } from "../errors/retry-schedule.ts";
 
@@ -94,7 +95,7 @@ export class TaskRetrier {
       { ...id, attempts: count, delayMs, error: String(error) },
       "the other system is unavailable; the task waits",
     );
-    this.#control.waiting(`Waits for the other system and tries again (${count} attempts so far): ${String(error)}`);
+    this.#control.waiting(`${waitingText} and tries again (${count} attempts so far): ${String(error)}`);
     return delayMs;
   }
 }

@@ -1,0 +1,39 @@
+// Finds the topics to which consumers have recently written dead letters. Such a consumer has no lag, and looks healthy.
+import type { Admin, LogBatch } from "@blumfeld/client";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
+import { cursorHeaders } from "@blumfeld/core/model";
+import { briefly } from "../diagnosis/sampling.ts";
+import type { Place } from "../groups/offsets.ts";
+
+/** Only a record's headers prove that it is a dead letter, but reading all topics at each check would cost too much. */
+const likelyName = /dead|dlq|dlt|fail|error/i;
+const retryName = /\.retry-\d+$/;
+const partitionsReadMax = 200;
+const recentMs = 86_400_000;
+
+export async function checkDeadLetters(admin: Admin, places: readonly Place[], nowMs: number): Promise<Finding[]> {
+  const asked = places
+    .filter(({ topic }) => likelyName.test(topic) && !retryName.test(topic))
+    .slice(0, partitionsReadMax)
+    .map(({ partition, topic }) => ({ topic, partition, spec: { timestamp: nowMs - recentMs } }));
+  if (asked.length === 0) return [];
+  const recent = (await admin.findOffsets(asked, briefly))
+    .filter(({ error, offset }) => error === null && offset >= 0)
+    .map(({ offset, partition, topic }) => ({ topic, partition, offset, bytesMax: 4096 }));
+  if (recent.length === 0) return [];
+  // A topic that the user may not read has no batches.
+  const parts = await admin.readLogs(recent, briefly);
+  const topics = new Set(recent.filter((_, at) => parts[at]!.batches.some(hasDeadLetter)).map(({ topic }) => topic));
+  return Array.from(topics, (topic) =>
+    warning(
+      "dead letters",
+      `the topic ${topic} has got dead letters in the last 24 hours`,
+      "read their header __dlq.errors.message, remove the cause, and replay them",
+    ),
+  );
+}
+
+function hasDeadLetter(batch: LogBatch): boolean {
+  const cursor = batch.cursor();
+  return cursor.next() && cursorHeaders(cursor).some(({ key }) => key === "__dlq.errors.topic");
+}
