@@ -1,4 +1,4 @@
-import { RegistryClient } from "@blumfeld/registry/client";
+import { RegistryCallError, RegistryClient } from "@blumfeld/registry/client";
 import { RegistryFixture } from "@blumfeld/registry/test-support/registry-fixture.ts";
 import { encrypting } from "@blumfeld/registry/test-support/tagged-schemas.ts";
 import { type JsonServer, startJsonServer } from "@blumfeld/testing/support/json-server.ts";
@@ -241,4 +241,15 @@ test("avro-confluent converts between the units of its columns and those of the 
   reader.read(bytes, (_kind, each) => rows.push(each));
   expect(rows).toEqual([[1250, [1]]]);
   expect(() => writer.write(0, [1251, []])).toThrow("the column price has the value 1.251");
+});
+
+test("json-confluent does not read a record without its schema's rules because of an outage", async () => {
+  const outage = new RegistryCallError("away", { status: 503 });
+  const spy = vi.spyOn(RegistryClient.prototype, "schema").mockRejectedValue(outage);
+  onTestFinished(() => spy.mockRestore());
+  const table = { columns, options: new Map([["url", url]]), topic: "a", isKey: false, timeZone: "UTC", dropped() {} };
+  const reader = formatFinder()("json-confluent").reader(table, [0]);
+  await expect(reader.prepare!(Buffer.of(0, 0, 0, 0, 1))).rejects.toBe(outage);
+  spy.mockRejectedValue(new RegistryCallError("unknown", { status: 404 }));
+  await expect(reader.prepare!(Buffer.of(0, 0, 0, 0, 2))).resolves.toBeUndefined();
 });
