@@ -92,7 +92,7 @@ const recoveries: Partial<Record<ErrorName, Recovery>> = {
 
 const configurationCodes = /_(AUTHORIZATION|AUTHENTICATION|TLS)_FAILED|CLIENT_CODEC_UNAVAILABLE/;
 
-/** These are retriable, but one record can cause them for ever, for example by naming a topic that does not exist. */
+/** These are retriable, but one record can cause them forever, for example by naming a topic that does not exist. */
 const ambiguousCodes: ReadonlySet<string> = new Set([
   "CLIENT_SERDE_FAILED",
   "CORRUPT_MESSAGE",
