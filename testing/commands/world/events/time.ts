@@ -5,9 +5,9 @@ import type { World } from "../world.ts";
 import { durationsBetween, durationText } from "./durations.ts";
 import { fixedEvent, type WorldEvent } from "./event.ts";
 
-/** Work runs between the strides, so it can use up its retries as it would in a real outage. */
-const strideCount = 90;
-const strideMs = 30_000;
+/** A stride is shorter than any session timeout, because a rebalance would give a failing task new retries. */
+const strideCount = 220;
+const strideMs = 5000;
 
 function lasting(
   name: string,
@@ -31,7 +31,7 @@ export const timeEvents: readonly WorldEvent[] = [
   lasting("minutes", "time passes by", durationsBetween(minuteMs, dayMs), pass),
   lasting("days", "time passes by", days, pass),
   lasting("year", "time passes by", [yearMs], pass),
-  fixedEvent("strides", `time passes ${strideCount} times by ${durationText(strideMs)}`, async ({ clocks }) => {
+  fixedEvent("strides", `${durationText(strideCount * strideMs)} pass in short strides`, async ({ clocks }) => {
     for (let stride = 0; stride < strideCount; stride++) await clocks.pass(strideMs);
   }),
   lasting("sleep", "the machine sleeps for", days, ({ clocks }, ms) => clocks.sleep(ms)),
