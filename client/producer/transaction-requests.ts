@@ -1,7 +1,9 @@
 // The requests of a transactional producer. Each is sent once and rejects with the broker's error; the transaction manager decides about retries.
+
 import { groupByTopic } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
+import { commitErrorCode } from "../base/commit-errors.ts";
 import { errorFromCode, type KafkaError } from "../base/errors.ts";
 import type { ClusterClient, NodeRequestOptions } from "../connection/cluster-client.ts";
 import type { CommittedOffset, GroupMetadata } from "../consumer/group/group-offsets.ts";
@@ -133,7 +135,10 @@ export class TransactionRequests {
     });
     for (const { name, partitions } of answer.topics) {
       for (const { errorCode, partitionIndex } of partitions) {
-        this.#check(errorCode, `offset of ${topicPartitionKey(name, partitionIndex)} of group ${groupId}`);
+        this.#check(
+          commitErrorCode(errorCode, generation),
+          `offset of ${topicPartitionKey(name, partitionIndex)} of group ${groupId}`,
+        );
       }
     }
   }

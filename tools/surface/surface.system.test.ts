@@ -11,7 +11,7 @@ import { builtInRoles } from "@blumfeld/operations/access/role";
 import type { Service } from "@blumfeld/service";
 import { csvFormat } from "@blumfeld/sql/formats/csv/csv-format.ts";
 import { functions } from "@blumfeld/sql/functions/index.ts";
-import { afterEach, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import { brokenPromises, promisedLines } from "./releases.ts";
 import { linesWithoutExports } from "./surface.ts";
 
@@ -23,8 +23,11 @@ const undo: (() => void)[] = [];
 let offered: string[];
 
 beforeAll(async () => {
+  // The surface has the defaults that users get.
+  vi.stubEnv("BLUMFELD_HOUSEKEEPING_MS", "");
   offered = await linesWithoutExports(root);
 });
+afterAll(() => void vi.unstubAllEnvs());
 afterEach(() => {
   for (const each of undo.splice(0)) each();
   vi.restoreAllMocks();

@@ -2,6 +2,7 @@
 import { groupByTopic } from "@blumfeld/core/base";
 import { numberFromInt64 } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { commitErrorCode } from "../../base/commit-errors.ts";
 import { errorFromCode } from "../../base/errors.ts";
 import type { TopicPartitionInput } from "../../base/records.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
@@ -57,7 +58,10 @@ export async function commitOffsets(
       for (const topic of answer.topics) {
         for (const { partitionIndex, errorCode } of topic.partitions) {
           if (errorCode === ErrorCode.NONE) continue;
-          throw errorFromCode(errorCode, `commit of ${topic.name}-${partitionIndex} by group ${groupId}`);
+          throw errorFromCode(
+            commitErrorCode(errorCode, generation),
+            `commit of ${topic.name}-${partitionIndex} by group ${groupId}`,
+          );
         }
       }
     },

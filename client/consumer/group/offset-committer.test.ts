@@ -82,6 +82,11 @@ describe("a commit that a rebalance has overtaken", () => {
   });
 });
 
+test("a member whose group was deleted learns that it was removed", async () => {
+  fixture.faults.refuse(ApiKey.OffsetCommit, ErrorCode.GROUP_ID_NOT_FOUND);
+  expect(await commit()).toBe("UNKNOWN_MEMBER_ID");
+});
+
 test("a stale epoch is tried again ten times", async () => {
   fixture.faults.refuse(ApiKey.OffsetCommit, ErrorCode.STALE_MEMBER_EPOCH, Infinity);
   expect([await commit(), generationsSent().length]).toEqual(["STALE_MEMBER_EPOCH", 11]);

@@ -1,0 +1,10 @@
+// What a coordinator's refusal of a member's commit means.
+import { ErrorCode } from "@blumfeld/core/protocol";
+
+/**
+ * A group without offsets is deleted soon after its last member was removed. To that member, this means no more than
+ * its own removal: it has to join again, and must not end as for a wrong group name.
+ */
+export function commitErrorCode(errorCode: number, generation: number): number {
+  return errorCode === ErrorCode.GROUP_ID_NOT_FOUND && generation >= 0 ? ErrorCode.UNKNOWN_MEMBER_ID : errorCode;
+}
