@@ -5,7 +5,6 @@ import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command, Option } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
-import { type CopyHolder, copyHolders, copyKinds } from "../notices/copy-notices.ts";
 import {
   holderKinds,
   type NoticeFlags,
@@ -15,6 +14,7 @@ import {
   survey,
   withNoticeServices,
 } from "../notices/notice-services.ts";
+import { type CopyHolder, copyHolders, copyKinds } from "../standby/copy-notices.ts";
 
 const examples = `
 Examples:

@@ -4,8 +4,8 @@ import { summariesOf } from "@blumfeld/standby/state";
 import { namedBootstrap } from "@blumfeld/terminal/connection/connection";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
-import { withState } from "../standby/stored-status.ts";
-import type { Holder, NoticeFlags, NoticeService } from "./notice-services.ts";
+import type { Holder, NoticeFlags, NoticeService } from "../notices/notice-services.ts";
+import { withState } from "./stored-status.ts";
 
 export const copyKinds = ["standby", "backup", "restore"] as const;
 
