@@ -50,7 +50,7 @@ const seeded = [
 const fresh = [
   ...seeded,
   ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds)),
-  onFreshSeed("world-steps", "world --steps 8", 180),
+  onFreshSeed("world-steps", "world --steps 8", 300),
 ];
 const overdue = [
   ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
@@ -58,7 +58,7 @@ const overdue = [
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
     onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),
   ),
-  onFreshSeed("world-long", "world --long", 2400),
+  onFreshSeed("world-long", "world --long", 3300),
 ];
 
 function chosenChecks(): Check[] {

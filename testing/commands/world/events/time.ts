@@ -5,9 +5,9 @@ import type { World } from "../world.ts";
 import { durationsBetween, durationText } from "./durations.ts";
 import { fixedEvent, type WorldEvent } from "./event.ts";
 
-/** A stride is shorter than any session timeout, because a rebalance would give a failing task new retries. */
-const strideCount = 220;
-const strideMs = 5000;
+/** Three strides are shorter than any session timeout, because a rebalance gives a failing task new retries. */
+const strideCount = 350;
+const strideMs = 3000;
 
 function lasting(
   name: string,

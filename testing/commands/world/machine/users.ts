@@ -49,7 +49,7 @@ export class Users {
     return new Producer({ ...this.loginOf("app"), ...options });
   }
 
-  /** The topic keeps its records for ever, unless `configs` says otherwise. */
+  /** The topic keeps its records forever, unless `configs` says otherwise. */
   async createTopic(name: string, partitions = 1, configs: Record<string, string> = {}): Promise<void> {
     await using admin = this.admin();
     await admin.createTopic({ name, partitions, configs: { "retention.ms": "-1", ...configs } });
