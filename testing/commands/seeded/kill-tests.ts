@@ -96,4 +96,14 @@ export const killTests: readonly KillTest[] = [
     isAlone: true,
     needsServers: true,
   },
+  {
+    name: "world",
+    folders: ["platform/service", "platform/connect", "platform/mqtt", "apps/cli/services", "testing/commands/world"],
+    short: "world --events minutes,crash,abort",
+    full: "world --long",
+    ciSeed: 1,
+    seconds: 80,
+    isAlone: true,
+    needsServers: true,
+  },
 ];
