@@ -178,6 +178,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
     meter: parts.registry,
     image: () => metadata?.image ?? null,
   });
+  closers.push(security.close);
   const composition = { parts, closers, ports, reserves, storage, incarnationId, network, security };
   const { controllerServer, node } = await composeMetadata(composition, (made) => {
     metadata = made;

@@ -14,6 +14,7 @@ import type { Clock, Logger, Meter, Random, Timers } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
+import { type CertificateUser, watchCertificates } from "@blumfeld/host/security";
 import { StartRefused } from "./start-refused.ts";
 
 export interface NodeSecurity {
@@ -25,6 +26,7 @@ export interface NodeSecurity {
   readonly listeners: ListenerSecurity;
   /** How this node secures its own connections to other brokers and to controllers. */
   readonly towards: { readonly brokers: PeerSecurity; readonly controllers: PeerSecurity };
+  close(): void;
 }
 
 /** Creates the node's security from its settings. Throws StartRefused if they cannot be used. */
@@ -48,7 +50,13 @@ export function nodeSecurityFrom(
   const brokers = usable(peerSecurityFrom({ ...parts, settings }, "brokers"));
   const controllers = usable(peerSecurityFrom({ ...parts, settings }, "controllers"));
   const acls = authorizerFrom(settings);
+  const users = settings.shape.listeners.map(
+    ({ listenerName }): CertificateUser => [`the listener ${listenerName}`, listeners.tlsFor(listenerName)],
+  );
+  // Towards brokers a node uses the certificates of one of its listeners, but only a controller has the other kind.
+  if (!settings.shape.isController) users.push(["the connection to controllers", controllers.tls]);
   return {
+    close: watchCertificates(users, parts),
     audit,
     listeners,
     towards: { brokers, controllers },

@@ -165,3 +165,14 @@ tests:
         exp_samples:
           - { labels: '{job="stuck", alertname="BlumfeldCopyBehind", severity="critical"}', value: 1 }
           - { labels: '{job="gap", alertname="BlumfeldCopyNotice", severity="critical"}', value: 1 }
+
+  - name: a certificate is announced four weeks before it expires
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_certificate_expiry_timestamp_seconds{job="27 days"}', values: 2332800x10 }
+      - { series: 'blumfeld_certificate_expiry_timestamp_seconds{job="29 days"}', values: 2505600x10 }
+    promql_expr_test:
+      - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{job="27 days", alertname="BlumfeldCertificateExpiring"}', value: 1 }

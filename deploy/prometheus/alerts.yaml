@@ -15,6 +15,13 @@ groups:
         annotations:
           summary: "{{ $labels.blumfeld_service }}{{ with $labels.broker }} {{ . }}{{ end }} on {{ $labels.instance }} has restarted {{ $value }} times in 30 minutes"
           description: "See the end of the log of its last run, and its memory limit."
+      - alert: BlumfeldCertificateExpiring
+        expr: blumfeld_certificate_expiry_timestamp_seconds - time() < 28 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate {{ $labels.subject }} of {{ $labels.used_by }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "Put a renewed certificate into its keystore or truststore. A changed file needs no restart."
       - alert: BlumfeldEventLoopBlocked
         expr: avg_over_time(nodejs_eventloop_lag_max_seconds{blumfeld_service!=""}[5m]) > 1
         for: 5m

@@ -1,4 +1,5 @@
 // The parts of authentication that need files, the network or long computations: certificates, logins, and tokens of identity providers.
+export * from "./certificate-expiry.ts";
 export * from "./config-providers.ts";
 export * from "./credentials.ts";
 export * from "./jwt-check.ts";

@@ -1,5 +1,5 @@
-// TLS material that follows changes of its settings and files. They are checked only when a connection begins, and at most every few seconds, so a node without
-// connections does no work for this. If the new material is invalid, an error is logged and the old one stays in use, so a half-written file locks nobody out.
+// TLS material that follows changes of its settings and files. They are checked only when the material is asked for, and at most every few seconds.
+// If the new material is invalid, an error is logged and the old one stays in use, so a half-written file locks nobody out.
 import { X509Certificate } from "node:crypto";
 import { statSync } from "node:fs";
 import type { Clock, Logger, TlsMaterial } from "@blumfeld/core/base";
@@ -122,8 +122,13 @@ function addressesOf({ subjectAltName }: X509Certificate): string[] {
 /** Returns a text that describes the TLS settings and their files. If it differs from that of an earlier check, a setting or a file has changed since. */
 function stampOf(text: SettingText): string {
   const files = tlsFiles(text).map((path) => {
-    const stat = statSync(path, { throwIfNoEntry: false });
-    return stat === undefined ? "none" : `${stat.mtimeMs} ${stat.size} ${stat.ino}`;
+    try {
+      const stat = statSync(path);
+      return `${stat.mtimeMs} ${stat.size} ${stat.ino}`;
+    } catch (error) {
+      // This counts as a change, so the file is read next, which reports the error.
+      return (error as NodeJS.ErrnoException).code;
+    }
   });
   return JSON.stringify([tlsSettingNames.map(text), files]);
 }

@@ -4,8 +4,8 @@ import type { Clock, Logger } from "@blumfeld/core/base";
 import { problem, type Settings, SettingsRefused } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
 import { HttpClient, type HttpFetch } from "@blumfeld/host/http";
-import { TlsSource } from "@blumfeld/host/security";
-import { certificateNames, tlsTextOf } from "./http/listeners.ts";
+import { type CertificateUser, TlsSource, tlsForClient } from "@blumfeld/host/security";
+import { certificateNames, type Listener, tlsTextOf } from "./http/listeners.ts";
 import type { LoginMethod, LoginParts } from "./login/logins.ts";
 import type { ServiceProtocol } from "./service.ts";
 import type { HttpSettings } from "./settings/http-settings.ts";
@@ -95,4 +95,18 @@ export function peerFetchFrom(
   const tls = TlsSource.from({ ...parts, text, side: "client", what: "the connection to other instances" });
   if ("problem" in tls) throw new SettingsRefused([problem(tls.setting, null, tls.problem, tls.nextStep)]);
   return new HttpClient({ tls: () => tls.now() }).fetch;
+}
+
+/** The parts of a service whose certificates can expire. */
+export function certificateUsersOf(
+  listeners: readonly Listener[],
+  cluster: ClientOptions,
+  parts: { readonly clock: Clock; readonly logger: Logger },
+): CertificateUser[] {
+  const users = new Map(listeners.map(({ host, name, port, tls }) => [`the listener ${name}://${host}:${port}`, tls]));
+  if (typeof cluster.tls !== "object" || cluster.tls === null) return [...users];
+  const what = "the connection to the cluster";
+  const tls = tlsForClient(cluster.tls, { ...parts, what });
+  if ("problem" in tls) throw new SettingsRefused([problem(tls.setting, null, tls.problem, tls.nextStep)]);
+  return [...users, [what, tls]];
 }

@@ -7,6 +7,7 @@ import { type HttpHandler, HttpServer } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
+import { watchCertificates } from "@blumfeld/host/security";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { type BesideBroker, clientIdPrefixOf, removePredecessors } from "./beside-broker.ts";
 import { holdLock } from "./hold-lock.ts";
@@ -20,7 +21,15 @@ import { Audit } from "./rights/audit.ts";
 import { Owners } from "./rights/owners.ts";
 import { Rights } from "./rights/rights.ts";
 import type { Service, ServiceContext, StartedService } from "./service.ts";
-import { auditFrom, corsFrom, factsFrom, limitsFrom, loginFrom, peerFetchFrom } from "./service-parts.ts";
+import {
+  auditFrom,
+  certificateUsersOf,
+  corsFrom,
+  factsFrom,
+  limitsFrom,
+  loginFrom,
+  peerFetchFrom,
+} from "./service-parts.ts";
 import type { ServiceDefinitions } from "./settings/definition.ts";
 import { type HttpSettings, httpSettings } from "./settings/http-settings.ts";
 import { readSettings, type SettingsSources } from "./settings/read-settings.ts";
@@ -141,6 +150,7 @@ async function startInstance<D extends ServiceDefinitions>(
     closers.push(() => logins.close());
     const admin = new Admin(cluster);
     closers.push(() => admin.close());
+    closers.push(watchCertificates(certificateUsersOf(listeners, cluster, ports), { ...ports, meter: metrics }));
     const { delegation } = logins;
     const audit = new Audit({ ...ports, ...delegation, ...auditFrom(http), serviceName: service.name });
     const rights = new Rights({ ...ports, ...delegation, audit });

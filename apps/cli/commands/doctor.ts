@@ -1,5 +1,8 @@
 // `blum doctor`: checks a cluster and says for each finding what to do next.
 
+import type { Admin } from "@blumfeld/client";
+import { TcpNetwork } from "@blumfeld/host/transport";
+import { SeenCertificates } from "@blumfeld/operations/doctor/certificates";
 import { checkCluster } from "@blumfeld/operations/doctor/check-cluster";
 import { checkProcesses } from "@blumfeld/operations/doctor/processes";
 import { bootstrapOf, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -33,7 +36,8 @@ export function createDoctorCommand(io: CliIo): Command {
 }
 
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
-  const findings = await withAdmin(io, flags, async (admin) => {
+  const certificates = new SeenCertificates();
+  const check = async (admin: Admin) => {
     const workers = await workerFacts(io, flags, admin);
     return [
       ...(await withSample(io, flags, async (options) =>
@@ -43,11 +47,13 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
           serviceTopics: workers.topics,
         }),
       )),
+      ...certificates.findings(Date.now()),
       ...workers.findings,
       ...(await checkNotices(io, flags, admin)),
       ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
     ];
-  });
+  };
+  const findings = await withAdmin(io, flags, check, { ports: { network: certificates.observe(new TcpNetwork()) } });
   report(io, flags, { findings }, () => findings.map(findingLine).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
 }

@@ -274,7 +274,7 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
       }, reject)
       .catch(onFailure);
   });
-  await stopped;
+  await (secure === null ? stopped : secure.renewUntil(stopped, logger));
 }
 
 async function withVariables(io: CliIo, flags: StartFlags, options: StartOptions): Promise<StartOptions> {

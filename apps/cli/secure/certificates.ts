@@ -9,8 +9,14 @@ x509.cryptoProvider.set(webcrypto as never);
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const dayMs = 86_400_000;
 const authorityDays = 3650;
-/** The broker's certificate is valid for this many days, because some clients refuse longer ones. It is renewed at each start. */
+/** The broker's certificate is valid for this many days, because some clients refuse longer ones. */
 const brokerDays = 397;
+const renewalDays = 300;
+
+/** Whether the broker's certificate is old, or is not valid yet because the clock was ahead when it was issued. */
+export function isRenewalDue(issuedMs: number, nowMs: number): boolean {
+  return nowMs >= issuedMs + renewalDays * dayMs || nowMs < issuedMs - dayMs;
+}
 
 export interface PemPair {
   readonly certificate: string;

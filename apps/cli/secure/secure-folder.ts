@@ -2,15 +2,18 @@
 // user. Passwords are only in these files, which only their owner can read.
 
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { type Acl, aclOperations, aclResourceTypes } from "@blumfeld/client";
+import type { Logger } from "@blumfeld/core/base";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
 import { parseJaas, scramLoginModule, serviceResources } from "@blumfeld/core/security";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { protectingEntries } from "@blumfeld/operations/access/protection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { FirstAccess } from "blumfeld";
+import { keepRenewed } from "./certificate-renewal.ts";
 import { createAuthority, createBrokerCertificate, type PemPair } from "./certificates.ts";
 import { adminName, appName, servedFilesMarker } from "./how-to-connect.ts";
 
@@ -24,6 +27,8 @@ export interface SecureFolder {
   readonly firstAccess: FirstAccess;
   /** Writes the broker's address to the files for clients. */
   nameBootstrap(bootstrap: string): void;
+  /** Renews the broker's certificate in time, and settles as `stopped` does. */
+  renewUntil(stopped: Promise<void>, logger: Logger): Promise<void>;
 }
 
 /** Creates the folder or reads the existing one. Passwords and the certificate authority stay; the broker's certificate is renewed. */
@@ -47,8 +52,14 @@ export async function openSecureFolder(
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.
   writeFileSync(join(path, ".gitignore"), "*\n");
   const authority = isNew ? await createAuthority(nowMs) : readAuthority(path);
-  const broker = await createBrokerCertificate(authority, hostsOf(node.host, node.servicesHost ?? ""), nowMs);
-  writeSecret(path, "broker.pem", broker.privateKey + broker.certificate);
+  const hosts = hostsOf(node.host, node.servicesHost ?? "");
+  const issue = async (atMs: number): Promise<void> => {
+    const broker = await createBrokerCertificate(authority, hosts, atMs);
+    // Running services read the file at any moment, and must not find half of it.
+    writeSecret(path, "broker.pem.new", broker.privateKey + broker.certificate);
+    renameSync(join(path, "broker.pem.new"), join(path, "broker.pem"));
+  };
+  await issue(nowMs);
   const passwords = new Map(users.map((name) => [name, isNew ? newPassword() : readPassword(path, name)]));
   const nameBootstrap = (bootstrap: string): void => {
     for (const [name, password] of passwords) writeClientFiles(path, { name, password, bootstrap });
@@ -74,6 +85,11 @@ export async function openSecureFolder(
       rights: appRights(),
     },
     nameBootstrap,
+    renewUntil: (stopped, logger) => {
+      const stop = new AbortController();
+      void keepRenewed(issue, nowMs, { clock: systemClock, timers: systemTimers, logger, signal: stop.signal });
+      return stopped.finally(() => stop.abort());
+    },
   };
 }
 

@@ -1,8 +1,9 @@
-// Checks open files and event loops on the brokers' metrics pages, because Kafka's protocol does not report them.
+// Checks open files, event loops and certificates on the brokers' metrics pages, because Kafka's protocol does not report them.
 
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { callHttp } from "@blumfeld/host/http";
+import { certificateFindingsIn } from "./certificates.ts";
 
 const responseMsMax = 10_000;
 const shareMax = 0.8;
@@ -20,7 +21,8 @@ export async function checkProcesses(pages: readonly string[]): Promise<Finding[
 async function checkPage(address: string): Promise<Finding[]> {
   const url = /^https?:/.test(address) ? address : `http://${address}/metrics`;
   try {
-    return findingsIn(address, (await callHttp(url, { timeoutMs: responseMsMax })).text());
+    const page = (await callHttp(url, { timeoutMs: responseMsMax })).text();
+    return [...findingsIn(address, page), ...certificateFindingsIn(address, page, Date.now())];
   } catch (error) {
     return [
       problem(

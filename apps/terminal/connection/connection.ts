@@ -148,9 +148,14 @@ export function asUsage<Result>(work: () => Result): Result {
 }
 
 /** Calls `work` with an admin client and closes the client afterwards. */
-export async function withAdmin<T>(io: CliIo, flags: ConnectionFlags, work: (admin: Admin) => Promise<T>): Promise<T> {
+export async function withAdmin<T>(
+  io: CliIo,
+  flags: ConnectionFlags,
+  work: (admin: Admin) => Promise<T>,
+  more: Pick<ClientOptions, "ports"> = {},
+): Promise<T> {
   const { Admin } = await import("@blumfeld/client");
-  const admin = new Admin(await clientOptionsOf(io, flags));
+  const admin = new Admin({ ...(await clientOptionsOf(io, flags)), ...more });
   try {
     return await work(admin);
   } finally {

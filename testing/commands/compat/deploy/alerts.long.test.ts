@@ -6,6 +6,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { certificateEndingAt } from "../../../support/expiring-certificates.ts";
 import { projectDir } from "../runner/cache.ts";
 import { mustRun, run } from "../runner/process.ts";
 import { addressOf, Container, removeContainers, until, volumeWith } from "./containers.ts";
@@ -176,6 +177,21 @@ test("a backup that cannot write, and whose source deletes records meanwhile", a
   await fires("CopyNotice", 'copy="backup", severity="critical"');
   writeFileSync(join(targets, "machine.json"), "[]");
   expect(await backup.stop(), backup.log()).toBe(0);
+});
+
+test("a listener whose certificate expires in a week", async () => {
+  const { certificate, privateKey } = await certificateEndingAt(Date.now() + 7 * 86_400_000);
+  const volume = volumeWith({ "old.pem": privateKey + certificate });
+  const flags = ["--secure", "--no-console", "--data=/mnt/data", "--set=ssl.keystore.location=/mnt/old.pem"];
+  const command = ["start", ...flags, "--metrics=expiring:9400"];
+  const machine = new Container({ name: "expiring", command, volumes: { "/mnt": volume } });
+  await machine.healthy(["curl", "-sSf", "expiring:9400/health"]);
+  const target = { targets: ["expiring:9400"], labels: { blumfeld_service: "broker" } };
+  writeFileSync(join(targets, "machine.json"), JSON.stringify([target]));
+  await fires("CertificateExpiring", 'subject="CN=Blumfeld broker"');
+  writeFileSync(join(targets, "machine.json"), "[]");
+  expect(await machine.stop(), machine.log()).toBe(0);
+  await until(async () => expect(await query('ALERTS{job="machine"}')).toEqual([]));
 });
 
 test("a group that is an hour behind", async () => {
