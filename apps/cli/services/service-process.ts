@@ -1,14 +1,24 @@
-// One service of `blum start` in its process. A service that dies is restarted on the same port, with exponential
-// backoff. Its log lines go to the broker's log.
+// One service of `blum start` in its process. A service that dies or hangs is restarted on the same port, with
+// exponential backoff. Its log lines go to the broker's log.
 import { join } from "node:path";
 import { type Logger, within } from "@blumfeld/core/base";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import { Child, endText, ownCommand, Restarter, type Run, type RunEvents, systemTimers } from "@blumfeld/host/process";
+import {
+  Child,
+  endText,
+  ownCommand,
+  Restarter,
+  type Run,
+  type RunEvents,
+  systemClock,
+  systemTimers,
+} from "@blumfeld/host/process";
 import type { BesideBroker, RunningService } from "@blumfeld/service";
 import { colors } from "@blumfeld/terminal/colors";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "../base/supervised.ts";
+import { liveProbe, watchLiveness } from "./liveness.ts";
 import type { ServiceRow } from "./service-row.ts";
 import { lastPortOf, notePort } from "./services-folder.ts";
 import { besideVariable, type Surroundings } from "./surroundings.ts";
@@ -71,6 +81,8 @@ export class ServiceProcess {
   #restarter: Restarter | null = null;
   #child: Child | null = null;
   #isStopping = false;
+  /** Ends the probes of the present process. */
+  #probing: AbortController | null = null;
   /** What the service has printed during its start, apart from its log. Null once the service is ready. */
   #lastWords: string[] | null = null;
 
@@ -110,6 +122,7 @@ export class ServiceProcess {
    */
   async stop(after: Promise<unknown> = Promise.resolve()): Promise<void> {
     this.#isStopping = true;
+    this.#probing?.abort();
     const gracefulMs = this.ready?.gracefulMs ?? gracefulMsDefault;
     const deadline = setTimeout(
       () => {
@@ -136,6 +149,7 @@ export class ServiceProcess {
     const beside = this.#besideOf(surroundings, folder);
     this.#lastWords = [];
     let isNotNeeded = false;
+    let hasEnded = false;
     this.#child = new Child({
       command,
       args: [...args, this.row.name, "start", ...this.#argumentsFor(surroundings)],
@@ -153,12 +167,26 @@ export class ServiceProcess {
         if (this.#lastWords === null || !line.includes('"ready":true')) return this.#logger.info({}, line);
         this.#lastWords = null;
         this.#announce(line, folder);
+        if (!hasEnded && !this.#isStopping) this.#watch();
         events.ready();
       },
       onError: (line) => this.#relay(line),
-      onExit: (code, signal) => (isNotNeeded ? events.finished() : events.ended(this.#endText(code, signal))),
+      onExit: (code, signal) => {
+        hasEnded = true;
+        this.#probing?.abort();
+        if (isNotNeeded) events.finished();
+        else events.ended(this.#endText(code, signal));
+      },
     });
     return this.#child;
+  }
+
+  /** Probes begin only when the service is ready, so its start may take any time. */
+  #watch(): void {
+    this.#probing = new AbortController();
+    const { signal } = this.#probing;
+    const parts = { title: this.row.title, clock: systemClock, timers: systemTimers, logger: this.#logger, signal };
+    void watchLiveness(liveProbe(this.ready!.url, parts), () => this.#child?.kill(), parts);
   }
 
   /** Says how the service ended. If it was not ready yet, adds what it printed. */
