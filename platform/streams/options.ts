@@ -71,6 +71,12 @@ export interface StreamsOptions {
    */
   readonly futureMsMax?: number;
   /**
+   * How far the timestamp of a record that is sent to the cluster may be ahead of the wall clock. A later one is
+   * replaced by the present time, with a warning. Set it to the topics' `message.timestamp.after.max.ms`, so that
+   * aggregates go on after a fast clock is corrected. Default: timestamps are never replaced, as in Kafka Streams.
+   */
+  readonly resultAheadMsMax?: number;
+  /**
    * How many bytes of updates the cache may keep back until the next commit. If a key is updated several times before that, only its last update is passed on.
    * 0: every update is passed on immediately. Default: 10 MiB. Kafka's `statestore.cache.max.bytes`.
    */

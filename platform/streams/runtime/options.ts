@@ -195,9 +195,9 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   for (const [name, value] of Object.entries(numbers))
     if (!(Number.isSafeInteger(value) && value >= 1))
       throw new RangeError(`${name} is ${value}: it must be an integer of at least 1`);
-  const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs } = options;
+  const { autoOffsetReset = "earliest", cacheBytesMax, futureMsMax, maxTaskIdleMs, resultAheadMsMax } = options;
   const { outageMsMax = options.taskTimeoutMs ?? Number.POSITIVE_INFINITY } = options;
-  for (const [name, value] of Object.entries({ cacheBytesMax, futureMsMax, outageMsMax }))
+  for (const [name, value] of Object.entries({ cacheBytesMax, futureMsMax, outageMsMax, resultAheadMsMax }))
     if (value !== undefined && !(typeof value === "number" && value >= 0))
       throw new RangeError(`${name} is ${value}: it must be a number of at least 0`);
   if (maxTaskIdleMs !== undefined && !(typeof maxTaskIdleMs === "number" && !Number.isNaN(maxTaskIdleMs)))
@@ -270,6 +270,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     defaultStoreFormat: true,
     maxTaskIdleMs: true,
     futureMsMax: true,
+    resultAheadMsMax: true,
     cacheBytesMax: true,
     promiseTimeoutMs: true,
     deserializationErrorHandler: true,

@@ -18,7 +18,7 @@ export interface RunningTaskOptions extends Pick<TaskOptions, "streams" | "cache
   readonly topology: TopologyDefinition;
   readonly part: TaskPart;
   readonly id: TaskId;
-  readonly output: TaskOutput;
+  readonly output: Pick<TaskOutput, "collector" | "storeNames">;
   readonly directory: StateDirectory;
   /** Whether a store's files on disk are deleted first, so that it begins empty and is restored from its whole changelog. */
   readonly isRebuilt: (store: string) => boolean;

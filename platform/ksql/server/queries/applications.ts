@@ -87,6 +87,7 @@ export class Applications {
     return new KafkaStreams(options.topology(report.runWith(registry, options.limits)), {
       ...(await user.clientOptions()),
       ...tuning,
+      resultAheadMsMax: options.limits?.aheadMsMax,
       // A push query never uses transactions: its rows go to the client at once, and an abort could not take them back.
       ...(kind === "transient" && { processingGuarantee: "at_least_once", standbyReplicas: undefined }),
       // A store is always restored from committed records only. A rebuild runs with exactly-once, so a query's

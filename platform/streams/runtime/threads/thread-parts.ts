@@ -18,6 +18,7 @@ import { MissingTopics } from "../missing-topics.ts";
 import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolveOptions } from "../options.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
+import { withBoundedTimes } from "../result-times.ts";
 import { RunningTask, taskName } from "../running-task.ts";
 import { StandbyTasks } from "../standby-tasks.ts";
 import { StateDirectory } from "../state-directory.ts";
@@ -173,13 +174,17 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   });
   const retention = new TombstoneRetention(admin);
   const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax, memory?.cacheBudget);
+  const times = { aheadMsMax: streams.resultAheadMsMax, wallClockTime: () => clock.wallMs(), logger };
   const states = new TaskStates({
     newTask: (id, isRebuilt) =>
       new RunningTask({
         topology: definition,
         part: parts.get(id.subtopology),
         id,
-        output: commits.output,
+        output: {
+          storeNames: commits.output.storeNames,
+          collector: (...place) => withBoundedTimes(commits.output.collector(...place), times),
+        },
         directory,
         isRebuilt,
         streams,
