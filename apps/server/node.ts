@@ -52,6 +52,7 @@ import { BrokerHealth, type BrokerHealthParts, type Trouble } from "./broker-hea
 import { replicasOutOfSync, showControllerMetrics } from "./controller-metrics.ts";
 import { DiskReserves } from "./disk-reserves.ts";
 import { createFirstTopics, type FirstTopic } from "./first-topics.ts";
+import { guardedClock } from "./guarded-clock.ts";
 import { cleanerSettingsFrom, logConfigFrom } from "./log-config.ts";
 import { showLogMetrics, showVolumeMetrics } from "./log-metrics.ts";
 import { openMetadataLog } from "./metadata-log.ts";
@@ -164,6 +165,12 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   const { isInMemory, logger, settings } = parts;
   const disk: Disk = parts.ports?.disk ?? (isInMemory ? new MemoryDisk() : brokerDisk());
   const machine = { clock: systemClock, timers: systemTimers, random: systemRandom, ...parts.ports, disk, logger };
+  // A test or a simulation that sets its own clock means that the time has passed.
+  if (machine.clock === systemClock) {
+    const clock = guardedClock({ ...machine, meter: parts.registry }, settings.get("blumfeld.clock.leap.delay.ms"));
+    closers.push(clock.close);
+    machine.clock = clock;
+  }
   const reserves = new DiskReserves(settings, machine, isInMemory);
   const ports = { ...machine, disk: reserves.disk };
   const { release, storage } = openNodeStorage(settings, ports, parts.firstRecords);

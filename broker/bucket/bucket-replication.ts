@@ -2,7 +2,7 @@
 // Leaders upload new records and send pointers to them; followers read the bucket and write ordinary logs. A broker
 // without remote storage has none of this.
 
-import { housekeepingMs, sleep } from "@blumfeld/core/base";
+import { expiryNowMs, housekeepingMs, sleep } from "@blumfeld/core/base";
 import { hourMs } from "@blumfeld/core/java";
 import { isReplicatedViaBucket } from "@blumfeld/core/model/settings";
 import { HeldBackProducers } from "./held-back-producers.ts";
@@ -79,7 +79,7 @@ export class BucketReplication {
       if (hasLowerBroker) continue;
       try {
         for await (const { key, modifiedMs } of storage.list(root))
-          if (modifiedMs < clock.wallMs() - keepMs) await storage.remove([key]);
+          if (modifiedMs < expiryNowMs(clock) - keepMs) await storage.remove([key]);
       } catch (error) {
         if (!closing.signal.aborted)
           logger.warn({ error: String(error) }, `old objects below ${root} were not deleted`);

@@ -3,6 +3,7 @@
 // coordinator's rules are in the shards, never in this class.
 import {
   type Clock,
+  expiryNowMs,
   type Logger,
   MalformedMessage,
   mebibyte,
@@ -157,6 +158,7 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
         patience: this.patience,
         requestFlush: () => this.queueFlush(running),
         wallMs: () => clock.wallMs(),
+        expiryMs: () => expiryNowMs(clock),
         onFault: (error, what) =>
           logger.error(
             { partition: partition.name, what, err: error },

@@ -189,7 +189,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
         : {
             controller,
             elections: new LeaderElections({ controller, settings, timers, logger }),
-            expiredTokens: new ExpiredTokens({ controller, settings, timers, logger }),
+            expiredTokens: new ExpiredTokens({ controller, settings, clock, timers, logger }),
             registrar: new ControllerRegistrar({
               nodeId,
               logger,

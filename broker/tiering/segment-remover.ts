@@ -1,6 +1,6 @@
 // Deletes expired segments from remote storage: publish "deleting" → delete the files → publish "deleted". An interrupted deletion is completed at the next
 // attempt, by the broker that then leads the partition.
-import type { Clock, Counter, Logger } from "@blumfeld/core/base";
+import { type Clock, type Counter, expiryNowMs, type Logger } from "@blumfeld/core/base";
 import { localBytesFrom, wholeRetention } from "@blumfeld/core/log";
 import {
   partitionDeletion,
@@ -58,9 +58,11 @@ export class SegmentRemover {
         logStartOffset: log.logStartOffset,
         epochs: leaderEpochs,
         ...wholeRetention(log.config),
+        aheadMsMax: log.config.messageTimestampAfterMsMax,
         localOnlyBytes: (offset) => localBytesFrom(log, offset),
         isCopying: (id) => copier.isCopying(id),
       },
+      expiryNowMs(clock),
       clock.wallMs(),
     );
     // Some of the segments to delete still have records of delayed delivery that are not due yet. The broker first writes these records again at the log's end,

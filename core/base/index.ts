@@ -6,6 +6,7 @@ export * from "./byte-cursor.ts";
 export * from "./bytes.ts";
 export { CallbackScope } from "./callback-scope.ts";
 export * from "./copy.ts";
+export * from "./expiry-clock.ts";
 export * from "./failure-class.ts";
 export * from "./group-by.ts";
 export * from "./housekeeping.ts";

@@ -12,6 +12,8 @@ export interface Clock {
    * tells a slow disk from a busy CPU.
    */
   runnableMs?(): number;
+  /** Like `wallMs`, but without its recent leaps ahead. Read it with `expiryNowMs`. */
+  expiryMs?(): number;
 }
 
 export interface TimerHandle {

@@ -1,6 +1,6 @@
 // The state of a partition's log, and the steps that several operations share: finding and deleting segments, writing producer snapshots and replaying batches
 // after them. Internal to core/log; other packages use PartitionLog.
-import type { Disk, Uuid } from "../base/index.ts";
+import { type Disk, expiryNowMs, type Uuid } from "../base/index.ts";
 import { batchBaseOffset, batchIsControl, batchProducerId, type Offset, type TopicPartition } from "../model/index.ts";
 import type { LogEnvironment } from "./base/environment.ts";
 import { type LogConfig, segmentMsMax } from "./base/log-config.ts";
@@ -362,7 +362,7 @@ export class LogState {
         this.removeSnapshot(offset);
         continue;
       }
-      const nowMs = this.environment.clock.wallMs();
+      const nowMs = expiryNowMs(this.environment.clock);
       const live = entries.filter((entry) => !isExpired(entry, nowMs, this.environment.producerIdExpirationMs));
       this.producers.load(live, offset);
       this.snapshotFloor = offset;

@@ -1,6 +1,6 @@
 // Writes a snapshot when one is due, one batch per turn of Node's event loop, and removes snapshots and log segments that exceed the retention settings. Writes
 // one snapshot at a time and never removes the newest.
-import { type Clock, type Disk, type Logger, mebibyte, type Timers } from "../base/index.ts";
+import { type Clock, type Disk, expiryNowMs, type Logger, mebibyte, type Timers } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { MetadataRecordInit } from "../protocol/index.ts";
 import type { CommittedBatch, SnapshotId, SnapshotSource, Voter } from "./base/metadata-quorum.ts";
@@ -169,7 +169,7 @@ export class SnapshotKeeper {
    */
   clean(): void {
     const { clock, limits, log, logger } = this.ports;
-    const nowMs = clock.wallMs();
+    const nowMs = expiryNowMs(clock);
     while (this.kept.length > 1) {
       const [oldest, next] = this.kept;
       const isOld = limits.retentionMs >= 0 && nowMs - oldest!.lastContainedMs > limits.retentionMs;

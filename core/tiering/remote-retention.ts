@@ -13,6 +13,8 @@ export interface RetainedLog {
   /** The topic's retention.ms; -1 means no limit by time. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
+  /** How far ahead the topic accepts timestamps. Default: any distance. */
+  readonly aheadMsMax?: number;
   /** The bytes of the local segments that begin at `remoteEndOffset` or later, and so are not in remote storage. */
   readonly localOnlyBytes: (remoteEndOffset: Offset) => number;
   /** Whether this leader is currently copying the segment. */
@@ -25,11 +27,24 @@ export interface RemoteDeletions {
   readonly logStartOffset: Offset;
 }
 
-export function remoteDeletions(remote: RemoteSegments, log: RetainedLog, nowMs: number): RemoteDeletions {
-  const { epochs, retentionBytes, retentionMs } = log;
+/** When a segment was first seen to have a timestamp from a wrong clock. It ages from then, as a local one does. */
+const futureSeenMs = new WeakMap<RemoteSegment, number>();
+
+/** `nowMs` is the time of expiry, which is behind `wallMs` after a leap of the clock. */
+export function remoteDeletions(
+  remote: RemoteSegments,
+  log: RetainedLog,
+  nowMs: number,
+  wallMs = nowMs,
+): RemoteDeletions {
+  const { aheadMsMax = Number.POSITIVE_INFINITY, epochs, retentionBytes, retentionMs } = log;
+  for (const segment of remote.all()) {
+    if (segment.maxTimestampMs <= wallMs + aheadMsMax) futureSeenMs.delete(segment);
+    else if (!futureSeenMs.has(segment)) futureSeenMs.set(segment, wallMs);
+  }
   const chain = remote.chain(log.logStartOffset, epochs);
-  const isOld = ({ maxTimestampMs }: RemoteSegment): boolean =>
-    retentionMs >= 0 && nowMs - maxTimestampMs > retentionMs;
+  const isOld = (segment: RemoteSegment): boolean =>
+    retentionMs >= 0 && nowMs - (futureSeenMs.get(segment) ?? segment.maxTimestampMs) > retentionMs;
   const sizes = countedSizes(chain.segments, log);
   const remoteBytes = sum(sizes);
   let surplus = retentionBytes < 0 ? -1 : remoteBytes + log.localOnlyBytes(chain.endOffset) - retentionBytes;

@@ -135,3 +135,12 @@ test("the records of a copy add up to it; what comes out of turn changes nothing
   report(updateRecord(copying, "deleted", 2, 10));
   expect(segments.size).toBe(0);
 });
+
+test.each([
+  { times: [0, 5, 6], starts: [0, 0, 30] },
+  { times: [-100, 28], starts: [0, 20] },
+])("segments from the future age from when they are first seen, at the times $times", ({ starts, times }) => {
+  const remote = three();
+  const log = { ...plain, retentionMs: 5, aheadMsMax: 2 };
+  expect(times.map((nowMs) => remoteDeletions(remote, log, nowMs).logStartOffset)).toEqual(starts);
+});

@@ -1,5 +1,5 @@
 // Deletes expired delegation tokens. Runs while this node is the active controller. Logins check a token's expiry themselves.
-import type { Logger, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, expiryNowMs, type Logger, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { type Controller, removeExpiredTokens } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 
@@ -9,17 +9,20 @@ export class ExpiredTokens {
   constructor(options: {
     readonly controller: Controller;
     readonly settings: BrokerSettings;
+    readonly clock: Clock;
     readonly timers: Timers;
     readonly logger: Logger;
   }) {
-    const { controller, logger, settings, timers } = options;
+    const { clock, controller, logger, settings, timers } = options;
     const checkMs = settings.get("delegation.token.expiry.check.interval.ms");
     const sweep = (): void => {
       this.timer = timers.after(checkMs, () => {
         sweep();
-        controller.execute(removeExpiredTokens).catch((error: unknown) => {
-          if (controller.isActive) logger.warn({ error: String(error) }, "cannot remove expired delegation tokens");
-        });
+        controller
+          .execute((context) => removeExpiredTokens({ ...context, nowMs: expiryNowMs(clock) }))
+          .catch((error: unknown) => {
+            if (controller.isActive) logger.warn({ error: String(error) }, "cannot remove expired delegation tokens");
+          });
       });
     };
     controller.observe({

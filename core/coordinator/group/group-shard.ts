@@ -242,7 +242,7 @@ export class GroupShard implements Shard<GroupRecord, GroupTimer> {
     }
   }
 
-  onTimer(timer: GroupTimer, nowMs: number): GroupDecision<void> {
+  onTimer(timer: GroupTimer, nowMs: number, expiryMs = nowMs): GroupDecision<void> {
     switch (timer.kind) {
       case "classic-session":
         return this.rebalance.onSessionTimeout(timer.groupId, timer.memberId, nowMs);
@@ -253,7 +253,7 @@ export class GroupShard implements Shard<GroupRecord, GroupTimer> {
       case "classic-sync":
         return this.rebalance.onSyncTimeout(timer.groupId, timer.generationId, nowMs);
       case "offset-expiry": {
-        const { answer: hasMore, ...step } = this.administration.expire(nowMs);
+        const { answer: hasMore, ...step } = this.administration.expire(expiryMs);
         this.scheduleExpiry(hasMore ? expirySliceDelayMs : this.context.config.offsetsRetentionCheckIntervalMs);
         return { ...step, answer: undefined };
       }

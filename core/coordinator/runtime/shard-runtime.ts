@@ -34,6 +34,8 @@ export interface ShardRuntimeParts<Entry, Timer> {
   /** Asks the host (the broker's code around the shard) to call `flush` at the end of the current turn of Node's event loop. */
   readonly requestFlush: () => void;
   readonly wallMs: () => number;
+  /** The time by which old state is deleted. Default: `wallMs`. */
+  readonly expiryMs?: () => number;
   /** The longest time that an answer waits for its records to be committed. Undefined: there is no limit. */
   readonly patience?: CommitPatience | undefined;
   /** Called when the coordinator's code throws an unexpected error, which is a bug. The broker logs the error, and the request gets UNKNOWN_SERVER_ERROR. */
@@ -317,7 +319,7 @@ export class ShardRuntime<S extends Shard<Entry, Timer>, Entry, Timer> {
       if (due === null) return;
       this.write<void>(
         `timer ${due.key}`,
-        (shard, nowMs) => shard.onTimer(due.action, nowMs),
+        (shard, nowMs) => shard.onTimer(due.action, nowMs, this.parts.expiryMs?.()),
         ({ errorCode }) => {
           // If a timer's records cannot be written, the timer is set again, so that it runs once more. Otherwise a group could keep a dead member, for example.
           if (errorCode === 0 || this.state !== "active" || this.parts.timers.has(due.key)) return;

@@ -58,6 +58,6 @@ export interface Shard<Entry, Timer> {
   onLoaded(nowMs: number): void;
   /** Called when this node is no longer the leader. Answers waiting requests. */
   onUnloaded(): void;
-  /** Handles a due timer. The returned records are written like those of a request, but there is no answer. */
-  onTimer(timer: Timer, nowMs: number): Decision<void, Entry>;
+  /** Handles a due timer. The returned records are written like those of a request, but there is no answer. Old state is deleted by `expiryMs`. */
+  onTimer(timer: Timer, nowMs: number, expiryMs?: number): Decision<void, Entry>;
 }

@@ -28,3 +28,22 @@ test.each([
   const steps = coordinator.batches.slice(stepCount + 1);
   expect(steps.map((bytes) => new RecordBatchView(bytes).recordCount)).toEqual([stepCount, 1]);
 });
+
+test("transactional ids expire by the time of expiry, not by a wall clock that has leapt", () => {
+  const { nowMs, shard } = withIds(1, 4).coordinator;
+  expect(shard.onTimer({ kind: "id-expiry" }, nowMs + 5000, nowMs).records).toEqual([]);
+});
+
+test("a transaction that began under a fast clock still times out", () => {
+  const { coordinator, ids } = withIds(1, 4);
+  const ask = {
+    ...coordinator.shard.transaction(ids[0]!)!,
+    partitions: new Map([["orders", [0]]]),
+    clientVersion: 2,
+  };
+  coordinator.decide((shard, nowMs) => shard.addPartitions(ask, nowMs + 7_200_000));
+  coordinator.pass(201);
+  expect(coordinator.sending).toEqual([]);
+  coordinator.pass(1);
+  expect(coordinator.sending).toMatchObject([{ state: "PrepareAbort" }]);
+});

@@ -15,7 +15,7 @@ export interface TransactionConfig {
 }
 
 export type TransactionTimer =
-  | { readonly kind: "timeout"; readonly transactionalId: string }
+  | { readonly kind: "timeout"; readonly transactionalId: string; readonly futureStartMs?: number }
   | { readonly kind: "id-expiry" };
 
 export interface TransactionShardPorts {

@@ -286,11 +286,11 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
 
   onUnloaded(): void {}
 
-  onTimer(timer: TransactionTimer, nowMs: number): TransactionDecision<void> {
-    if (timer.kind === "id-expiry") return this.expire(nowMs);
+  onTimer(timer: TransactionTimer, nowMs: number, expiryMs = nowMs): TransactionDecision<void> {
+    if (timer.kind === "id-expiry") return this.expire(expiryMs);
     const transaction = this.byId.get(timer.transactionalId);
     if (transaction === undefined || transaction.state !== "Ongoing") return nothing;
-    if (hasTimedOut(transaction, nowMs)) {
+    if (hasTimedOut(transaction, nowMs) || timer.futureStartMs === transaction.startMs) {
       rareBranch("schedules", "a transaction times out");
       // The transaction has timed out and is aborted. Its timer is set again in case the abort cannot be written.
       this.ports.timers.set(timeoutKey(transaction), abortRetryMs, timer);
@@ -311,8 +311,10 @@ export class TransactionShard implements Shard<TransactionEntry, TransactionTime
     if (timeoutMs === timeoutMsNone) return;
     const { timers } = this.ports;
     const key = timeoutKey(transaction);
-    const delayMs = Math.max(0, startMs + timeoutMs - nowMs) + 1;
-    if (!timers.has(key)) timers.set(key, delayMs, { kind: "timeout", transactionalId });
+    if (timers.has(key)) return;
+    // After the clock has stepped back, the date would keep the transaction open too long. The timer alone then decides.
+    if (startMs > nowMs) timers.set(key, timeoutMs + 1, { kind: "timeout", transactionalId, futureStartMs: startMs });
+    else timers.set(key, Math.max(0, startMs + timeoutMs - nowMs) + 1, { kind: "timeout", transactionalId });
   }
 
   /**

@@ -43,6 +43,8 @@ export interface FilterRound {
   /** Compaction ends at this offset. At least the header of the last batch before it is kept, so that the log does not lose its last offset. */
   readonly endOffset: number;
   readonly nowMs: number;
+  /** New delete horizons count from this time, so that a leap that proves right does not shorten them. */
+  readonly wallMs: number;
   readonly deleteRetentionMs: number;
   /** Holds back the tombstones and markers that other replicas still need. */
   readonly gate: RemovalGate;
@@ -144,7 +146,7 @@ export class BatchFilter {
     if (count === 0) return keepsHeader ? emptied(bytes, at) : dropped;
     const needsHorizon = horizon === null && (hasTombstone || (isControl && canDiscard));
     if (count === batchRecordCount(bytes, at) && !needsHorizon) return kept;
-    return this.rewritten(bytes, at, records, needsHorizon ? round.nowMs + round.deleteRetentionMs : horizon);
+    return this.rewritten(bytes, at, records, needsHorizon ? round.wallMs + round.deleteRetentionMs : horizon);
   }
 
   private isMarkerOver(bytes: Buffer, at: number, horizon: number | null): boolean {

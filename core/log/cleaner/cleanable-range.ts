@@ -3,6 +3,7 @@ import { batchHeaderBytes, type Offset } from "../../model/index.ts";
 import type { LogConfig } from "../base/log-config.ts";
 import type { LogState } from "../log-state.ts";
 import { relativeOffsetMax, type Segment } from "../segment/segment.ts";
+import { agesFromMs } from "../segment/segment-age.ts";
 import { offsetEntryBytes, timeEntryBytes } from "../segment/segment-indexes.ts";
 
 export interface CleanableRange {
@@ -32,7 +33,8 @@ export function cleanableRange(
   let limit = Math.min(lastStableOffset, active.baseOffset);
   const dirty = closedSegments(state, firstDirtyOffset);
   if (config.minCompactionLagMs > 0) {
-    const young = dirty.find((segment) => segment.largestTimestamp > nowMs - config.minCompactionLagMs);
+    const wallMs = Math.max(nowMs, state.environment.clock.wallMs());
+    const young = dirty.find((segment) => agesFromMs(segment, config, wallMs) > nowMs - config.minCompactionLagMs);
     if (young !== undefined) limit = Math.min(limit, young.baseOffset);
   }
   limit = Math.max(limit, firstDirtyOffset);

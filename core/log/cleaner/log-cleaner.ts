@@ -1,6 +1,6 @@
 // Compacts a broker's logs, one at a time, the dirtiest first, until none needs compaction. Belongs to the log manager, which calls `tick`. Keeps the metrics
 // of Kafka's cleaner, and skips logs that it could not clean.
-import { type Clock, DiskError, type Logger, mebibyte, type Timers } from "../../base/index.ts";
+import { type Clock, DiskError, expiryNowMs, type Logger, mebibyte, type Timers } from "../../base/index.ts";
 import type { Offset } from "../../model/index.ts";
 import { noteFailure } from "../append/pending-writes.ts";
 import { isFull } from "../base/environment.ts";
@@ -177,7 +177,7 @@ export class LogCleaner {
 
   private rangeOf(log: PartitionLog, isRepeated = false): CleanableRange | null {
     try {
-      return cleanableRange(log.forCleaner, log.lastStableOffset, this.parts.clock.wallMs(), isRepeated);
+      return cleanableRange(log.forCleaner, log.lastStableOffset, expiryNowMs(this.parts.clock), isRepeated);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       noteFailure(log.forCleaner, error);
@@ -202,7 +202,8 @@ export class LogCleaner {
         loadFactor,
         chunkBytes: Math.max(Math.floor(ioBufferBytes / 2), cleanerChunkBytesMin),
         pace: this.pace,
-        nowMs: clock.wallMs(),
+        nowMs: expiryNowMs(clock),
+        wallMs: clock.wallMs(),
         removalFloor: this.removalFloorOf(log),
         isStopping: () => this.isStopping,
       });

@@ -48,6 +48,8 @@ export interface CleaningOptions {
   readonly chunkBytes: number;
   readonly pace: CleanerPace;
   readonly nowMs: number;
+  /** The wall clock, which is ahead of `nowMs` after a leap. Default: `nowMs`. */
+  readonly wallMs?: number;
   /** All other replicas are compacted below this offset. Default: there are no other replicas. */
   readonly removalFloor?: number;
   /** Whether the cleaner is being stopped. */
@@ -259,7 +261,7 @@ class PartitionCleaner {
   }
 
   private filterOf(transactions: CleanedTransactions): BatchFilter {
-    const { nowMs } = this.options;
+    const { nowMs, wallMs = nowMs } = this.options;
     const { config, producers } = this.state;
     const last = new Map<number, LastOfProducer>();
     for (const { producerId, epoch, batches } of producers.entries())
@@ -270,6 +272,7 @@ class PartitionCleaner {
       lastOf: (producerId) => last.get(producerId),
       endOffset: this.range.firstUncleanableOffset,
       nowMs,
+      wallMs,
       deleteRetentionMs: config.deleteRetentionMs,
       gate: this.gate,
       deliveryFloor: this.deliveryFloor,

@@ -115,7 +115,7 @@ export class LogFolders {
     removal.closeFilesIn(path);
     log.renameFolder(`${directory}/${name}`);
     removal.moveFolder(path, log.path);
-    if (state === "delete") removal.add(log.path, clock.wallMs() + log.config.fileDeleteDelayMs);
+    if (state === "delete") removal.add(log.path, clock.monotonicMs() + log.config.fileDeleteDelayMs);
   }
 
   /** Like `rename`, but `retry` repeats it after a failure. A mere refusal is not thrown. */

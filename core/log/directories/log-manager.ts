@@ -1,6 +1,6 @@
 // All partition logs of a broker: opens them at start-up, creates and deletes them, and runs their background work. Timers start the background work, which is
 // done in steps of bounded size, so that other work can run in between.
-import { assert, DiskError, sleep, type Uuid } from "../../base/index.ts";
+import { assert, DiskError, expiryNowMs, sleep, type Uuid } from "../../base/index.ts";
 import { type TopicPartition, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import { type LogEnvironment, producerIdExpirationMsDefault } from "../base/environment.ts";
 import { IndexCache, indexCacheBytesMaxDefault } from "../base/index-cache.ts";
@@ -105,7 +105,7 @@ export class LogManager {
       spaceOf: (path) => this.spaceOf(path),
       removeAfterDelay: (paths, delayMs, release) => {
         for (const [index, path] of paths.entries())
-          this.removal.add(path, clock.wallMs() + delayMs, index === 0 ? release : undefined);
+          this.removal.add(path, clock.monotonicMs() + delayMs, index === 0 ? release : undefined);
       },
       flushSoon: (log, upTo) => this.timers.after(0, () => this.rollFlushes.add(log, upTo)),
       saveRecoveryPoints: (path) => {
@@ -265,13 +265,15 @@ export class LogManager {
     this.timers.every(intervals.checkpointMs, () => void this.checkpointTick());
     this.timers.every(intervals.highWatermarkMs, () => void this.highWatermarkTick());
     this.timers.every(intervals.highWatermarkMs, () => void this.saveLogStartOffsets());
-    this.timers.every(intervals.producerExpirationMs, () => this.eachLog((log) => log.expireProducers(this.nowMs)));
+    this.timers.every(intervals.producerExpirationMs, () =>
+      this.eachLog((log) => log.expireProducers(expiryNowMs(this.options.clock))),
+    );
     this.timers.every(intervals.removalMs, () => this.folders.retry());
     this.cleanAfterBackoff(this.options.clock.monotonicMs());
     for (const { path } of this.dirs) this.startRelief(path);
     this.timers.every(
       intervals.removalMs,
-      () => void this.held(() => this.removal.run(this.nowMs, removalsPerStepMax)),
+      () => void this.held(() => this.removal.run(this.options.clock.monotonicMs(), removalsPerStepMax)),
     );
   }
 
@@ -318,7 +320,7 @@ export class LogManager {
 
   /** Removes the deleted files and folders whose file.delete.delay.ms has passed. */
   removalTick(): Promise<void> {
-    return this.held(() => this.removal.run(this.nowMs));
+    return this.held(() => this.removal.run(this.options.clock.monotonicMs()));
   }
 
   /** Writes all checkpoints. Throws DiskError if the disk fails. */
@@ -406,7 +408,7 @@ export class LogManager {
   }
 
   private deletionDueMs(topicPartition: TopicPartition): number {
-    return this.nowMs + this.options.configOf(topicPartition.topic).fileDeleteDelayMs;
+    return this.options.clock.monotonicMs() + this.options.configOf(topicPartition.topic).fileDeleteDelayMs;
   }
 
   private take(topicPartition: TopicPartition): PartitionLog | null {
@@ -438,7 +440,7 @@ export class LogManager {
     if (this.moves.get(key) === move) this.moves.delete(key);
     move.future.release();
     if (this.isClosed) return;
-    this.removal.add(move.future.path, this.nowMs);
+    this.removal.add(move.future.path, this.options.clock.monotonicMs());
   }
 
   /**
@@ -453,7 +455,7 @@ export class LogManager {
       if (owner.isOffline) continue;
       const log = this.byKey.get(key);
       if (log !== undefined) {
-        this.removal.add(folder, this.nowMs);
+        this.removal.add(folder, this.options.clock.monotonicMs());
         this.timers.after(0, () =>
           this.guard(log, () => this.byKey.has(key) && this.moveReplica(topicPartition, directory)),
         );
@@ -478,7 +480,7 @@ export class LogManager {
   }
 
   private retain(log: PartitionLog): void {
-    const deletions = log.deleteOldSegments(this.nowMs);
+    const deletions = log.deleteOldSegments(expiryNowMs(this.options.clock));
     if (deletions.length === 0) return;
     const { topic, partition } = log.topicPartition;
     this.options.logger.info(

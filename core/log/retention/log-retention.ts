@@ -6,6 +6,7 @@ import type { LogConfig } from "../base/log-config.ts";
 import type { SegmentDeletion } from "../base/outcomes.ts";
 import type { LogState } from "../log-state.ts";
 import type { Segment } from "../segment/segment.ts";
+import { agesFromMs, lastWriteMs } from "../segment/segment-age.ts";
 
 export interface RetentionActions {
   /** Closes the active segment and begins a new one, so that the old one can be deleted. */
@@ -20,6 +21,9 @@ export interface RetentionActions {
 
 export function deleteOldSegments(state: LogState, nowMs: number, actions: RetentionActions): SegmentDeletion[] {
   state.waitingFloor.wantedOffset = 0;
+  const wallMs = Math.max(nowMs, state.environment.clock.wallMs());
+  // All segments that were written under a fast clock begin to age now, not each when it has become the oldest.
+  for (const segment of state.segments) lastWriteMs(segment, wallMs);
   const deletions = deletePrefix(state, "log-start-offset", actions, (_segment, end, isLast) => {
     return !isLast && end <= state.logStartOffset;
   });
@@ -29,7 +33,8 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   // An empty cleanup.policy keeps all records, but not on the broker's own disk.
   if (!state.config.cleanupPolicy.delete && !isLocal) return deletions;
   const { retentionBytes, retentionMs } = isLocal ? localRetention(state.config) : state.config;
-  const isOld = (segment: Segment): boolean => retentionMs >= 0 && nowMs - segment.largestTimestamp > retentionMs;
+  const isOld = (segment: Segment): boolean =>
+    retentionMs >= 0 && nowMs - agesFromMs(segment, state.config, wallMs) > retentionMs;
   // Only closed segments are copied to remote storage. Without a roll, the last segment of an idle topic would stay on the broker's disk forever.
   if (isLocal && state.active.sizeBytes > 0 && isOld(state.active)) actions.roll();
   if (retentionBytes >= 0) {

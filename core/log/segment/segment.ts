@@ -232,6 +232,12 @@ export class Segment {
     if (lastOffset - this.baseOffset > relativeOffsetMax) return true;
     if (this.sizeBytes === 0) return false;
     if (this.isUntouched && this.endsDamaged()) return true;
+    // A segment that was begun under a fast clock would not roll by time until that date.
+    const timestampMax = nowMs + config.messageTimestampAfterMsMax;
+    if (this.firstTimestamp > timestampMax) {
+      // After a restart, `createdMs` is the time at which the segment was opened.
+      if (this.createdMs > timestampMax || nowMs - this.createdMs > segmentMsMax(config)) return true;
+    }
     const waitedMs = this.firstTimestamp >= 0 ? maxTimestamp - this.firstTimestamp : nowMs - this.createdMs;
     if (waitedMs > segmentMsMax(config) - jitterMs) return true;
     return this.indexes.isFull(config.segmentIndexBytes);

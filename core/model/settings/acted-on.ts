@@ -243,6 +243,7 @@ const logNames: readonly string[] = [
   "blumfeld.leader.demoted",
   "blumfeld.log.group.commit.enable",
   "blumfeld.log.reserve.bytes",
+  "blumfeld.clock.leap.delay.ms",
   "blumfeld.log.set.aside.bytes",
   "blumfeld.producer.id.min",
   "blumfeld.unclean.recovery.wait.ms",

@@ -168,6 +168,7 @@ export const nodeDefinitions = define({
   "blumfeld.leader.demoted": blumfeldOnly(bool(false, medium)),
   "blumfeld.log.group.commit.enable": blumfeldOnly(bool(false, medium)),
   "blumfeld.log.reserve.bytes": blumfeldOnly(long(-1, medium, atLeast(-1))),
+  "blumfeld.clock.leap.delay.ms": blumfeldOnly(long(3600000, low, atLeast(0))),
   "blumfeld.log.set.aside.bytes": blumfeldOnly(long(1073741824, low, atLeast(0))),
   "blumfeld.producer.id.min": blumfeldOnly(long(0, low, between(0, 2 ** 49))),
   "blumfeld.quorum.empty.voter.wait.ms": blumfeldOnly(int(30000, medium, atLeast(-1))),
