@@ -39,3 +39,47 @@ test.each([
   await ensureCompactedTopic(admin as unknown as Admin, { topic: "table", replicationFactorMin: 1 }, undefined);
   expect(createTopics).toHaveBeenCalledWith([expect.objectContaining({ replicationFactor: row.replicationFactor })]);
 });
+
+const mebibytes = (count: number): string => String(count * 2 ** 20);
+
+test.each([
+  ["default", 1024, 1, [4]],
+  ["default", 1024, 10, [10]],
+  ["static-broker", 4, 1, []],
+  ["dynamic-topic", 1024, 1, []],
+  ["dynamic-topic", 8, 10, []],
+  ["dynamic-topic", 4, 1, []],
+  ["dynamic-topic", 4, 10, [10]],
+])("%s segments of %i MiB with batches of %i MiB are set to %j, and may stay", async (source, size, batch, wanted) => {
+  const entries = [
+    { name: "cleanup.policy", value: "compact" },
+    { name: "segment.bytes", value: mebibytes(size), source },
+    { name: "max.message.bytes", value: mebibytes(batch) },
+  ];
+  const asked: unknown[] = [];
+  const admin = {
+    describeTopics: async () => [{ error: null, partitions: [0] }],
+    describeConfigs: async () => [{ error: null, entries }],
+    async alterConfigs([alteration]: Parameters<Admin["alterConfigs"]>[0]) {
+      asked.push(...alteration!.changes);
+      return [{ error: { code: "TOPIC_AUTHORIZATION_FAILED" } }];
+    },
+  };
+  await ensureCompactedTopic(admin as unknown as Admin, { topic: "table" }, undefined);
+  expect(asked).toEqual(wanted.map((count) => ({ name: "segment.bytes", operation: "set", value: mebibytes(count) })));
+});
+
+test.each(["POLICY_VIOLATION", "INVALID_CONFIG"])("a new topic gets small segments, but not after %s", async (code) => {
+  const sizes: unknown[] = [];
+  const admin = {
+    describeTopics: async () => [{ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } }],
+    describeCluster: async () => ({ nodes: [1, 2, 3] }),
+    describeConfigs: async () => [{ error: { code: "TOPIC_AUTHORIZATION_FAILED" } }],
+    async createTopics([topic]: Parameters<Admin["createTopics"]>[0]) {
+      sizes.push(topic!.configs?.["segment.bytes"]);
+      return [{ error: sizes.length === 1 ? { code } : null }];
+    },
+  };
+  await ensureCompactedTopic(admin as unknown as Admin, { topic: "table" }, undefined);
+  expect(sizes).toEqual([mebibytes(4), undefined]);
+});

@@ -1,6 +1,6 @@
 // The compacted topic that stores a table: creates it if it is missing, and refuses one in which records could vanish or lose their order.
-import { type Admin, KafkaError } from "@blumfeld/client";
-import { type Logger, sleep } from "@blumfeld/core/base";
+import { type Admin, type ConfigEntry, KafkaError } from "@blumfeld/client";
+import { type Logger, mebibyte, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { possibleReplicas } from "./replicas.ts";
 
@@ -26,6 +26,8 @@ export interface CompactedTopic {
 }
 
 const replicationFactorDefault = 3;
+/** The newest segment is never compacted, so its size bounds the history that a start has to read. */
+const segmentBytesMin = 4 * mebibyte;
 
 /** The number of replicas to which the topic is brought, or null if the service cannot have created it with fewer. */
 export function replicasToReach(wanted: CompactedTopic): number | null {
@@ -51,7 +53,8 @@ export async function ensureCompactedTopic(
       `Name another topic, or copy the records into a new topic with one partition.`,
     );
   }
-  await checkCleanup(admin, topic, logger);
+  const entries = await checkCleanup(admin, topic, logger);
+  await sizeSegments(admin, topic, entries, logger);
   return count;
 }
 
@@ -81,9 +84,19 @@ async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | und
   const replicas = Math.min(replicationFactor, Math.max(brokers, wanted.replicationFactorMin ?? replicationFactor));
   if (replicas < replicationFactor)
     logger?.info({ topic, replicas, replicationFactor, brokers }, "the new topic gets fewer replicas than configured");
-  const [created] = await admin.createTopics([
-    { name: topic, partitions, replicationFactor: replicas, configs: { ...configs, "cleanup.policy": "compact" } },
-  ]);
+  const createWith = (defaults: Readonly<Record<string, string>>) =>
+    admin.createTopics([
+      {
+        name: topic,
+        partitions,
+        replicationFactor: replicas,
+        configs: { ...defaults, ...configs, "cleanup.policy": "compact" },
+      },
+    ]);
+  let [created] = await createWith({ "segment.bytes": String(segmentBytesMin) });
+  // Hosted clusters may demand larger segments, or refuse the setting.
+  const code = created!.error?.code;
+  if (code === "POLICY_VIOLATION" || code === "INVALID_CONFIG") [created] = await createWith({});
   if (created!.error === null) return partitions < 0 ? created!.partitions : partitions;
   // Another instance of the service has created the topic at the same time.
   if (created!.error.code === "TOPIC_ALREADY_EXISTS") return (await existingPartitions(admin, topic)) ?? partitions;
@@ -95,26 +108,54 @@ const unknownRetriesMax = 300;
 const unknownRetryMs = 100;
 
 async function describeCleanup(admin: Admin, topic: string): ReturnType<Admin["describeConfigs"]> {
+  const keys = ["cleanup.policy", "segment.bytes", "max.message.bytes"];
   for (let retries = 0; ; retries++) {
-    const described = await admin.describeConfigs([{ type: "topic", name: topic }], { keys: ["cleanup.policy"] });
+    const described = await admin.describeConfigs([{ type: "topic", name: topic }], { keys });
     if (described[0]!.error?.code !== "UNKNOWN_TOPIC_OR_PARTITION" || retries === unknownRetriesMax) return described;
     await sleep(systemTimers, unknownRetryMs);
   }
 }
 
-async function checkCleanup(admin: Admin, topic: string, logger: Logger | undefined): Promise<void> {
+/** Returns the topic's settings, as far as this user may see them. */
+async function checkCleanup(admin: Admin, topic: string, logger: Logger | undefined): Promise<readonly ConfigEntry[]> {
   const [described] = await describeCleanup(admin, topic);
   const { entries, error } = described!;
   if (error?.code === "TOPIC_AUTHORIZATION_FAILED" || error?.code === "CLUSTER_AUTHORIZATION_FAILED") {
     logger?.warn({ topic }, "this user may not see whether the topic is compacted: make sure that it is");
-    return;
+    return [];
   }
   if (error !== null) throw error;
   const policy = entries.find(({ name }) => name === "cleanup.policy")?.value ?? "delete";
-  if (policy === "compact") return;
+  if (policy === "compact") return entries;
   throw refusal(
     `topic ${topic} has cleanup.policy=${policy}, which deletes records that are still needed`,
     `Run: blum topic alter ${topic} --set cleanup.policy=compact`,
+  );
+}
+
+/**
+ * Gives the topic small segments that still hold its largest batch. A size that somebody else has chosen for the topic
+ * stays.
+ */
+async function sizeSegments(
+  admin: Admin,
+  topic: string,
+  entries: readonly ConfigEntry[],
+  logger: Logger | undefined,
+): Promise<void> {
+  const segment = entries.find(({ name }) => name === "segment.bytes");
+  const batch = entries.find(({ name }) => name === "max.message.bytes");
+  if (segment === undefined || batch === undefined) return;
+  const present = Number(segment.value);
+  const wanted = Math.max(segmentBytesMin, Number(batch.value));
+  const isDue = segment.source === "dynamic-topic" ? present === segmentBytesMin && present < wanted : present > wanted;
+  if (!isDue) return;
+  const changes = [{ name: "segment.bytes", operation: "set" as const, value: String(wanted) }];
+  const [altered] = await admin.alterConfigs([{ type: "topic", name: topic, changes }]);
+  if (altered!.error === null) return;
+  logger?.info(
+    { topic, error: altered!.error.message },
+    `the size of the topic's segments could not be set. Run: blum topic alter ${topic} --set segment.bytes=${wanted}`,
   );
 }
 
