@@ -317,7 +317,8 @@ export class TransactionManager {
   /** Before the producer closes: waits for a commit or abort in progress and aborts an open transaction. A prepared one stays prepared. */
   async finish(): Promise<void> {
     await this.#ending?.done;
-    if (this.needsEnd) await this.end(false);
+    // An expired id has no transaction, and the abort would take the id again, which fences its next holder.
+    if (this.needsEnd && this.#error?.code !== "INVALID_PRODUCER_ID_MAPPING") await this.end(false);
   }
 
   // --- private methods --------------------------------------------------------------------------

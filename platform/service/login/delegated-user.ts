@@ -1,9 +1,9 @@
 // A user for whom the service has nothing with which it could log in to the cluster: one who has shown a certificate, one
 // whose SCRAM exchange the service only passed on, or the owner of stored work. The service asks the cluster for a
 // delegation token of that user (KIP-373), which the service's own user must be allowed to create. The token stays in
-// memory, and is replaced when half of its time is over.
+// memory, and is replaced when half of its time is over, or when the cluster refuses it.
 import { Admin, type ClientOptions, type DelegationToken, KafkaError } from "@blumfeld/client";
-import { type Logger, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import type { ScramMechanism } from "@blumfeld/core/security";
 import { HttpError } from "../http/http-error.ts";
 import type { ScramUsers } from "./scram-users.ts";
@@ -15,8 +15,10 @@ const loginTryCountMax = 50;
 const loginDelayMs = 100;
 /** How long a stop waits for the cluster to make a token invalid. */
 const expireMsMax = 3_000;
-/** The delay before another attempt to replace a token. */
-const replaceDelayMs = 10_000;
+/** How often the token's age is looked at. One long timer would not do, because timers stand still while a machine sleeps. */
+const checkIntervalMs = 10_000;
+/** How long the login may take that shows whether the cluster still accepts a token. */
+const probeMsMax = 3_000;
 
 /**
  * Requests with a delegation token have this scheme in the header `Authorization`. If an instance passes on a request to another one, and the user has logged
@@ -44,6 +46,7 @@ export interface DelegationParts {
   readonly scramUsers: ScramUsers;
   /** The service's setting `super.users`. These principals act as the service if the cluster has no tokens. */
   readonly superUsers: ReadonlySet<string>;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -80,6 +83,11 @@ export class DelegatedUser implements OpenUser {
   #acting: Promise<Acting> | null = null;
   #token!: DelegationToken;
   #timer: TimerHandle | null = null;
+  /** When the token has to be replaced, by the wall clock. */
+  #dueMs = Number.POSITIVE_INFINITY;
+  /** Whether a client has logged in since the last check. It does not tell if it was refused. */
+  #wasUsed = false;
+  #replacing: Promise<void> | null = null;
   #isClosed = false;
 
   /** The delegation token is requested when the user's clients are first needed. */
@@ -98,7 +106,9 @@ export class DelegatedUser implements OpenUser {
         this.#acting = null;
         throw error;
       });
-      return this.#acting;
+      const acting = await this.#acting;
+      await this.#replaceIfDue();
+      return acting;
     };
     this.user = {
       name,
@@ -123,6 +133,7 @@ export class DelegatedUser implements OpenUser {
       const { admin } = await acting;
       if (admin === this.#parts.service) return;
       this.#timer?.cancel();
+      this.#timer = null;
       await Promise.all([admin.close(), this.#parts.service.expireToken(this.#token.hmac, { timeoutMs: expireMsMax })]);
     } catch (error) {
       this.#parts.logger.info({ err: error, user: this.#name }, "the user's delegation token stays until it expires");
@@ -141,7 +152,11 @@ export class DelegatedUser implements OpenUser {
       const otherStep = "or name an administrator in the service's super.users";
       throw new NoTokenError(403, `${problem}; ${nextStep}, ${otherStep}`, { code: 40301, cause: error });
     }
-    const options = this.#optionsFor(() => this.#token);
+    this.#checkLater();
+    const options = this.#optionsFor(() => {
+      this.#wasUsed = true;
+      return this.#token;
+    });
     return { admin: new Admin(options), options };
   }
 
@@ -165,34 +180,67 @@ export class DelegatedUser implements OpenUser {
     const { service } = this.#parts;
     // Only a token's owner and its renewers may make it invalid.
     const renewers = [await principalOf(service)];
+    const askedMs = this.#parts.clock.wallMs();
     const token = await service.createToken({ owner: `User:${this.#name}`, renewers, lifetimeMsMax: tokenMsMax });
     await this.#awaitKnown(token);
     this.#token = token;
-    this.#replaceAfter((token.expiresMs - token.issuedMs) / 2);
+    this.#dueMs = askedMs + (token.expiresMs - token.issuedMs) / 2;
   }
 
-  #replaceAfter(delayMs: number): void {
+  /** Does not reject: the old token may still be valid, and the next check tries again. */
+  async #replaceIfDue(): Promise<void> {
+    const { clock, logger } = this.#parts;
+    if (this.#timer === null || clock.wallMs() < this.#dueMs) return;
+    this.#replacing ??= this.#replaceToken()
+      .catch((err: unknown) =>
+        logger.warn({ err, user: this.#name }, "the user's delegation token cannot be replaced yet"),
+      )
+      .finally(() => {
+        this.#replacing = null;
+      });
+    await this.#replacing;
+  }
+
+  #checkLater(): void {
     if (this.#isClosed) return;
-    this.#timer = this.#parts.timers.after(delayMs, () =>
-      this.#replaceToken().catch((err: unknown) => {
-        this.#parts.logger.warn({ err, user: this.#name }, "the user's delegation token cannot be replaced yet");
-        this.#replaceAfter(replaceDelayMs);
-      }),
-    );
+    const { clock, timers } = this.#parts;
+    const leftMs = this.#dueMs - clock.wallMs();
+    const timer = timers.after(leftMs > 0 ? Math.min(leftMs, checkIntervalMs) : checkIntervalMs, async () => {
+      if (this.#wasUsed) await this.#probe();
+      await this.#replaceIfDue();
+      if (this.#timer === timer) this.#checkLater();
+    });
+    this.#timer = timer;
+  }
+
+  /** Makes the token due if the cluster refuses it, for example because the brokers' clocks have leapt. */
+  async #probe(): Promise<void> {
+    const token = this.#token;
+    this.#wasUsed = false;
+    try {
+      await this.#logIn(token, probeMsMax);
+    } catch (err) {
+      this.#parts.logger.info({ err, user: this.#name }, "a login with the user's delegation token has failed");
+      if (isRefusal(err) && token === this.#token) this.#dueMs = Number.NEGATIVE_INFINITY;
+    }
   }
 
   async #awaitKnown(token: DelegationToken): Promise<void> {
     for (let count = 1; ; count++) {
-      const admin = new Admin(this.#optionsFor(() => token));
       try {
-        return void (await admin.describeCluster());
+        return await this.#logIn(token);
       } catch (error) {
-        const isUnknown = error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED";
-        if (!isUnknown || count === loginTryCountMax) throw error;
-      } finally {
-        await admin.close();
+        if (!isRefusal(error) || count === loginTryCountMax) throw error;
       }
       await sleep(this.#parts.timers, loginDelayMs);
     }
   }
+
+  async #logIn(token: DelegationToken, timeoutMs?: number): Promise<void> {
+    await using admin = new Admin(this.#optionsFor(() => token));
+    await admin.describeCluster({ timeoutMs });
+  }
 }
+
+const isRefusal = (error: unknown): boolean =>
+  error instanceof KafkaError && error.code === "SASL_AUTHENTICATION_FAILED";

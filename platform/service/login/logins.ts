@@ -85,6 +85,7 @@ export class Logins {
     this.#self = { name: null, ...actingBy(() => ({ admin: service, options: cluster })) };
     const mechanism = parts.mechanism === "PLAIN" ? "SCRAM-SHA-256" : parts.mechanism;
     this.delegation = {
+      clock,
       cluster,
       service,
       mechanism,

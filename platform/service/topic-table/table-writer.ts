@@ -1,15 +1,38 @@
 // Writes a table's records, either idempotently or in transactions that fence earlier writers. A record counts as written when all in-sync replicas have it.
-import { type ClientOptions, Producer, type ProducerRecord, type RecordMetadata } from "@blumfeld/client";
+import {
+  type ClientOptions,
+  KafkaError,
+  Producer,
+  type ProducerRecord,
+  type RecordMetadata,
+  TransactionError,
+} from "@blumfeld/client";
+
+/** Brokers forget a transactional id that was not used for `transactional.id.expiration.ms`. */
+const isExpired = (error: unknown): boolean =>
+  error instanceof KafkaError && error.code === "INVALID_PRODUCER_ID_MAPPING";
 
 export class TableWriter {
   readonly #client: ClientOptions;
   readonly #topic: string;
   readonly #transactionalId: string | undefined;
+  readonly #lastTransactionOffset: () => Promise<number>;
+  /** The offset of the last record that this writer has written, or had read at its claim. */
+  #knownOffset = -1;
+  /** Set if the topic shows that another writer has taken over. */
+  #fencing: KafkaError | null = null;
   #producer: Producer | null = null;
   /** Resolves when the previous transaction has ended, because a producer can have only one at a time. */
   #transactions: Promise<unknown> = Promise.resolve();
 
-  constructor(client: ClientOptions, topic: string, transactionalId: string | undefined) {
+  /** `lastTransactionOffset` reads the topic to its end, and returns the offset of the last record of a transaction. */
+  constructor(
+    client: ClientOptions,
+    topic: string,
+    transactionalId: string | undefined,
+    lastTransactionOffset: () => Promise<number>,
+  ) {
+    this.#lastTransactionOffset = lastTransactionOffset;
     this.#client = client;
     this.#topic = topic;
     this.#transactionalId = transactionalId;
@@ -23,19 +46,55 @@ export class TableWriter {
     await this.#producer?.close();
     this.#producer = null;
     await this.#open().initTransactions();
+    this.#knownOffset = await this.#lastTransactionOffset();
+    this.#fencing = null;
   }
 
   write(records: readonly Omit<ProducerRecord, "topic">[]): Promise<RecordMetadata[]> {
     const list = records.map((record) => ({ ...record, topic: this.#topic }));
     const producer = this.#open();
     if (this.#transactionalId === undefined) return producer.send(list);
-    const written = this.#transactions.then(() => producer.transaction((transaction) => transaction.send(list)));
+    const written = this.#transactions.then(() => this.#writeTransaction(producer, list));
     this.#transactions = written.catch(() => {});
     return written;
   }
 
   async close(): Promise<void> {
     await this.#producer?.close({ timeoutMs: 0 });
+  }
+
+  async #writeTransaction(producer: Producer, list: ProducerRecord[]): Promise<RecordMetadata[]> {
+    if (this.#fencing !== null) throw this.#fencing;
+    const attempt = () =>
+      producer.transaction((transaction) =>
+        transaction.send(list).catch(async (error: unknown) => {
+          // The abort that follows takes the id again, and would fence a successor.
+          if (isExpired(error)) await this.#requireNoSuccessor(producer);
+          throw error;
+        }),
+      );
+    const written = await attempt().catch(async (error: unknown) => {
+      if (this.#fencing !== null || !isExpired(error)) throw this.#fencing ?? error;
+      // Only now that this producer has the id again can nobody write after the check.
+      await this.#requireNoSuccessor(producer);
+      return attempt();
+    });
+    const offset = written.at(-1)?.offset ?? this.#knownOffset;
+    // The response to a repeated batch has no offsets.
+    this.#knownOffset = offset < 0 ? await this.#lastTransactionOffset() : offset;
+    return written;
+  }
+
+  /** With the id, the brokers have forgotten whom they had fenced. But the topic still shows who has written last. */
+  async #requireNoSuccessor(producer: Producer): Promise<void> {
+    if ((await this.#lastTransactionOffset()) <= this.#knownOffset) return;
+    const message = `another instance has written to the topic ${this.#topic} after offset ${this.#knownOffset}`;
+    this.#fencing = new TransactionError(
+      new KafkaError({ code: "PRODUCER_FENCED", message, retriable: false }),
+      "fatal",
+    );
+    await producer.close({ timeoutMs: 0 });
+    throw this.#fencing;
   }
 
   #open(): Producer {

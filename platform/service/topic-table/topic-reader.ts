@@ -50,6 +50,7 @@ export class TopicReader {
   #toEnd: Wait[] = [];
   #interrupt = new AbortController();
   #corruptRetries = 0;
+  #lastTransactionOffset = -1;
   #progress: { readonly start: number; readonly total: number } | null = null;
   #end: { readonly error: unknown } | null = null;
 
@@ -80,6 +81,12 @@ export class TopicReader {
     const read = this.#wait(new Map(), (wait) => this.#toEnd.push(wait));
     this.#interrupt.abort(interrupted);
     return read;
+  }
+
+  /** Reads to the end, and returns the offset of the last record that a transaction has written, or -1. */
+  async lastTransactionOffset(): Promise<number> {
+    await this.readToEnd();
+    return this.#lastTransactionOffset;
   }
 
   /** Resolves when the records at these offsets, and all before them, are applied to the table. */
@@ -143,6 +150,7 @@ export class TopicReader {
 
   #apply(batch: MessageBatch): void {
     this.#corruptRetries = 0;
+    if (batch.view.isTransactional) this.#lastTransactionOffset = batch.nextOffset - 1;
     const messages = batch[Symbol.iterator]();
     try {
       for (let message = messages.nextMessage(); message !== null; message = messages.nextMessage())

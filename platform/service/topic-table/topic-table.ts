@@ -96,7 +96,7 @@ export class TopicTable implements AsyncDisposable {
         logger?.error({ topic, error: String(error) }, "the topic is no longer read");
       },
     });
-    const writer = new TableWriter(client, topic, transactionalId);
+    const writer = new TableWriter(client, topic, transactionalId, () => reader.lastTransactionOffset());
     const waitingMax = options.waitingWritesMax ?? waitingWritesMaxDefault;
     const table = new TopicTable(consumer, reader, writer, waitingMax);
     try {
@@ -137,7 +137,6 @@ export class TopicTable implements AsyncDisposable {
    */
   async claimWrites(): Promise<void> {
     await this.#writer.claim();
-    await this.#reader.readToEnd();
   }
 
   /** Closes the table. Rejects the writes that still wait; their records may have been written nevertheless. */
