@@ -19,6 +19,14 @@ export * from "./ids.ts";
 export { writeInt32 } from "./int32.ts";
 export * from "./int64.ts";
 export * from "./log-place.ts";
+export {
+  isSameTopic,
+  mayHaveExpired,
+  type OffsetCopy,
+  offsetCopiesTopic,
+  offsetCopyAgeMsMax,
+  offsetsRetentionMs,
+} from "./offset-copy.ts";
 export * from "./old-message.ts";
 export * from "./record.ts";
 export * from "./record-batch.ts";

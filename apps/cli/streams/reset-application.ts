@@ -1,7 +1,9 @@
 // `blum streams reset`: resets a streams application. Its group reads the input topics again from a chosen place. The application's internal topics, which
 // have its state, are deleted.
+
 import type { Admin } from "@blumfeld/client";
 import type { LogPlace } from "@blumfeld/core/model";
+import { offsetCopiesTopic } from "@blumfeld/core/model";
 import { partitionsOf } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { hasInternalName } from "@blumfeld/operations/streams/internal-topics";
@@ -76,6 +78,7 @@ async function topicsOf(admin: Admin, id: string, existing: readonly string[]): 
   const own = subtopologies.flatMap(({ changelogTopics = [], repartitionSources = [] }) =>
     [...changelogTopics, ...repartitionSources].map(({ name }) => name),
   );
+  own.push(offsetCopiesTopic(id));
   return { inputs: subtopologies.flatMap(({ sourceTopics }) => sourceTopics), own, kept: [] };
 }
 

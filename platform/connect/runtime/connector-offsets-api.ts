@@ -2,6 +2,7 @@
 
 import { Admin, type NewGroupOffset } from "@blumfeld/client";
 import { errorMessage, type Logger } from "@blumfeld/core/base";
+import { topicPartitionKey } from "@blumfeld/core/model";
 import { HttpError, httpErrorOf, type Owner } from "@blumfeld/service";
 import type { Config, SinkConnector, SourceConnector, SourceOffset } from "../api/connector.ts";
 import type { TopicPartition } from "../api/partition.ts";
@@ -135,6 +136,12 @@ function sinkOffset({ offset, partition }: SourceOffset): SinkOffset {
   if (position === null) throw wrongRequest(`The offset ${String(offset.kafka_offset)} is not an integer`);
   return { where, offset: position };
 }
+
+/** Returns a sink's offsets of the REST API by names such as `orders-0`. */
+export const sinkOffsetsByName = (offsets: readonly SourceOffset[]): Map<string, number | null> =>
+  new Map(
+    offsets.map(sinkOffset).map(({ offset, where }) => [topicPartitionKey(where.topic, where.partition), offset]),
+  );
 
 function wholeNumber(value: Position[string]): number | null {
   const number = typeof value === "string" && value.trim() !== "" ? Number(value) : value;

@@ -1,5 +1,6 @@
 // A worker of Kafka Connect: carries out what users request through the REST API, writes changed configurations to the config topic if it leads the group, and
 // keeps its share of the connectors and tasks running.
+
 import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
@@ -9,6 +10,7 @@ import { Membership } from "../herder/membership.ts";
 import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, connectorOf, isTask, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
 import { OneAtATime, OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
+import { sinkOffsetsByName } from "../runtime/connector-offsets-api.ts";
 import type { ConnectRuntime, PassingNotice, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";
 import type { RunState, StatusRecord } from "../topics/status-records.ts";
@@ -273,7 +275,9 @@ export class Worker {
     if (offsets === null) await this.#runtime.resetOffsets(connector, config, owner);
     else await this.#runtime.alterOffsets(connector, config, offsets, owner);
     // The user has chosen where the connector goes on, so what lies before that is no gap.
-    await (await this.currentNotices()).forgetMarks(connector);
+    const notices = await this.currentNotices();
+    if (offsets === null || this.#parts.connectorOf(config)?.type === "source") await notices.forgetMarks(connector);
+    else await notices.moveMarks(connector, sinkOffsetsByName(offsets));
   }
 
   forgetTopics(connector: string): void {

@@ -1,13 +1,16 @@
 // Consumer groups of Kafka for shared subscriptions.
 import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
-import { type Logger, mebibyte } from "@blumfeld/core/base";
+import { type Logger, mebibyte, sleep, type Timers } from "@blumfeld/core/base";
 import type { Groups, SharedRecord } from "../gateway/ports.ts";
 import { partitionCheckMsOf } from "./message-feed.ts";
 import { ReadAhead } from "./read-ahead.ts";
+import type { ShareOffsets } from "./share-offsets.ts";
 
 export interface ShareGroupsOptions {
   readonly client: ClientOptions;
   readonly admin: Admin;
+  readonly offsets: ShareOffsets;
+  readonly timers: Timers;
   readonly logger: Logger;
 }
 
@@ -19,12 +22,12 @@ const bufferBytes = 4 * mebibyte;
 const aheadBytesMax = 16 * mebibyte;
 /** Roughly how much memory a record takes in addition to its key, its value and its headers. */
 const recordBytes = 300;
-/** Errors of a commit from outside the group which mean that the group has members. Another gateway has then prepared it already. */
-const hasMembers: ReadonlySet<string> = new Set(["UNKNOWN_MEMBER_ID", "REBALANCE_IN_PROGRESS"]);
+/** How often the offsets of a group that is being read are copied. A crash can leave the copies this far behind. */
+const saveIntervalMs = 2_000;
 
 export class ShareGroups implements Groups {
   readonly #options: ShareGroupsOptions;
-  readonly #consumers = new Set<Consumer>();
+  readonly #stops = new Set<() => void>();
   /**
    * For each group, what this gateway is still ending in Kafka: consumers that close, or the deletion of the group. A group can be deleted only when its
    * consumers have left it.
@@ -36,7 +39,7 @@ export class ShareGroups implements Groups {
   }
 
   prepare(group: string, topics: readonly string[], done: (isReady: boolean) => void): void {
-    this.#anchor(group, topics).then(
+    this.#anchor(group, topics, true).then(
       () => done(true),
       (error: unknown) => {
         this.#options.logger.warn({ group, err: error }, "a shared subscription could not be prepared");
@@ -51,56 +54,61 @@ export class ShareGroups implements Groups {
     onRecord: (record: SharedRecord, settle: () => void) => void,
     onFailure: () => void,
   ): () => void {
-    const consumer = new Consumer({
-      ...this.#options.client,
-      groupId: group,
-      metadataAgeMsMax: partitionCheckMsOf(this.#options.client),
-      autoOffsetReset: "earliest",
-      isolationLevel: "read_committed",
-      autoCommitIntervalMs: 1_000,
-      bufferBytes,
-    });
-    this.#consumers.add(consumer);
-    consumer.subscribe([...topics]);
+    const consumer = this.#newConsumer(group);
     /** For each message of which it is not known yet whether a client has taken it: the function that gives it back to Kafka. */
     const unsettled = new Set<() => void>();
     let isClosing = false;
+    let settledCount = 0;
     const ahead = new ReadAhead(aheadBytesMax, {
       pause: () => consumer.pause(),
       resume: () => consumer.resume(consumer.paused()),
     });
-    const running = consumer.run({
-      concurrency: unsettledMax,
-      orderBy: "none",
-      eachMessage: (message) =>
-        new Promise<void>((resolve, reject) => {
-          const giveBack = (): void => reject(new Error("the shared subscription has no connected client here"));
-          if (isClosing) return giveBack();
-          unsettled.add(giveBack);
-          const { headers, offset, partition, topic, value } = message;
-          const key = message.keyText();
-          const own = (key?.length ?? 0) + (value?.length ?? 0) + recordBytes;
-          const bytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), own);
-          ahead.add(bytes, (done) =>
-            onRecord({ topic, partition, offset, key, value, headers }, () => {
-              if (isClosing) return;
-              unsettled.delete(giveBack);
-              resolve();
-              done();
-            }),
-          );
-        }),
+    const run = () =>
+      consumer.run({
+        concurrency: unsettledMax,
+        orderBy: "none",
+        eachMessage: (message) =>
+          new Promise<void>((resolve, reject) => {
+            const giveBack = (): void => reject(new Error("the shared subscription has no connected client here"));
+            if (isClosing) return giveBack();
+            unsettled.add(giveBack);
+            const { headers, offset, partition, topic, value } = message;
+            const key = message.keyText();
+            const own = (key?.length ?? 0) + (value?.length ?? 0) + recordBytes;
+            const bytes = headers.reduce((sum, header) => sum + header.key.length + (header.value?.length ?? 0), own);
+            ahead.add(bytes, (done) =>
+              onRecord({ topic, partition, offset, key, value, headers }, () => {
+                if (isClosing) return;
+                unsettled.delete(giveBack);
+                settledCount++;
+                resolve();
+                done();
+              }),
+            );
+          }),
+      });
+    const anchored = this.#anchor(group, topics, false);
+    const running = anchored.then(async () => {
+      if (isClosing) return;
+      consumer.subscribe([...topics]);
+      await run();
     });
     running.catch((error: unknown) => {
       if (isClosing) return;
       this.#options.logger.error({ group, err: error }, "a shared subscription cannot be read, and is tried again");
       onFailure();
     });
-    return () => {
+    const closed = new AbortController();
+    const saved = this.#keepSaving(group, topics, () => settledCount, closed.signal);
+    const stop = (): void => {
+      if (!this.#stops.delete(stop)) return;
       isClosing = true;
       for (const giveBack of unsettled) giveBack();
-      this.#close(consumer, group);
+      const closing = this.#close(consumer, group).then(() => closed.abort());
+      this.#follow(group, Promise.allSettled([anchored, closing, saved]));
     };
+    this.#stops.add(stop);
+    return stop;
   }
 
   forget(group: string): void {
@@ -112,19 +120,32 @@ export class ShareGroups implements Groups {
     );
   }
 
+  /** Stops all reading. Resolves when the last offsets are committed and copied. */
   async closeAll(): Promise<void> {
-    await Promise.all([...this.#consumers].map((consumer) => consumer.close()));
+    for (const stop of this.#stops) stop();
+    await Promise.all(this.#endings.values());
   }
 
-  #close(consumer: Consumer, group: string): void {
-    const closed = consumer
+  #newConsumer(groupId: string): Consumer {
+    const { client } = this.#options;
+    return new Consumer({
+      ...client,
+      groupId,
+      metadataAgeMsMax: partitionCheckMsOf(client),
+      autoOffsetReset: "earliest",
+      isolationLevel: "read_committed",
+      autoCommitIntervalMs: 1_000,
+      bufferBytes,
+    });
+  }
+
+  #close(consumer: Consumer, group: string): Promise<void> {
+    return consumer
       .close()
-      .catch((error: unknown) => this.#options.logger.warn({ group, err: error }, "a consumer did not close cleanly"))
-      .finally(() => this.#consumers.delete(consumer));
-    this.#follow(group, closed);
+      .catch((error: unknown) => this.#options.logger.warn({ group, err: error }, "a consumer did not close cleanly"));
   }
 
-  #follow(group: string, ending: Promise<void>): void {
+  #follow(group: string, ending: Promise<unknown>): void {
     const all = Promise.all([this.#endings.get(group), ending]).then(() => {
       if (this.#endings.get(group) === all) this.#endings.delete(group);
     });
@@ -136,28 +157,42 @@ export class ShareGroups implements Groups {
     const [deleted] = await this.#options.admin.deleteGroups([group]);
     const { error } = deleted!;
     // A group from which another gateway still reads is not deleted, because the shared subscription still exists there.
-    if (error !== null && error.code !== "NON_EMPTY_GROUP" && error.code !== "GROUP_ID_NOT_FOUND") throw error;
+    if (error?.code === "NON_EMPTY_GROUP") return;
+    if (error !== null && error.code !== "GROUP_ID_NOT_FOUND") throw error;
+    await this.#options.offsets.forget(group);
   }
 
-  /** Sets the group's committed offset to the current end of each partition for which the group has none. */
-  async #anchor(group: string, topics: readonly string[]): Promise<void> {
-    const { admin } = this.#options;
+  /** Gives the group the offsets at which it has to continue. */
+  async #anchor(group: string, topics: readonly string[], mayBeNew: boolean): Promise<void> {
     await this.#endings.get(group);
-    const described = await admin.describeTopics([...topics]);
-    const partitions = described.flatMap(({ name, partitions: all }) =>
-      all.map(({ partition }) => ({ topic: name, partition })),
-    );
-    const known = await admin.listGroupOffsets(group);
-    const isNew = (one: { topic: string; partition: number }): boolean =>
-      !known.some(({ offset, partition, topic }) => topic === one.topic && partition === one.partition && offset >= 0);
-    const missing = partitions.filter(isNew);
-    if (missing.length === 0) return;
-    const ends = await admin.listOffsets(missing.map((one) => ({ ...one, spec: "latest" as const })));
-    const altered = await admin.alterGroupOffsets(
-      group,
-      ends.map(({ offset, partition, topic }) => ({ topic, partition, offset })),
-    );
-    // Without its offset, a partition would be read from its beginning.
-    for (const { error } of altered) if (error !== null && !hasMembers.has(error.code)) throw error;
+    await this.#options.offsets.restore(group, topics, mayBeNew);
+    await this.#save(group, topics);
+  }
+
+  async #save(group: string, topics: readonly string[]): Promise<void> {
+    const { logger, offsets } = this.#options;
+    await offsets
+      .save(group, topics)
+      .catch((err: unknown) => logger.warn({ group, err }, "the offsets of a shared subscription could not be copied"));
+  }
+
+  /** Copies the offsets now and then, and a last time when the signal says that the consumer is closed. */
+  async #keepSaving(
+    group: string,
+    topics: readonly string[],
+    settledCount: () => number,
+    closed: AbortSignal,
+  ): Promise<void> {
+    // The consumer commits a moment after a message is settled, so one more round follows a busy one.
+    let lastCount = 0;
+    let earlierCount = 0;
+    for (;;) {
+      await sleep(this.#options.timers, saveIntervalMs, closed);
+      if (closed.aborted) return this.#save(group, topics);
+      const isDue = settledCount() !== earlierCount;
+      earlierCount = lastCount;
+      lastCount = settledCount();
+      if (isDue) await this.#save(group, topics);
+    }
   }
 }

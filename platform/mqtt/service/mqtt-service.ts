@@ -12,6 +12,7 @@ import { HistoryReader } from "../kafka/history-reader.ts";
 import { MessageFeed } from "../kafka/message-feed.ts";
 import { MessageWriter } from "../kafka/message-writer.ts";
 import { ShareGroups } from "../kafka/share-groups.ts";
+import { ShareOffsets } from "../kafka/share-offsets.ts";
 import { TransactionWriter } from "../kafka/transaction-writer.ts";
 import { Users } from "../kafka/users.ts";
 import { packetType } from "../packets/packet.ts";
@@ -65,13 +66,13 @@ async function start(context: Context): Promise<StartedService> {
     closers.push(() => history.close());
     const admin = new Admin(cluster);
     closers.push(() => admin.close());
-    const groups = new ShareGroups({ client: cluster, admin, logger });
-    closers.push(() => groups.closeAll());
+    let sessions: TopicTable | null = null;
+    const offsets = new ShareOffsets(admin, (key, value) => sessions!.write([{ key, value }]));
+    const groups = new ShareGroups({ client: cluster, admin, offsets, timers, logger });
     const users = usersFrom(context, admin);
     closers.push(() => users.close());
     // Stored wills may be due as soon as the sessions are read.
     if (settings.get("authentication.method") !== "NONE") await users.access.refresh();
-    let sessions: TopicTable | null = null;
     const readToEnd = (): Promise<void> => sessions!.readToEnd();
     const groupId = settings.get("blumfeld.group.id") ?? "";
     const members = new GatewayGroup({
@@ -109,9 +110,14 @@ async function start(context: Context): Promise<StartedService> {
     sessions = await TopicTable.open({
       ...table,
       topic: sessionsTopic,
-      onRecord: (record) => gateway.table.apply(requireKey(record), record.valueText()),
+      onRecord(record) {
+        const key = requireKey(record);
+        const value = record.valueText();
+        if (!offsets.apply(key, value)) gateway.table.apply(key, value);
+      },
     });
     closers.push(() => sessions!.close());
+    closers.push(() => within(timers, settings.get("shutdown.graceful.ms"), groups.closeAll()));
     const retained = await TopicTable.open({
       ...table,
       topic: retainedTopic,

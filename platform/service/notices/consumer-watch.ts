@@ -9,7 +9,7 @@ import type {
   TopicPartitionInput,
 } from "@blumfeld/client";
 import { uuidZero } from "@blumfeld/core/base";
-import { topicPartitionKey } from "@blumfeld/core/model";
+import { type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
 import { InputLedger, type InputMarks, type InputProgress, type OpenedInput } from "./input-ledger.ts";
 import type { NoticeBoard } from "./notice.ts";
 
@@ -31,8 +31,8 @@ export class ConsumerWatch {
   /** The gaps that the consumer has reported, and that have no notice yet. */
   #gaps: PositionGap[] = [];
 
-  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number) {
-    this.#ledger = new InputLedger(board, marks, nowMs);
+  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number, wallMs?: () => number) {
+    this.#ledger = new InputLedger(board, marks, nowMs, wallMs);
   }
 
   /** For the consumer's option `onGap`. */
@@ -91,6 +91,11 @@ export class ConsumerWatch {
   commitMetadataOf(place: TopicPartitionInput): string {
     const topicId = this.#ledger.topicIdOf(place);
     return topicId === "" ? "" : topicIdPrefix + topicId;
+  }
+
+  /** The copy of the reader's offset. Null if it has none, or only one of an earlier topic of that name. */
+  copyOf(consumer: Pick<Consumer, "topicInfo">, place: TopicPartitionInput): OffsetCopy | null {
+    return this.#ledger.copyOf(place, consumer.topicInfo(place.topic)?.id ?? uuidZero);
   }
 
   /** Whether a committed offset belongs to an earlier topic of that name. One that a mirror has copied does not. */

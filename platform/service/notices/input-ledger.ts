@@ -3,12 +3,12 @@
 // A consumer sees a gap only if it has a position. But a group loses its offsets with the topic, and after
 // `offsets.retention.minutes`, and has none where it has never got a record. So a mark is stored for each partition.
 import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
-import { topicPartitionKey } from "@blumfeld/core/model";
+import { isSameTopic, type OffsetCopy, offsetCopyAgeMsMax, topicPartitionKey } from "@blumfeld/core/model";
 import { raiseGap, recreatedSubject } from "./gap-notices.ts";
 import type { NoticeBoard } from "./notice.ts";
 
 /** What a reader remembers of a partition. */
-export interface InputMark {
+export interface InputMark extends OffsetCopy {
   readonly topicId: string;
   /** How many partitions the topic had at the reader's first start. Later ones have to be read from offset 0. */
   readonly partitionCount: number;
@@ -54,6 +54,8 @@ interface OpenPartition {
   mark: InputMark;
   isStored: boolean;
   storedMs: number;
+  /** Whether the mark's offset is one that the reader has stored, and not just where the partition begins. */
+  hasOffset: boolean;
   /** Where the reader was at the last call of `advance`. */
   reached: number | null;
 }
@@ -64,13 +66,16 @@ export class InputLedger {
   readonly #board: NoticeBoard;
   readonly #marks: InputMarks;
   readonly #nowMs: () => number;
+  readonly #wallMs: (() => number) | undefined;
   readonly #followed = new Map<string, OpenPartition>();
   /**
    * For the partitions that had lost records before the reader's first start, and have given it none yet: that start.
    */
   readonly #lateStarts = new Map<string, number>();
 
-  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number) {
+  /** With `wallMs`, the marks are the copies of the reader's offsets: each new offset is stored at once, with its time. */
+  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number, wallMs?: () => number) {
+    this.#wallMs = wallMs;
     this.#board = board;
     this.#marks = marks;
     this.#nowMs = nowMs;
@@ -83,11 +88,12 @@ export class InputLedger {
   async open(inputs: readonly OpenedInput[]): Promise<OpenedInput[]> {
     const recreated: OpenedInput[] = [];
     const opened = new Map<string, InputMark>();
+    const withOffset = new Set<string>();
     for (const input of inputs) {
       const { firstOffset, partition, partitionCount, topic, topicId } = input;
       let { offset } = input;
       let mark = this.#markOf(input) ?? this.#newMark(input);
-      const isRecreated = mark.topicId !== topicId && mark.topicId !== "" && topicId !== "";
+      const isRecreated = !isSameTopic(mark.topicId, topicId);
       if (isRecreated) {
         const gap = { topic, partition, offset: mark.offset, nextOffset: firstOffset };
         await raiseGap(this.#board, { ...gap, reason: "recreated" });
@@ -101,10 +107,20 @@ export class InputLedger {
       const isLateStart = offset === null && mark.start > 0 && mark.offset === mark.start;
       if (isLateStart) this.#lateStarts.set(nameOf(input), mark.start);
       else this.#lateStarts.delete(nameOf(input));
+      if (offset !== null) {
+        withOffset.add(nameOf(input));
+        mark = this.#dated(mark);
+      }
       opened.set(nameOf(input), { ...mark, topicId, offset: offset ?? Math.max(mark.offset, firstOffset) });
     }
     for (const [name, mark] of opened)
-      this.#followed.set(name, { mark, isStored: true, storedMs: this.#nowMs(), reached: null });
+      this.#followed.set(name, {
+        mark,
+        isStored: true,
+        storedMs: this.#nowMs(),
+        reached: null,
+        hasOffset: withOffset.has(name),
+      });
     this.#marks.set(new Map([...opened].filter(([name, mark]) => !isSame(mark, this.#marks.get(name)))));
     return recreated;
   }
@@ -124,6 +140,13 @@ export class InputLedger {
   /** Up to where the reader is known to be done with a partition of the present topic. Null: it has never opened it. */
   offsetOf(place: TopicPartitionInput): number | null {
     return this.#markOf(place)?.offset ?? null;
+  }
+
+  /** The copy of the reader's offset in a partition of the topic with this id. Null: it has had no offset there. */
+  copyOf(place: TopicPartitionInput, topicId: string): OffsetCopy | null {
+    const mark = this.#markOf(place);
+    if (mark === null || !isSameTopic(mark.topicId, topicId)) return null;
+    return mark.committedMs !== undefined || mark.offset > mark.start ? mark : null;
   }
 
   /** Whether the reader has read the partition of an earlier topic than the one with this id. */
@@ -151,7 +174,7 @@ export class InputLedger {
 
   /**
    * Notes how far the reader is. To keep the topic of marks small, a changed mark is stored only when its partition has
-   * become idle, after `markAgeMsMax`, or when the reader gives the partitions up (`isLast`).
+   * become idle, after `markAgeMsMax`, or when the reader gives the partitions up (`isLast`). Copies do not wait.
    */
   advance(progress: readonly InputProgress[], isLast: boolean): void {
     const nowMs = this.#nowMs();
@@ -160,20 +183,29 @@ export class InputLedger {
       const name = nameOf(input);
       const followed = this.#followed.get(name);
       if (followed === undefined) continue;
-      const mark = advanced(followed.mark, input);
+      followed.hasOffset ||= input.offset !== null;
+      const mark = advanced(followed.hasOffset ? this.#dated(followed.mark) : followed.mark, input);
       const reached = input.position ?? input.offset;
       const isIdle = reached === followed.reached;
       followed.isStored &&= isSame(mark, followed.mark);
       followed.mark = mark;
       followed.reached = reached;
       if (isLast) this.#followed.delete(name);
-      const isDue = isLast || isIdle || nowMs - followed.storedMs >= markAgeMsMax;
+      const isDue = this.#wallMs !== undefined || isLast || isIdle || nowMs - followed.storedMs >= markAgeMsMax;
       if (followed.isStored || !isDue) continue;
       followed.isStored = true;
       followed.storedMs = nowMs;
       due.set(name, mark);
     }
     this.#marks.set(due);
+  }
+
+  /** Gives a copy the present time, unless it has a recent one. */
+  #dated(mark: InputMark): InputMark {
+    if (this.#wallMs === undefined) return mark;
+    const nowMs = Math.round(this.#wallMs());
+    const isRecent = mark.committedMs !== undefined && nowMs - mark.committedMs < offsetCopyAgeMsMax;
+    return isRecent ? mark : { ...mark, committedMs: nowMs };
   }
 
   #markOf(input: TopicPartitionInput): InputMark | null {
@@ -218,5 +250,6 @@ function advanced(mark: InputMark, { offset, position, recordsEnd }: InputProgre
 const isSame = (one: InputMark, other: InputMark | null): boolean =>
   one.topicId === other?.topicId &&
   one.offset === other.offset &&
+  one.committedMs === other.committedMs &&
   one.empty?.[0] === other.empty?.[0] &&
   one.empty?.[1] === other.empty?.[1];

@@ -38,8 +38,11 @@ function parseNotice(subject: string, value: string): Notice {
 }
 
 function parseMark(name: string, value: string): InputMark {
-  const { empty, offset, partitionCount, start, topicId } = JSON.parse(value) as InputMark;
-  if (typeof topicId !== "string" || ![partitionCount, start, offset, ...(empty ?? [])].every(Number.isSafeInteger))
+  const { committedMs, empty, offset, partitionCount, start, topicId } = JSON.parse(value) as InputMark;
+  if (
+    typeof topicId !== "string" ||
+    ![partitionCount, start, offset, committedMs ?? 0, ...(empty ?? [])].every(Number.isSafeInteger)
+  )
     throw new TypeError(`the mark of ${name} needs a topic id and integers`);
-  return { topicId, partitionCount, start, offset, empty: empty ?? null };
+  return { topicId, partitionCount, start, offset, empty: empty ?? null, committedMs };
 }

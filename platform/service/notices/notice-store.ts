@@ -112,6 +112,22 @@ export class NoticeStore {
     await this.#store(names.map((name) => ({ kind: "input", owner, name, value: null })));
   }
 
+  /**
+   * Stores the offsets that a user has chosen, by the names of their marks. What lies before them is no gap. Null makes
+   * the next start in that partition a first one.
+   */
+  async moveMarks(owner: string, offsets: ReadonlyMap<string, number | null>): Promise<void> {
+    const committedMs = Math.round(this.#options.clock.wallMs());
+    const entries = [...offsets].map(([name, offset]): NoticeEntry => {
+      if (offset === null) return { kind: "input", owner, name, value: null };
+      // Without an earlier mark, no partition is known to have been added.
+      const partitionCount = this.marksOf(owner).get(name)?.partitionCount ?? Number.MAX_SAFE_INTEGER;
+      const value = { topicId: "", partitionCount, start: offset, offset, empty: null, committedMs };
+      return { kind: "input", owner, name, value };
+    });
+    await this.#store(entries);
+  }
+
   /** Removes everything of a connector or query that was deleted. */
   async forget(owner: string): Promise<void> {
     await Promise.all([this.dismiss(owner, null), this.forgetMarks(owner)]);

@@ -14,6 +14,7 @@ import { Resender } from "@blumfeld/core/base";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { leasedNetwork } from "./leased-network.ts";
 import type { MissingTopics } from "./missing-topics.ts";
+import type { OffsetCopies } from "./offset-copies.ts";
 import type { TaskGroup } from "./task-group.ts";
 import { type ChosenPartitions, type OnRefused, type SendRecords, TaskOutput, taskPartitioner } from "./task-output.ts";
 
@@ -22,6 +23,7 @@ export interface Commits {
   /** The producer that sends the results now. */
   readonly producer: Producer;
   readonly output: TaskOutput;
+  readonly copies: OffsetCopies;
   /** Resolves when records can be written. Must have resolved before the first record is processed, and again after `rollBack`. */
   ready(signal: AbortSignal): Promise<void>;
   /** Gives the producer what the tasks have written so far. */
@@ -49,19 +51,22 @@ const abortMsMax = 500;
 export interface CommitsOptions {
   readonly client: ProducerOptions;
   readonly group: TaskGroup;
+  readonly copies: OffsetCopies;
   readonly missingTopics: MissingTopics;
   readonly onNoPartition: ChosenPartitions["onNone"];
 }
 
 export class AtLeastOnce implements Commits {
   readonly output: TaskOutput;
+  readonly copies: OffsetCopies;
+  readonly #send: SendRecords;
   readonly #group: TaskGroup;
   readonly #newProducer: () => Producer;
   #producer: Producer;
   /** Resolves when the producer that was given up is closed. Null while the producer can be used. */
   #abandoned: Promise<void> | null = null;
 
-  constructor({ client, group, missingTopics, onNoPartition }: CommitsOptions, onRefused: OnRefused) {
+  constructor({ client, copies, group, missingTopics, onNoPartition }: CommitsOptions, onRefused: OnRefused) {
     this.#group = group;
     const ports = { ...client.ports, network: leasedNetwork(client.ports?.network ?? new TcpNetwork(), group.lease) };
     this.#newProducer = () =>
@@ -72,8 +77,9 @@ export class AtLeastOnce implements Commits {
     const resender = new Resender<ProducerRecord, RecordMetadata>((records) =>
       missingTopics.watch(records, this.#producer.send(records)),
     );
-    const send: SendRecords = (records) => resender.send(records).then(allWritten);
-    this.output = new TaskOutput(send, { countOf, onNone: onNoPartition }, onRefused);
+    this.copies = copies;
+    this.#send = (records) => resender.send(records).then(allWritten);
+    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, onRefused);
   }
 
   get producer(): Producer {
@@ -94,6 +100,9 @@ export class AtLeastOnce implements Commits {
     // Before the offsets: if the process ends between the two, records are counted again, and none is lost.
     await saveOnlyCopies();
     await this.#group.commit(offsets);
+    // After the offsets, so that an instance whose commit the group refuses writes no copies.
+    const copies = this.copies.recordsOf(offsets);
+    if (copies.length > 0) await Promise.all([this.#send(copies), this.#producer.flush()]);
   }
 
   async rollBack(): Promise<void> {
@@ -116,6 +125,8 @@ export class AtLeastOnce implements Commits {
 
 export class ExactlyOnce implements Commits {
   readonly output: TaskOutput;
+  readonly copies: OffsetCopies;
+  readonly #send: SendRecords;
   readonly #group: TaskGroup;
   readonly #newProducer: () => Producer;
   #producer: Producer;
@@ -127,7 +138,7 @@ export class ExactlyOnce implements Commits {
   #isAbandoned = false;
 
   constructor(
-    { client, group, missingTopics, onNoPartition }: CommitsOptions,
+    { client, copies, group, missingTopics, onNoPartition }: CommitsOptions,
     transactionalId: string,
     commitIntervalMs: number,
   ) {
@@ -145,8 +156,9 @@ export class ExactlyOnce implements Commits {
       });
     this.#producer = this.#newProducer();
     const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
-    const send: SendRecords = (records) => missingTopics.watch(records, this.#open().send(records));
-    this.output = new TaskOutput(send, { countOf, onNone: onNoPartition });
+    this.copies = copies;
+    this.#send = (records) => missingTopics.watch(records, this.#open().send(records));
+    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition });
   }
 
   get producer(): Producer {
@@ -179,7 +191,10 @@ export class ExactlyOnce implements Commits {
     if (this.#transaction === null && offsets.length === 0 && this.output.isEmpty) return saveOnlyCopies();
     const transaction = this.#open();
     if (offsets.length > 0) await this.#group.withSteadyEpoch((group) => transaction.sendOffsets(offsets, group));
+    const copies = this.copies.recordsOf(offsets);
     await this.output.written();
+    // The producer is flushed, so that the commit does not wait for the copies to linger.
+    if (copies.length > 0) await Promise.all([this.#send(copies), this.#producer.flush()]);
     await transaction.commit();
     this.#transaction = null;
     await saveOnlyCopies();

@@ -1,15 +1,17 @@
-// Finds the partitions that a task reads, and the offset at which it begins in each: the offset that the group has committed or, if there is none, the one that
-// the topic's offset reset policy gives.
+// Finds the partitions that a task reads, and the offset at which it begins in each: the offset that the group has committed or, if there is none, its copy,
+// or else the one that the topic's offset reset policy gives.
 import type { CommittedOffset, Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
 import { StreamsError } from "../errors.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
 import type { TaskPart } from "./group-topology.ts";
+import type { OffsetCopies } from "./offset-copies.ts";
 import type { TaskInput } from "./running-task.ts";
 import type { TaskGroup } from "./task-group.ts";
 
 export interface InputOffsetsOptions {
   readonly group: TaskGroup;
+  readonly copies: OffsetCopies;
   /** Looks up which partitions the topics have, and their offsets. */
   readonly consumer: Consumer;
   readonly clock: Clock;
@@ -35,7 +37,7 @@ export class InputOffsets {
     partition: number,
     signal: AbortSignal,
   ): Promise<TaskInput[]> {
-    const { autoOffsetReset, consumer, group, startOffsets = [] } = this.#options;
+    const { autoOffsetReset, consumer, copies, group, startOffsets = [] } = this.#options;
     const inputs: TopicPartitionInput[] = [];
     for (const topic of topics) {
       const partitions = await consumer.partitionsFor(topic, { signal });
@@ -43,6 +45,7 @@ export class InputOffsets {
     }
     // If a transaction that commits these offsets is still open, this waits for its end. The changelogs then have everything up to the offsets.
     const committed = await group.committed(inputs, { signal });
+    await copies.open(inputs, signal);
     const starts = new Map<string, CommittedOffset>();
     for (const [index, input] of inputs.entries()) {
       const source = sources.get(input.topic);
@@ -51,7 +54,9 @@ export class InputOffsets {
       if (committed[index] != null) continue;
       const given = startOffsets.filter(({ topic }) => topic === input.topic);
       const start = given.find((each) => each.partition === partition);
-      if (start !== undefined) starts.set(input.topic, { ...input, offset: start.offset });
+      const restored = await copies.restored(input);
+      if (restored !== null) starts.set(input.topic, restored);
+      else if (start !== undefined) starts.set(input.topic, { ...input, offset: start.offset });
       else if (given.length === 0 && reset !== "earliest")
         starts.set(input.topic, await this.#startOf(input, reset, signal));
     }

@@ -96,6 +96,12 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly startOffsets?: readonly PartitionOffset[];
   /**
+   * When a task whose group has no offset continues at the copy that the application keeps in a topic. With "expired",
+   * a user can delete the group in order to begin again. With "never", no copy is kept. Default: "always" if a store has
+   * a changelog, otherwise "expired".
+   */
+  readonly restoreOffsets?: "always" | "expired" | "never";
+  /**
    * For a process with many applications: the memory for stores and caches, which all that get this object share. It
    * needs a topology that is given directly. Default: each thread has its own.
    */
@@ -182,6 +188,8 @@ export function resolveOptions(options: KafkaStreamsOptions, temporaryDirectory:
   const protocols: readonly unknown[] = [undefined, "streams", "classic"];
   if (!protocols.includes(options.groupProtocol))
     throw new TypeError(`groupProtocol is ${options.groupProtocol}: it must be streams or classic`);
+  if (![undefined, "always", "expired", "never"].includes(options.restoreOffsets))
+    throw new TypeError(`restoreOffsets is ${options.restoreOffsets}: it must be always, expired or never`);
   const isExactlyOnce = processingGuarantee === "exactly_once_v2";
   const numbers = {
     bufferedRecordsMax,
@@ -287,6 +295,7 @@ export function clientOptionsOf(options: KafkaStreamsOptions): ClientOptions {
     topicSettings: true,
     autoOffsetReset: true,
     startOffsets: true,
+    restoreOffsets: true,
     memory: true,
     idleSleepMsMax: true,
     groupProtocol: true,

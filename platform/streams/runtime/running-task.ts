@@ -8,6 +8,7 @@ import { Task } from "../task/task.ts";
 import type { TaskOptions } from "../task/task-options.ts";
 import type { TopologyDefinition } from "../topology/definition.ts";
 import type { TaskPart } from "./group-topology.ts";
+import type { OffsetCopies } from "./offset-copies.ts";
 import type { LoggedStore } from "./restore.ts";
 import type { StateDirectory } from "./state-directory.ts";
 import type { TaskOutput } from "./task-output.ts";
@@ -169,16 +170,17 @@ export class RunningTask {
 
   /**
    * Passes on the updates that the cache has kept back. Returns the offsets to commit: those that have changed since the last commit, or all if windows were
-   * closed since then.
+   * closed since then. An offset whose copy is due is committed again as it is.
    */
-  flush(): CommittedOffset[] {
+  flush(copies: Pick<OffsetCopies, "isDue">): CommittedOffset[] {
     const { task } = this;
     const offsets = task.flush();
     const hasSent = metadataOf(-1, task.sentTimes) !== this.#committedTimes;
     return this.inputs.flatMap(({ partition, topic }) => {
-      const before = this.#committed.get(topic)?.offset;
-      const offset = offsets.get(topic) ?? before;
-      if (offset === undefined || (offset === before && !hasSent)) return [];
+      const before = this.#committed.get(topic);
+      const offset = offsets.get(topic) ?? before?.offset;
+      if (offset === undefined) return [];
+      if (offset === before?.offset && !hasSent) return copies.isDue(before) ? [before] : [];
       return [{ topic, partition, offset, metadata: metadataOf(task.partitionTime(topic), task.sentTimes) }];
     });
   }

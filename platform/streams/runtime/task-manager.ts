@@ -3,6 +3,7 @@
 import type { Consumer, StreamsTasks, TaskId } from "@blumfeld/client";
 import type { Clock, Logger } from "@blumfeld/core/base";
 import { StreamsError, TopologyError } from "../errors.ts";
+import { alert } from "./alerts.ts";
 import type { Commits } from "./commits.ts";
 import { inputTopics, type TaskPart } from "./group-topology.ts";
 import type { InputOffsets } from "./input-offsets.ts";
@@ -199,6 +200,11 @@ export class TaskManager {
     };
     const task = await states.open(id, update, copy);
     task.completeMs = beganMs;
+    if (committed.size === 0 && task.loggedStores.some(({ store }) => (store.changelogOffset() ?? 0) > 0))
+      this.#options.logger.warn(
+        { ...alert, task: task.name },
+        "the task has state but no offsets, so its input may be counted twice: blum streams reset begins without state",
+      );
     return { task, inputs };
   }
 

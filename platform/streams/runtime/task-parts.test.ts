@@ -17,7 +17,7 @@ test("an old list of topics that comes late does not replace a newer one", async
   const { signal } = new AbortController();
   const updates = [parts.update(signal), parts.update(signal)];
   const topicsOf = (...names: string[]) => names.map((name) => ({ name, isInternal: false }) as ListedTopic);
-  answers[1]!(topicsOf("shop-north", "shop-south"));
+  answers[1]!(topicsOf("shop-north", "shop-south", "shop-blumfeld-offsets-changelog"));
   await updates[1];
   answers[0]!(topicsOf("shop-north"));
   await updates[0];

@@ -1,7 +1,9 @@
 // The subtopologies of an application that have tasks. If a source reads topics by a pattern, new topics are looked for while the application runs, and the
 // subtopologies change with them.
+
 import type { ListedTopic } from "@blumfeld/client";
 import type { Clock } from "@blumfeld/core/base";
+import { offsetCopiesTopic } from "@blumfeld/core/model";
 import { TopologyError } from "../errors.ts";
 import { matchesTopic, type SourceDefinition, type TopologyDefinition } from "../topology/definition.ts";
 import { changelogTopic, type MatchedTopics, type TaskPart, taskParts } from "./group-topology.ts";
@@ -74,7 +76,8 @@ export class TaskParts {
   #match(topics: readonly string[]): MatchedTopics {
     const matched = new Map(this.#sources.map(({ name }) => [name, [] as string[]]));
     for (const topic of topics) {
-      if (this.#ownTopics.has(topic)) continue;
+      // Two applications that read each other's copies of offsets would never come to rest.
+      if (this.#ownTopics.has(topic) || topic.endsWith(offsetCopiesTopic(""))) continue;
       const [source, other] = this.#sources.filter((each) => matchesTopic(each.topics, topic));
       if (source === undefined) continue;
       if (other !== undefined)

@@ -184,13 +184,14 @@ export class TaskSet {
     const tasks = this.tasks;
     const { confirmedMs } = this.#lease;
     this.#inputs.passOnPositions();
-    let offsets = this.#pace.flush(() => tasks.map((task) => task.flush()));
+    const { copies } = this.#commits;
+    let offsets = this.#pace.flush(() => tasks.map((task) => task.flush(copies)));
     // A record counts as processed only when the asynchronous functions are done that were called for it.
     while (this.isWaiting) {
       for (const { task } of tasks) task.release();
       if (this.isWaiting) await Promise.race(tasks.flatMap(({ task }) => (task.isWaiting ? [task.ended()] : [])));
       for (const { task } of tasks) task.release();
-      offsets = tasks.map((task) => task.flush());
+      offsets = tasks.map((task) => task.flush(copies));
     }
     // A timer may have changed a store that has no changelog. Then there are no records and no offsets, but the store has to be committed.
     const hasChanges =
@@ -204,6 +205,7 @@ export class TaskSet {
         await this.#beforeCommit?.();
         await Promise.all(tasks.map((task) => task.saveOnlyCopies()));
       });
+      copies.onCommitted(offsets.flat());
       this.#processedRecords.add(offsets.flat());
       for (const [index, task] of tasks.entries()) task.commit(offsets[index]!);
     }

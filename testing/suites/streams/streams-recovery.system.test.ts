@@ -169,3 +169,30 @@ test("a table is restored from its own topic only up to the committed offset, al
   app.resume();
   await expect.poll(() => app.query("rates").get("usd"), patiently).toMatchObject({ value: "3" });
 });
+
+test.for(["exactly_once_v2", "at_least_once"] as const)(
+  "an application that has lost its group and its disk counts nothing twice, with %s",
+  { timeout },
+  async (processingGuarantee) => {
+    const name = `rested-${processingGuarantee}`;
+    await createTopics(name);
+    const counts: number[] = [];
+    const builder = new StreamsBuilder();
+    builder
+      .stream(name, text)
+      .groupBy(() => "all", text)
+      .count()
+      .toStream()
+      .foreach((_key, count) => void counts.push(Number(count)));
+    const topology = builder.build();
+    for (const round of [1, 2]) {
+      await cluster.producer().send({ topic: name, key: "k", value: "v" });
+      await using app = newApp(topology, name, { processingGuarantee, stateDirectory: join(directory, `${round}`) });
+      await app.start();
+      await expect.poll(() => counts.length, patiently).toBeGreaterThanOrEqual(round);
+      await app.close();
+      expect(await cluster.admin().deleteGroups([name])).toMatchObject([{ error: null }]);
+    }
+    expect(counts).toEqual([1, 2]);
+  },
+);

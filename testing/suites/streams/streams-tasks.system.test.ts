@@ -331,7 +331,9 @@ test("a table that has no changelog is restored from its own topic, as it was pr
   await producer.send({ topic: "amounts", key: "usd", value: "5" });
   expect(await world.recordsOf("euros", 1)).toEqual(["usd=5*1.3"]);
   await second.close();
-  expect((await world.admin.listTopics()).map(({ name }) => name).filter((name) => /^euros-/.test(name))).toEqual([]);
+  expect((await world.admin.listTopics()).map(({ name }) => name).filter((name) => /^euros-/.test(name))).toEqual([
+    "euros-blumfeld-offsets-changelog",
+  ]);
 });
 
 test("serdes may fetch schemas, and the records of a partition stay in their order", { timeout }, async () => {

@@ -5,25 +5,22 @@
 //   a failed flush       the partitions are read again from the committed offsets
 //   the end              flush, commit, close. What `put` has not accepted is not committed
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
-import type { Consumer, Message, Subscription } from "@blumfeld/client";
-import type { ConsumerWatch } from "@blumfeld/service/notices";
+import type { Message, Subscription } from "@blumfeld/client";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
 import type { SinkRecord } from "../../api/record.ts";
 import type { SinkPipeline } from "../../pipeline/pipeline.ts";
 import { OneAtATime } from "../base/one-at-a-time.ts";
-import { nextTurn, type TaskControl, Turns } from "../base/task-control.ts";
+import { nextTurn, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
 import { throwRetriable } from "../base/task-notices.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
+import { type RestoreParts, restoreOffsets } from "./restore-offsets.ts";
 import { SinkBatch } from "./sink-batch.ts";
 import { SinkOffsets } from "./sink-offsets.ts";
 
-export interface SinkTaskParts {
-  readonly control: TaskControl;
-  readonly consumer: Consumer;
-  readonly watch: ConsumerWatch;
+export interface SinkTaskParts extends RestoreParts {
   readonly subscription: Subscription;
   readonly pipeline: SinkPipeline;
   readonly errors: RecordErrors;
@@ -157,6 +154,8 @@ export class SinkTaskRun {
     if (this.#batch === null) {
       const messages = await this.#poll(Math.min(pollMsMax, Math.max(0, this.#nextCommitMs - nowMs)));
       this.#batch = new SinkBatch(messages);
+      // If partitions could not be opened, these records may be from the wrong position.
+      if (this.#failure !== null || control.signal.aborted) return;
       this.#batch.note(this.#offsets);
     }
     const waitMs = await this.#calls.run(() => this.#put(task));
@@ -324,6 +323,10 @@ export class SinkTaskRun {
     this.#parts.counts.partitions = this.#offsets.assignment.length;
     if (this.#isPaused) this.#parts.consumer.pause(own);
     await this.#guard(async () => {
+      await restoreOffsets(this.#parts, own).catch((error: unknown) => {
+        // A task that is told to end hands no more records over, so it needs no position.
+        if (!this.#parts.control.signal.aborted) throwRetriable(error);
+      });
       await this.#task?.open?.(own);
       this.#applySeeks();
     });

@@ -2,6 +2,7 @@
 
 import { Admin, Consumer, Producer, retainFailedRecords, type Subscription } from "@blumfeld/client";
 import { javaRegExp } from "@blumfeld/core/java";
+import { offsetsRetentionMs } from "@blumfeld/core/model";
 import { problem, SettingsRefused } from "@blumfeld/core/settings";
 import { isBesideBroker, removePredecessors } from "@blumfeld/service";
 import { ConsumerWatch } from "@blumfeld/service/notices";
@@ -55,7 +56,12 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     }
     const own = readSettings(connector.settings, config);
     const { inputMarks, notices } = await taskNotices(parts.notices, control);
-    const watch = new ConsumerWatch(notices, inputMarks, () => control.clock.monotonicMs());
+    const watch = new ConsumerWatch(
+      notices,
+      inputMarks,
+      () => control.clock.monotonicMs(),
+      () => control.clock.wallMs(),
+    );
     const options = { ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) };
     const consumer = new Consumer({ ...options, onGap: watch.onGap });
     closers.add(() => consumer.close());
@@ -65,6 +71,10 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       control,
       consumer,
       watch,
+      async offsetsRetentionMs() {
+        await using admin = new Admin(parts.cluster);
+        return await offsetsRetentionMs(admin);
+      },
       subscription: subscriptionOf(settings),
       pipeline,
       errors: errorsOf(settings, control, counts, deadLetters),

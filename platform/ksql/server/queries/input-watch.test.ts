@@ -12,9 +12,11 @@ const place = { topic: "orders", partition: 0 };
 function query() {
   const time = new VirtualTime();
   const store = NoticeStore.inDocument(null, { clock: time, logger: silentLogger });
-  const topic = { id: "one", firstOffset: 0, committed: -1 };
+  const topic = { id: "one", firstOffset: 0, committed: -1, hasCopies: false };
   const admin = {
-    describeTopics: async () => [{ name: place.topic, id: topic.id, error: null, partitions: [place] }],
+    describeTopics: async ([name]: string[]) => [
+      { name: topic.hasCopies ? name : place.topic, id: topic.id, error: null, partitions: [place] },
+    ],
     listOffsets: async () => [{ ...place, offset: topic.firstOffset }],
     listGroupOffsets: async () => [{ ...place, offset: topic.committed, error: null }],
   } as unknown as Admin;
@@ -64,4 +66,20 @@ test("a running query notices within a minute that its topic was created again",
   expect(changes).toEqual([expect.any(TopicsChanged)]);
   await start();
   expect(said()).toEqual([expect.stringContaining("the topic orders was deleted and created again")]);
+});
+
+test.each([
+  [false, 30, [expect.stringContaining("may be counted twice: the group g has lost its offsets")]],
+  [true, 30, []],
+  [true, 50, []],
+])("a mark stands in for a lost offset (copies: %s, first offset: %i)", async (hasCopies, firstOffset, notices) => {
+  const { said, start, topic } = query();
+  await start();
+  expect((await start()).startOffsets).toBeUndefined();
+  topic.committed = 30;
+  await start();
+  expect((await start()).startOffsets).toBeUndefined();
+  Object.assign(topic, { committed: -1, firstOffset, hasCopies });
+  expect((await start()).startOffsets).toEqual([{ ...place, offset: 30 }]);
+  expect(said()).toEqual(notices);
 });

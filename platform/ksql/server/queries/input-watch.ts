@@ -3,7 +3,7 @@
 
 import type { Admin, PartitionOffset, PositionGap, TopicDescription, TopicPartitionInput } from "@blumfeld/client";
 import { housekeepingMs, sleep, uuidZero } from "@blumfeld/core/base";
-import { topicPartitionKey } from "@blumfeld/core/model";
+import { offsetCopiesTopic, topicPartitionKey } from "@blumfeld/core/model";
 import type { NoticeBoard } from "@blumfeld/service/notices";
 import { InputLedger, type NoticeStore } from "@blumfeld/service/notices";
 import { refusal, SqlError } from "../../base/errors.ts";
@@ -52,6 +52,8 @@ const fingerprintOf = (topics: readonly TopicDescription[]): string =>
 export class InputWatch {
   readonly #options: InputWatchOptions;
   readonly #ledger: InputLedger;
+  /** The marks of the partitions in which the query had read something, and for which its group has no offset. */
+  #lostOffsets: readonly PartitionOffset[] = [];
   #described: readonly TopicDescription[] = [];
 
   /**
@@ -88,14 +90,15 @@ export class InputWatch {
     this.#described.find(({ name }) => name === topic)?.partitions.length ?? 1;
 
   /**
-   * Where the query begins in a partition for which its group has no offset: at the position that the ledger has stored
-   * from earlier runs, or else at the query's original start. In a topic that was created again, it is the beginning.
+   * Where the query begins in a partition for which its group has no offset, and its application no copy: at the mark
+   * of earlier runs, or else at the query's original start. In a topic that was created again, it is the beginning.
    */
   get startOffsets(): readonly PartitionOffset[] | undefined {
-    return this.#options.startOffsets?.map((start) => ({
+    const starts = this.#options.startOffsets?.map((start) => ({
       ...start,
       offset: this.#ledger.offsetOf(start) ?? start.offset,
     }));
+    return this.#lostOffsets.length === 0 ? starts : [...this.#lostOffsets, ...(starts ?? [])];
   }
 
   /**
@@ -122,6 +125,17 @@ export class InputWatch {
     // partition for which the ledger remembers nothing.
     const neverStored = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
     const queryOffsets = new Map([...neverStored, ...committed].map((each) => [nameOf(each), each.offset]));
+    this.#lostOffsets = sourcePartitions.flatMap(({ partition, topic, topicId }) => {
+      const place = { topic, partition };
+      const copy = queryOffsets.has(nameOf(place)) ? null : this.#ledger.copyOf(place, topicId);
+      return copy === null ? [] : { ...place, offset: copy.offset };
+    });
+    if (this.#lostOffsets.length > 0 && (await this.#hasCopies(admin))) {
+      // The application knows its offsets better than the marks do, and meets any gap by itself.
+      for (const lost of this.#lostOffsets) queryOffsets.set(nameOf(lost), lost.offset);
+    } else if (this.#lostOffsets.some((lost) => lost.offset >= firstOffsets.get(nameOf(lost))!)) {
+      await this.#noticeMissingCopies();
+    }
     const recreated = await this.#ledger.open(
       sourcePartitions.map((place) => ({
         ...place,
@@ -166,6 +180,22 @@ export class InputWatch {
         context.logger.info({ groupId, err }, "how far a query has read its topics is not known at the moment");
       }
     }
+  }
+
+  async #hasCopies(admin: Admin): Promise<boolean> {
+    const topic = offsetCopiesTopic(this.#options.groupId);
+    return (await admin.describeTopics([topic])).some(({ error, name }) => name === topic && error === null);
+  }
+
+  /** Without the application's exact copies, the query continues at its marks, which a crash may have left behind. */
+  async #noticeMissingCopies(): Promise<void> {
+    const { folder, groupId, repair, store } = this.#options;
+    const topic = offsetCopiesTopic(groupId);
+    const text =
+      `Records may be counted twice: the group ${groupId} has lost its offsets, and the topic ${topic} with their ` +
+      "copies is missing. The query continues where it was last known to be. Compare the result with its source, " +
+      "and then dismiss this notice.";
+    await store.boardOf(folder).raise({ subject: "offsets", kind: "doubtful", text, repair });
   }
 
   /** Describes the topics of the sources and the sink. Rejects with an SqlError if one is missing. */

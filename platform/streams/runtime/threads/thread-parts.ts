@@ -1,6 +1,6 @@
 // Creates the objects that a stream thread consists of, such as its consumer, its tasks and its membership in the group, and connects them.
 import { randomUUID } from "node:crypto";
-import { Admin, Consumer } from "@blumfeld/client";
+import { Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock, temporaryDirectory } from "@blumfeld/host/process";
@@ -15,6 +15,7 @@ import { groupTopology, type TaskPart } from "../group-topology.ts";
 import { InputOffsets } from "../input-offsets.ts";
 import { LostInput } from "../lost-input.ts";
 import { MissingTopics } from "../missing-topics.ts";
+import { OffsetCopies, type OffsetCopiesOptions } from "../offset-copies.ts";
 import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolveOptions } from "../options.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
@@ -130,7 +131,14 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const { taskTimeoutMs } = options;
   const missingTopics = new MissingTopics({ admin, clock, logger, taskTimeoutMs });
   const blockMsMax = Math.min(Math.max(taskTimeoutMs, blockMsRange[0]), blockMsRange[1]);
-  const producing = { client: { blockMsMax, ...client, ...clients?.producer }, group, missingTopics, onNoPartition };
+  const copies = offsetCopiesOf(streams, client, parts.list, { admin, ends, clock, logger });
+  const producing = {
+    client: { blockMsMax, ...client, ...clients?.producer },
+    copies,
+    group,
+    missingTopics,
+    onNoPartition,
+  };
   const commits = isExactlyOnce
     ? new ExactlyOnce(producing, `${applicationId}-${randomUUID()}-1`, commitIntervalMs)
     : new AtLeastOnce(producing, (record, error) => unwritten.onRefused(record, error));
@@ -202,7 +210,14 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const tasks = new TaskManager({
     group,
     parts,
-    inputOffsets: new InputOffsets({ group, consumer, clock, autoOffsetReset, startOffsets: streams.startOffsets }),
+    inputOffsets: new InputOffsets({
+      group,
+      copies,
+      consumer,
+      clock,
+      autoOffsetReset,
+      startOffsets: streams.startOffsets,
+    }),
     consumer,
     running,
     standbys,
@@ -247,4 +262,22 @@ function outputTopics({ nodes, repartitionTopics }: Topology["definition"], stre
   return [...sinks, streams.deadLetterTopic, streams.droppedRecordsTopic].filter(
     (topic): topic is string => typeof topic === "string" && !repartitionTopics.has(topic),
   );
+}
+
+function offsetCopiesOf(
+  streams: KafkaStreamsOptions,
+  client: ClientOptions,
+  parts: readonly TaskPart[],
+  shared: Pick<OffsetCopiesOptions, "admin" | "ends" | "clock" | "logger">,
+): OffsetCopies {
+  const changelogs = parts.flatMap(({ group }) => group.changelogTopics ?? []).map(({ name }) => name);
+  const reading = { ...client, ...consumerSettings(streams, "restoreConsumer") };
+  return new OffsetCopies({
+    ...shared,
+    applicationId: streams.applicationId,
+    restores: streams.restoreOffsets ?? (changelogs.length > 0 ? "always" : "expired"),
+    changelogs,
+    replicationFactor: streams.replicationFactor,
+    newReader: () => new Consumer({ ...reading, isolationLevel: "read_committed", autoOffsetReset: "earliest" }),
+  });
 }

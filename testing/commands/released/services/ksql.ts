@@ -155,7 +155,7 @@ export const storedQueries: Stored = {
   },
   async damage(site) {
     const topics = await site.admin.listTopics();
-    await site.erase(topics.find(({ name }) => /RESTORED.*-changelog$/.test(name))!.name, /^b$/);
+    await site.erase(topics.find(({ name }) => /RESTORED.*(?<!-blumfeld-offsets)-changelog$/.test(name))!.name, /^b$/);
     return [/restored: before: \["b",2,300,/];
   },
 };

@@ -1,0 +1,51 @@
+// Decides where lasting work continues if its group has no offset. Brokers delete the offsets of a group that has been
+// empty for `offsets.retention.minutes`, so the work keeps a copy of each beside its state.
+import { uuidZero } from "../base/index.ts";
+
+/** The copy of a committed offset. */
+export interface OffsetCopy {
+  readonly topicId: string;
+  readonly offset: number;
+  /** A time at which the group had the offset, in milliseconds since 1970. Missing if that is unknown. */
+  readonly committedMs?: number;
+}
+
+/** Running work writes an unchanged copy again after this time, so that its age tells how long the work has rested. */
+export const offsetCopyAgeMsMax = 6 * 3_600_000;
+
+/** The topic of a Streams application's copies. It is named as a changelog, so that permissions and tools cover it. */
+export const offsetCopiesTopic = (applicationId: string): string => `${applicationId}-blumfeld-offsets-changelog`;
+
+const isUnknown = (topicId: string): boolean => topicId === "" || topicId === uuidZero;
+
+/** Whether two ids may be those of one topic. Old brokers have no ids, and then only the name is left to go by. */
+export const isSameTopic = (oneId: string, otherId: string): boolean =>
+  oneId === otherId || isUnknown(oneId) || isUnknown(otherId);
+
+/**
+ * Whether the brokers may have let the copy's offset expire. If they cannot have, a user has deleted it in order to
+ * begin again. Half the retention counts as enough, because the brokers have clocks of their own.
+ */
+export function mayHaveExpired({ committedMs }: OffsetCopy, nowMs: number, retentionMs: number | null): boolean {
+  if (committedMs === undefined || retentionMs === null) return true;
+  return Math.abs(nowMs - committedMs) >= retentionMs / 2;
+}
+
+/** The calls of the client's `Admin` that `offsetsRetentionMs` needs. */
+export interface RetentionAdmin {
+  describeCluster(): Promise<{ readonly nodes: readonly { readonly nodeId: number }[] }>;
+  describeConfigs(
+    resources: { type: "broker"; name: string }[],
+    options: { keys: string[] },
+  ): Promise<readonly { readonly entries: readonly { readonly name: string; readonly value: string | null }[] }[]>;
+}
+
+/** How long the cluster keeps the offsets of an empty group. Null if it does not tell this user. */
+export async function offsetsRetentionMs(admin: RetentionAdmin): Promise<number | null> {
+  const setting = "offsets.retention.minutes";
+  const { nodes } = await admin.describeCluster();
+  const brokers = nodes.slice(0, 1).map(({ nodeId }) => ({ type: "broker" as const, name: String(nodeId) }));
+  const [described] = await admin.describeConfigs(brokers, { keys: [setting] });
+  const minutes = described?.entries.find(({ name }) => name === setting)?.value;
+  return minutes == null ? null : Number(minutes) * 60_000;
+}

@@ -1,0 +1,39 @@
+// Gives a sink's group the offsets back that have expired while the sink was stopped or had failed.
+import type { Consumer, TopicPartitionInput } from "@blumfeld/client";
+import { mayHaveExpired } from "@blumfeld/core/model";
+import type { ConsumerWatch } from "@blumfeld/service/notices";
+import type { TaskControl } from "../base/task-control.ts";
+
+export interface RestoreParts {
+  readonly control: TaskControl;
+  readonly consumer: Consumer;
+  readonly watch: ConsumerWatch;
+  /** How long the cluster keeps the offsets of an empty group. Null: unknown. */
+  readonly offsetsRetentionMs: () => Promise<number | null>;
+}
+
+/** Call this for newly assigned partitions, before the task opens them: it may ask for their committed offsets. */
+export async function restoreOffsets(parts: RestoreParts, partitions: readonly TopicPartitionInput[]): Promise<void> {
+  const { consumer, control, watch } = parts;
+  const { clock, id, logger, signal } = control;
+  const marked = partitions.filter((place) => watch.copyOf(consumer, place) !== null);
+  if (marked.length === 0) return;
+  const committed = await consumer.committed(marked, { signal });
+  const missing = marked.filter((_, at) => committed[at] === null);
+  if (missing.length === 0) return;
+  // This loads the ids of the topics, which the consumer need not know before its first fetch.
+  for (const topic of new Set(missing.map((place) => place.topic))) await consumer.partitionsFor(topic, { signal });
+  const retentionMs = await parts.offsetsRetentionMs();
+  const offsets = missing.flatMap((place) => {
+    const copy = watch.copyOf(consumer, place);
+    if (copy === null || !mayHaveExpired(copy, clock.wallMs(), retentionMs)) return [];
+    return { ...place, offset: copy.offset, metadata: watch.commitMetadataOf(place) };
+  });
+  if (offsets.length === 0) return;
+  for (const restored of offsets) consumer.seek(restored, restored.offset);
+  await consumer.commit(offsets);
+  logger.warn(
+    { ...id, partitionCount: offsets.length },
+    "the group has lost its offsets, so the sink continues at their copies; to begin again, reset the connector's offsets",
+  );
+}

@@ -1,0 +1,84 @@
+// Tests which copies of offsets a later run of an application takes.
+import { KafkaError } from "@blumfeld/client";
+import { offsetCopyAgeMsMax } from "@blumfeld/core/model";
+import { silentLogger } from "@blumfeld/host/logging";
+import { startCluster, type TestCluster } from "@blumfeld/testkit";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { OffsetCopies, type OffsetCopiesOptions } from "./offset-copies.ts";
+
+const input = { topic: "in", partition: 0 };
+const committed = { ...input, offset: 7, metadata: "times" };
+const halfWeekMs = 3.5 * 86_400_000;
+let cluster: TestCluster;
+
+async function run(wallMs: number, options: Partial<OffsetCopiesOptions> = {}): Promise<OffsetCopies> {
+  const copies = new OffsetCopies({
+    applicationId: "app",
+    restores: "always",
+    changelogs: ["state"],
+    replicationFactor: undefined,
+    admin: cluster.admin(),
+    ends: cluster.consumer({ isolationLevel: "read_uncommitted" }),
+    newReader: () => cluster.consumer({ isolationLevel: "read_committed" }),
+    clock: { wallMs: () => wallMs, monotonicMs: () => 0 },
+    logger: silentLogger,
+    ...options,
+  });
+  await copies.open([input], new AbortController().signal);
+  return copies;
+}
+
+beforeEach(async () => {
+  cluster = await startCluster();
+  await cluster.admin().createTopics([{ name: "in" }, { name: "state" }]);
+  await cluster.producer().send((await run(0)).recordsOf([committed]));
+});
+afterEach(() => cluster.close());
+
+test.each([
+  ["always", 0, committed],
+  ["expired", halfWeekMs - 1, null],
+  ["expired", halfWeekMs, committed],
+  ["never", halfWeekMs, null],
+] as const)("%s, after %i ms, restores %j", async (restores, wallMs, wanted) => {
+  expect(await (await run(wallMs, { restores })).restored(input)).toEqual(wanted);
+});
+
+test.each(["in", "state"])("the copy is void after the topic %s was created again", async (name) => {
+  await cluster.admin().deleteTopics([name]);
+  await cluster.admin().createTopic({ name });
+  const copies = await run(0);
+  expect([await copies.restored(input), copies.isDue(committed)]).toEqual([null, true]);
+});
+
+test("a copy is due if it is missing, different or old", async () => {
+  const early = await run(offsetCopyAgeMsMax - 1);
+  const offsets = [committed, { ...committed, offset: 0 }, { ...committed, partition: 1 }];
+  expect(offsets.map((offset) => early.isDue(offset))).toEqual([false, true, true]);
+  const late = await run(offsetCopyAgeMsMax);
+  expect(late.isDue(committed)).toBe(true);
+  late.onCommitted([committed]);
+  expect(late.isDue(committed)).toBe(false);
+});
+
+test("a tombstone removes a copy, and a foreign record is refused", async () => {
+  const record = { topic: "app-blumfeld-offsets-changelog", key: "in-0" };
+  await cluster.producer().send({ ...record, value: null });
+  expect(await (await run(0)).restored(input)).toBeNull();
+  await cluster.producer().send({ ...record, value: "{}" });
+  await expect(run(0)).rejects.toThrow('the key "in-0"');
+});
+
+const refusal = new KafkaError({ code: "TOPIC_AUTHORIZATION_FAILED", message: "no", retriable: false });
+
+test.each([
+  ["createTopics", { error: refusal }],
+  ["describeTopics", { error: refusal }],
+  ["describeTopics", { error: null, authorizedOperations: 1 << 3 }],
+] as const)("an application without permissions warns and runs on (%s)", async (call, answer) => {
+  const admin = cluster.admin();
+  vi.spyOn(admin, call).mockResolvedValue([answer] as never);
+  const warn = vi.fn();
+  const copies = await run(0, { applicationId: "other", admin, logger: { ...silentLogger, warn } });
+  expect([copies.recordsOf([committed]), copies.isDue(committed), warn.mock.calls.length]).toEqual([[], false, 1]);
+});

@@ -1,0 +1,185 @@
+// Keeps a copy of each committed offset in a compacted topic of the application, because the group's offsets expire and
+// the state does not. With exactly-once the copies are part of the commit's transaction, so no crash leaves them behind.
+import type { Admin, CommittedOffset, Consumer, ProducerRecord, TopicPartitionInput } from "@blumfeld/client";
+import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
+import {
+  isSameTopic,
+  mayHaveExpired,
+  type OffsetCopy,
+  offsetCopiesTopic,
+  offsetCopyAgeMsMax,
+  offsetsRetentionMs,
+} from "@blumfeld/core/model";
+import { AclOperation } from "@blumfeld/core/security";
+import { StreamsError } from "../errors.ts";
+import { alert } from "./alerts.ts";
+import { placeOf } from "./restore.ts";
+
+type RestoreOffsets = "always" | "expired" | "never";
+
+export interface OffsetCopiesOptions {
+  readonly applicationId: string;
+  readonly restores: RestoreOffsets;
+  /** The changelog topics of the application's stores. */
+  readonly changelogs: readonly string[];
+  readonly replicationFactor: number | undefined;
+  readonly admin: Admin;
+  /** Looks up topics and their ends, records of open transactions included. */
+  readonly ends: Consumer;
+  /** Makes a consumer of committed records. */
+  readonly newReader: () => Consumer;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+interface StoredCopy extends OffsetCopy {
+  readonly committedMs: number;
+  readonly metadata: CommittedOffset["metadata"];
+  /** One of the changelogs. If it was created again, the application was reset, and the copy's state is gone. */
+  readonly state: { readonly topic: string; readonly topicId: string } | null;
+}
+
+const readAndWrite = (1 << AclOperation.Read) | (1 << AclOperation.Write);
+const configs = { "cleanup.policy": "compact", "segment.bytes": String(4 * mebibyte) };
+
+export class OffsetCopies {
+  readonly #options: OffsetCopiesOptions;
+  readonly #topic: string;
+  readonly #copies = new Map<string, StoredCopy>();
+  /** The ids that the inputs and the changelogs had when a task was last opened. */
+  readonly #topicIds = new Map<string, string>();
+  #readOffset = 0;
+  /** Whether copies are kept. Null until the first task is opened. */
+  #isKept: boolean | null;
+
+  constructor(options: OffsetCopiesOptions) {
+    this.#options = options;
+    this.#topic = offsetCopiesTopic(options.applicationId);
+    this.#isKept = options.restores === "never" ? false : null;
+  }
+
+  /** Call this before a task begins to read these partitions. Reads the copies that were committed so far. */
+  async open(inputs: readonly TopicPartitionInput[], signal: AbortSignal): Promise<void> {
+    if (inputs.length === 0) return;
+    this.#isKept ??= await this.#prepareTopic(signal);
+    if (!this.#isKept) return;
+    const { admin, changelogs } = this.#options;
+    const names = [...inputs.map(({ topic }) => topic), ...changelogs];
+    for (const { id, name } of await admin.describeTopics(names, { signal })) this.#topicIds.set(name, id);
+    await this.#readToEnd(signal);
+  }
+
+  /** Returns the offset at which to continue in a partition for which the group has none. Null: begin anew. */
+  async restored(input: TopicPartitionInput): Promise<CommittedOffset | null> {
+    const { admin, clock, logger, restores } = this.#options;
+    const copy = this.#copies.get(placeOf(input));
+    if (copy === undefined || !this.#fits(input, copy)) return null;
+    if (restores === "expired" && !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin))) return null;
+    const { metadata, offset } = copy;
+    logger.warn(
+      { ...input, offset },
+      `the group has lost its offset, so the task continues at the copy in ${this.#topic}`,
+    );
+    return { ...input, offset, metadata };
+  }
+
+  /** Whether an unchanged offset has to be committed again, because its copy is missing, different or old. */
+  isDue(committed: CommittedOffset): boolean {
+    if (!this.#isKept) return false;
+    const copy = this.#copies.get(placeOf(committed));
+    if (copy?.offset !== committed.offset || !this.#fits(committed, copy)) return true;
+    return this.#options.clock.wallMs() - copy.committedMs >= offsetCopyAgeMsMax;
+  }
+
+  /** The records to write in the commit of these offsets. */
+  recordsOf(offsets: readonly CommittedOffset[]): ProducerRecord[] {
+    if (!this.#isKept) return [];
+    return offsets.map((offset) => ({
+      topic: this.#topic,
+      partition: 0,
+      key: placeOf(offset),
+      value: JSON.stringify(this.#copyOf(offset)),
+    }));
+  }
+
+  onCommitted(offsets: readonly CommittedOffset[]): void {
+    if (this.#isKept) for (const offset of offsets) this.#copies.set(placeOf(offset), this.#copyOf(offset));
+  }
+
+  #copyOf({ metadata, offset, topic }: CommittedOffset): StoredCopy {
+    const [changelog] = this.#options.changelogs;
+    const state = changelog === undefined ? null : { topic: changelog, topicId: this.#idOf(changelog) };
+    const committedMs = Math.round(this.#options.clock.wallMs());
+    return { topicId: this.#idOf(topic), offset, metadata, committedMs, state };
+  }
+
+  #idOf(topic: string): string {
+    return this.#topicIds.get(topic) ?? "";
+  }
+
+  /** Whether the copy belongs to the present input topic and to the present state. */
+  #fits({ topic }: TopicPartitionInput, { state, topicId }: StoredCopy): boolean {
+    const isSameState = state === null || isSameTopic(state.topicId, this.#idOf(state.topic));
+    return isSameState && isSameTopic(topicId, this.#idOf(topic));
+  }
+
+  /** Creates the topic if it is missing. Resolves with false if the cluster does not let the application use it. */
+  async #prepareTopic(signal: AbortSignal): Promise<boolean> {
+    const { admin, replicationFactor } = this.#options;
+    const name = this.#topic;
+    const describe = async () => (await admin.describeTopics([name], { signal }))[0]!;
+    let described = await describe();
+    if (described.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
+      const [created] = await admin.createTopics([{ name, partitions: 1, replicationFactor, configs }], { signal });
+      const { error } = created!;
+      if (error?.retriable) throw error;
+      if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") return this.#doWithout(error.message);
+      // This waits until the brokers know the new topic.
+      await this.#options.ends.endOffsets([{ topic: name, partition: 0 }], { signal });
+      described = await describe();
+    }
+    const { authorizedOperations: allowed, error } = described;
+    if (error?.retriable) throw error;
+    if (error !== null) return this.#doWithout(error.message);
+    const isAllowed = allowed === null || (allowed & readAndWrite) === readAndWrite;
+    return isAllowed || this.#doWithout("a permission is missing");
+  }
+
+  #doWithout(reason: string): false {
+    this.#options.logger.warn(
+      { ...alert, topic: this.#topic, reason },
+      "the offsets have no copy, so input is processed again after a rest of more than offsets.retention.minutes: " +
+        `let the application create, read and write the topic ${this.#topic}, or set restoreOffsets to "never"`,
+    );
+    return false;
+  }
+
+  async #readToEnd(signal: AbortSignal): Promise<void> {
+    const { ends, newReader } = this.#options;
+    const place = { topic: this.#topic, partition: 0 };
+    const until = await ends.endOffsets([place], { signal });
+    const end = until[0]!.offset;
+    if (end <= this.#readOffset) return;
+    await using reader = newReader();
+    reader.assign([{ ...place, startAt: this.#readOffset }]);
+    for await (const batch of reader.batches({ until, signal })) {
+      // Another call may be ahead, and its newer copies must stay.
+      if (batch.nextOffset <= this.#readOffset) continue;
+      for (const message of batch) this.#apply(message.keyText() ?? "", message.valueText());
+      this.#readOffset = batch.nextOffset;
+    }
+    this.#readOffset = Math.max(this.#readOffset, end);
+  }
+
+  #apply(place: string, value: string | null): void {
+    if (value === null) return void this.#copies.delete(place);
+    try {
+      const copy = JSON.parse(value) as StoredCopy;
+      if (!Number.isSafeInteger(copy.offset)) throw new TypeError("the offset is no integer");
+      this.#copies.set(place, copy);
+    } catch (cause) {
+      const problem = `the record with the key "${place}" in ${this.#topic} is no copy of an offset`;
+      throw new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause });
+    }
+  }
+}
