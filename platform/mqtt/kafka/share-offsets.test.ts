@@ -1,5 +1,5 @@
 // Tests where a shared subscription continues when its group has no offsets.
-import { startCluster } from "@blumfeld/testkit";
+import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
 import { ShareOffsets } from "./share-offsets.ts";
 

@@ -1,5 +1,5 @@
 // Tests writers whose transactional id has expired.
-import { startCluster, type TestCluster } from "@blumfeld/testkit";
+import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
 import { TopicTable } from "./topic-table.ts";
 

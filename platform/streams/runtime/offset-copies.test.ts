@@ -2,7 +2,7 @@
 import { KafkaError } from "@blumfeld/client";
 import { offsetCopyAgeMsMax } from "@blumfeld/core/model";
 import { silentLogger } from "@blumfeld/host/logging";
-import { startCluster, type TestCluster } from "@blumfeld/testkit";
+import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { OffsetCopies, type OffsetCopiesOptions } from "./offset-copies.ts";
 
