@@ -1,6 +1,6 @@
 // Consumer groups of Kafka for shared subscriptions.
 import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
-import { type Logger, mebibyte, sleep, type Timers } from "@blumfeld/core/base";
+import { housekeepingMs, type Logger, mebibyte, sleep, type Timers } from "@blumfeld/core/base";
 import type { Groups, SharedRecord } from "../gateway/ports.ts";
 import { partitionCheckMsOf } from "./message-feed.ts";
 import { ReadAhead } from "./read-ahead.ts";
@@ -24,6 +24,7 @@ const aheadBytesMax = 16 * mebibyte;
 const recordBytes = 300;
 /** How often the offsets of a group that is being read are copied. A crash can leave the copies this far behind. */
 const saveIntervalMs = 2_000;
+const savesAfterMessage = 3;
 
 export class ShareGroups implements Groups {
   readonly #options: ShareGroupsOptions;
@@ -183,16 +184,15 @@ export class ShareGroups implements Groups {
     settledCount: () => number,
     closed: AbortSignal,
   ): Promise<void> {
-    // The consumer commits a moment after a message is settled, so one more round follows a busy one.
+    // The consumer commits a moment after a message is settled, so more rounds follow a busy one.
     let lastCount = 0;
-    let earlierCount = 0;
+    let roundsLeft = 0;
     for (;;) {
-      await sleep(this.#options.timers, saveIntervalMs, closed);
+      await sleep(this.#options.timers, housekeepingMs(this.#options.timers, saveIntervalMs), closed);
       if (closed.aborted) return this.#save(group, topics);
-      const isDue = settledCount() !== earlierCount;
-      earlierCount = lastCount;
+      roundsLeft = settledCount() === lastCount ? roundsLeft - 1 : savesAfterMessage;
       lastCount = settledCount();
-      if (isDue) await this.#save(group, topics);
+      if (roundsLeft > 0) await this.#save(group, topics);
     }
   }
 }

@@ -3,7 +3,7 @@
 // delegation token of that user (KIP-373), which the service's own user must be allowed to create. The token stays in
 // memory, and is replaced when half of its time is over, or when the cluster refuses it.
 import { Admin, type ClientOptions, type DelegationToken, KafkaError } from "@blumfeld/client";
-import { type Clock, type Logger, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, sleep, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import type { ScramMechanism } from "@blumfeld/core/security";
 import { HttpError } from "../http/http-error.ts";
 import type { ScramUsers } from "./scram-users.ts";
@@ -205,7 +205,8 @@ export class DelegatedUser implements OpenUser {
     if (this.#isClosed) return;
     const { clock, timers } = this.#parts;
     const leftMs = this.#dueMs - clock.wallMs();
-    const timer = timers.after(leftMs > 0 ? Math.min(leftMs, checkIntervalMs) : checkIntervalMs, async () => {
+    const pauseMs = housekeepingMs(timers, checkIntervalMs);
+    const timer = timers.after(leftMs > 0 ? Math.min(leftMs, pauseMs) : pauseMs, async () => {
       if (this.#wasUsed) await this.#probe();
       await this.#replaceIfDue();
       if (this.#timer === timer) this.#checkLater();

@@ -175,10 +175,10 @@ export class OffsetCopies {
     if (value === null) return void this.#copies.delete(place);
     try {
       const copy = JSON.parse(value) as StoredCopy;
-      if (!Number.isSafeInteger(copy.offset)) throw new TypeError("the offset is no integer");
+      if (!Number.isSafeInteger(copy.offset)) throw new TypeError("the offset is not an integer");
       this.#copies.set(place, copy);
     } catch (cause) {
-      const problem = `the record with the key "${place}" in ${this.#topic} is no copy of an offset`;
+      const problem = `the record with the key "${place}" in ${this.#topic} is not a valid copy of an offset`;
       throw new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause });
     }
   }
