@@ -63,8 +63,16 @@ async function judgeNotices(world: World): Promise<void> {
     const { output } = await world.machine.blum("notice", "list", "--json");
     if (!output.startsWith("[")) throw new Error(`blum notice list has failed: ${output}`);
     const notices: ListedNotice[] = JSON.parse(output);
-    // A query's name is chosen by its server.
-    return notices.filter(({ name, of }) => !world.noticeCauses.has(of === "query" ? "ksql-table" : name));
+    if (notices.length === 0) return [];
+    // Notices name jobs and queries by the ids that their servers have chosen.
+    const { jobs } = await world.users.call<{ jobs: { jid: string; name: string }[] }>(
+      "admin",
+      "sql",
+      "GET /jobs/overview",
+    );
+    const partOf = ({ name, of }: ListedNotice): string =>
+      of === "query" ? "ksql-table" : (jobs.find(({ jid }) => jid === name)?.name ?? name);
+    return notices.filter((notice) => !world.noticeCauses.has(partOf(notice)));
   }
   const isFinal = (notices: ListedNotice[]) => world.faults.size > 0 || !notices.some(({ isPassing }) => isPassing);
   const notices = await poll(withoutCause, isFinal);
