@@ -58,7 +58,6 @@ const overdue = [
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
     onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),
   ),
-  onFreshSeed("world-long", "world --long", 3300),
 ];
 
 function chosenChecks(): Check[] {

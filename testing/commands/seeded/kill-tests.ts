@@ -100,7 +100,7 @@ export const killTests: readonly KillTest[] = [
     name: "world",
     folders: ["platform/service", "platform/connect", "platform/mqtt", "apps/cli/services", "testing/commands/world"],
     short: "world --events minutes,crash,abort",
-    full: "world --long",
+    full: "world --long --events minutes,crash,abort,kill,freeze,grow,expire,password",
     ciSeed: 1,
     seconds: 80,
     isAlone: true,
