@@ -1,5 +1,6 @@
 // Decides what an error means for a transaction, depending on the request that failed: retry, abort, or give up the producer. The rules are those of Kafka's
 // TransactionManager.
+import { withFailureClass } from "@blumfeld/core/base";
 import { ErrorCode, type ErrorName } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 
@@ -37,6 +38,8 @@ export class TransactionError extends KafkaError {
       cause,
     });
     this.fate = fate;
+    // The cause may be an outage, but no wait makes this producer usable again.
+    if (fate !== "abort") withFailureClass(this, "configuration");
   }
 }
 

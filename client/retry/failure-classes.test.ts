@@ -3,6 +3,7 @@ import { failureClassOf } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, onTestFinished, test } from "vitest";
 import { clientError } from "../base/errors.ts";
+import { TransactionError } from "../producer/transaction-error.ts";
 import { ConsumerFixture } from "../test-support/consumer-fixture.ts";
 import { Outcome } from "../test-support/outcome.ts";
 
@@ -52,3 +53,12 @@ test.each(["CLIENT_SERDE_FAILED", "CORRUPT_MESSAGE", "UNKNOWN_TOPIC_OR_PARTITION
     expect(classes).toEqual(["record", "unavailable"]);
   },
 );
+
+test.each(["fatal", "unknown"] as const)("a transaction with the fate %s ends the run", async (fate) => {
+  const error = new TransactionError(outage, fate);
+  expect(await runWith([error])).toEqual({ calls: 1, committed: 0, dead: [], error, warnings: [] });
+});
+
+test("an aborted transaction has the class of its cause", () => {
+  expect(failureClassOf(new TransactionError(outage, "abort"))).toBe("unavailable");
+});
