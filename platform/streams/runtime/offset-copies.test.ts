@@ -82,3 +82,14 @@ test.each([
   const copies = await run(0, { applicationId: "other", admin, logger: { ...silentLogger, warn } });
   expect([copies.recordsOf([committed]), copies.isDue(committed), warn.mock.calls.length]).toEqual([[], false, 1]);
 });
+
+test.each(["POLICY_VIOLATION", "INVALID_CONFIG"])("after %s, the topic does without small segments", async (code) => {
+  const admin = cluster.admin();
+  const create = vi.spyOn(admin, "createTopics").mockResolvedValueOnce([{ error: { code } }] as never);
+  const topicSettings = { "min.insync.replicas": "1", "cleanup.policy": "delete" };
+  const copies = await run(0, { applicationId: "other", admin, topicSettings });
+  const configs = { "min.insync.replicas": "1", "cleanup.policy": "compact" };
+  const asked = create.mock.calls.map(([topics]) => topics[0]!.configs);
+  expect(asked).toEqual([{ ...configs, "segment.bytes": "4194304" }, configs]);
+  expect(copies.recordsOf([committed])).toHaveLength(1);
+});

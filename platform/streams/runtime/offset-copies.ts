@@ -23,6 +23,7 @@ export interface OffsetCopiesOptions {
   /** The changelog topics of the application's stores. */
   readonly changelogs: readonly string[];
   readonly replicationFactor: number | undefined;
+  readonly topicSettings?: Readonly<Record<string, string>> | undefined;
   readonly admin: Admin;
   /** Looks up topics and their ends, records of open transactions included. */
   readonly ends: Consumer;
@@ -40,7 +41,7 @@ interface StoredCopy extends OffsetCopy {
 }
 
 const readAndWrite = (1 << AclOperation.Read) | (1 << AclOperation.Write);
-const configs = { "cleanup.policy": "compact", "segment.bytes": String(4 * mebibyte) };
+const smallSegments = { "segment.bytes": String(4 * mebibyte) };
 
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
@@ -125,13 +126,18 @@ export class OffsetCopies {
 
   /** Creates the topic if it is missing. Resolves with false if the cluster does not let the application use it. */
   async #prepareTopic(signal: AbortSignal): Promise<boolean> {
-    const { admin, replicationFactor } = this.#options;
+    const { admin, replicationFactor, topicSettings } = this.#options;
     const name = this.#topic;
     const describe = async () => (await admin.describeTopics([name], { signal }))[0]!;
+    const createWith = async (defaults: Readonly<Record<string, string>>) => {
+      const configs = { ...defaults, ...topicSettings, "cleanup.policy": "compact" };
+      return (await admin.createTopics([{ name, partitions: 1, replicationFactor, configs }], { signal }))[0]!.error;
+    };
     let described = await describe();
     if (described.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
-      const [created] = await admin.createTopics([{ name, partitions: 1, replicationFactor, configs }], { signal });
-      const { error } = created!;
+      let error = await createWith(smallSegments);
+      // Hosted clusters may demand larger segments, or refuse the setting.
+      if (error?.code === "POLICY_VIOLATION" || error?.code === "INVALID_CONFIG") error = await createWith({});
       if (error?.retriable) throw error;
       if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") return this.#doWithout(error.message);
       // This waits until the brokers know the new topic.

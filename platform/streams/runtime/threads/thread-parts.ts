@@ -278,6 +278,7 @@ function offsetCopiesOf(
     restores: streams.restoreOffsets ?? (changelogs.length > 0 ? "always" : "expired"),
     changelogs,
     replicationFactor: streams.replicationFactor,
+    topicSettings: streams.topicSettings,
     newReader: () => new Consumer({ ...reading, isolationLevel: "read_committed", autoOffsetReset: "earliest" }),
   });
 }
