@@ -1,5 +1,6 @@
 // `kafka-streams-groups`: lists, describes, resets and deletes groups of Kafka Streams applications.
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
+import { offsetCopiesTopic } from "@blumfeld/core/model";
 import { byPartition, type Place } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { collect } from "@blumfeld/terminal/connection/flags";
@@ -143,7 +144,8 @@ async function reset(
     planned.push([group, inFile?.get(group.groupId) ?? (await newPlaces(admin, group, flags))]);
   for (const [group, places] of flags.execute === true ? planned : []) {
     for (const { error } of await admin.alterGroupOffsets(group.groupId, places)) if (error !== null) throw error;
-    const topics = flags.deleteAllInternalTopics === true ? internalTopics(group) : flags.deleteInternalTopic;
+    const topics =
+      flags.deleteAllInternalTopics === true ? await allInternalTopics(admin, [group]) : flags.deleteInternalTopic;
     if (topics.length > 0) for (const { error } of await admin.deleteTopics(topics)) if (error !== null) throw error;
   }
   const rows = planned.flatMap(([{ groupId }, places]) =>
@@ -200,10 +202,17 @@ async function remove(
   const names = `('${groups.map(({ groupId }) => groupId).join("', '")}')`;
   io.out(`Deletion of requested streams groups ${names} was successful.\n`);
   if (flags.deleteAllInternalTopics !== true) return;
-  const topics = groups.flatMap(internalTopics);
+  const topics = await allInternalTopics(admin, groups);
   if (topics.length === 0) return;
   for (const { error } of await admin.deleteTopics(topics)) if (error !== null) throw error;
   io.out(`Deletion of associated internal topics of the streams groups ${names} was successful.\n`);
+}
+
+/** Includes the copies of the offsets, which no topology names. An application would otherwise continue at them. */
+async function allInternalTopics(admin: Admin, groups: readonly StreamsGroupDescription[]): Promise<string[]> {
+  const existing = new Set((await admin.listTopics()).map(({ name }) => name));
+  const copies = groups.map(({ groupId }) => offsetCopiesTopic(groupId)).filter((name) => existing.has(name));
+  return [...groups.flatMap(internalTopics), ...copies];
 }
 
 /**
