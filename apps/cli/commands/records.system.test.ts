@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Admin } from "@blumfeld/client";
 import type { CliIo } from "@blumfeld/terminal/io";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { letTimePass } from "@blumfeld/testing/support/real-time.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -14,7 +15,7 @@ let broker: RunningBroker;
 let folder: string;
 
 beforeAll(async () => {
-  broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0 });
+  broker = await startBroker({ storage: "memory", host: "127.0.0.1", port: 0, properties: keepsOldRecords });
   folder = mkdtempSync(join(tmpdir(), "blumfeld-records-"));
   const admin = new Admin({ bootstrapServers: broker.bootstrap });
   const topics = ["lines", "copies", "numbers", "group", "ends"].map((name) => ({ name, partitions: 3 }));
