@@ -5,6 +5,7 @@ import { changedSchema, dayMs, isLogical, keepingNulls } from "@blumfeld/connect
 import { type AvroCompression, ContainerWriter } from "@blumfeld/file-formats/avro-container";
 import { type AvroCodec, parseAvro } from "@blumfeld/schemas";
 import { storedDecimal } from "./decimals.ts";
+import { withFloatDefaults } from "./float-defaults.ts";
 import { type ObjectEncoder, type ObjectFormat, UnfitValue } from "./format.ts";
 
 /**
@@ -64,7 +65,7 @@ function withoutNegativeScale(part: Schema): Schema {
 
 function prepare(schema: Schema): Prepared {
   try {
-    const text = avroTextOf(changedSchema(schema, withoutNegativeScale), avroMapping);
+    const text = withFloatDefaults(avroTextOf(changedSchema(schema, withoutNegativeScale), avroMapping));
     const convert = avroForm(keepingNulls(schema), { changesNames: true, logicalForm });
     return { text, codec: parseAvro(text).codec({ logicalTypes: false }), convert };
   } catch (error) {
