@@ -35,14 +35,21 @@ export function withoutTypes(program: string): string {
   return transformSync(program, { loader: "ts", format: "esm", target: "node20" }).code;
 }
 
-/** Runs Node.js in the project. Returns all its output, and a last line if it did not end well within a minute. */
+/** The client warns of each program's first dead letter. No page can quote that, because it has the process id. */
+const deadLetterWarning =
+  /^\(node:\d+\) KafkaClientWarning: a message has failed, and was written to the dead-letter topic .*\n\{.*\}\n(\(Use .*\n)?/gm;
+
+/** Runs Node.js in the project. Returns its other output, and a last line if it did not end well within a minute. */
 export async function printedBy(
   project: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): Promise<string> {
   const { code, output, timedOut } = await run(process.execPath, args, { cwd: project, env, deadlineMs: 60_000 });
-  return output + (timedOut ? "did not end within a minute\n" : code === 0 ? "" : `ended with code ${code}\n`);
+  return (
+    output.replace(deadLetterWarning, "") +
+    (timedOut ? "did not end within a minute\n" : code === 0 ? "" : `ended with code ${code}\n`)
+  );
 }
 
 interface Servers {
