@@ -26,6 +26,7 @@ const notQuick = [...excluded, ...long, ...system];
 const apart = [
   "apps/console/page/lib/first-answers.test.ts",
   "apps/console/page/records/reader.test.ts",
+  "apps/kafka-tools/commands/kafka-streams-groups.test.ts",
   "apps/server/no-native.test.ts",
   "apps/server/schema-validation/shared-records.test.ts",
   "apps/server/schema-validation/stuck-check.test.ts",

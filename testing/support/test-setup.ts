@@ -6,3 +6,5 @@ import { testSeed } from "./test-seeds.ts";
 
 fc.configureGlobal({ seed: testSeed });
 if (/\.(system\.test|sim)\.ts$/.test(expect.getState().testPath ?? "")) afterAll(hastenHousekeeping());
+// Files share processes, and a command that an earlier file has run may have left its exit code.
+process.exitCode = undefined;

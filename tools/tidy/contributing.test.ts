@@ -10,8 +10,11 @@ const namesIn = (text: string, pattern: RegExp): string[] =>
   Array.from(text.matchAll(pattern), ([, name = ""]) => name);
 
 test("CONTRIBUTING.md names every script of package.json that a contributor runs, and no other", () => {
-  // npm runs `prepare` by itself.
-  const scripts = Object.keys(JSON.parse(read("package.json")).scripts).filter((name) => name !== "prepare");
+  // npm runs `prepare` by itself, and the aliases after the comment are only for users of earlier releases.
+  const all = Object.keys(JSON.parse(read("package.json")).scripts);
+  const scripts = all
+    .slice(0, all.indexOf("// aliases that releases have offered"))
+    .filter((name) => name !== "prepare");
   const named = namesIn(page, /`npm (?:run |(?=start|test))([a-z:]+)/g);
   expect(new Set(named)).toEqual(new Set(scripts));
 });

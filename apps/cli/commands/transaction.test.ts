@@ -95,7 +95,13 @@ test("a transaction that no coordinator knows of is found hanging, and ended", a
   const connection = await WireConnection.open(broker.port);
   // Write a transactional record without sending AddPartitionsToTxn first. No coordinator knows this transaction, so none will end it. Brokers refuse such a
   // write if transaction verification is on.
-  const records = makeBatch(["lost"], { producerId: 77, producerEpoch: 3, baseSequence: 0, transactional: true });
+  const records = makeBatch(["lost"], {
+    producerId: 77,
+    producerEpoch: 3,
+    baseSequence: 0,
+    transactional: true,
+    timestampMs: Date.now() - 3_600_000,
+  });
   const produced = await connection.ask(ApiKey.Produce, 11, {
     transactionalId: "gone",
     acks: -1,
