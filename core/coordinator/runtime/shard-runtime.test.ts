@@ -190,7 +190,9 @@ describe("a shard's state", () => {
             case "lose": {
               const keep = committed + Math.floor((log.endOffset - committed) * step.share);
               runtime.flush();
-              log.batches = log.batches.filter(({ endOffset }) => endOffset <= keep);
+              // No log loses committed records, so a batch stays even if only its beginning is committed.
+              const isCommitted = (at: number): boolean => (log.batches[at - 1]?.endOffset ?? 0) < committed;
+              log.batches = log.batches.filter(({ endOffset }, at) => endOffset <= keep || isCommitted(at));
               runtime.onAppendLost(log.endOffset, ErrorCode.KAFKA_STORAGE_ERROR);
               break;
             }
