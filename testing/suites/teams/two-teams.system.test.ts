@@ -82,11 +82,15 @@ test(
         ["topic", "list"],
         ["group", "list"],
         ["connector", "list"],
-        ["lake", "status"],
         ["sql", "jobs"],
         ["ksql", "SHOW QUERIES"],
       ])
         expect(await start.must(member, list), list.join(" ")).not.toMatch(other);
+      // The lake's tutorial ends by deleting its source, and the status must say so.
+      const isStale = tutorials.includes("database-to-duckdb");
+      const lake = await start.blum(member, ["lake", "status"]);
+      expect([lake.code, lake.output.includes("source MISSING")], lake.output).toEqual([isStale ? 1 : 0, isStale]);
+      expect(lake.output).not.toMatch(other);
     }
     const { output } = await start.blum("admin", ["doctor", "--sample", "0"]);
     expect(output).toMatch(/protection.* are only open to the brokers' super\.users/);
