@@ -5,7 +5,7 @@
 //   await cluster.nodes[0]!.start();
 import { join, resolve } from "node:path";
 import type { Broker } from "@blumfeld/broker";
-import { type Logger, randomUuid } from "@blumfeld/core/base";
+import { type Logger, OneAtATime, randomUuid } from "@blumfeld/core/base";
 import { parseBrokerSettings } from "@blumfeld/core/model/settings";
 import { brokerDisk, MemoryDisk } from "@blumfeld/host/disk";
 import { silentLogger } from "@blumfeld/host/logging";
@@ -149,7 +149,7 @@ class Node implements ClusterNode {
   readonly #planned: PlannedNode;
   readonly #parts: NodeParts;
   #running: RunningNode | null = null;
-  #changing: Promise<void> = Promise.resolve();
+  readonly #changes = new OneAtATime();
 
   constructor(planned: PlannedNode, parts: NodeParts) {
     this.#planned = planned;
@@ -163,11 +163,11 @@ class Node implements ClusterNode {
   }
 
   start(): Promise<void> {
-    return this.#change(() => this.#startNow());
+    return this.#changes.run(() => this.#startNow());
   }
 
   stop(): Promise<void> {
-    return this.#change(async () => {
+    return this.#changes.run(async () => {
       const running = this.#running;
       this.#running = null;
       await running?.close();
@@ -175,16 +175,9 @@ class Node implements ClusterNode {
   }
 
   abandon(): Promise<void> {
-    return this.#change(async () => {
+    return this.#changes.run(async () => {
       this.#running = null;
     });
-  }
-
-  /** Runs the node's starts and stops one after the other. If one fails, only its caller gets the error, and the next one still runs. */
-  #change(work: () => Promise<void>): Promise<void> {
-    const changed = this.#changing.then(work);
-    this.#changing = changed.catch(() => {});
-    return changed;
   }
 
   async #startNow(): Promise<void> {

@@ -2,7 +2,7 @@
 // After an unclean election, or a write with acks=1, these may be the only copy of acknowledged records.
 //
 // They are plain files, because Apache Kafka refuses a log directory with a folder that it does not know.
-import { type Disk, DiskError, type DiskFile, type Logger, mebibyte, sum } from "@blumfeld/core/base";
+import { type Disk, DiskError, type DiskFile, type Logger, mebibyte, OneAtATime, sum } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { type Offset, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 
@@ -40,7 +40,7 @@ export class SetAside {
   /** By log directory, oldest first. A directory is listed when it is first needed. */
   readonly #files = new Map<string, KeptFile[]>();
   /** One copy runs at a time, which bounds the memory and keeps the sum of the files within its bound. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #saves = new OneAtATime();
 
   constructor(parts: SetAsideParts) {
     this.#parts = parts;
@@ -48,9 +48,7 @@ export class SetAside {
 
   /** Saves as much as there is room for. Resolves with null if that is nothing, or if the disk fails. */
   save(log: PartitionLog, offset: number): Promise<SavedRecords | null> {
-    const saved = this.#last.then(() => this.#save(log, offset));
-    this.#last = saved.catch(() => {});
-    return saved;
+    return this.#saves.run(() => this.#save(log, offset));
   }
 
   async #save(log: PartitionLog, offset: number): Promise<SavedRecords | null> {

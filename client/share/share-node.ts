@@ -1,8 +1,7 @@
 // The share session with one broker (KIP-932): fetches records and sends acknowledgements, one request at a time, each with the next session epoch. If the
 // session is lost, the broker releases the records that this member has acquired in it, and other members can get them.
 
-import type { Uuid } from "@blumfeld/core/base";
-import { groupBy } from "@blumfeld/core/base";
+import { groupBy, OneAtATime, type Uuid } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { callObserver } from "../base/callbacks.ts";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
@@ -39,8 +38,7 @@ export class ShareNode {
   /** The partitions that the broker's share session contains. */
   readonly #known = new Map<string, SharePartition>();
   readonly #pending = new Map<string, { readonly where: SharePartition; readonly acks: Acknowledgements }>();
-  /** Settles when the latest request is done. The next request waits for it. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #requests = new OneAtATime();
 
   constructor(cluster: ClusterClient, options: ResolvedShareOptions, memberId: string, nodeId: number) {
     this.#cluster = cluster;
@@ -65,7 +63,7 @@ export class ShareNode {
 
   /** Fetches records of these partitions. The same request contains the acknowledgements for these partitions. Rejects if the whole request fails. */
   fetch(targets: readonly SharePartition[]): Promise<ShareFetchAnswer> {
-    return this.#inTurn(async () => {
+    return this.#requests.run(async () => {
       // Acknowledgements for partitions that are not in this fetch, because they are no longer assigned, are sent first, in a request of their own.
       const wanted = new Map(targets.map((target) => [shareKey(target), target]));
       if (this.#epoch !== epochInitial && [...this.#pending.keys()].some((key) => !wanted.has(key)))
@@ -77,11 +75,11 @@ export class ShareNode {
   /** Sends the acknowledgements. Rejects with the error of the first one that the broker refuses. */
   commit(): Promise<void> {
     if (!this.hasAcknowledgements) return Promise.resolve();
-    return this.#inTurn(() => this.#acknowledge(this.#epoch, false));
+    return this.#requests.run(() => this.#acknowledge(this.#epoch, false));
   }
 
   renew(where: SharePartition, offset: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#requests.run(async () => {
       const acks = new Acknowledgements();
       acks.set(offset, "renew");
       await this.#sendAcknowledgements([{ where, acks }], this.#epoch, true);
@@ -93,13 +91,7 @@ export class ShareNode {
     if (this.#epoch === epochInitial) return;
     const ready = this.#cluster.readyConnection(this.nodeId, "fetch");
     if (ready === null) return;
-    await this.#inTurn(() => this.#acknowledge(epochFinal, false, closeMsMax)).catch(() => {});
-  }
-
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const done = this.#last.then(work, work);
-    this.#last = done.catch(() => {});
-    return done;
+    await this.#requests.run(() => this.#acknowledge(epochFinal, false, closeMsMax)).catch(() => {});
   }
 
   async #fetch(wanted: ReadonlyMap<string, SharePartition>): Promise<ShareFetchAnswer> {

@@ -15,6 +15,7 @@ export * from "./ip-address.ts";
 export { knownByMark } from "./known-by-mark.ts";
 export * from "./limits.ts";
 export * from "./network.ts";
+export * from "./one-at-a-time.ts";
 export * from "./ports.ts";
 export * from "./prng.ts";
 export * from "./rare-branch.ts";

@@ -1,6 +1,6 @@
 // Writes a snapshot when one is due, one batch per turn of Node's event loop, and removes snapshots and log segments that exceed the retention settings. Writes
 // one snapshot at a time and never removes the newest.
-import { type Clock, type Disk, expiryNowMs, type Logger, mebibyte, type Timers } from "../base/index.ts";
+import { type Clock, type Disk, expiryNowMs, type Logger, mebibyte, OneAtATime, type Timers } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { MetadataRecordInit } from "../protocol/index.ts";
 import type { CommittedBatch, SnapshotId, SnapshotSource, Voter } from "./base/metadata-quorum.ts";
@@ -58,8 +58,7 @@ export class SnapshotKeeper {
   private bytesSinceSnapshot: number;
   private lastSnapshotMs: number;
   private writing: Promise<void> | null = null;
-  /** The last of the removals of snapshot files, which run one after another on the thread pool. Never rejects. */
-  private removal = Promise.resolve();
+  private readonly removals = new OneAtATime();
   private stopped = false;
 
   constructor(
@@ -110,8 +109,8 @@ export class SnapshotKeeper {
   private remove(id: SnapshotId): void {
     const { disk, log, logger } = this.ports;
     const snapshot = snapshotFileName(id);
-    this.removal = this.removal
-      .then(() => disk.removeAsync(`${log.path}/${snapshot}`))
+    this.removals
+      .run(() => disk.removeAsync(`${log.path}/${snapshot}`))
       .catch((error: unknown) => logger.warn({ snapshot, error: String(error) }, "cannot remove an old snapshot"));
   }
 
@@ -192,6 +191,6 @@ export class SnapshotKeeper {
   async close(): Promise<void> {
     this.stopped = true;
     await this.writing;
-    await this.removal;
+    await this.removals.settled();
   }
 }

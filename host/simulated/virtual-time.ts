@@ -1,6 +1,6 @@
 // A simulated clock and timers. Time either stands still and advances only when told to, or flows at the machine's pace and can be advanced as well.
 // Advancing calls every timer on the way in order, and completes all work that a timer causes before it calls the next.
-import type { Clock, TimerHandle, Timers } from "@blumfeld/core/base";
+import { type Clock, OneAtATime, type TimerHandle, type Timers } from "@blumfeld/core/base";
 import { systemClock } from "../process/system-clock.ts";
 import { systemTimers } from "../process/system-timers.ts";
 import { EventQueue } from "./event-queue.ts";
@@ -39,7 +39,7 @@ export class VirtualTime<Owner extends TimedProcess = TimedProcess> implements C
   #anchorMs: number | null = null;
   #alarm: { readonly atMs: number; readonly handle: TimerHandle } | null = null;
   #turnEndCount = 0;
-  #moving: Promise<unknown> = Promise.resolve();
+  readonly #moves = new OneAtATime();
   #moverCount = 0;
 
   constructor({ flows = false, startWallMs = startWallMsDefault }: VirtualTimeOptions = {}) {
@@ -206,14 +206,12 @@ export class VirtualTime<Owner extends TimedProcess = TimedProcess> implements C
     this.#moverCount++;
     const since = { atMs: this.nowMs, machineMs: systemClock.monotonicMs() };
     this.#flowOff();
-    const moved = this.#moving.then(work).finally(() => {
+    return this.#moves.run(work).finally(() => {
       this.#moverCount--;
       // If simulated time flows with the machine's clock, it never falls behind that clock, however long `work` took.
       if (this.#flows) this.#atMs = Math.max(this.#atMs, since.atMs + systemClock.monotonicMs() - since.machineMs);
       this.#flowOn();
     });
-    this.#moving = moved.catch(() => {});
-    return moved;
   }
 }
 

@@ -1,6 +1,6 @@
 // Sends a member's commits, one at a time, and refuses those of partitions that the member has lost. The partitions'
 // OffsetTrackers decide what there is to commit.
-import { rareBranch } from "@blumfeld/core/base";
+import { OneAtATime, rareBranch } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { commitChannel } from "../../base/diagnostics.ts";
@@ -37,8 +37,7 @@ export class OffsetCommitter implements MemberLink {
   readonly #revokedKeys = new Set<string>();
   /** The membership in which this member last got partitions. */
   #lastMember: GroupMetadata | null = null;
-  /** Resolves when every commit sent so far has succeeded or failed. */
-  #commitsDone: Promise<void> = Promise.resolve();
+  readonly #commits = new OneAtATime();
   #openCount = 0;
 
   constructor(context: CommitterContext) {
@@ -63,7 +62,7 @@ export class OffsetCommitter implements MemberLink {
 
   /** Resolves when the commits that were begun so far have succeeded or failed. */
   idle(): Promise<void> {
-    return this.#commitsDone;
+    return this.#commits.settled();
   }
 
   onAssigned(partitions: readonly AssignedPartition[]): void {
@@ -80,7 +79,7 @@ export class OffsetCommitter implements MemberLink {
   commit(offsets: readonly CommittedOffset[], options: CommitOptions): Promise<void> {
     const tickets = this.#beginCommit(offsets);
     const held = tickets.map(({ partition }) => partition);
-    const committed = this.#commitsDone.then(async () => {
+    const committed = this.#commits.run(async () => {
       await this.#send(offsets, held, options);
       for (const { partition, ticket } of tickets) partition.tracker.onCommitStored(ticket);
     });
@@ -88,7 +87,7 @@ export class OffsetCommitter implements MemberLink {
     const end = (): void => {
       this.#openCount--;
     };
-    this.#commitsDone = committed.then(end, end);
+    committed.then(end, end);
     return committed;
   }
 
@@ -97,7 +96,7 @@ export class OffsetCommitter implements MemberLink {
     const { cluster, membership, partitions } = this.#context;
     const late = (): Error => clientError("CLIENT_TIMEOUT", "the previous commit has not finished");
     try {
-      if (this.isBusy) await cluster.context.deadlines.within(this.#commitsDone, automaticCommitMsMax, late);
+      if (this.isBusy) await cluster.context.deadlines.within(this.#commits.settled(), automaticCommitMsMax, late);
       const uncommitted = among.filter(({ tracker }) => tracker.ownership !== "assigning" && tracker.hasUncommitted);
       const offsets = partitions.offsetsOf(uncommitted, ({ tracker }) => tracker.committable);
       await this.commit(offsets, { timeoutMs: automaticCommitMsMax });

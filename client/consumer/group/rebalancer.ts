@@ -6,7 +6,7 @@
 // If onAssigned fails, its partitions are not read, and it is called again. If onRevoked fails, nothing is committed,
 // because the program may not have saved its results. The program's next read throws either error.
 
-import { rareBranch } from "@blumfeld/core/base";
+import { OneAtATime, rareBranch } from "@blumfeld/core/base";
 import { CallbackScope, callObserver } from "../../base/callbacks.ts";
 import { rebalanceChannel } from "../../base/diagnostics.ts";
 import { clientError } from "../../base/errors.ts";
@@ -55,8 +55,8 @@ export class Rebalancer {
   listener: RebalanceListener = {};
   readonly #context: RebalancerContext;
   readonly #scope = new CallbackScope();
-  /** Resolves when the last change has ended. Changes take turns, because `close` and a repeated onAssigned bring their own. */
-  #lastChange: Promise<unknown> = Promise.resolve();
+  /** Changes take turns, because `close` and a repeated onAssigned bring their own. */
+  readonly #changes = new OneAtATime();
   #onRead: (() => void) | null = null;
   #isListenerRunning = false;
   #isRetryDue = false;
@@ -83,7 +83,7 @@ export class Rebalancer {
   }
 
   take(wanted: Partitions): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#changes.run(async () => {
       if (this.#isClosing) return;
       const added = wanted.map((where) => this.#context.partitions.add(where));
       for (const { tracker } of added) tracker.ownership = "assigning";
@@ -97,7 +97,7 @@ export class Rebalancer {
   retryAssigned(): Promise<void> {
     this.#isRetryDue = false;
     const isUnannounced = ({ tracker }: AssignedPartition): boolean => tracker.ownership === "assigning";
-    return this.#inTurn(() =>
+    return this.#changes.run(() =>
       this.#announce(this.#isClosing ? [] : this.#context.partitions.all.filter(isUnannounced)),
     );
   }
@@ -112,10 +112,10 @@ export class Rebalancer {
       });
     }
     // `close` gives up all partitions itself.
-    if (this.#isClosing) return void (await this.#lastChange);
+    if (this.#isClosing) return void (await this.#changes.settled());
     const leaving = wanted.flatMap((where) => this.#context.partitions.find(where) ?? []);
     for (const { tracker } of leaving) tracker.ownership = "revoking";
-    const failure = await this.#inTurn(() => this.#giveUp(leaving, isLost));
+    const failure = await this.#changes.run(() => this.#giveUp(leaving, isLost));
     if (failure !== null) this.#context.partitions.notify(failure.error);
   }
 
@@ -128,7 +128,7 @@ export class Rebalancer {
   /** Gives up all partitions, as in a rebalance. */
   async close(): Promise<void> {
     this.#isClosing = true;
-    const closed = this.#inTurn(() => {
+    const closed = this.#changes.run(() => {
       const { partitions } = this.#context;
       // The listener may commit the positions. The messages that the program has in hand are not known to be done.
       for (const partition of partitions.all) partitions.rewind(partition);
@@ -136,12 +136,6 @@ export class Rebalancer {
     });
     this.onRead();
     await closed;
-  }
-
-  #inTurn<Result>(change: () => Promise<Result>): Promise<Result> {
-    const result = this.#lastChange.then(change);
-    this.#lastChange = Promise.allSettled([result]);
-    return result;
   }
 
   async #announce(added: readonly AssignedPartition[]): Promise<void> {

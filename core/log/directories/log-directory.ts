@@ -1,6 +1,6 @@
 // One of a broker's log directories: its lock, its clean-shutdown file and its checkpoints. Each checkpoint names all partitions of the directory and is always
 // written as a whole.
-import { type Disk, DiskError, type DiskLock, type Logger } from "../../base/index.ts";
+import { type Disk, DiskError, type DiskLock, type Logger, OneAtATime } from "../../base/index.ts";
 import { crc32c, type Offset, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import {
   checkpointBytesMax,
@@ -34,7 +34,7 @@ export class LogDirectory {
   /** The writes of checkpoints that are in progress on the thread pool, by checkpoint name. */
   private readonly underWay = new Map<string, object>();
   private readonly files = new Map<string, ReplacedFile>();
-  private lastStartOffsetsWrite = Promise.resolve();
+  private readonly startOffsetsWrites = new OneAtATime();
 
   private readonly isLockHeld: boolean;
 
@@ -114,8 +114,7 @@ export class LogDirectory {
   /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
   writeLogStartOffsetsAsync(logs: readonly PartitionLog[]): Promise<void> {
     const write = (): Promise<void> => this.writeCheckpointAsync(logStartOffsets(logs));
-    this.lastStartOffsetsWrite = this.lastStartOffsetsWrite.then(write, write);
-    return this.lastStartOffsetsWrite;
+    return this.startOffsetsWrites.run(write);
   }
 
   writeHighWatermarksAsync(logs: readonly PartitionLog[]): Promise<void> {

@@ -1,12 +1,12 @@
 // A small file that is replaced as a whole, like by `Disk.writeFileAtomic`, but with every call on the thread pool.
 // After a crash it has either the old or the new content.
-import { type Disk, DiskError, type DiskFile } from "../../base/index.ts";
+import { type Disk, DiskError, type DiskFile, OneAtATime } from "../../base/index.ts";
 
 export class ReplacedFile {
   private readonly disk: Disk;
   private readonly isSynced: boolean;
   private readonly temporarySuffix: string;
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly replacements = new OneAtATime();
   private unfinishedCount = 0;
   private overtakenCount = 0;
   /** The temporary file that the thread pool is renaming; null if there is none. */
@@ -31,9 +31,7 @@ export class ReplacedFile {
     const isCurrent = (): boolean => this.overtakenCount === overtakenCount && isWanted();
     const replace = (): Promise<boolean> => this.replace(path, bytes, isCurrent).finally(() => this.unfinishedCount--);
     this.unfinishedCount++;
-    const replaced = this.last.then(replace, replace);
-    this.last = replaced;
-    return replaced;
+    return this.replacements.run(replace);
   }
 
   /**

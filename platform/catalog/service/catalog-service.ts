@@ -1,6 +1,6 @@
 // The catalog as a service. Every instance answers reads; one is elected to write, and fences those before it.
 
-import { assert, unlessAborted } from "@blumfeld/core/base";
+import { assert, OneAtATime, unlessAborted } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import {
   defineService,
@@ -151,7 +151,7 @@ class ChangeQueue {
   readonly #topic: TopicTable;
   /** The generation in which this instance has fenced all other writers. Null after a write with an unknown outcome. */
   #claimedGeneration: number | null = null;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new OneAtATime();
 
   constructor(context: Context, topic: TopicTable) {
     this.leadership = new Leadership(context.timers);
@@ -207,8 +207,7 @@ class ChangeQueue {
       this.#claimedGeneration = leader.generation;
       return run();
     };
-    this.#lastChange = this.#lastChange.then(turn, turn);
-    return this.#lastChange;
+    return this.#changes.run(turn);
   }
 }
 

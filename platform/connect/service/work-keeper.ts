@@ -1,12 +1,11 @@
 // Makes this worker run the connectors and tasks that the group's leader has assigned to it. Each connector and task has a queue of its own, so that one that
 // takes long to start or stop delays no other.
-import { backoffMs, type Logger, sleep, type Timers } from "@blumfeld/core/base";
+import { backoffMs, type Logger, OneAtATimePerKey, sleep, type Timers } from "@blumfeld/core/base";
 import type { Config } from "../api/connector.ts";
 import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts";
 import type { Membership } from "../herder/membership.ts";
 import { planWork, type Running } from "../herder/plan.ts";
 import { connectorItem, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
-import { OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
 import { TaskSuperseded } from "../runtime/base/task-control.ts";
 import type { ConnectRuntime, TaskId, TaskStart } from "../runtime/runtime.ts";
 

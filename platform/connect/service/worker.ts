@@ -1,7 +1,7 @@
 // A worker of Kafka Connect: carries out what users request through the REST API, writes changed configurations to the config topic if it leads the group, and
 // keeps its share of the connectors and tasks running.
 
-import type { Clock, Logger, Random, Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, OneAtATime, OneAtATimePerKey, type Random, type Timers } from "@blumfeld/core/base";
 import type { NoticeStore } from "@blumfeld/service/notices";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import * as changes from "../herder/changes.ts";
@@ -9,7 +9,6 @@ import type { ClusterConfig, ConnectorEntry } from "../herder/cluster-config.ts"
 import { Membership } from "../herder/membership.ts";
 import { partsToRestart } from "../herder/plan.ts";
 import { connectorItem, connectorOf, isTask, taskItem, taskOf, type WorkItem } from "../herder/work.ts";
-import { OneAtATime, OneAtATimePerKey } from "../runtime/base/one-at-a-time.ts";
 import { sinkOffsetsByName } from "../runtime/connector-offsets-api.ts";
 import type { ConnectRuntime, PassingNotice, RuntimeListener, TargetState, TaskId } from "../runtime/runtime.ts";
 import type { ConfigRecord, RestartRequest } from "../topics/config-records.ts";

@@ -1,5 +1,5 @@
 // A table in a catalog: loads it, and commits to it. A commit that conflicts with another writer's is tried again.
-import { backoffMs, rareBranch, sleep, withJitter } from "@blumfeld/core/base";
+import { backoffMs, OneAtATime, rareBranch, sleep, withJitter } from "@blumfeld/core/base";
 import {
   type Commit,
   CommitConflict,
@@ -39,10 +39,10 @@ export class Table {
   readonly #ports: TablePorts;
   readonly #cache: ManifestCache = new Map();
   /**
-   * The end of the queue of commits. The writer's and those of maintenance run one at a time, so that frequent commits
+   * The writer's commits and those of maintenance run one at a time, so that frequent commits
    * cannot starve a merge.
    */
-  #lastCommit: Promise<unknown> = Promise.resolve();
+  readonly #commits = new OneAtATime();
   /** The last search for an expired ancestor. The ancestors of a snapshot never change. */
   #expiredSearch: { readonly from: SnapshotId; readonly expired: Snapshot } | null = null;
 
@@ -139,9 +139,7 @@ export class Table {
         await sleep(timers, withJitter(backoffMs(50, 1000, conflicts), random, 1));
       }
     };
-    const result = this.#lastCommit.then(run, run);
-    this.#lastCommit = result;
-    return result;
+    return this.#commits.run(run);
   }
 
   /** Sends the commit of a snapshot. The intent is in doubt from then on, until the outcome is certain. */

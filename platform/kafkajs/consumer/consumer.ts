@@ -1,7 +1,7 @@
 // kafkajs's consumer. Keeps subscriptions, pauses and seeks, and starts a ConsumerRun for each `run()`. Restarts after a crash, unless the program's
 // restartOnFailure forbids it.
 import { Consumer as Client, KafkaError } from "@blumfeld/client";
-import { sleep, timedOut, unlessAborted, within } from "@blumfeld/core/base";
+import { OneAtATimeUntilFailure, sleep, timedOut, unlessAborted, within } from "@blumfeld/core/base";
 import { describeGroups } from "../admin/groups.ts";
 import { singleError } from "../base/client-errors.ts";
 import { ClusterConnection, type ConnectionParts } from "../base/connection.ts";
@@ -51,8 +51,8 @@ export class ConsumerCore {
   #plan: Plan | null = null;
   #client: Client | null = null;
   #run: ConsumerRun | null = null;
-  /** Resolves when the stops and disconnects so far are done. Whatever starts something waits for it. */
-  #ended: Promise<void> = Promise.resolve();
+  /** The calls of `stop` and `disconnect`. */
+  readonly #endings = new OneAtATimeUntilFailure();
   #endingCount = 0;
 
   constructor(parts: ConnectionParts, config: ConsumerConfig, members: LocalMembers) {
@@ -72,7 +72,7 @@ export class ConsumerCore {
       await this.#connection.connect();
       this.#emit(consumerEvents.CONNECT);
     };
-    return this.#endingCount === 0 ? connect() : this.#unlessInHandler(this.#ended.then(connect));
+    return this.#endingCount === 0 ? connect() : this.#unlessInHandler(this.#endings.succeeded().then(connect));
   }
 
   disconnect(): Promise<void> {
@@ -94,7 +94,7 @@ export class ConsumerCore {
     const fromBeginning = Boolean(subscription.fromBeginning);
     const wanted = topicsOf(subscription);
     // A disconnect in progress would close the connection that the look-ups below use.
-    if (this.#endingCount > 0) await this.#unlessInHandler(this.#ended);
+    if (this.#endingCount > 0) await this.#unlessInHandler(this.#endings.succeeded());
     const names = wanted.filter((topic) => typeof topic === "string");
     const patterns = wanted.filter((topic) => topic instanceof RegExp);
     if (patterns.length > 0) {
@@ -176,7 +176,7 @@ export class ConsumerCore {
   /** Starts a run. Resolves when the member has its partitions, and also if the run crashed, because the consumer then restarts by itself. */
   async #start(plan: Plan): Promise<void> {
     const { signal } = plan.over;
-    if (this.#endingCount > 0) await this.#ended;
+    if (this.#endingCount > 0) await this.#endings.succeeded();
     if (!signal.aborted && !this.#connection.isConnected) await this.#connection.connect();
     if (signal.aborted) return;
     const { events, logger, retry } = this.#connection.parts;
@@ -241,7 +241,7 @@ export class ConsumerCore {
     const run = this.#run;
     const stopped = run?.stop();
     this.#endingCount++;
-    this.#ended = this.#ended.then(async () => {
+    return this.#endings.run(async () => {
       await stopped;
       const wasRunning = run !== null && this.#run === run;
       if (wasRunning) {
@@ -253,7 +253,6 @@ export class ConsumerCore {
       this.#endingCount--;
       if (isDisconnect) this.#emit(consumerEvents.DISCONNECT);
     });
-    return this.#ended;
   }
 
   /**

@@ -1,7 +1,7 @@
 // Carries out a change of the catalog: checks it against all stored commands, creates the topic and the subjects that
 // it needs, stores its command, and then deletes the topic and the subjects that it drops.
 
-import { backoffMs, sleep, withJitter } from "@blumfeld/core/base";
+import { backoffMs, OneAtATime, sleep, withJitter } from "@blumfeld/core/base";
 import type { AuditOutcome } from "@blumfeld/core/security";
 import { outcomeOf, type User } from "@blumfeld/service";
 import type { StoredChange } from "../api/index.ts";
@@ -43,7 +43,7 @@ export class Changes {
   readonly #queries: PersistentQueries;
   readonly #cleaner: Cleaner;
   /** The changes of one server take turns, so that only servers race. */
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new OneAtATime();
 
   constructor(parts: ServerParts, log: CommandLog, queries: PersistentQueries, cleaner: Cleaner) {
     this.#parts = parts;
@@ -127,10 +127,7 @@ export class Changes {
 
   /** Stores the command after this server's earlier changes, and then deletes the topic and subjects that it drops. */
   async #perform(user: User, prepare: Prepare): Promise<StoredChange> {
-    const stored = this.#lastChange.then(() => this.#attempt(user, prepare, 0, {}));
-    // The next change waits for this one, but does not fail with it. The error reaches the caller through `stored`.
-    this.#lastChange = stored.catch(() => {});
-    const change = await stored;
+    const change = await this.#changes.run(() => this.#attempt(user, prepare, 0, {}));
     if (change instanceof UnknownOutcome)
       throw unavailable(`${change.message}. It may take effect later: check with SHOW before you send it again.`);
     if (change.command?.terminate !== undefined) await this.#queries.stopped();

@@ -1,7 +1,7 @@
 // One instance of the registry. It answers reads from its own state. While it leads, it handles writes one after the other; otherwise it forwards them to the
 // leader.
 import { KafkaError } from "@blumfeld/client";
-import { type Clock, errorMessage, type Timers } from "@blumfeld/core/base";
+import { type Clock, errorMessage, OneAtATime, type Timers } from "@blumfeld/core/base";
 import {
   forward,
   forwardHeader,
@@ -43,8 +43,8 @@ const tooLargeCodes: ReadonlySet<string> = new Set(["CLIENT_RECORD_TOO_LARGE", "
 
 export class RegistryNode {
   readonly #parts: RegistryNodeParts;
-  /** Resolves when the previous write has ended. Each write must see what the one before has changed. */
-  #writes: Promise<unknown> = Promise.resolve();
+  /** Each write must see what the one before has changed. */
+  readonly #writes = new OneAtATime();
 
   constructor(parts: RegistryNodeParts) {
     this.#parts = parts;
@@ -124,7 +124,7 @@ export class RegistryNode {
 
   #write(route: Route, call: Call, leading: AbortSignal, recheck: () => unknown): Promise<Decision<unknown>> {
     const { ports, registry, writeMsMax } = this.#parts;
-    const written = this.#writes.then(async () => {
+    return this.#writes.run(async () => {
       await recheck();
       const bounded = (): AbortSignal => AbortSignal.any([leading, AbortSignal.timeout(writeMsMax)]);
       let signal = bounded();
@@ -144,8 +144,6 @@ export class RegistryNode {
         throw refusals.storeFailed(errorMessage(error));
       }
     });
-    this.#writes = written.catch(() => {});
-    return written;
   }
 }
 

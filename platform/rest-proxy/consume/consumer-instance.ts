@@ -2,7 +2,15 @@
 // time would divide the records between them.
 
 import type { CommittedOffset, RebalanceListener, TopicPartitionInput } from "@blumfeld/client";
-import { type Clock, housekeepingMs, type Logger, type TimerHandle, type Timers, within } from "@blumfeld/core/base";
+import {
+  type Clock,
+  housekeepingMs,
+  type Logger,
+  OneAtATime,
+  type TimerHandle,
+  type Timers,
+  within,
+} from "@blumfeld/core/base";
 import { javaPattern } from "@blumfeld/core/java";
 import { HttpError, type User } from "@blumfeld/service";
 import { refusal, restCodes } from "../base/errors.ts";
@@ -50,7 +58,7 @@ export class ConsumerInstance {
   #matched: readonly string[] = [];
   #matchedMs = 0;
   #isAssigned = false;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #requests = new OneAtATime();
   #waitingCount = 0;
   #commitTimer: TimerHandle | null = null;
   #idleTimer: TimerHandle | null = null;
@@ -72,17 +80,15 @@ export class ConsumerInstance {
       throw new HttpError(429, `${restLimits.instanceRequestsMax} requests wait for this consumer instance already`);
     this.#waitingCount++;
     this.#idleTimer?.cancel();
-    const before = this.#last;
-    let end = (): void => {};
-    this.#last = new Promise<void>((resolve) => {
-      end = () => {
-        this.#waitingCount--;
-        this.usedMs = this.parts.clock.monotonicMs();
-        if (this.#waitingCount === 0) this.#rest();
-        resolve();
-      };
+    const release = await new Promise<() => void>((begin) => {
+      void this.#requests.run(() => new Promise<void>((ended) => begin(ended)));
     });
-    await before;
+    const end = (): void => {
+      this.#waitingCount--;
+      this.usedMs = this.parts.clock.monotonicMs();
+      if (this.#waitingCount === 0) this.#rest();
+      release();
+    };
     if (!this.#isClosed) return end;
     end();
     throw notFound();
@@ -214,7 +220,7 @@ export class ConsumerInstance {
     this.#commitTimer = this.parts.timers.after(autoCommitMs, () => {
       this.#commitTimer = null;
       // Wait for a read that may be in progress: its records can be committed only when its whole response has gone out.
-      void this.#last.then(() => this.#commitOwn(feed));
+      void this.#requests.settled().then(() => this.#commitOwn(feed));
     });
   }
 
@@ -222,7 +228,7 @@ export class ConsumerInstance {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    await this.#last;
+    await this.#requests.settled();
     this.#idleTimer?.cancel();
     if (this.#feed !== null) await this.#commitOwn(this.#feed);
     await this.#closeConsumer();

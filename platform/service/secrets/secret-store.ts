@@ -2,7 +2,7 @@
 // topic, encrypted with a key that only the services have. No method gives a value to anything but its users' work.
 //
 //   shop-db   {"owner":"ana","changedBy":"ana","changedMs":1798…,"key":"5f0c19aa","value":"BASE64"}
-import { secretNamePattern, shellWord } from "@blumfeld/core/base";
+import { OneAtATime, secretNamePattern, shellWord } from "@blumfeld/core/base";
 import { nonceBytes, open, seal } from "@blumfeld/host/security";
 import { HttpError } from "../http/http-error.ts";
 import type { User } from "../login/user.ts";
@@ -53,7 +53,7 @@ export class SecretStore {
   readonly #secrets = new Map<string, StoredSecret>();
   /** Opened at the first use, so that a service whose users store no secret needs neither the topic nor a key. */
   #table: Promise<TopicTable> | null = null;
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new OneAtATime();
 
   constructor(parts: SecretStoreParts) {
     this.#parts = parts;
@@ -122,9 +122,7 @@ export class SecretStore {
   /** Changes take turns, so that two users cannot both find a name free. */
   #change<Result>(user: User, work: (rights: UserRights, table: TopicTable) => Promise<Result>): Promise<Result> {
     const turn = async (): Promise<Result> => work(await this.#parts.rights.withEntriesOf(user), await this.#current());
-    const result = this.#lastChange.then(turn, turn);
-    this.#lastChange = result;
-    return result;
+    return this.#changes.run(turn);
   }
 
   async #current(): Promise<TopicTable> {

@@ -7,6 +7,7 @@ import {
   type RecordMetadata,
   TransactionError,
 } from "@blumfeld/client";
+import { OneAtATime } from "@blumfeld/core/base";
 
 /** Brokers forget a transactional id that was not used for `transactional.id.expiration.ms`. */
 const isExpired = (error: unknown): boolean =>
@@ -23,7 +24,7 @@ export class TableWriter {
   #fencing: KafkaError | null = null;
   #producer: Producer | null = null;
   /** Resolves when the previous transaction has ended, because a producer can have only one at a time. */
-  #transactions: Promise<unknown> = Promise.resolve();
+  readonly #transactions = new OneAtATime();
 
   /** `lastTransactionOffset` reads the topic to its end, and returns the offset of the last record of a transaction. */
   constructor(
@@ -54,9 +55,7 @@ export class TableWriter {
     const list = records.map((record) => ({ ...record, topic: this.#topic }));
     const producer = this.#open();
     if (this.#transactionalId === undefined) return producer.send(list);
-    const written = this.#transactions.then(() => this.#writeTransaction(producer, list));
-    this.#transactions = written.catch(() => {});
-    return written;
+    return this.#transactions.run(() => this.#writeTransaction(producer, list));
   }
 
   async close(): Promise<void> {

@@ -44,7 +44,7 @@ test("Statements that wait while their session is closed do not start", async ()
   submit(session, "CREATE TABLE endless (n INT) WITH ('connector' = 'datagen')");
   submit(session, "SELECT * FROM endless");
   await sessions.close(handle);
-  await session.previous;
+  await session.starts.settled();
   expect(engine.jobs.all()).toEqual([]);
 });
 
@@ -53,7 +53,7 @@ test("An operation that was canceled before its start stays canceled, and starts
   for (const text of ["SELECT nothing", "CREATE TABLE t (n INT) WITH ('connector' = 'blackhole')"]) {
     const operation = session.operations.get(submit(session, text))!;
     operation.status = "CANCELED";
-    await session.previous;
+    await session.starts.settled();
     expect(operation.status).toBe("CANCELED");
   }
   await expect(session.runner.execute("DESCRIBE t")).rejects.toThrow("There is no table");

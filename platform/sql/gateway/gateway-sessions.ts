@@ -2,7 +2,7 @@
 // to fetch.
 
 import { randomUUID } from "node:crypto";
-import type { Logger } from "@blumfeld/core/base";
+import { type Logger, OneAtATime } from "@blumfeld/core/base";
 import type { ServiceContext, User, UserRights } from "@blumfeld/service";
 import { SqlError } from "../errors.ts";
 import type { Execution, StatementRunner } from "../session/execution.ts";
@@ -34,8 +34,8 @@ export interface GatewaySession {
   /** The length of its settings, and of the statements that have defined something in it. */
   heldCharacters: number;
   lastUsedMs: number;
-  /** Resolves when the statement submitted last has started or was refused. The next one waits for this. */
-  previous: Promise<unknown>;
+  /** A statement waits until the one before it has started or was refused. */
+  readonly starts: OneAtATime;
 }
 
 export interface GatewaySessionsOptions {
@@ -85,7 +85,7 @@ export class GatewaySessions {
       operations: new Map(),
       heldCharacters,
       lastUsedMs: this.#options.now(),
-      previous: Promise.resolve(),
+      starts: new OneAtATime(),
     });
     return handle;
   }
@@ -164,12 +164,12 @@ export function submit(session: GatewaySession, text: string): string {
       new SqlError("run", `The session has ${operationCountMax} operations. Close those that are done.`),
     );
   }
-  const started = session.previous.then(() => {
+  const started = session.starts.run(() => {
     if (operation.status === "CANCELED") throw new SqlError("run", "The statement was canceled before it started.");
     return session.runner.execute(text);
   });
   const operation: Operation = { started, characters: text.length, status: "RUNNING", pages: null };
-  session.previous = started.then(
+  started.then(
     (execution) => {
       operation.pages = new ResultPages(execution);
       if (operation.status === "RUNNING") operation.status = "FINISHED";

@@ -1,5 +1,7 @@
 // The pages of a statement's result, which clients ask for by number. Only the next page and the one before it are available: a client can repeat a request
 // whose answer was lost.
+
+import { OneAtATime } from "@blumfeld/core/base";
 import type { Execution, ResultChange } from "../session/execution.ts";
 
 /** How many rows a page has at most, and for how many ms a request waits for the first row. */
@@ -14,7 +16,7 @@ export class ResultPages {
   #next = 0;
   #last: Page = [];
   #failed: Promise<Page> | null = null;
-  #taking: Promise<unknown> = Promise.resolve();
+  readonly #requests = new OneAtATime();
 
   constructor(execution: Execution) {
     this.#execution = execution;
@@ -25,9 +27,7 @@ export class ResultPages {
    * @throws Error if the number is that of any other page.
    */
   page(number: number): Promise<Page> {
-    const page = this.#taking.then(() => this.#page(number));
-    this.#taking = page.catch(() => {});
-    return page;
+    return this.#requests.run(() => this.#page(number));
   }
 
   async #page(number: number): Promise<Page> {

@@ -1,7 +1,7 @@
 // One run of a job: writes the results and takes checkpoints, while its subtasks read the sources and compute. After a failure, the next run continues from the
 // last checkpoint, and the results are the same as without the failure.
 
-import { type Logger, type TimerHandle, unlessAborted } from "@blumfeld/core/base";
+import { type Logger, OneAtATime, type TimerHandle, unlessAborted } from "@blumfeld/core/base";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
@@ -64,7 +64,7 @@ export class JobRun {
   #onOpened!: () => void;
   #isOpen = false;
   #running: Promise<RunEnd> | null = null;
-  #checkpointing: Promise<void> = Promise.resolve();
+  readonly #checkpointing = new OneAtATime();
   #hasFailed = false;
   #hasReadAll = false;
   #progress: JobProgress = { checkpoint: 0, checkpointedMs: 0, checkpointTookMs: 0 };
@@ -146,14 +146,7 @@ export class JobRun {
 
   /** Takes a checkpoint, and does `work` before the query goes on. Resolves when everything that the query had read is part of the checkpoint. */
   checkpoint(work: (() => Promise<void>) | null = null): Promise<void> {
-    return this.#inTurn(() => this.#checkpoint(work, false));
-  }
-
-  /** Takes a checkpoint when those before it have ended. */
-  #inTurn(checkpoint: () => Promise<void>): Promise<void> {
-    const taken = this.#checkpointing.then(checkpoint);
-    this.#checkpointing = taken.catch(() => {});
-    return taken;
+    return this.#checkpointing.run(() => this.#checkpoint(work, false));
   }
 
   /** Gives the other subtasks the present login of the job's user. */
@@ -179,7 +172,7 @@ export class JobRun {
       if (this.#options.plan.sources.some(({ isAwaited }) => isAwaited)) repeated.push(this.#watchWatermark());
       await Promise.all([this.#own.run(savedOf), this.#others?.untilAllIsRead()]);
       this.#hasReadAll = true;
-      await this.#inTurn(() => this.#checkpoint(null, true));
+      await this.#checkpointing.run(() => this.#checkpoint(null, true));
       return "finished";
     } catch (error) {
       // `stop` and `cancel` also make the reading fail, but they abort the signal first. If the signal is aborted, `fail` does nothing. So the run counts as
@@ -193,7 +186,7 @@ export class JobRun {
       for (const timer of repeated) timer.cancel();
       // The next run uses the same state, files and transactional ids. So everything that this run has begun must have ended.
       await Promise.all([this.#own.close(), this.#others?.close()]);
-      await this.#checkpointing;
+      await this.#checkpointing.settled();
       await this.#sinks.close();
       this.#own.memory.release();
     }

@@ -1,7 +1,7 @@
 // Runs the statements of one session, and the jobs that they start, in this process.
 
 import { createHash } from "node:crypto";
-import { type Clock, type Disk, type Logger, type Random, sleep, type Timers } from "@blumfeld/core/base";
+import { type Clock, type Disk, type Logger, OneAtATime, type Random, sleep, type Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import { storedSecretsIn, withoutStatementSecrets } from "../catalog/secret-options.ts";
 import type { Connectors } from "../connectors/index.ts";
@@ -103,8 +103,8 @@ export class LocalRunner implements StatementRunner {
   readonly #open = new Set<Execution>();
   /** The places of the functions that the statement planned last calls. */
   readonly #modules = new Set<string>();
-  /** Settles when the statements so far have started. Nothing may change between a guard's check and its statement. */
-  #turn: Promise<unknown> = Promise.resolve();
+  /** Nothing may change between a guard's check and the start of its statement. */
+  readonly #starts = new OneAtATime();
   readonly #remote: RemoteCatalogs;
   readonly #applier: JobApplier;
   #isClosed = false;
@@ -184,9 +184,7 @@ export class LocalRunner implements StatementRunner {
   }
 
   #runInTurn(statement: Statement): Promise<Execution> {
-    const started = this.#turn.then(() => this.#runAsUser(statement));
-    this.#turn = started.catch(() => {});
-    return started;
+    return this.#starts.run(() => this.#runAsUser(statement));
   }
 
   async #runAsUser(given: Statement): Promise<Execution> {

@@ -5,7 +5,7 @@
 // `layers.ts` does all this. Here are the commits, and what happens when the disk fails.
 //
 // After `kill -9` the store has its runs and the commits of the log: contents and offsets always fit together.
-import { DiskError, type DiskFile, mebibyte } from "@blumfeld/core/base";
+import { DiskError, type DiskFile, mebibyte, OneAtATime } from "@blumfeld/core/base";
 import {
   checkAll,
   checkKey,
@@ -45,7 +45,7 @@ export class DiskStore extends PartReader implements StateStore {
    */
   #hasUnlogged = false;
   #failure: Error | null = null;
-  #flushing: Promise<void> = Promise.resolve();
+  readonly #flushes = new OneAtATime();
   /**
    * Only with `isOnlyCopy`: the number of the oldest commit log that a restart would need. This log and the later ones must not be removed before the next
    * `flush`.
@@ -159,9 +159,7 @@ export class DiskStore extends PartReader implements StateStore {
   flush(): Promise<void> {
     if (!this.#settings.isOnlyCopy) return this.#flush();
     // Flushes run one after the other. Otherwise an earlier one could end last, and put its older manifest in the place of the newer one.
-    const flushed = this.#flushing.then(() => this.#flush());
-    this.#flushing = flushed.catch(() => {});
-    return flushed;
+    return this.#flushes.run(() => this.#flush());
   }
 
   async #flush(): Promise<void> {

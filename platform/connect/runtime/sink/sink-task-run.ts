@@ -6,11 +6,11 @@
 //   the end              flush, commit, close. What `put` has not accepted is not committed
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
 import type { Message, Subscription } from "@blumfeld/client";
+import { OneAtATime } from "@blumfeld/core/base";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
 import type { SinkRecord } from "../../api/record.ts";
 import type { SinkPipeline } from "../../pipeline/pipeline.ts";
-import { OneAtATime } from "../base/one-at-a-time.ts";
 import { nextTurn, Turns } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
 import { throwRetriable } from "../base/task-notices.ts";

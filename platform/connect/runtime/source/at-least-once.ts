@@ -1,7 +1,7 @@
 // Delivers a source's records at least once: offsets are stored every `offset.flush.interval.ms`, and only those whose records Kafka has. After a crash the
 // records since the last flush come again.
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, SendListError } from "@blumfeld/client";
-import { isCollateral, Resender, type TimerHandle, within } from "@blumfeld/core/base";
+import { isCollateral, OneAtATimeUntilFailure, Resender, type TimerHandle, within } from "@blumfeld/core/base";
 import type { SourceOffset } from "../../api/connector.ts";
 import type { WrittenPlace } from "../../api/record.ts";
 import type { TaskControl } from "../base/task-control.ts";
@@ -50,7 +50,7 @@ export class AtLeastOnce implements SourceDelivery {
   #activeBytes = 0;
   #failure: { readonly error: unknown } | null = null;
   #stored: readonly SourceOffset[] = noOffsets;
-  #flushing: Promise<void> = Promise.resolve();
+  readonly #flushes = new OneAtATimeUntilFailure();
   #timer: TimerHandle | null = null;
   #isClosed = false;
   /** Called when sent records were acknowledged or have failed, so that a task that waits for them goes on. */
@@ -101,7 +101,7 @@ export class AtLeastOnce implements SourceDelivery {
   async finish(): Promise<readonly SourceOffset[]> {
     this.#timer?.cancel();
     await this.#untilBelow(0);
-    await this.#flushing;
+    await this.#flushes.succeeded();
     await this.#flush();
     const stored = this.#stored;
     this.#stored = noOffsets;
@@ -113,7 +113,7 @@ export class AtLeastOnce implements SourceDelivery {
     this.#timer?.cancel();
     // Kafka may be the reason for the failure, so the wait for its answers is limited.
     await within(control.timers, flushTimeoutMs, this.#untilBelow(0));
-    await this.#flushing;
+    await this.#flushes.succeeded();
     await this.#flush();
   }
 
@@ -196,14 +196,13 @@ export class AtLeastOnce implements SourceDelivery {
   /** Waits until Kafka has all records that were sent, and stores their offsets. */
   async #flushAll(): Promise<void> {
     await this.#untilBelow(0);
-    this.#flushing = this.#flushing.then(() => this.#flush());
-    await this.#flushing;
+    await this.#flushes.run(() => this.#flush());
   }
 
   #armFlush(): void {
     const { control, flushIntervalMs } = this.#options;
     this.#timer = control.timers.after(flushIntervalMs, () => {
-      this.#flushing = this.#flushing.then(async () => {
+      void this.#flushes.run(async () => {
         await this.#flush();
         if (!this.#isClosed && !control.signal.aborted) this.#armFlush();
       });

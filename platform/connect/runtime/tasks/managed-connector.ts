@@ -1,7 +1,7 @@
 // The life of a connector on the one worker that has it: started while its target is STARTED, closed while it is PAUSED or STOPPED, and started again after a
 // failure. Changes happen one after another, in the order of the calls.
 
-import { type Clock, type Logger, sleep, type Timers } from "@blumfeld/core/base";
+import { type Clock, type Logger, OneAtATime, sleep, type Timers } from "@blumfeld/core/base";
 import type { Owner } from "@blumfeld/service";
 import type {
   Config,
@@ -10,7 +10,6 @@ import type {
   SourceConnector,
   StartedConnector,
 } from "../../api/connector.ts";
-import { OneAtATime } from "../base/one-at-a-time.ts";
 import {
   actingAs,
   checkPlaces,

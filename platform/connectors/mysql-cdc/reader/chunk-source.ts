@@ -1,5 +1,7 @@
 // Reads the chunks of an incremental snapshot. Before and after each chunk, writes a mark into the signal table, so that the connector finds both marks in the
 // binlog. The values of keys are kept as SQL literals.
+
+import { OneAtATime } from "@blumfeld/core/base";
 import { type ChunkRequest, type ChunkSource, type KeyTexts, type Table, windowMarks } from "../../cdc/index.ts";
 import type { ServerConnection, TextRow } from "../protocol/connection.ts";
 import type { ColumnDefinition, TableDefinition } from "../tables/definitions.ts";
@@ -30,8 +32,7 @@ export function chunkSource(options: ChunkSourceOptions): ChunkSource {
 class MysqlChunkSource implements ChunkSource {
   readonly #options: ChunkSourceOptions;
   #connection: Promise<ServerConnection> | null = null;
-  /** Resolves when the server has answered the last statement. */
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queries = new OneAtATime();
   /** When the last window of an incremental snapshot was opened, as the JSON text of a signal's field: a time in quotes, or `null`. */
   #openedAt = "null";
 
@@ -44,13 +45,12 @@ class MysqlChunkSource implements ChunkSource {
    * find a mark of the snapshot in the binlog before the server has answered the INSERT that wrote the mark, and the snapshot then begins with its next chunk.
    */
   #rows(sql: string): Promise<TextRow[]> {
-    const answer = this.#last.then(async () => {
+    const answer = this.#queries.run(async () => {
       this.#connection ??= this.#open();
       const rows: TextRow[] = [];
       for await (const batch of (await this.#connection).rows(sql)) for (const row of batch) rows.push(row);
       return rows;
     });
-    this.#last = answer.catch(() => {});
     return answer.catch((error: unknown) => {
       throw explained(error, null);
     });

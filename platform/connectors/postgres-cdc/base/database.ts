@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { type Config, RetriableError } from "@blumfeld/connect";
+import { OneAtATime } from "@blumfeld/core/base";
 import type { Client } from "pg";
 import type { DatabaseUrl } from "../../jdbc/base/url.ts";
 import { DatabaseError } from "../../jdbc/dialect/dialect.ts";
@@ -147,7 +148,7 @@ export class Session {
   /** How many digits the currency of the database has after the point. The session prints money as if it had two. */
   readonly moneyDigits: number;
   readonly #explain: (error: unknown) => Error;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #queries = new OneAtATime();
 
   constructor(client: Client, version: number, explain: (error: unknown) => Error, moneyDigits = 2) {
     this.client = client;
@@ -166,11 +167,13 @@ export class Session {
 
   /** Runs `work` alone: other queries on this connection wait until it has ended. */
   alone<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(work).catch((error: unknown) => {
-      throw this.#explain(error);
+    return this.#queries.run(async () => {
+      try {
+        return await work();
+      } catch (error) {
+        throw this.#explain(error);
+      }
     });
-    this.#last = result.catch(() => {});
-    return result;
   }
 
   async close(): Promise<void> {

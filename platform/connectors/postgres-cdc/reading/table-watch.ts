@@ -2,7 +2,7 @@
 // capture. It checks when the connector starts, every few seconds, and before the first change of a table in a new
 // shape.
 import { RetriableError } from "@blumfeld/connect";
-import { assert, groupBy, sleep } from "@blumfeld/core/base";
+import { assert, groupBy, OneAtATime, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import {
   ColumnRules,
@@ -54,9 +54,9 @@ export class TableWatch {
   /** The OIDs of the tables that this run has taken for new ones, whose rows are all in the log. */
   readonly #createdOids = new Set<number>();
   #lastView: CatalogView | null = null;
-  /** The end of the latest check. Checks run one after another, because each builds on the result of the one before. */
-  #lastCheck: Promise<unknown> = Promise.resolve();
-  #lastPublishing: Promise<unknown> = Promise.resolve();
+  /** Each check builds on the result of the one before. */
+  readonly #checks = new OneAtATime();
+  readonly #publishings = new OneAtATime();
   /** After a failure that is not due to a lock, no table is added to the publication before this time. */
   #publishesFromMs = 0;
 
@@ -68,7 +68,7 @@ export class TableWatch {
 
   /** Compares the catalog with what the connector remembers. `isSnapshot`: the rows of all tables are read next. */
   check({ isSnapshot = false } = {}): Promise<void> {
-    return this.#inTurn(() => this.#check(isSnapshot));
+    return this.#checks.run(() => this.#check(isSnapshot));
   }
 
   /** Whether the database had a table of this name at the last check. */
@@ -88,7 +88,7 @@ export class TableWatch {
    * announced directly before.
    */
   onRelation(relation: RelationMessage, xid: number, previousOid: number | null): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#checks.run(async () => {
       const now = await this.#readAfter(xid, relation.oid);
       const seen = this.#lastView?.byOid.get(relation.oid);
       const isAsSeen = seen !== undefined && JSON.stringify(now.tables[0]) === JSON.stringify(seen);
@@ -102,7 +102,7 @@ export class TableWatch {
   /** Call this when the log has a change of a partition. Finds a partition that came and went between two checks. */
   onPartition(tableOid: number, partitionOid: number, xid: number): Promise<void> {
     const { resyncs } = this.#running;
-    return this.#inTurn(async () => {
+    return this.#checks.run(async () => {
       const known = [...this.#known.tables.values()].find(({ shape }) => shape?.oid === tableOid);
       if (!known?.shape || known.shape.parts.some(([oid]) => oid === partitionOid)) return;
       // The last check came after this transaction, and yet did not find the partition.
@@ -120,7 +120,7 @@ export class TableWatch {
     const shapeOf = () => resyncs.known<TableShape>()?.tables.get(tableText(id))?.shape;
     const before = shapeOf();
     if (!before?.parts.length) return null;
-    return this.#inTurn(async () => {
+    return this.#checks.run(async () => {
       await this.#readAfter(xid, before.oid);
       await this.#check(false);
       if (shapeOf()?.parts.every(([oid]) => this.#view.byOid.get(oid)?.xid === xid))
@@ -141,9 +141,7 @@ export class TableWatch {
   /** With `publication.autocreate.mode=filtered`, adds the tables to the publication that have come since the start. */
   publishNew(): Promise<void> {
     // Two at once would both add the same table, which the database refuses.
-    const done = this.#lastPublishing.then(() => this.#publishNew());
-    this.#lastPublishing = done.catch(() => {});
-    return done;
+    return this.#publishings.run(() => this.#publishNew());
   }
 
   async #publishNew(): Promise<void> {
@@ -175,13 +173,6 @@ export class TableWatch {
       }
     }
     if (isAdded) await this.check();
-  }
-
-  /** Runs `work` when all earlier work has ended, whether that has failed or not. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#lastCheck.then(work);
-    this.#lastCheck = done.catch(() => {});
-    return done;
   }
 
   get #view(): CatalogView {

@@ -1,6 +1,6 @@
 // Deletes the groups, internal topics and subjects of terminated queries and of ended push queries. It works from what
 // the cluster lists, so any server finishes what a killed one has left.
-import { backoffMs, housekeepingMs, sleep } from "@blumfeld/core/base";
+import { backoffMs, housekeepingMs, OneAtATime, sleep } from "@blumfeld/core/base";
 import { applicationIdOf, isInternalOf, pushApplicationIn } from "../base/names.ts";
 import type { CommandLog } from "../commands/command-log.ts";
 import type { ServerParts } from "./parts.ts";
@@ -14,7 +14,7 @@ export class Cleaner {
   readonly #parts: ServerParts;
   readonly #log: CommandLog;
   #interrupt = new AbortController();
-  #sweeping: Promise<unknown> = Promise.resolve();
+  readonly #sweeps = new OneAtATime();
   #running: Promise<void> | null = null;
   #isClosed = false;
 
@@ -37,10 +37,7 @@ export class Cleaner {
    * terminated queries that another server still runs.
    */
   sweep(): Promise<readonly string[]> {
-    const swept = this.#sweeping.then(() => this.#sweep());
-    // The next sweep waits for this one, but does not fail with it. The error reaches the caller through `swept`.
-    this.#sweeping = swept.catch(() => {});
-    return swept;
+    return this.#sweeps.run(() => this.#sweep());
   }
 
   async close(): Promise<void> {

@@ -2,7 +2,7 @@
 // their offsets.
 import { type Config, RetriableError, type SinkConnector, type SinkRecord, type SinkTask } from "@blumfeld/connect";
 import { type RunningConnector, startConnector } from "@blumfeld/connect/embedded";
-import { sleep, type TimerHandle } from "@blumfeld/core/base";
+import { OneAtATimeUntilFailure, sleep, type TimerHandle } from "@blumfeld/core/base";
 import { keyOfColumns, type RowKind, rowKinds } from "../../operators/index.ts";
 import type { Row } from "../../values/value.ts";
 import type { ConnectedTable, Sink, SinkHost } from "../connector.ts";
@@ -56,8 +56,8 @@ export class ConnectSink implements Sink {
   #records: SinkRecord[] = [];
   #offset = 0;
   #opening: Promise<void> = Promise.resolve();
-  /** Settles with the latest `put` of the connector's task. The next `put` waits for it, because the calls must not overlap. */
-  #putting: Promise<void> = Promise.resolve();
+  /** The calls of a connector's task must not overlap. */
+  readonly #puts = new OneAtATimeUntilFailure();
 
   constructor(table: ConnectedTable, options: ConnectSinkOptions, host: SinkHost) {
     this.#options = options;
@@ -154,7 +154,7 @@ export class ConnectSink implements Sink {
   async close(): Promise<void> {
     this.#stop.abort();
     this.#batchTimer?.cancel();
-    await Promise.allSettled([this.#opening, this.#putting]);
+    await Promise.allSettled([this.#opening, this.#puts.succeeded()]);
     try {
       await this.#task?.close?.([this.#partition]);
     } finally {
@@ -176,8 +176,7 @@ export class ConnectSink implements Sink {
   #put(): Promise<void> {
     this.#batchTimer?.cancel();
     this.#batchTimer = null;
-    this.#putting = this.#putting.then(() => this.#putRecords());
-    return this.#putting;
+    return this.#puts.run(() => this.#putRecords());
   }
 
   async #putRecords(): Promise<void> {

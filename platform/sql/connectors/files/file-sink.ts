@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { type FileHandle, mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { sum } from "@blumfeld/core/base";
+import { OneAtATimeUntilFailure, sum } from "@blumfeld/core/base";
 import { syncDirectoryAsync } from "@blumfeld/host/disk";
 import { SqlError } from "../../errors.ts";
 import { endOfInput, type RowKind } from "../../operators/index.ts";
@@ -134,8 +134,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   #markers: string[] = [];
   #replaced: string[] | null = null;
   #watermark = Number.NEGATIVE_INFINITY;
-  /** Settles when the latest write has ended. The next one waits for it. */
-  #lastWrite: Promise<void> = Promise.resolve();
+  readonly #writes = new OneAtATimeUntilFailure();
 
   constructor(table: FileTable, writing: FileWriting<Each>, name: string, now: () => number) {
     this.#table = table;
@@ -259,7 +258,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   }
 
   async close(): Promise<void> {
-    await this.#lastWrite.catch(() => {});
+    await this.#writes.succeeded().catch(() => {});
     for (const { handle } of [...this.#files.values(), ...this.#full.splice(0)]) await handle?.close();
     this.#files.clear();
   }
@@ -335,7 +334,7 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
   }
 
   #write(): Promise<void> {
-    this.#lastWrite = this.#lastWrite.then(async () => {
+    return this.#writes.run(async () => {
       for (const file of this.#files.values()) if (file.records.length > 0) await this.#append(file, false);
       for (let file = this.#full[0]; file !== undefined; file = this.#full[0]) {
         await this.#append(file, true);
@@ -344,7 +343,6 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
         this.#ended.push(this.#full.shift()!.path);
       }
     });
-    return this.#lastWrite;
   }
 
   async #append(file: OpenFile<Each>, isLast: boolean): Promise<void> {

@@ -3,6 +3,7 @@
 
 import type { SinkConnector } from "@blumfeld/connect";
 import { icebergSink } from "@blumfeld/connectors";
+import { OneAtATimeUntilFailure } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import { SqlError } from "../../errors.ts";
 import { type RowKind, rowKinds } from "../../operators/index.ts";
@@ -64,20 +65,15 @@ const asFinal = (error: unknown): unknown =>
 function icebergSinkOf(table: ConnectedTable, host: SinkHost): Sink {
   const waiting: (readonly [RowKind, Row])[] = [];
   let target: CheckpointedTable | undefined;
-  let last: Promise<unknown> = Promise.resolve();
-  const inTurn = <Result>(work: () => Promise<Result>): Promise<Result> => {
-    const result = last.then(work);
-    last = result;
-    return result;
-  };
+  const steps = new OneAtATimeUntilFailure();
   const write = (): Promise<boolean> => {
     const changes = waiting.splice(0);
-    return inTurn(() => target!.write(changes));
+    return steps.run(() => target!.write(changes));
   };
   return {
     transaction: null,
     open: (prepared) =>
-      inTurn(async () => {
+      steps.run(async () => {
         target = new (await import("./checkpointed-table.ts")).CheckpointedTable(table, host);
         await target.open(prepared).catch((error: unknown) => {
           throw prepared === null ? asFinal(error) : error;
@@ -91,12 +87,12 @@ function icebergSinkOf(table: ConnectedTable, host: SinkHost): Sink {
         ? null
         : write().then((isOverdue) => (isOverdue && host.checkpointEarly?.()) || undefined),
     async prepare() {
-      const [, prepared] = await Promise.all([write(), inTurn(() => target!.prepare())]);
+      const [, prepared] = await Promise.all([write(), steps.run(() => target!.prepare())]);
       return prepared;
     },
-    commit: () => inTurn(() => target!.commit()),
+    commit: () => steps.run(() => target!.commit()),
     async close() {
-      const [outcome] = await Promise.allSettled([last]);
+      const [outcome] = await Promise.allSettled([steps.succeeded()]);
       await target?.close(outcome.status === "fulfilled");
     },
   };

@@ -1,7 +1,7 @@
 // Finds the rows of a database's table that have certain values, for a lookup join.
 
 import { quoteName, type Session, type SqlValue } from "@blumfeld/connectors/jdbc";
-import { sleep } from "@blumfeld/core/base";
+import { OneAtATime, sleep } from "@blumfeld/core/base";
 import { utc as utcZone } from "@blumfeld/core/java";
 import { SqlError } from "../../errors.ts";
 import { keyOfRow, keyOfValue, type RowKey } from "../../operators/index.ts";
@@ -86,7 +86,8 @@ export class JdbcLookUp implements LookUp {
   /** The rows that were found for each key. The oldest entry comes first, and is removed first when the cache is full. */
   readonly #cache = new Map<RowKey, CachedRows>();
   #session: Promise<Session> | null = null;
-  #last: Promise<unknown> = Promise.resolve();
+  /** A connection runs one query at a time. */
+  readonly #queries = new OneAtATime();
   #isClosed = false;
 
   constructor(
@@ -133,7 +134,7 @@ export class JdbcLookUp implements LookUp {
 
   #findAlone(key: readonly unknown[]): Promise<readonly Row[]> {
     // While this lookup waits for its turn, another one may find the same key.
-    return this.#inTurn(async () => this.findAtOnce(key) ?? this.#queryKey(key));
+    return this.#queries.run(async () => this.findAtOnce(key) ?? this.#queryKey(key));
   }
 
   async #queryKey(key: readonly unknown[]): Promise<readonly Row[]> {
@@ -147,7 +148,7 @@ export class JdbcLookUp implements LookUp {
   #batchWith(key: number): Batch {
     if (this.#batch === null || this.#batch.keys.size === batchKeysMax) {
       const keys = new Set<number>();
-      const found = this.#inTurn(() => {
+      const found = this.#queries.run(() => {
         if (this.#batch?.keys === keys) this.#batch = null;
         return this.#findBatch(keys);
       });
@@ -203,13 +204,6 @@ export class JdbcLookUp implements LookUp {
 
   async #disconnect(): Promise<void> {
     await (await this.#session?.catch(() => null))?.close();
-  }
-
-  /** Runs a lookup when all earlier ones have ended, because a connection runs one query at a time. */
-  #inTurn<Found>(lookUp: () => Promise<Found>): Promise<Found> {
-    const found = this.#last.then(lookUp);
-    this.#last = found.catch(() => {});
-    return found;
   }
 
   /** Returns null if the database refuses one of the values as too large for its column. */

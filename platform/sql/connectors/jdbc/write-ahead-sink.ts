@@ -1,6 +1,6 @@
 // Writes the changes of a keyed table only after a checkpoint has stored them. A job that restarts may join and group
 // its input in another order, and would then never correct a row that the failed run wrote after its last checkpoint.
-import { ByteReader, ByteWriter, type TimerHandle } from "@blumfeld/core/base";
+import { ByteReader, ByteWriter, OneAtATimeUntilFailure, type TimerHandle } from "@blumfeld/core/base";
 import { isRemoval, keyOfColumns, type RowKind, readValue, rowKinds, writeValue } from "../../operators/index.ts";
 import { valueForms } from "../../plan/build/object-forms.ts";
 import { typeText } from "../../types/index.ts";
@@ -28,7 +28,7 @@ export class WriteAheadSink implements Sink {
   #rowCount = 0;
   #prepared: readonly Change[] = [];
   #timer: TimerHandle | null = null;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writes = new OneAtATimeUntilFailure();
 
   /** `inner` must replace and delete rows by their key, so that writing a change twice does no harm. */
   constructor(inner: Sink, table: ConnectedTable, batchRows: number, host: SinkHost) {
@@ -72,7 +72,7 @@ export class WriteAheadSink implements Sink {
   }
 
   async prepare(): Promise<Uint8Array> {
-    await this.#writing;
+    await this.#writes.succeeded();
     this.#prepared = this.#take();
     const writer = new ByteWriter(1024);
     writer.int8(mark);
@@ -105,10 +105,9 @@ export class WriteAheadSink implements Sink {
   }
 
   #write(changes: readonly Change[]): Promise<unknown> {
-    this.#writing = this.#writing.then(() => {
+    return this.#writes.run(() => {
       for (const [kind, row] of changes) this.#inner.onRow(kind, row);
       return this.#inner.prepare();
     });
-    return this.#writing;
   }
 }
