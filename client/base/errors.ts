@@ -99,6 +99,18 @@ const ambiguousCodes: ReadonlySet<string> = new Set([
   "UNKNOWN_TOPIC_OR_PARTITION",
 ]);
 
+/** The cluster has ended a membership or a transaction. The request must not be repeated, but the work can be. */
+const interruptionCodes: ReadonlySet<string> = new Set([
+  "FENCED_MEMBER_EPOCH",
+  "ILLEGAL_GENERATION",
+  "INVALID_PRODUCER_ID_MAPPING",
+  "REBALANCE_IN_PROGRESS",
+  "STALE_MEMBER_EPOCH",
+  "TRANSACTION_ABORTABLE",
+  "UNKNOWN_MEMBER_ID",
+  "UNKNOWN_PRODUCER_ID",
+]);
+
 export interface KafkaErrorOptions {
   readonly code: ErrorName | ClientErrorCode;
   readonly message: string;
@@ -138,6 +150,7 @@ export class KafkaError extends Error {
   /** Whose fault the error is. Null: the code does not tell, but the error's cause may. */
   get failureClass(): FailureClass | null {
     if (configurationCodes.test(this.code)) return "configuration";
+    if (interruptionCodes.has(this.code)) return "unavailable";
     return this.retriable && !ambiguousCodes.has(this.code) ? "unavailable" : null;
   }
 }

@@ -1,6 +1,6 @@
 // Connects `run` with its option `transaction`: each call of the handler becomes a transaction that also commits the
 // offset after its message or batch. A message is done only when that transaction is committed.
-import { rareBranch } from "@blumfeld/core/base";
+import { type FailureClass, failureClassOf, rareBranch } from "@blumfeld/core/base";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata, TopicPartitionInput } from "../base/records.ts";
 import type { RunContext } from "../handlers/handler-run.ts";
@@ -34,25 +34,10 @@ export interface TransactionalRunHost {
   fail(error: unknown): void;
 }
 
-/** The errors by which the group's coordinator says that the member is not, or not yet, in the current generation. */
-const membershipCodes: ReadonlySet<string> = new Set([
-  "UNKNOWN_MEMBER_ID",
-  "ILLEGAL_GENERATION",
-  "STALE_MEMBER_EPOCH",
-  "REBALANCE_IN_PROGRESS",
-]);
-const producerCodes: ReadonlySet<string> = new Set([
-  "TRANSACTION_ABORTABLE",
-  "INVALID_PRODUCER_ID_MAPPING",
-  "UNKNOWN_PRODUCER_ID",
-]);
-
-/** Whether the transaction has failed for a reason that has nothing to do with the message. */
-function isPassing(error: unknown): boolean {
-  if (!(error instanceof TransactionError)) return error instanceof KafkaError && error.retriable;
-  if (error.fate !== "abort") return false;
-  const isRetriable = error.cause instanceof KafkaError && error.cause.retriable;
-  return isRetriable || membershipCodes.has(error.code) || producerCodes.has(error.code);
+/** A transaction also waits for a missing topic, whose error has no class but is retriable. */
+function classOf(error: unknown): FailureClass {
+  const cause = error instanceof TransactionError ? error.cause : error;
+  return failureClassOf(error, cause instanceof KafkaError && cause.retriable ? "unavailable" : "record");
 }
 
 function checkOptions(options: TransactionalRunOptions, host: TransactionalRunHost): void {
@@ -170,7 +155,7 @@ export class TransactionalRun {
     const isOfTransaction = error instanceof TransactionError;
     if (isOfTransaction && error.fate !== "abort") return "stop";
     const isThrown = !isOfTransaction && typeof state === "object" && Object.is(state.thrown, error);
-    if (!isThrown && isPassing(error)) {
+    if (!isThrown && classOf(error) === "unavailable") {
       rareBranch("sim-client", "run repeats a transaction that the cluster has refused");
       return "retry";
     }
@@ -186,7 +171,7 @@ export class TransactionalRun {
       await this.#given.transaction.transaction((transaction) => this.#sendOffset(transaction, item, context));
     } catch (error) {
       // The next message's transaction then includes this offset, or the partition's next owner gets the message again.
-      if (!context.signal.aborted && !isPassing(error)) throw error;
+      if (!context.signal.aborted && classOf(error) !== "unavailable") throw error;
     }
   }
 }

@@ -29,6 +29,8 @@ export function failureClassOf(error: unknown, otherwise: FailureClass = "record
 
 export const isRecordsFault = (error: unknown): boolean => failureClassOf(error) === "record";
 
+export const isUnavailable = (error: unknown): boolean => failureClassOf(error) === "unavailable";
+
 /** Gives one error a class, whatever its type and its causes say. */
 export function withFailureClass<Thrown extends Error>(error: Thrown, failureClass: FailureClass): Thrown {
   return Object.defineProperty(error, "failureClass", { value: failureClass, configurable: true });

@@ -72,8 +72,8 @@ export interface StreamsOptions {
   readonly futureMsMax?: number;
   /**
    * How far the timestamp of a record that is sent to the cluster may be ahead of the wall clock. A later one is
-   * replaced by the present time, with a warning. Set it to the topics' `message.timestamp.after.max.ms`, so that
-   * aggregates go on after a fast clock is corrected. Default: timestamps are never replaced, as in Kafka Streams.
+   * replaced by the present time, with a warning, so that aggregates go on after a fast clock is corrected. With
+   * Infinity none is replaced, as in Kafka Streams. Default: each topic's `message.timestamp.after.max.ms`.
    */
   readonly resultAheadMsMax?: number;
   /**

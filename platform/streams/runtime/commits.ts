@@ -1,5 +1,6 @@
 // The two ways to commit the work of a streams program: at least once, with the offsets committed after the results, or exactly once, with both in one
 // transaction.
+
 import {
   type CommittedOffset,
   KafkaError,
@@ -15,6 +16,7 @@ import { TcpNetwork } from "@blumfeld/host/transport";
 import { leasedNetwork } from "./leased-network.ts";
 import type { MissingTopics } from "./missing-topics.ts";
 import type { OffsetCopies } from "./offset-copies.ts";
+import type { ResultTimes } from "./result-times.ts";
 import type { TaskGroup } from "./task-group.ts";
 import { type ChosenPartitions, type OnRefused, type SendRecords, TaskOutput, taskPartitioner } from "./task-output.ts";
 
@@ -53,6 +55,7 @@ export interface CommitsOptions {
   readonly group: TaskGroup;
   readonly copies: OffsetCopies;
   readonly missingTopics: MissingTopics;
+  readonly times: ResultTimes;
   readonly onNoPartition: ChosenPartitions["onNone"];
 }
 
@@ -66,7 +69,7 @@ export class AtLeastOnce implements Commits {
   /** Resolves when the producer that was given up is closed. Null while the producer can be used. */
   #abandoned: Promise<void> | null = null;
 
-  constructor({ client, copies, group, missingTopics, onNoPartition }: CommitsOptions, onRefused: OnRefused) {
+  constructor({ client, copies, group, missingTopics, onNoPartition, times }: CommitsOptions, onRefused: OnRefused) {
     this.#group = group;
     const ports = { ...client.ports, network: leasedNetwork(client.ports?.network ?? new TcpNetwork(), group.lease) };
     this.#newProducer = () =>
@@ -79,7 +82,7 @@ export class AtLeastOnce implements Commits {
     );
     this.copies = copies;
     this.#send = (records) => resender.send(records).then(allWritten);
-    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, onRefused);
+    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, onRefused, times);
   }
 
   get producer(): Producer {
@@ -138,7 +141,7 @@ export class ExactlyOnce implements Commits {
   #isAbandoned = false;
 
   constructor(
-    { client, copies, group, missingTopics, onNoPartition }: CommitsOptions,
+    { client, copies, group, missingTopics, onNoPartition, times }: CommitsOptions,
     transactionalId: string,
     commitIntervalMs: number,
   ) {
@@ -158,7 +161,7 @@ export class ExactlyOnce implements Commits {
     const countOf = (topic: string) => missingTopics.watch([{ topic }], partitionCount(this.#producer, topic));
     this.copies = copies;
     this.#send = (records) => missingTopics.watch(records, this.#open().send(records));
-    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition });
+    this.output = new TaskOutput(this.#send, { countOf, onNone: onNoPartition }, null, times);
   }
 
   get producer(): Producer {

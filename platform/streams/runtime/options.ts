@@ -147,7 +147,7 @@ export interface KafkaStreamsOptions extends StreamsOptions, ClientOptions {
    */
   readonly taskTimeoutMs?: number;
   /**
-   * How long the application waits for an unavailable system that a serde needs, such as a Schema Registry, before it
+   * How long the application waits for an unavailable system, such as the brokers or a Schema Registry, before it
    * stops. Default: `taskTimeoutMs` if that is set, and otherwise forever.
    */
   readonly outageMsMax?: number;

@@ -1,5 +1,7 @@
-// Decides whether an application waits for a system that a serde needs, such as a Schema Registry, and how long.
+// Decides whether an application waits for an unavailable system, such as the brokers or a registry, and how long.
+
 import { type Clock, errorMessage, failureClassOf, type Logger, outageDelayMs } from "@blumfeld/core/base";
+import { alert } from "./alerts.ts";
 
 export interface OutageOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -30,7 +32,10 @@ export class OutageWaits {
     const nowMs = clock.monotonicMs();
     if (failureClassOf(error) !== "unavailable" || nowMs - this.#sinceMs >= outageMsMax) return false;
     this.#dueMs = nowMs + outageDelayMs(this.#count++);
-    logger.warn({ error: errorMessage(error) }, "another system is unavailable, so the streams application waits");
+    logger.warn(
+      { ...alert, error: errorMessage(error) },
+      "another system is unavailable, so the streams application waits",
+    );
     return true;
   }
 }

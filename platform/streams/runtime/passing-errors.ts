@@ -1,35 +1,35 @@
 // Tells which errors are temporary, so that the tasks may succeed if they begin again from their last commit.
+
 import { KafkaError } from "@blumfeld/client";
+import { isUnavailable } from "@blumfeld/core/base";
 import { StateDamagedError } from "@blumfeld/state";
 import { missingSchemaOf } from "../task/fetching-serdes.ts";
 
-/** Codes of errors that end a membership or a transaction, but not the application. */
-const passingErrors: ReadonlySet<string> = new Set([
+/** After these errors, the thread replaces its producer. */
+const spentProducerCodes: ReadonlySet<string> = new Set([
   // The thread has given up its producer, because it has lost its tasks or has to stop at once.
   "CLIENT_CLOSED",
-  "ILLEGAL_GENERATION",
-  "UNKNOWN_MEMBER_ID",
-  "FENCED_MEMBER_EPOCH",
-  "STALE_MEMBER_EPOCH",
-  "REBALANCE_IN_PROGRESS",
   "INVALID_PRODUCER_EPOCH",
-  "INVALID_PRODUCER_ID_MAPPING",
   "INVALID_TXN_STATE",
   "OUT_OF_ORDER_SEQUENCE_NUMBER",
   "PRODUCER_FENCED",
-  "TRANSACTION_ABORTABLE",
-  "UNKNOWN_PRODUCER_ID",
 ]);
 
 /**
  * Whether the tasks may succeed if they begin again. An error of the program itself would come again, and so would one that brokers give to every attempt, such
  * as a missing permission or a record that is too large.
  */
-export function mayPass(error: unknown): boolean {
+export function isCuredByRestart(error: unknown): boolean {
   if (missingSchemaOf(error) !== null) return true;
   if (!(error instanceof KafkaError)) return false;
   // If a transaction has failed, the error that ended it is the `cause` of this one.
-  return error.retriable || passingErrors.has(error.code) || mayPass(error.cause);
+  return error.retriable || isUnavailable(error) || spentProducerCodes.has(error.code) || isCuredByRestart(error.cause);
+}
+
+/** The error that says that the brokers are unavailable, if that has caused this one. */
+export function brokerOutageOf(error: unknown): KafkaError | null {
+  if (!(error instanceof KafkaError)) return null;
+  return error.retriable && isUnavailable(error) ? error : brokerOutageOf(error.cause);
 }
 
 /** The damaged files that a thread's stores have found. A damaged store is restored from its changelog when its task begins again. */

@@ -1,46 +1,31 @@
 // Keeps the timestamps of a task's results within what their topics accept. An aggregate has the latest time of its
 // inputs. So after a fast clock is corrected, the brokers would refuse each update until that time has come.
 import { originalTimestampHeader } from "@blumfeld/client";
-import type { Logger } from "@blumfeld/core/base";
-import type { RecordCollector } from "../task/sink-operator.ts";
+import type { TimestampLimits } from "@blumfeld/core/model";
+import { carriedTimeHeader } from "../task/carried-time.ts";
+import type { TaskRecord } from "./task-record.ts";
 
-const warningIntervalMs = 3_600_000;
-
-export interface ResultTimeParts {
-  readonly aheadMsMax: number | undefined;
-  readonly wallClockTime: () => number;
-  readonly logger: Pick<Logger, "warn">;
+export interface ResultTimes {
+  readonly limits: TimestampLimits;
+  readonly repartitionTopics: ReadonlySet<string>;
+  /** Whether the program's handler decides about the records that its output topics refuse. */
+  readonly hasHandler: boolean;
 }
 
-/** Returns a collector that gives the present time to each record that is more than `aheadMsMax` ahead. */
-export function withBoundedTimes(collector: RecordCollector, parts: ResultTimeParts): RecordCollector {
-  const { aheadMsMax, logger, wallClockTime } = parts;
-  if (aheadMsMax === undefined) return collector;
-  let warnedMs = Number.NEGATIVE_INFINITY;
-  const bounded = (topic: string, timestamp: number): number => {
-    const nowMs = wallClockTime();
-    if (timestamp <= nowMs + aheadMsMax) return timestamp;
-    if (Math.abs(nowMs - warnedMs) >= warningIntervalMs) {
-      warnedMs = nowMs;
-      logger.warn(
-        { topic },
-        `a result's timestamp ${timestamp} is more than ${aheadMsMax} ms ahead of the clock, so such results are written with the present time; check the clocks of this machine and of the producers`,
-      );
-    }
-    return nowMs;
-  };
-  return {
-    ...collector,
-    send: (topic, key, value, timestamp, headers, partition) => {
-      const time = bounded(topic, timestamp);
-      if (time === timestamp) return collector.send(topic, key, value, time, headers, partition);
-      const original = { key: originalTimestampHeader, value: Buffer.from(String(timestamp)) };
-      collector.send(topic, key, value, time, [...headers, original], partition);
-    },
-    // A store may restore the headers of its changelog, so none is added here.
-    log: (topic, change) => {
-      const timestamp = bounded(topic, change.timestamp);
-      collector.log(topic, timestamp === change.timestamp ? change : { ...change, timestamp });
-    },
-  };
+/** Gives the present time to each record whose topic would refuse its own. */
+export async function withAcceptedTimes(records: readonly TaskRecord[], times: ResultTimes): Promise<TaskRecord[]> {
+  const accepted: TaskRecord[] = [];
+  for (const record of records) accepted.push(await withAcceptedTime(record, times));
+  return accepted;
+}
+
+async function withAcceptedTime(record: TaskRecord, times: ResultTimes): Promise<TaskRecord> {
+  const { changelog, timestamp, topic } = record;
+  const isOutput = changelog === null && !times.repartitionTopics.has(topic);
+  if (timestamp === undefined || (isOutput && times.hasHandler)) return record;
+  const time = await times.limits.accepted(topic, timestamp);
+  if (time === timestamp) return record;
+  if (isOutput) return record.withTime(time, [{ key: originalTimestampHeader, value: Buffer.from(String(timestamp)) }]);
+  // A store may restore the headers of its changelog, so none is added there.
+  return record.withTime(time, changelog === null ? [carriedTimeHeader(topic, timestamp)] : []);
 }

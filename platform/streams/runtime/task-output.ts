@@ -13,8 +13,9 @@ import { partitionOfKey } from "@blumfeld/core/protocol";
 import { noTimestamp } from "../stores/context.ts";
 import type { EncodedPart, RecordCollector } from "../task/sink-operator.ts";
 import type { SentRecord } from "../task/unwritten-records.ts";
-import { mayPass } from "./passing-errors.ts";
+import { isCuredByRestart } from "./passing-errors.ts";
 import { namingRecord } from "./refused-record.ts";
+import { type ResultTimes, withAcceptedTimes } from "./result-times.ts";
 import { type ChangelogOffsets, TaskRecord, WaitingRecords } from "./task-record.ts";
 
 /**
@@ -64,6 +65,7 @@ export class TaskOutput {
   readonly #send: SendRecords;
   readonly #chosen: ChosenPartitions;
   readonly #onRefused: OnRefused | null;
+  readonly #times: ResultTimes | null;
   /** Resolves when the last list that waits, for the number of partitions or for earlier lists, was given to the producer. Null if none waits. */
   #turn: Promise<void> | null = null;
   /** The full lists that were collected before the records in `#records`, each with the size of its records. */
@@ -79,7 +81,13 @@ export class TaskOutput {
   #discardCount = 0;
 
   /** Without `onRefused`, a refused record is a failure. */
-  constructor(send: SendRecords, chosen: ChosenPartitions, onRefused: OnRefused | null = null) {
+  constructor(
+    send: SendRecords,
+    chosen: ChosenPartitions,
+    onRefused: OnRefused | null = null,
+    times: ResultTimes | null = null,
+  ) {
+    this.#times = times;
     this.#send = send;
     this.#chosen = chosen;
     this.#onRefused = onRefused;
@@ -111,7 +119,10 @@ export class TaskOutput {
     for (const { bytes, list } of this.#fullLists) this.#track(this.#sendInTurn(list), bytes);
     const records = this.#records;
     if (records.length > 0) {
-      const mustWait = this.#turn !== null || records.some(({ choosePartition }) => choosePartition !== undefined);
+      const mustWait =
+        this.#turn !== null ||
+        this.#times?.limits.isAnyAhead(records) ||
+        records.some(({ choosePartition }) => choosePartition !== undefined);
       this.#track(mustWait ? this.#sendInTurn(records) : this.#sendNow(records), this.#collectedBytes);
     }
     this.#forgetCollected();
@@ -189,7 +200,8 @@ export class TaskOutput {
       // If an earlier list has failed, so does this one, without being sent: `written` throws the error, and the tasks begin again.
       await earlier;
       if (discardCount !== this.#discardCount) return;
-      const chosen = await this.#withPartitions(list instanceof WaitingRecords ? list.records() : list);
+      let chosen = await this.#withPartitions(list instanceof WaitingRecords ? list.records() : list);
+      if (this.#times?.limits.isAnyAhead(chosen)) chosen = await withAcceptedTimes(chosen, this.#times);
       // `discard` was called meanwhile: the tasks write these records again.
       if (discardCount !== this.#discardCount) return;
       sent = this.#sendNow(chosen);
@@ -217,7 +229,7 @@ export class TaskOutput {
         if (partitions.length === 0) result.push(...this.#chosen.onNone(record).map(replacementOf));
         for (const partition of partitions) result.push(record.withPartition(partition));
       } catch (error) {
-        if (mayPass(error)) throw error;
+        if (isCuredByRestart(error)) throw error;
         // The producer gets the same error from this function, and refuses only this record.
         const fail = () => {
           throw error;
@@ -238,7 +250,7 @@ export class TaskOutput {
     const written = error.results.map((result, index) => {
       if (!(result instanceof KafkaError)) return result;
       // A changelog must have every change of its store. So if a broker refuses a record for a changelog, the application always stops.
-      const isAsked = !mayPass(result) || result.code === "UNKNOWN_TOPIC_OR_PARTITION";
+      const isAsked = !isCuredByRestart(result) || result.code === "UNKNOWN_TOPIC_OR_PARTITION";
       const instead = isAsked && records[index]!.changelog === null ? this.#onRefused!(records[index]!, result) : null;
       if (instead === null) throw result;
       replacements.push(...instead.map(replacementOf));

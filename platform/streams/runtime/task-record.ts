@@ -42,6 +42,13 @@ export class TaskRecord implements ProducerRecord {
     this.changelog = changelog;
   }
 
+  /** Returns the same record with another timestamp and further headers. */
+  withTime(timestamp: number, added: Headers): TaskRecord {
+    const { changelog, headers = [], key, topic, value } = this;
+    const where = this.partition ?? this.partitionKey ?? this.choosePartition;
+    return new TaskRecord(topic, key, value, timestamp, [...headers, ...added], where, changelog);
+  }
+
   /** Returns the same record for another partition, or for one that another function chooses. */
   withPartition(partition: number | ChoosePartition | undefined): TaskRecord {
     const { changelog, headers = [], key, timestamp, topic, value } = this;

@@ -5,6 +5,7 @@ import { refusePromise } from "../calls/promises.ts";
 import { decodeChange } from "../codecs/index.ts";
 import type { Headers, Operator } from "../operators/index.ts";
 import type { SourceDefinition } from "../topology/definition.ts";
+import { carriedTimeOf } from "./carried-time.ts";
 
 /** A record as it was fetched. The messages of a consumer are such records. */
 export interface InputRecord extends MessageHeaders {
@@ -169,7 +170,7 @@ export class InputQueue {
 
   #timeOf(record: InputRecord): number {
     const { timestampExtractor } = this.source.definition;
-    if (timestampExtractor === null) return record.timestamp;
+    if (timestampExtractor === null) return carriedTimeOf(record);
     const { headers, offset, partition, timestamp, topic } = record;
     const consumed = { topic, partition, offset, timestamp, headers, key: this.key, value: this.value };
     const time = timestampExtractor(consumed, this.partitionTime);

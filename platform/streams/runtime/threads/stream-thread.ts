@@ -1,5 +1,5 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
-import { retainFailedRecords, type StreamsStatus } from "@blumfeld/client";
+import { KafkaError, retainFailedRecords, type StreamsStatus } from "@blumfeld/client";
 import { type Clock, type Logger, settledOrAborted, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { StreamsError, TopologyError } from "../../errors.ts";
@@ -13,7 +13,7 @@ import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
 import { OutageWaits } from "../outage-waits.ts";
-import { DamagedFiles, mayPass } from "../passing-errors.ts";
+import { brokerOutageOf, DamagedFiles, isCuredByRestart } from "../passing-errors.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 import { type RunningTask, taskName } from "../running-task.ts";
 import { storeMetrics } from "../store-metrics.ts";
@@ -67,6 +67,8 @@ export class StreamThread implements ApplicationThread {
   /** The time since when errors have kept the tasks from committing anything. Null: the last commit succeeded. */
   #failingSinceMs: number | null = null;
   #outage: OutageWaits | null = null;
+  /** Whether the tasks have begun again because of a refused timestamp, and have committed nothing since. */
+  #hasRetriedTimes = false;
   #failure: unknown = null;
   /** After a failure: whether the thread has to ask all members of the group to stop. */
   #endsApplication: boolean | Promise<boolean> = false;
@@ -222,15 +224,31 @@ export class StreamThread implements ApplicationThread {
     this.#parts.commits.abandon();
   }
 
+  /** Gets what the thread needs from the brokers before it joins the group. Waits for them if they are unavailable. */
+  async #prepare(signal: AbortSignal): Promise<void> {
+    const { admin, commits, globalTables, group, missingTopics, outputTopics, parts, streams } = this.#parts;
+    for (;;) {
+      try {
+        void missingTopics.look([...this.#sourceTopics(), ...globalTables.topics]);
+        await globalTables.fill(signal);
+        await parts.update(signal);
+        await this.#retainLeftOutRecords(signal);
+        void missingTopics.look(outputTopics);
+        await commits.ready(signal);
+        await configureGroup(group, streams, { admin, logger: this.#logger, signal });
+        this.#outage = null;
+        return;
+      } catch (error) {
+        if (!this.#waitsAfter(brokerOutageOf(error))) throw error;
+        await sleep(systemTimers, this.#outage!.leftMs, signal);
+        signal.throwIfAborted();
+      }
+    }
+  }
+
   async #join(signal: AbortSignal): Promise<void> {
-    const { admin, commits, globalTables, group, missingTopics, outputTopics, parts, streams, tasks } = this.#parts;
-    void missingTopics.look([...this.#sourceTopics(), ...globalTables.topics]);
-    await globalTables.fill(signal);
-    await parts.update(signal);
-    await this.#retainLeftOutRecords(signal);
-    void missingTopics.look(outputTopics);
-    await commits.ready(signal);
-    await configureGroup(group, streams, { admin, logger: this.#logger, signal });
+    const { commits, group, tasks } = this.#parts;
+    await this.#prepare(signal);
     signal.throwIfAborted();
     // While no broker answers, the attempt to join the group does not end by itself. So `close` must end it.
     const leave = () => void group.close();
@@ -290,6 +308,7 @@ export class StreamThread implements ApplicationThread {
         const commitMs = meter.now();
         const hasCommitted = await running.commit();
         if (hasCommitted) meter.committed(commitMs);
+        this.#hasRetriedTimes &&= !hasCommitted;
         if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) {
           this.#failingSinceMs = null;
           this.#outage = null;
@@ -393,7 +412,7 @@ export class StreamThread implements ApplicationThread {
     try {
       await running.commit();
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (!isCuredByRestart(error)) throw error;
       this.#logger.warn(
         { error: String(error) },
         "the last records are processed again, because their commit has failed",
@@ -420,10 +439,19 @@ export class StreamThread implements ApplicationThread {
 
   #mayTryAgain(error: unknown): boolean {
     if (!this.#parts.globalTables.isWhole) return false;
-    if (!(mayPass(error) || this.#damagedFiles.isNew(error))) return this.#waitsAfter(error);
+    const { options, streams } = this.#parts;
+    const outage = brokerOutageOf(error);
+    const hasLimit = streams.taskTimeoutMs !== undefined || options.outageMsMax < Infinity;
+    if (outage !== null && !hasLimit) return this.#waitsAfter(outage);
+    // The clock may have stepped back while results were on their way. The next attempt then gives them other times.
+    if (error instanceof KafkaError && error.code === "INVALID_TIMESTAMP" && !this.#hasRetriedTimes) {
+      this.#hasRetriedTimes = true;
+      return true;
+    }
+    if (!(isCuredByRestart(error) || this.#damagedFiles.isNew(error))) return this.#waitsAfter(error);
     const now = this.#clock.monotonicMs();
     this.#failingSinceMs ??= now;
-    return now - this.#failingSinceMs < this.#parts.options.taskTimeoutMs;
+    return now - this.#failingSinceMs < options.taskTimeoutMs;
   }
 
   #waitsAfter(error: unknown): boolean {

@@ -1,13 +1,16 @@
 // Creates the objects that a stream thread consists of, such as its consumer, its tasks and its membership in the group, and connects them.
+
 import { randomUUID } from "node:crypto";
 import { Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
+import { TimestampLimits, topicAheadMsMax } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock, temporaryDirectory } from "@blumfeld/host/process";
 import { cacheBytesDefault } from "../../options.ts";
 import { RecordCache } from "../../stores/record-cache.ts";
 import { type SentRecord, UnwrittenRecords } from "../../task/unwritten-records.ts";
 import type { Topology } from "../../topology/topology.ts";
+import { alert } from "../alerts.ts";
 import { consumerSettings } from "../client-settings.ts";
 import { AtLeastOnce, type Commits, ExactlyOnce } from "../commits.ts";
 import { GlobalTables } from "../global-tables.ts";
@@ -19,7 +22,7 @@ import { OffsetCopies, type OffsetCopiesOptions } from "../offset-copies.ts";
 import { clientOptionsOf, type KafkaStreamsOptions, type ResolvedOptions, resolveOptions } from "../options.ts";
 import { ProcessedRecords } from "../processed-records.ts";
 import { RecordPreparation } from "../record-preparation.ts";
-import { withBoundedTimes } from "../result-times.ts";
+import type { ResultTimes } from "../result-times.ts";
 import { RunningTask, taskName } from "../running-task.ts";
 import { StandbyTasks } from "../standby-tasks.ts";
 import { StateDirectory } from "../state-directory.ts";
@@ -132,17 +135,18 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   const missingTopics = new MissingTopics({ admin, clock, logger, taskTimeoutMs });
   const blockMsMax = Math.min(Math.max(taskTimeoutMs, blockMsRange[0]), blockMsRange[1]);
   const copies = offsetCopiesOf(streams, client, parts.list, { admin, ends, clock, logger });
+  const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const producing = {
     client: { blockMsMax, ...client, ...clients?.producer },
     copies,
     group,
     missingTopics,
     onNoPartition,
+    times: resultTimesOf(streams, repartitionTopics, { admin, clock, logger }),
   };
   const commits = isExactlyOnce
     ? new ExactlyOnce(producing, `${applicationId}-${randomUUID()}-1`, commitIntervalMs)
     : new AtLeastOnce(producing, (record, error) => unwritten.onRefused(record, error));
-  const repartitionTopics = parts.list.flatMap((part) => (part.group.repartitionSources ?? []).map(({ name }) => name));
   const processedRecords = new ProcessedRecords(admin, new Set(repartitionTopics), logger);
   const { claims, isWorker, tell } = place;
   const directory = new StateDirectory(
@@ -182,17 +186,13 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
   });
   const retention = new TombstoneRetention(admin);
   const cache = cacheBytesMax === 0 ? null : new RecordCache(cacheBytesMax, memory?.cacheBudget);
-  const times = { aheadMsMax: streams.resultAheadMsMax, wallClockTime: () => clock.wallMs(), logger };
   const states = new TaskStates({
     newTask: (id, isRebuilt) =>
       new RunningTask({
         topology: definition,
         part: parts.get(id.subtopology),
         id,
-        output: {
-          storeNames: commits.output.storeNames,
-          collector: (...place) => withBoundedTimes(commits.output.collector(...place), times),
-        },
+        output: commits.output,
         directory,
         isRebuilt,
         streams,
@@ -262,6 +262,25 @@ function outputTopics({ nodes, repartitionTopics }: Topology["definition"], stre
   return [...sinks, streams.deadLetterTopic, streams.droppedRecordsTopic].filter(
     (topic): topic is string => typeof topic === "string" && !repartitionTopics.has(topic),
   );
+}
+
+function resultTimesOf(
+  { processingGuarantee, productionErrorHandler, resultAheadMsMax }: KafkaStreamsOptions,
+  repartitionTopics: readonly string[],
+  { admin, clock, logger }: Pick<OffsetCopiesOptions, "admin" | "clock" | "logger">,
+): ResultTimes {
+  const limits = new TimestampLimits({
+    aheadMsMaxOf: async (topic) => resultAheadMsMax ?? topicAheadMsMax(admin, topic),
+    wallMs: () => clock.wallMs(),
+    warn: (message) => logger.warn(alert, message),
+  });
+  // A refusal ends a transaction, so the handler is not asked with exactly-once.
+  const isAsked = productionErrorHandler !== undefined && processingGuarantee !== "exactly_once_v2";
+  return {
+    limits,
+    repartitionTopics: new Set(repartitionTopics),
+    hasHandler: isAsked && resultAheadMsMax === undefined,
+  };
 }
 
 function offsetCopiesOf(

@@ -1,0 +1,34 @@
+import { expect, test, vi } from "vitest";
+import { TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
+
+test("only a timestamp that the topic would refuse is replaced, with one warning in an hour", async () => {
+  let nowMs = 900;
+  const warn = vi.fn();
+  const aheadMsMaxOf = vi.fn(async () => 5000);
+  const limits = new TimestampLimits({ aheadMsMaxOf, wallMs: () => nowMs, warn });
+  const calls = () => [aheadMsMaxOf.mock.calls.length, warn.mock.calls.length];
+  expect([1900, 1901].map((timestamp) => limits.isAnyAhead([{}, { timestamp }]))).toEqual([false, true]);
+  expect([await limits.accepted("out", 1900), ...calls()]).toEqual([1900, 0, 0]);
+  expect([await limits.accepted("out", 5900), ...calls()]).toEqual([5900, 1, 0]);
+  nowMs = 899;
+  expect([await limits.accepted("out", 5900), ...calls()]).toEqual([899, 1, 1]);
+  nowMs = 60_900;
+  expect([await limits.accepted("out", 1e9), ...calls()]).toEqual([nowMs, 2, 1]);
+  nowMs = 3_600_899;
+  expect([await limits.accepted("out", 1e9), ...calls()]).toEqual([nowMs, 3, 2]);
+});
+
+const ahead = { name: "message.timestamp.after.max.ms", value: "7" };
+const timeout = { code: "CLIENT_TIMEOUT", retriable: true };
+
+test.each([
+  [[ahead], null, 7],
+  [[], null, Infinity],
+  [[ahead, { name: "message.timestamp.type", value: "LogAppendTime" }], null, Infinity],
+  [[], { code: "TOPIC_AUTHORIZATION_FAILED", retriable: false }, 3_600_000],
+  [[], { code: "UNKNOWN_TOPIC_OR_PARTITION", retriable: true }, 3_600_000],
+  [[], timeout, timeout],
+])("the settings %j with the error %j give %j", async (entries, error, wanted) => {
+  const admin = { describeConfigs: async () => [{ entries, error }] };
+  expect(await topicAheadMsMax(admin, "out").catch((thrown) => thrown)).toBe(wanted);
+});
