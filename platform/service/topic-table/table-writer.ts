@@ -23,7 +23,7 @@ export class TableWriter {
   /** Set if the topic shows that another writer has taken over. */
   #fencing: KafkaError | null = null;
   #producer: Producer | null = null;
-  /** Resolves when the previous transaction has ended, because a producer can have only one at a time. */
+  /** A producer can have only one transaction at a time. */
   readonly #transactions = new OneAtATime();
 
   /** `lastTransactionOffset` reads the topic to its end, and returns the offset of the last record of a transaction. */
