@@ -13,40 +13,33 @@ export interface MetricsPage {
   close(): Promise<void>;
 }
 
-const verdict = (trouble: string | null) => ({
-  contentType: "text/plain",
-  body: `${trouble ?? "ok"}\n`,
-  status: trouble === null ? 200 : 503,
-});
-
 export async function startMetricsPage(
   address: { readonly host: string; readonly port: number },
   { kminion, registry }: { readonly registry: MetricRegistry; readonly kminion: MetricRegistry },
   started: () => { replicasOutOfSync(): number; troubles(): Trouble[] } | null,
 ): Promise<MetricsPage> {
-  const [{ listenHttp }, { measureProcess }] = await Promise.all([
+  const [{ listenHttp, probePage, probePages }, { measureProcess }] = await Promise.all([
     import("@blumfeld/host/http"),
     import("@blumfeld/host/metrics"),
   ]);
   const listener = await listenHttp(address, {
     "/metrics": async () => ({ contentType: metricsContentType, body: await registry.parts() }),
     "/metrics/kminion": async () => ({ contentType: metricsContentType, body: await kminion.parts() }),
-    "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
-    "/health": () => {
+    ...probePages(() => {
       const node = started();
       const troubles = node?.troubles().map(({ text }) => text) ?? [];
       // Supervisors take a node out of service by this status. All brokers may have the same trouble, and still serve.
-      if (troubles.length > 0) return { contentType: "text/plain", body: `serving, but ${troubles.join("; ")}\n` };
-      return verdict(node === null ? "starting" : null);
-    },
+      if (troubles.length > 0) return probePage(null, `serving, but ${troubles.join("; ")}`);
+      return probePage(node === null ? "starting" : null);
+    }),
     "/in-sync": () => {
       const node = started();
-      if (node === null) return verdict("starting");
+      if (node === null) return probePage("starting");
       const count = node.replicasOutOfSync();
       // A startup probe asks this page, and a cluster with full disks has to start so that topics can be deleted.
       const troubles = node.troubles().flatMap(({ kind, text }) => (kind === "full disk" ? [] : text));
       if (count > 0) troubles.push(`${counted(count, "replica is", "replicas are")} not in sync`);
-      return verdict(troubles.length > 0 ? troubles.join("; ") : null);
+      return probePage(troubles.length > 0 ? troubles.join("; ") : null);
     },
   }).catch((error: unknown) => {
     throw addressRefused(error, "metrics", address.host, address.port);

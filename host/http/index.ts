@@ -2,7 +2,8 @@
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { machineName } from "../process/index.ts";
 import { listenOn } from "../transport/listening.ts";
-import { isProbePath, PageGuard } from "./page-guard.ts";
+import { PageGuard } from "./page-guard.ts";
+import { isProbePath } from "./probes.ts";
 
 export type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
 export type { ByteChannel, ByteChannelHandler } from "./byte-channel.ts";
@@ -10,6 +11,7 @@ export * from "./http-call.ts";
 export * from "./http-client.ts";
 export * from "./http-server.ts";
 export * from "./page-guard.ts";
+export * from "./probes.ts";
 export { takeUpgrade } from "./upgraded.ts";
 
 export interface HttpPage {

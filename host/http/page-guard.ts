@@ -18,9 +18,6 @@ export interface PageRules {
 /** The names by which containers reach the loopback of their machine. Public DNS has no `.internal`. */
 const containerNames = ["host.docker.internal", "host.containers.internal"];
 
-/** Whether this is a path for programs that check the process. They may use any name, and learn nothing about the cluster. */
-export const isProbePath = (path: string): boolean => path === "/live" || path === "/health";
-
 /** The name in a `Host` header: in lower case, and without the port, the brackets of IPv6, and a final dot. */
 function hostNameOf(host: string): string {
   const lower = host.trim().toLowerCase();

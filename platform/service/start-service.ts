@@ -3,7 +3,7 @@
 import { Admin, type ClientOptions } from "@blumfeld/client";
 import { type Logger, mebibyte } from "@blumfeld/core/base";
 import type { Settings } from "@blumfeld/core/model/settings";
-import { type HttpHandler, HttpServer } from "@blumfeld/host/http";
+import { type HttpHandler, HttpServer, livePage, probePage, probePages } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -163,7 +163,8 @@ async function startInstance<D extends ServiceDefinitions>(
     const state: { started: StartedService | null } = { started: null };
     const server = new HttpServer(limitsFrom(http, service.protocol), (request, response) => {
       // `/live` must answer while the service is loading its state. Otherwise a supervisor such as Kubernetes might end the process.
-      if (request.url === "/live") return void response.writeHead(200, { "content-type": "text/plain" }).end("ok\n");
+      if (request.url === "/live")
+        return void response.writeHead(livePage.status, { "content-type": livePage.contentType }).end(livePage.body);
       response.writeHead(503, { "retry-after": "1", "content-type": service.mediaTypes?.[0] ?? "application/json" });
       response.end(
         JSON.stringify((service.errorBody ?? errorBody)(new HttpError(503, `${service.title} is starting`))),
@@ -314,17 +315,17 @@ function usualPortOf({ port, protocol }: Pick<Service, "port" | "protocol">, set
 
 /** Declares the routes that every service has, unless the service has declared them itself. */
 function declareOwnRoutes(routes: HttpService, metrics: MetricRegistry, started: () => StartedService | null): void {
-  const plain = { "content-type": "text/plain" };
+  const trouble = () => started()?.trouble?.() ?? null;
   metrics.gauge("blumfeld_service_healthy", "1 if the service can do its work, 0 while /health says why not.", () =>
-    Number((started()?.trouble?.() ?? null) === null),
+    Number(trouble() === null),
   );
-  if (!routes.has("/live"))
-    routes.route("GET", "/live", { isOpen: true }, () => answer({ headers: plain, body: "ok\n" }));
-  if (!routes.has("/health"))
-    routes.route("GET", "/health", { isOpen: true }, () => {
-      const reason = started()?.trouble?.() ?? null;
-      return answer({ status: reason === null ? 200 : 503, headers: plain, body: `${reason ?? "ok"}\n` });
+  for (const [path, page] of Object.entries(probePages(() => probePage(trouble())))) {
+    if (routes.has(path)) continue;
+    routes.route("GET", path, { isOpen: true }, () => {
+      const { body, contentType, status } = page();
+      return answer({ status, headers: { "content-type": contentType }, body });
     });
+  }
   if (!routes.has("/metrics"))
     routes.route("GET", "/metrics", async ({ user }) => {
       const all = await metrics.render();

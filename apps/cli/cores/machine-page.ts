@@ -1,6 +1,6 @@
 // One /metrics and one /health for all brokers of a machine.
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
-import { callHttp, listenHttp } from "@blumfeld/host/http";
+import { callHttp, listenHttp, probePage, probePages } from "@blumfeld/host/http";
 import { metricsContentType } from "@blumfeld/host/metrics";
 
 export interface BrokerPage {
@@ -19,16 +19,15 @@ export async function startMachinePage(address: { host: string; port: number }, 
   });
   const verdict = (path: string) => async () => {
     const troubles = (await ask(path)).flatMap(({ isOk, nodeId, text }) =>
-      isOk ? [] : `broker ${nodeId}: ${text.trim()}\n`,
+      isOk ? [] : `broker ${nodeId}: ${text.trim()}`,
     );
-    return { contentType: "text/plain", body: troubles.join("") || "ok\n", status: troubles.length === 0 ? 200 : 503 };
+    return probePage(troubles.join("\n") || null);
   };
   const { close, host, port } = await listenHttp(address, {
     "/metrics": metrics("/metrics"),
     "/metrics/kminion": metrics("/metrics/kminion"),
-    "/health": verdict("/health"),
+    ...probePages(verdict("/health")),
     "/in-sync": verdict("/in-sync"),
-    "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
   });
   return { url: `http://${formatHostAndPort(host, port)}/metrics`, close };
 }

@@ -30,7 +30,7 @@ import {
   withStore,
   withStoreAt,
 } from "./flags.ts";
-import { loggerOf, measure, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
+import { loggerOf, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
 import {
   addStateCommands,
   exitIfProblems,
@@ -115,7 +115,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     await runUntilStopped(io, {
       async start(fail) {
         const backup = await Backup.open(options);
-        if (page !== null) measure(page.registry, "backup", backup);
+        page?.show("backup", backup);
         const running = backup.run();
         running.catch(fail);
         return {

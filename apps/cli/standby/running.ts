@@ -4,7 +4,7 @@ import { formatHostAndPort, parseHostAndPort } from "@blumfeld/core/model/settin
 import { createProcessLogger } from "@blumfeld/host/logging";
 import type { MetricRegistry } from "@blumfeld/host/metrics";
 import type { Problem } from "@blumfeld/standby/base";
-import type { CopyStatus } from "@blumfeld/standby/state";
+import { type CopyStatus, lagSecondsMax } from "@blumfeld/standby/state";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { type Command, Option } from "commander";
@@ -24,7 +24,7 @@ export interface RunningCopy {
 export function withRunning(command: Command): Command {
   return command
     .option("--no-acls", "do not copy ACLs")
-    .option("--metrics <host:port>", "serve Prometheus's metrics at /metrics there")
+    .option("--metrics <host:port>", "serve Prometheus's metrics at /metrics there, and /health and /live")
     .addOption(new Option("--log-level <level>").choices(["debug", "info", "warn", "error", "silent"]).default("info"));
 }
 
@@ -62,9 +62,20 @@ export function measure(registry: MetricRegistry, kind: "standby" | "backup", co
   });
 }
 
+/** A copy is healthy if it is known to be current, by the same limit as in `blum doctor`. */
+function troubleOf(status: CopyStatus, nowMs: number): string | null {
+  if (status.completeMs === null) return "the first copy is not complete yet";
+  const lagSeconds = Math.floor((nowMs - status.completeMs) / 1000);
+  const limit = lagSecondsMax(status);
+  if (lagSeconds > limit) return `the copy is ${lagSeconds} s behind, which is more than ${limit} s`;
+  // The page needs no login, so it names no topic.
+  return status.problems.some(({ kind }) => kind === "missing") ? "the copy lacks data; see blum doctor" : null;
+}
+
 export interface MetricsPage {
-  readonly registry: MetricRegistry;
   readonly url: string;
+  /** Call this when the copy has started. */
+  show(kind: "standby" | "backup", copy: RunningCopy): void;
   close(): Promise<void>;
 }
 
@@ -78,14 +89,13 @@ export async function serveMetrics({ metrics }: RunningFlags): Promise<MetricsPa
       "write it as --metrics 127.0.0.1:9401",
       exitCode.usage,
     );
-  const [{ listenHttp }, { MetricRegistry, measureProcess, metricsContentType }] = await Promise.all([
-    import("@blumfeld/host/http"),
-    import("@blumfeld/host/metrics"),
-  ]);
+  const [{ listenHttp, probePage, probePages }, { MetricRegistry, measureProcess, metricsContentType }] =
+    await Promise.all([import("@blumfeld/host/http"), import("@blumfeld/host/metrics")]);
   const registry = new MetricRegistry();
+  let copy: RunningCopy | null = null;
   const listener = await listenHttp(address, {
     "/metrics": async () => ({ contentType: metricsContentType, body: await registry.parts() }),
-    "/live": () => ({ contentType: "text/plain", body: "ok\n" }),
+    ...probePages(() => probePage(copy === null ? "starting" : troubleOf(copy.status, Date.now()))),
   }).catch((error: Error) =>
     Promise.reject(
       new CliFailure(
@@ -96,7 +106,10 @@ export async function serveMetrics({ metrics }: RunningFlags): Promise<MetricsPa
   );
   const stopMeasuring = measureProcess(registry);
   return {
-    registry,
+    show(kind, started) {
+      copy = started;
+      measure(registry, kind, started);
+    },
     url: `http://${formatHostAndPort(listener.host, listener.port)}/metrics`,
     async close() {
       stopMeasuring();

@@ -18,7 +18,7 @@ import {
 } from "./flags.ts";
 import { type PromoteFlags, runDrill, runPromote } from "./run-promote.ts";
 import { type ReverseFlags, runReverse } from "./run-reverse.ts";
-import { loggerOf, measure, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
+import { loggerOf, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
 import { showStatus } from "./standby-status.ts";
 import { addStateCommands } from "./stored-status.ts";
 
@@ -85,7 +85,7 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
       async start(fail) {
         const standby = await Standby.start(options);
         standby.ended.catch(fail);
-        if (page !== null) measure(page.registry, "standby", standby);
+        page?.show("standby", standby);
         return standby;
       },
       closeMsMax: () => closeMsMax,
