@@ -9,7 +9,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { MoveThrottle } from "@blumfeld/terminal/move-throttle";
 import type { Command } from "commander";
-import { MoveProgress } from "./move-progress.ts";
+import { type ShowLeft, withMoveProgress } from "./move-progress.ts";
 
 export interface Speed {
   /** Bytes per second and broker; null: unlimited. */
@@ -36,18 +36,18 @@ export async function untilStopped<Result>(io: CliIo, work: (stop: AbortSignal) 
 export function carryOut(io: CliIo, admin: Admin, moves: readonly Move[], speed: Speed): Promise<void> {
   return untilStopped(io, async (stop) => {
     const throttle = new MoveThrottle(admin, moves);
-    const progress = new MoveProgress(io);
     const run = new Run(admin, moves);
     try {
       if (speed.throttle !== null) await throttle.throttle(speed.throttle);
-      while (await run.advance(speed.movesMax, progress)) {
-        await sleep(systemTimers, pollMs, stop);
-        if (!stop.aborted) continue;
-        const kept = "replicas that were already moved stay there; the others are where they were";
-        throw new CliFailure("the moves were cancelled", kept, exitCode.interrupted);
-      }
+      await withMoveProgress(io, async (showLeft) => {
+        while (await run.advance(speed.movesMax, showLeft)) {
+          await sleep(systemTimers, pollMs, stop);
+          if (!stop.aborted) continue;
+          const kept = "replicas that were already moved stay there; the others are where they were";
+          throw new CliFailure("the moves were cancelled", kept, exitCode.interrupted);
+        }
+      });
     } finally {
-      progress.end();
       await run.cancel().finally(() => throttle.liftThrottle());
     }
   });
@@ -65,12 +65,12 @@ class Run {
   }
 
   /** Returns whether any move is left. */
-  async advance(movesMax: number, progress: MoveProgress): Promise<boolean> {
+  async advance(movesMax: number, showLeft: ShowLeft): Promise<boolean> {
     const copiedBytes = await this.#follow();
     const next = movesToStart([...this.#waiting], [...this.#running.keys()], movesMax);
     if (next.length > 0) await this.#start(next);
     const left = [...this.#waiting, ...this.#running.keys()];
-    progress.show(left.length, Math.max(0, sum(left, ({ bytes }) => bytes) - copiedBytes));
+    showLeft(left.length, Math.max(0, sum(left, ({ bytes }) => bytes) - copiedBytes));
     return left.length > 0;
   }
 

@@ -17,7 +17,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { carryOut, untilStopped } from "./carry-out.ts";
 import { hasHiddenTopics } from "./hidden-topics.ts";
-import { MoveProgress } from "./move-progress.ts";
+import { type ShowLeft, withMoveProgress } from "./move-progress.ts";
 import { bytesOf } from "./plan-text.ts";
 import { writeState } from "./write-state.ts";
 
@@ -77,8 +77,7 @@ export class Drainage {
     // Apache Kafka refuses even to reorder replicas if one is on a cordoned broker, so the cordon comes second.
     if (broker?.directories.some(({ isCordoned }) => !isCordoned)) await this.#handOver();
     if (isActive) await setCordon(admin, brokerId, path, true);
-    const progress = new MoveProgress(io);
-    await untilStopped(io, (stop) => this.#untilEmpty(throttle, progress, stop)).finally(() => progress.end());
+    await untilStopped(io, (stop) => withMoveProgress(io, (showLeft) => this.#untilEmpty(throttle, showLeft, stop)));
   }
 
   async cancel(): Promise<void> {
@@ -122,7 +121,7 @@ export class Drainage {
     }
   }
 
-  async #untilEmpty(throttle: number | null, progress: MoveProgress, stop: AbortSignal): Promise<void> {
+  async #untilEmpty(throttle: number | null, showLeft: ShowLeft, stop: AbortSignal): Promise<void> {
     const { admin, brokerId, io, path } = this.parts;
     for (let blockedCount = 0; !stop.aborted; ) {
       const { isDelegated, isUsed, moves, movesMax, refusal } = await this.#look();
@@ -134,7 +133,7 @@ export class Drainage {
       if (!isLeft) return;
       if (isDelegated || moves.length === 0) {
         const runningBytes = running.reduce((sum, { bytes, copiedBytes }) => sum + bytes - copiedBytes, 0);
-        progress.show(moves.length + running.length, bytesOf(moves) + runningBytes);
+        showLeft(moves.length + running.length, bytesOf(moves) + runningBytes);
         await sleep(systemTimers, pollMs, stop);
       } else await carryOut(io, admin, moves, { throttle, movesMax });
     }

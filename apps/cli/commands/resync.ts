@@ -8,6 +8,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command } from "commander";
+import { onlyAtTerminal, type ShowProgress, showRows, withProgress } from "../base/progress-bar.ts";
 import { clientOf, type WorkerFlags, withWorker } from "../connect/worker-flags.ts";
 
 const examples = `
@@ -28,7 +29,6 @@ interface ResyncFlags extends WorkerFlags {
 const pollMs = 250;
 /** For how many polls in a row the worker or the task may be away, as in a restart. */
 const absentPollsMax = 480;
-const barWidth = 24;
 
 export function createResyncCommand(io: CliIo): Command {
   return withWorker(new Command("resync"))
@@ -55,15 +55,14 @@ async function resync(io: CliIo, connector: string, table: string, flags: Resync
     const isRefusal = error instanceof ConnectCallError && [400, 404, 409].includes(error.status);
     throw isRefusal ? new CliFailure(plainText(error.message)) : error;
   })) as ResyncProgress;
-  const hasBar = io.isTerminal && flags.json !== true;
-  try {
+  const follow = async (show: ShowProgress): Promise<void> => {
     while (flags.wait && (progress.state === "waiting" || progress.state === "reading")) {
-      if (hasBar) io.error(`\r\x1b[K${progressLine(progress).slice(0, io.columnCount - 1)}`);
+      if (progress.state === "reading") showRows(show, "reading", progress.rows, progress.rowsEstimate);
+      else show(0, null, "waits for the log, for open transactions, or for another table");
       progress = await nextProgress(worker, connector, progress);
     }
-  } finally {
-    if (hasBar) io.error("\r\x1b[K");
-  }
+  };
+  await withProgress(io, progress.table, follow, onlyAtTerminal(io, flags));
   if (progress.state === "failed" && flags.json !== true)
     throw new CliFailure(plainText(progress.error ?? ""), "correct that, and run this command again");
   report(io, flags, { connector, ...progress }, () => `${resultLine(connector, progress)}\n`);
@@ -89,14 +88,6 @@ async function nextProgress(worker: ConnectClient, connector: string, { id }: Re
         throw new CliFailure(plainText(error.message), "the reading begins again as soon as the task runs");
     }
   }
-}
-
-export function progressLine({ rows, rowsEstimate, state, table }: ResyncProgress): string {
-  if (state === "waiting") return `${plainText(table)}: waits for the log, for open transactions, or for another table`;
-  const count = rows.toLocaleString("en-US");
-  if (rowsEstimate === null || rowsEstimate < rows || rowsEstimate === 0) return `${plainText(table)}: ${count} rows`;
-  const bar = "█".repeat(Math.floor((barWidth * rows) / rowsEstimate)).padEnd(barWidth, "░");
-  return `${plainText(table)}: ${bar} ${count} of about ${rowsEstimate.toLocaleString("en-US")} rows`;
 }
 
 function resultLine(connector: string, { isRowsOnly, rows, state, table }: ResyncProgress): string {

@@ -7,7 +7,6 @@ import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
 import { parseWhole } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
-import type { SingleBar } from "cli-progress";
 
 export interface SampleFlags extends ConnectionFlags {
   readonly sample: string;
@@ -21,19 +20,12 @@ export async function withSample<Result>(
   const seconds = parseWhole("--sample", flags.sample, 0);
   const sampleMs = seconds * 1000;
   if (!io.isTerminal) return run({ sampleMs });
-  const { default: progress } = await import("cli-progress");
-  let bar: SingleBar | undefined;
-  const onProgress = (elapsedMs: number): void => {
-    if (bar === undefined) {
-      bar = new progress.SingleBar(
-        { format: "sampling {bar} {value} of {total} s", clearOnComplete: true },
-        progress.Presets.shades_classic,
-      );
-      bar.start(seconds, 0);
-    }
-    bar.update(Math.floor(elapsedMs / 1000));
-  };
-  return run({ sampleMs, onProgress }).finally(() => bar?.stop());
+  const { withProgress } = await import("../base/progress-bar.ts");
+  return withProgress(io, "sampling", (show) => {
+    const onProgress = (elapsedMs: number) =>
+      show(elapsedMs, sampleMs, `${Math.floor(elapsedMs / 1000)} of ${seconds} s`);
+    return run({ sampleMs, onProgress });
+  });
 }
 
 const signs = { ok: colors.green("✓"), warning: colors.yellow("!"), problem: colors.red("✗") } as const;

@@ -5,6 +5,7 @@ import { type KsqlClient, KsqlFailure, type PlanStep } from "@blumfeld/ksql/clie
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
+import { onlyAtTerminal, type ShowProgress, withProgress } from "../base/progress-bar.ts";
 import { counted } from "../sql/result-text.ts";
 import { warn } from "../sql/run-statements.ts";
 import { readScript } from "../sql/script.ts";
@@ -23,7 +24,6 @@ export interface ApplyFlags extends ShellFlags {
 }
 
 const lookEveryMs = 500;
-const barLength = 24;
 /** A query that fails restarts by itself, and may well succeed then. */
 const failuresMax = 2;
 
@@ -87,16 +87,12 @@ async function carryOut(io: CliIo, client: KsqlClient, step: PlanStep, flags: Ap
     await execute(client, step.statement);
   }
   // An unchanged step may have a rebuild too, if an earlier run of this command was interrupted.
-  if (step.sink === null) return;
-  const hasBar = io.isTerminal && flags.json !== true;
-  try {
-    await awaitRebuild(client, step.sink, (line) => hasBar && io.error(`\r\x1b[K${line.slice(0, io.columnCount - 1)}`));
-  } finally {
-    if (hasBar) io.error("\r\x1b[K");
-  }
+  const { sink } = step;
+  if (sink !== null)
+    await withProgress(io, sink, (show) => awaitRebuild(client, sink, show), onlyAtTerminal(io, flags));
 }
 
-async function awaitRebuild(client: KsqlClient, sink: string, show: (line: string) => void): Promise<void> {
+async function awaitRebuild(client: KsqlClient, sink: string, show: ShowProgress): Promise<void> {
   for (let awaited: string | null = null; ; await sleep(systemTimers, lookEveryMs)) {
     const [entity] = await client.execute("SHOW QUERIES;").catch((error: unknown) => {
       throw new CliFailure(
@@ -114,9 +110,7 @@ async function awaitRebuild(client: KsqlClient, sink: string, show: (line: strin
     if (id === undefined || rebuild === undefined) return;
     awaited = id;
     if (state === "ERROR") await checkMayRecover(client, id);
-    const filled = Math.round((barLength * rebuild.doneCount) / Math.max(1, rebuild.totalCount));
-    const bar = "█".repeat(filled).padEnd(barLength, "░");
-    show(`${plainText(sink)} ${bar} ${progressText(rebuild)}${state === "RUNNING" ? "" : `, ${state}`}`);
+    show(rebuild.doneCount, rebuild.totalCount, `${progressText(rebuild)}${state === "RUNNING" ? "" : `, ${state}`}`);
   }
 }
 

@@ -9,6 +9,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
+import { onlyAtTerminal, type ShowProgress, withProgress } from "../base/progress-bar.ts";
 import { gatewayOf } from "./gateway-address.ts";
 import { counted } from "./result-text.ts";
 import { warn } from "./run-statements.ts";
@@ -33,7 +34,6 @@ interface Step {
 }
 
 const lookEveryMs = 500;
-const barLength = 24;
 /** A job that fails restarts by itself, and may well succeed then. */
 const restartsMax = 2;
 
@@ -63,7 +63,8 @@ export async function runApply(io: CliIo, file: string, flags: ApplyFlags): Prom
   const isApplied = flags.dryRun !== true && (warnings.length === 0 || flags.yes === true);
   if (isApplied) {
     steps = await runScript(gateway, script, { ...settings, "blumfeld.apply": "run" });
-    for (const step of steps) await swap(io, gateway, step, io.isTerminal && flags.json !== true);
+    for (const step of steps)
+      await withProgress(io, step.job, (show) => swap(gateway, step, show), onlyAtTerminal(io, flags));
   }
   const count = steps.filter(({ action, outdatedId }) => action !== "unchanged" || outdatedId !== null).length;
   report(io, flags, { isApplied, steps }, () =>
@@ -123,36 +124,31 @@ function stepOf([job, action, id = null, outdatedId = null, reason = null, warni
 }
 
 /** Cancels the outdated job when the new one has caught up with it, and has committed its results up to there. */
-async function swap(io: CliIo, gateway: GatewayClientOptions, step: Step, hasBar: boolean): Promise<void> {
+async function swap(gateway: GatewayClientOptions, step: Step, show: ShowProgress): Promise<void> {
   const { id, job: title, outdatedId } = step;
   if (outdatedId === null) return;
   let lagMax = 1;
   let caughtUpAt: number | null = null;
-  try {
-    for (; ; await sleep(systemTimers, lookEveryMs)) {
-      const jobs = await listJobs(gateway);
-      const job = jobs.find(({ jid }) => jid === id);
-      if (job?.state === "FINISHED") break;
-      if (job === undefined || !["RUNNING", "RESTARTING"].includes(job.state) || (job.restarts ?? 0) >= restartsMax)
-        throw new CliFailure(
-          `the rebuild of ${plainText(title)} ${job?.error ? `fails: ${plainText(job.error)}` : "has ended"}`,
-          `the old job keeps running. Correct the script and apply it again, or end the rebuild with STOP JOB '${id}'`,
-        );
-      const hasTopics = job.tables?.some(({ topics, use }) => use === "read" && topics !== undefined) ?? false;
-      // Only Kafka's sources know their lag. The others have read what was there when their rows stop coming.
-      const lag = hasTopics ? (job["pending-records"] ?? null) : job["rows-per-second"] === 0 ? 0 : null;
-      const old = jobs.find(({ jid }) => jid === outdatedId);
-      const allowed = old?.state === "RUNNING" ? Math.ceil(old["rows-per-second"] ?? 0) : 0;
-      const checkpointMs = job["checkpoint-time"] ?? 0;
-      if (caughtUpAt !== null && checkpointMs > caughtUpAt) break;
-      if (lag !== null && lag <= allowed) caughtUpAt ??= checkpointMs;
-      lagMax = Math.max(lagMax, lag ?? 0);
-      const filled = caughtUpAt === null ? Math.floor(barLength * (1 - (lag ?? lagMax) / lagMax)) : barLength;
-      const text = caughtUpAt === null ? `${lag ?? "?"} records to go` : "waiting for its checkpoint";
-      if (hasBar) io.error(`\r\x1b[K${plainText(title)} ${"█".repeat(filled).padEnd(barLength, "░")} ${text}`);
-    }
-  } finally {
-    if (hasBar) io.error("\r\x1b[K");
+  for (; ; await sleep(systemTimers, lookEveryMs)) {
+    const jobs = await listJobs(gateway);
+    const job = jobs.find(({ jid }) => jid === id);
+    if (job?.state === "FINISHED") break;
+    if (job === undefined || !["RUNNING", "RESTARTING"].includes(job.state) || (job.restarts ?? 0) >= restartsMax)
+      throw new CliFailure(
+        `the rebuild of ${plainText(title)} ${job?.error ? `fails: ${plainText(job.error)}` : "has ended"}`,
+        `the old job keeps running. Correct the script and apply it again, or end the rebuild with STOP JOB '${id}'`,
+      );
+    const hasTopics = job.tables?.some(({ topics, use }) => use === "read" && topics !== undefined) ?? false;
+    // Only Kafka's sources know their lag. The others have read what was there when their rows stop coming.
+    const lag = hasTopics ? (job["pending-records"] ?? null) : job["rows-per-second"] === 0 ? 0 : null;
+    const old = jobs.find(({ jid }) => jid === outdatedId);
+    const allowed = old?.state === "RUNNING" ? Math.ceil(old["rows-per-second"] ?? 0) : 0;
+    const checkpointMs = job["checkpoint-time"] ?? 0;
+    if (caughtUpAt !== null && checkpointMs > caughtUpAt) break;
+    if (lag !== null && lag <= allowed) caughtUpAt ??= checkpointMs;
+    lagMax = Math.max(lagMax, lag ?? 0);
+    if (caughtUpAt === null) show(lagMax - (lag ?? lagMax), lagMax, `${lag ?? "?"} records to go`);
+    else show(1, 1, "waiting for its checkpoint");
   }
   await cancelJob(gateway, outdatedId);
 }

@@ -9,9 +9,10 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command } from "commander";
+import { onlyAtTerminal, type ShowProgress, withProgress } from "../base/progress-bar.ts";
 import { clientOf, type WorkerFlags, withWorker } from "../connect/worker-flags.ts";
 import { findCopies } from "./find-copies.ts";
-import { type Outcome, outcomeText, progressLine } from "./verify-text.ts";
+import { type Outcome, outcomeText, showComparison } from "./verify-text.ts";
 
 const examples = `
 Examples:
@@ -89,11 +90,10 @@ async function compare(
 ): Promise<Outcome> {
   const path = `${pathOf(facts.sink)}/verifications`;
   const request = { table: facts.table, copy: facts.copy, ignore: flags.ignore, waitMs: Number(flags.wait) * 1000 };
-  const hasBar = io.isTerminal && flags.json !== true;
-  try {
+  const follow = async (show: ShowProgress): Promise<Outcome> => {
     let verification = (await worker.call("POST", path, request)) as Verification;
     for (let attempt = 0; verification.state === "running"; attempt++) {
-      if (hasBar) io.error(`\r\x1b[K${progressLine(verification).slice(0, io.columnCount - 1)}`);
+      showComparison(show, verification);
       await sleep(systemTimers, backoffMs(pollMsMin, pollMsMax, attempt), signal);
       if (signal.aborted) {
         await worker.call("DELETE", `${path}/${verification.id}`);
@@ -104,11 +104,12 @@ async function compare(
     return verification.result === null
       ? { verdict: "failed", ...facts, error: verification.error! }
       : { ...facts, ...verification.result };
+  };
+  try {
+    return await withProgress(io, "verify", follow, onlyAtTerminal(io, flags));
   } catch (error) {
     // The other tables may well be comparable.
     if (!(error instanceof ConnectCallError) || ![400, 403, 404, 409].includes(error.status)) throw error;
     return { verdict: "failed", ...facts, error: error.message };
-  } finally {
-    if (hasBar) io.error("\r\x1b[K");
   }
 }

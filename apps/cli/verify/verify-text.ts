@@ -3,26 +3,25 @@ import type { CopyFacts, RowDifference, Verification, VerificationResult } from 
 import { shellWord } from "@blumfeld/core/base";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
+import { type ShowProgress, showRows } from "../base/progress-bar.ts";
 
 export type Outcome =
   | (CopyFacts & VerificationResult)
   | (Partial<CopyFacts> & { readonly verdict: "failed"; readonly topic: string; readonly error: string });
 
-const barWidth = 24;
 const valueCharactersMax = 48;
 
 const countOf = (count: number, noun: string): string =>
   `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 
-/** Describes a running comparison in one line, with a bar if the number of rows is roughly known. */
-export function progressLine({ copy, progress, table }: Pick<Verification, "copy" | "progress" | "table">): string {
+export function showComparison(
+  show: ShowProgress,
+  { copy, progress, table }: Pick<Verification, "copy" | "progress" | "table">,
+): void {
   const { rows, rowsEstimate, step, waitingFor } = progress;
-  if (step === "waiting")
-    return plainText(`${countOf(rows, "row")} may be in flight${waitingFor === null ? "" : `: ${waitingFor}`}`);
-  const doing = plainText({ source: `reading ${table}`, copy: `reading ${copy}`, locating: "finding the rows" }[step]);
-  if (!rowsEstimate || rowsEstimate < rows) return `${doing}: ${countOf(rows, "row")}`;
-  const bar = "█".repeat(Math.floor((barWidth * rows) / rowsEstimate)).padEnd(barWidth, "░");
-  return `${doing}: ${bar} ${rows.toLocaleString("en-US")} of about ${countOf(rowsEstimate, "row")}`;
+  const doing = { source: `reading ${table}`, copy: `reading ${copy}`, locating: "finding the rows" };
+  if (step !== "waiting") showRows(show, doing[step], rows, rowsEstimate);
+  else show(0, null, `${countOf(rows, "row")} may be in flight${waitingFor === null ? "" : `: ${waitingFor}`}`);
 }
 
 /** Writes a value for the table. Quotes tell NULL from "NULL", and show an empty string and spaces at the ends. */

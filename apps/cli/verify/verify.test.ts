@@ -2,7 +2,7 @@
 import { ConnectCallError } from "@blumfeld/connect/client";
 import { expect, test } from "vitest";
 import { findCopies } from "./find-copies.ts";
-import { outcomeText, progressLine } from "./verify-text.ts";
+import { outcomeText, showComparison } from "./verify-text.ts";
 
 const facts = { source: "shop", table: "public.orders", topic: "shop.public.orders", sink: "all", copy: "shop.orders" };
 const dynamic = { info: { config: { "iceberg.tables.dynamic-enabled": "true" } } };
@@ -53,8 +53,14 @@ test("NULL, its name, an empty string and control characters look different", ()
 });
 
 test("the bar is shown only while the estimate holds", () => {
-  const line = (rows: number) =>
-    progressLine({ ...facts, progress: { step: "source", rows, rowsEstimate: 2000, waitingFor: null } });
-  expect(line(1000)).toBe(`reading public.orders: ${"█".repeat(12)}${"░".repeat(12)} 1,000 of about 2,000 rows`);
-  expect(line(2001)).toBe("reading public.orders: 2,001 rows");
+  const shown: unknown[] = [];
+  for (const rows of [1000, 2001])
+    showComparison((...step) => shown.push(step), {
+      ...facts,
+      progress: { step: "source", rows, rowsEstimate: 2000, waitingFor: null },
+    });
+  expect(shown).toEqual([
+    [1000, 2000, "reading public.orders: 1,000 of about 2,000 rows"],
+    [2001, null, "reading public.orders: 2,001 rows"],
+  ]);
 });
