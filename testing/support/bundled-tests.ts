@@ -3,33 +3,15 @@
 // imports the bundle, and Node loads the rest. docs/decisions/0085-bundled-quick-tests.md has the measurements.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Plugin as BundlerPlugin, build } from "esbuild";
 import type { Plugin } from "vitest/config";
 import type { Reporter, TestSpecification } from "vitest/node";
+import { requireBanner, sourceLocations } from "./bundling.ts";
 
 /** A test that replaces a module or one of its exports needs Vite's loader. */
 const replacesModules = /\bvi\.(mock|doMock|resetModules)\(|^import \* as (\w+) .*\.spyOn\(\2,/ms;
-
-const requireBanner =
-  'import { createRequire as __createRequire } from "node:module"; const require = __createRequire(import.meta.url);';
-
-/** Lets bundled modules still find the files beside their source. */
-const sourceLocations: BundlerPlugin = {
-  name: "source-locations",
-  setup(bundler) {
-    bundler.onLoad({ filter: /\.(tsx?|mjs)$/ }, ({ path }) => {
-      const source = readFileSync(path, "utf8");
-      if (!source.includes("import.meta.")) return null;
-      const location = { url: pathToFileURL(path).href, dirname: dirname(path), filename: path };
-      const contents = source.replace(/import\.meta\.(url|dirname|filename)\b/g, (_, key: keyof typeof location) =>
-        JSON.stringify(location[key]),
-      );
-      return { contents, loader: "default" };
-    });
-  },
-};
 
 /** Leaves other people's packages to Node. Those that a workspace has installed for itself are named by their path. */
 function installedPackages(root: string): BundlerPlugin {
@@ -92,7 +74,7 @@ export class BundledTests implements Reporter {
       sourcesContent: false,
       banner: { js: requireBanner },
       logLevel: "silent",
-      plugins: [sourceLocations, installedPackages(root)],
+      plugins: [sourceLocations(/\.(tsx?|mjs)$/), installedPackages(root)],
     });
     for (const entry of entryPoints) this.#bundles.set(entry.in, join(folder, `${entry.out}.mjs`));
   }

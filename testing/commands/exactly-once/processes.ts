@@ -1,25 +1,16 @@
 // Processes that a test starts, pauses, kills and restarts. Their programs are bundled once, so that they start fast and do not change while sources are
 // edited.
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { build, type Plugin } from "esbuild";
+import { fileURLToPath } from "node:url";
+import { build } from "esbuild";
+import { requireBanner, sourceLocations } from "../../support/bundling.ts";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const root = join(here, "..", "..", "..");
 const linesKept = 200;
 const restartDelayMs = 100;
-
-const moduleUrls: Plugin = {
-  name: "module-urls",
-  setup(bundler) {
-    bundler.onLoad({ filter: /[\\/](testing|tools)[\\/].*\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8").replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path).href)),
-      loader: "ts",
-    }));
-  },
-};
 
 export class Bundles {
   readonly #directory: string;
@@ -48,10 +39,8 @@ export class Bundles {
       target: "node20",
       logLevel: "error",
       external: ["@node-rs/crc32", "@toondepauw/node-zstd", "lz4-napi", "snappy", "pino", "libsql"],
-      plugins: keepsModuleUrls ? [moduleUrls] : [],
-      banner: {
-        js: 'import { createRequire as __createRequire } from "node:module"; const require = __createRequire(import.meta.url);',
-      },
+      plugins: keepsModuleUrls ? [sourceLocations(/[\\/](testing|tools)[\\/].*\.ts$/)] : [],
+      banner: { js: requireBanner },
     });
     return new Bundles(directory);
   }
