@@ -47,6 +47,7 @@ export const corePackages = [
   "coordinator",
   "security",
   "balance",
+  "freshness",
 ];
 
 /** The packages of the platform. Each may import only those before it in this list. */
