@@ -1,6 +1,7 @@
 // The Kafka client: producer, consumer, admin. Works with any Kafka cluster.
 
 export { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
+export type { InputEnds } from "@blumfeld/core/freshness";
 export {
   type Acl,
   type AclFilter,
@@ -124,6 +125,7 @@ export type { CommittedOffset, GroupMetadata } from "./consumer/group/group-offs
 export type { RebalanceEvent } from "./consumer/group/membership.ts";
 export type { RebalanceListener } from "./consumer/group/rebalancer.ts";
 export type { BrokerPattern, Subscription } from "./consumer/group/subscription.ts";
+export type { InputEndsOptions } from "./consumer/input-ends.ts";
 export type { ConsumerInterceptor } from "./consumer/interceptors.ts";
 export { LogTruncatedError, type LogTruncation } from "./consumer/log-truncated.ts";
 export { BatchIterator, Message, MessageBatch, MessageOrigin, type PartitionProgress } from "./consumer/message.ts";

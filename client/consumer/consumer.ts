@@ -10,7 +10,9 @@
 //
 // Use one loop at a time: if two loops read from one consumer, each gets only some of the messages. After a loop has
 // ended, the consumer is still open. `close` ends running loops.
+
 import { unlessAborted } from "@blumfeld/core/base";
+import { Evidence, type InputEnds, InputProgress, markAt } from "@blumfeld/core/freshness";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
 import { lookUpOffsets, offsetSpecs } from "../base/offset-lookup.ts";
@@ -30,6 +32,7 @@ import { incompletePositions } from "./group/member-link.ts";
 import { pollIntervalMsDefault } from "./group/options.ts";
 import type { RebalanceListener } from "./group/rebalancer.ts";
 import type { Subscription } from "./group/subscription.ts";
+import { type InputEndsOptions, lookUpInputEnds } from "./input-ends.ts";
 import { ConsumerInterceptors } from "./interceptors.ts";
 import type { Message, MessageBatch, PartitionProgress } from "./message.ts";
 import { type ConsumerOptions, type ResolvedConsumerOptions, resolveConsumerOptions } from "./options.ts";
@@ -82,6 +85,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   readonly #reading: Reading;
   readonly #telemetry: TelemetryPush | null;
   #runner: Runner | null = null;
+  #freshness: { readonly assignment: string; readonly evidence: Evidence; readonly input: InputProgress } | null = null;
   #closing: Promise<void> | null = null;
   #isClosedByCallback = false;
 
@@ -362,6 +366,37 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       const endOffset = this.#options.isReadCommitted ? progress.lastStableOffset : progress.highWatermark;
       return [{ topic, partition, position, endOffset, lag: Math.max(0, endOffset - position) }];
     });
+  }
+
+  /** Asks the brokers where the assigned partitions end now, and how many partitions the consumer's topics have in all. */
+  inputEnds({ signal, topics }: InputEndsOptions = {}): Promise<InputEnds> {
+    const group = this.#group;
+    const currentTopics = async (): Promise<readonly string[]> =>
+      topics ?? (group?.isSubscribed === true ? group.lookUpTopics() : this.#set.all.map(({ topic }) => topic));
+    return lookUpInputEnds(this.#cluster, this.#set, currentTopics, signal);
+  }
+
+  /**
+   * Returns a time, in milliseconds since 1970, such that the program has handled all records that its partitions had
+   * then. It is the time of this call or of an earlier one, so call it regularly, for example for a health check. Null
+   * means that nothing is proven yet, or that the consumer has no partitions.
+   */
+  async completeUpToMs(options: WaitOptions = {}): Promise<number | null> {
+    const { clock } = this.#cluster.context;
+    const ends = await this.inputEnds(options);
+    if (ends.ends.length === 0) return null;
+    const assignment = ends.ends.map(({ partition, topic }) => topicPartitionKey(topic, partition)).join();
+    // What was proven for other partitions says nothing about these.
+    if (this.#freshness?.assignment !== assignment) {
+      const evidence = new Evidence(clock);
+      this.#freshness = { assignment, evidence, input: new InputProgress(evidence) };
+    }
+    const { evidence, input } = this.#freshness;
+    const handled = this.#set.offsetsOf(this.#set.all, ({ tracker }) => tracker.committable);
+    input.onMark(ends, handled);
+    const mark = input.passed(handled);
+    if (mark !== null) evidence.prove(mark);
+    return markAt(evidence.report().proofs, clock.wallMs())?.timeMs ?? null;
   }
 
   /** The id of this client's metrics (KIP-714): the cluster's operator finds them by it. Null until a broker has assigned one. */

@@ -206,6 +206,16 @@ export class GroupSession {
     for (const partition of this.#partitions.all) partition.isUnsubscribed = names?.has(partition.topic) === false;
   }
 
+  /** Returns the topics of the subscription. If its pattern matches other ones by now, the member joins again. */
+  async lookUpTopics(): Promise<readonly string[]> {
+    const subscription = this.#subscription;
+    if (subscription === null || isNames(subscription)) return this.topicNames ?? [];
+    const names = await matchingTopics(this.#cluster, subscription);
+    const hasChanged = names.join() !== [...this.#topics].sort().join();
+    if (hasChanged && !this.#membership.needsWork) this.#membership.rejoin("the pattern matches other topics");
+    return names;
+  }
+
   async #subscribedTopics(): Promise<readonly string[]> {
     const subscription = this.#subscription;
     if (subscription === null) throw clientError("CLIENT_INVALID_ARGUMENT", "subscribe first");
@@ -265,13 +275,8 @@ export class GroupSession {
       this.#armTopics();
       const subscription = this.#subscription;
       if (subscription === null || isNames(subscription)) return;
-      matchingTopics(this.#cluster, subscription).then(
-        (names) => {
-          if (names.join() !== [...this.#topics].sort().join())
-            this.#membership.rejoin("the pattern matches other topics");
-        },
-        () => {},
-      );
+      // After a failure, the next round looks again.
+      this.lookUpTopics().catch(() => {});
     });
   }
 }
