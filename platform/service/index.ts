@@ -52,6 +52,7 @@ export {
 export { httpSettings } from "./settings/http-settings.ts";
 export { readSettings, type SettingsSources } from "./settings/read-settings.ts";
 export { type RunningService, type ServiceOptions, startService } from "./start-service.ts";
+export { freshnessGauges, lossesOf } from "./step-reports.ts";
 export { type CompactedTopic, ensureCompactedTopic } from "./topic-table/compacted-topic.ts";
 export { possibleReplicas } from "./topic-table/replicas.ts";
 export type { DamagedRecord } from "./topic-table/topic-reader.ts";

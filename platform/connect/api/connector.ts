@@ -168,6 +168,13 @@ export interface SourceTask {
    * it must return immediately.
    */
   report?(): TaskReport;
+  /**
+   * Returns a time of this machine's clock such that `poll` has returned everything that the other system had then, or
+   * null if there is none yet. It is called after each poll. Without it, the connector is never shown as current.
+   */
+  completeUpToMs?(): number | null;
+  /** How long the task waits between two looks at its system, if that is more than a few seconds. */
+  readonly pollIntervalMs?: number;
   /** Set if the task can read single tables again (`blum resync`). */
   readonly resyncs?: TableResyncs;
   close?(): Promise<void> | void;
@@ -251,6 +258,8 @@ export interface SinkTask {
   preCommit?(offsets: ReadonlyMap<TopicPartition, number>): Promise<ReadonlyMap<TopicPartition, number>>;
   /** Writes to the other system all records that `put` has taken. */
   flush?(): Promise<void> | void;
+  /** For how long the task keeps records before it writes them, if its settings say so and `preCommit` does not end that. */
+  readonly writeIntervalMs?: number;
   /** Called when the task loses partitions. Records that it has taken but not written are read again by the next task that gets the partition. */
   close?(partitions: readonly TopicPartition[]): Promise<void> | void;
   /** Called when the task ends. */

@@ -11,6 +11,7 @@ import { signedHeaders } from "./session-signature.ts";
 const forwardMsMax = 90_000;
 /** How long a request waits for a leader while the group of workers rebalances. */
 const leaderMsMax = 60_000;
+const readMsMax = 5000;
 const leaderPollMs = 50;
 /** The headers of a user's request that are kept when it is forwarded to another worker. */
 const headersPassedOn = ["accept", "authorization", "content-type"] as const;
@@ -100,6 +101,16 @@ export class Forwarding {
     });
   }
 
+  /** Gets JSON from another worker as the request's user. Null if that worker has no such route. */
+  async read(url: string, path: string, request: RestRequest): Promise<unknown> {
+    const authorization = (await request.user.authorization()) ?? request.headers.authorization;
+    const headers: Record<string, string> = authorization === undefined ? {} : { authorization };
+    const response = await this.#send(withoutSlash(url) + path, "GET", headers, undefined, readMsMax);
+    if (response.status === 404) return null;
+    if (response.status >= 300) throw new Error(`The worker at ${url} responded with ${response.status}.`);
+    return JSON.parse(response.text());
+  }
+
   /**
    * The requests that this worker sends to the leader of the Connect cluster: to store the configurations of tasks, and to fence the producers of old tasks.
    */
@@ -135,8 +146,14 @@ export class Forwarding {
       throw new Error(`${method} ${path}: the leader responded with ${response.status} ${answered}`);
   }
 
-  #send(url: string, method: string, headers: Record<string, string>, body: Buffer | undefined): Promise<HttpResponse> {
-    const request = { method, headers, body: method === "GET" ? null : (body ?? null), timeoutMs: forwardMsMax };
+  #send(
+    url: string,
+    method: string,
+    headers: Record<string, string>,
+    body: Buffer | undefined,
+    timeoutMs = forwardMsMax,
+  ): Promise<HttpResponse> {
+    const request = { method, headers, body: method === "GET" ? null : (body ?? null), timeoutMs };
     return callHttp(url, { ...request, fetch: this.#parts.peerFetch }).catch((cause: Error) => {
       throw new HttpError(500, `The worker at ${new URL(url).origin} could not be reached: ${cause.message}`, {
         cause,

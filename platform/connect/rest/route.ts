@@ -24,7 +24,7 @@ import type { Forwarding } from "./forwarding.ts";
 import type { LoggerLevels } from "./logger-levels.ts";
 import { type Viewer, viewerOf } from "./viewer.ts";
 
-export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "audit"> {
+export interface RestParts extends Pick<ServiceContext, "rights" | "owners" | "audit" | "clock"> {
   readonly budgets: ConnectBudgets;
   readonly connectorRights: ConnectorRights;
   /** Whether requests need a login (`authentication.method`). */

@@ -1,5 +1,6 @@
 // What the herder needs from the runtime. Both are parts of a Connect worker: the herder decides which connectors and tasks run on which worker, the runtime
 // runs them and reports their state.
+import type { TaskEvidence } from "@blumfeld/core/freshness";
 import type { Owner } from "@blumfeld/service";
 import type { Config, SourceOffset } from "../api/connector.ts";
 import type { TableResyncs } from "../api/resync.ts";
@@ -75,6 +76,8 @@ export interface ConnectRuntime {
   setTaskTarget(id: TaskId, target: "STARTED" | "PAUSED"): Promise<void>;
   /** How a task of this worker reads tables again. `none`: its connector cannot. */
   resyncsOf?(id: TaskId): TableResyncs | "none" | "not running";
+  /** What a task has proven about its output. Null if this worker does not have the task. */
+  evidenceOf?(id: TaskId): { readonly evidence: TaskEvidence; readonly canProve: boolean } | null;
   /** Commits what these tasks have done, and ends them within `task.shutdown.graceful.timeout.ms`. */
   stopTasks(ids: readonly TaskId[]): Promise<void>;
   /**

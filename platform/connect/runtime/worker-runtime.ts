@@ -140,7 +140,7 @@ class WorkerRuntime implements ConnectRuntime {
   async startTask(start: TaskStart): Promise<void> {
     const { id } = start;
     await this.stopTasks([id]);
-    const counts = new TaskCounts();
+    const counts = new TaskCounts(this.#parts.clock);
     try {
       const running = this.#taskOf(start, counts);
       this.#tasks.set(keyOf(id), running);
@@ -160,6 +160,11 @@ class WorkerRuntime implements ConnectRuntime {
   resyncsOf(id: TaskId): TableResyncs | "none" | "not running" {
     const running = this.#tasks.get(keyOf(id));
     return running?.task.isRunning === true ? (running.counts.resyncs ?? "none") : "not running";
+  }
+
+  evidenceOf(id: TaskId) {
+    const counts = this.#tasks.get(keyOf(id))?.counts;
+    return counts === undefined ? null : { evidence: counts.evidence.report(), canProve: counts.canProve };
   }
 
   async stopTasks(ids: readonly TaskId[]): Promise<void> {

@@ -7,6 +7,7 @@ import { NoticeStore } from "@blumfeld/service/notices";
 import type { Config } from "../api/connector.ts";
 import {
   ConnectorLogs,
+  declareFreshnessMetrics,
   declareNoticeMetrics,
   declareRoutes,
   Forwarding,
@@ -148,6 +149,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     let verifier: Promise<Verifier> | undefined;
     closers.push(async () => (await verifier)?.close());
     const rest: RestParts = {
+      clock,
       worker,
       plugins,
       audit,
@@ -179,6 +181,7 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     };
     declareRoutes(context.http, rest);
     declareNoticeMetrics(context.meter, worker);
+    declareFreshnessMetrics(context.meter, rest);
     const joined = group.join();
     const files = settings.get("blumfeld.connector.files");
     void joined.then(() => createConnectors(files, rest, logger)).catch(context.fail);

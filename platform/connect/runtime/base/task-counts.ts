@@ -1,4 +1,7 @@
 // The figures that a task counts for its metrics.
+
+import type { Clock } from "@blumfeld/core/base";
+import { Evidence } from "@blumfeld/core/freshness";
 import type { TaskMeasure } from "../../api/connector.ts";
 import type { TableResyncs } from "../../api/resync.ts";
 
@@ -48,6 +51,13 @@ export class TaskCounts {
   #batchMs = 0;
   #batchMsMax = 0;
   #batchSizeMax = 0;
+  readonly evidence: Evidence;
+  /** False for a source whose plug-in does not say how far it has read. */
+  canProve = true;
+
+  constructor(clock: Clock) {
+    this.evidence = new Evidence(clock);
+  }
 
   /** Call this after each `poll` of a source that had records, and after each `put` of a sink. */
   onBatch(recordCount: number, tookMs: number): void {

@@ -1,4 +1,5 @@
 // Decides which offsets a sink task may commit: never one beyond what `put` has accepted, and never one of a partition that the task has lost. Does no IO.
+import type { PartitionOffset } from "@blumfeld/client";
 import type { TopicPartition } from "../../api/partition.ts";
 
 interface PartitionState {
@@ -96,6 +97,19 @@ export class SinkOffsets {
     return partitions.flatMap(({ partition, topic }) => {
       const state = this.#partitions.get(keyOf(topic, partition));
       return state === undefined ? [] : { topic, partition, offset: state.committed, recordsEnd: state.accepted };
+    });
+  }
+
+  /**
+   * Up to where the records are in the other system. `positions` are the consumer's, and all records before them must be
+   * accepted. They count where nothing is left to commit, because they also pass the markers of transactions.
+   */
+  written(positions: readonly PartitionOffset[]): PartitionOffset[] {
+    return positions.flatMap((position) => {
+      const state = this.#partitions.get(keyOf(position.topic, position.partition));
+      if (state === undefined) return [];
+      const isSettled = state.accepted === null || state.accepted === state.committed;
+      return isSettled ? position : { ...position, offset: state.committed ?? 0 };
     });
   }
 

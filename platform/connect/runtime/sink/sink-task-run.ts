@@ -5,6 +5,7 @@
 //   a failed flush       the partitions are read again from the committed offsets
 //   the end              flush, commit, close. What `put` has not accepted is not committed
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
+
 import type { Message, Subscription } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
@@ -19,6 +20,7 @@ import type { TaskRetrier } from "../errors/task-retrier.ts";
 import { type RestoreParts, restoreOffsets } from "./restore-offsets.ts";
 import { SinkBatch } from "./sink-batch.ts";
 import { SinkOffsets } from "./sink-offsets.ts";
+import { SinkProofs } from "./sink-proofs.ts";
 
 export interface SinkTaskParts extends RestoreParts {
   readonly subscription: Subscription;
@@ -41,6 +43,7 @@ export class SinkTaskRun {
   readonly #offsets = new SinkOffsets();
   readonly #calls = new OneAtATime();
   readonly #turns: Turns;
+  readonly #proofs: SinkProofs;
   readonly #topics = new Set<string>();
   readonly #pausedByTask = new Set<TopicPartition>();
   #task: SinkTask | null = null;
@@ -66,6 +69,7 @@ export class SinkTaskRun {
   constructor(parts: SinkTaskParts) {
     this.#parts = parts;
     this.#turns = new Turns(parts.control);
+    this.#proofs = new SinkProofs(parts, this.#offsets);
     this.#nextCommitMs = parts.control.clock.monotonicMs() + parts.commitIntervalMs;
   }
 
@@ -126,13 +130,16 @@ export class SinkTaskRun {
       onRevoked: (partitions) => this.#lose(partitions, true),
       onLost: (partitions) => this.#lose(partitions, false),
     });
+    this.#proofs.start(task);
     try {
       while (!control.signal.aborted) {
         await this.#iterate(task);
         if (this.#failure !== null) throw this.#failure.error;
+        if (this.#batch === null && !this.#parts.watch.hasGaps) this.#proofs.onSettled();
         await nextTurn(control.timers);
       }
     } finally {
+      this.#proofs.stop();
       await this.#calls.run(() => this.#release(this.#offsets.assignment, true));
       this.#isEnded = true;
     }
@@ -296,6 +303,7 @@ export class SinkTaskRun {
         { ...control.id, offsets: ignored.slice(0, 10) },
         "the task has given offsets that it cannot commit",
       );
+    this.#proofs.onFlushed(current, provided);
     if (offsets.size === 0) return;
     const beganMs = control.clock.monotonicMs();
     try {

@@ -48,6 +48,9 @@ export class AtLeastOnce implements SourceDelivery {
   /** Null unless refused records are skipped, because it keeps records in memory until Kafka has answered. */
   readonly #resender: Resender<ProducerRecord, RecordMetadata> | null;
   #activeBytes = 0;
+  #batchCount = 0;
+  /** The numbers of the batches that are not acknowledged, in ascending order. */
+  readonly #unwritten = new Map<SentBatch, number>();
   #failure: { readonly error: unknown } | null = null;
   #stored: readonly SourceOffset[] = noOffsets;
   readonly #flushes = new OneAtATimeUntilFailure();
@@ -65,6 +68,11 @@ export class AtLeastOnce implements SourceDelivery {
     return this.#sent.recordCount;
   }
 
+  get writtenBatchCount(): number {
+    const [first = this.#batchCount] = this.#unwritten.values();
+    return first;
+  }
+
   async open(): Promise<void> {
     this.#armFlush();
   }
@@ -77,6 +85,7 @@ export class AtLeastOnce implements SourceDelivery {
       reported: listener.wantsRecords ? batch : null,
     };
     this.#activeBytes += sending.bytes;
+    this.#unwritten.set(sending.sent, this.#batchCount++);
     if (batch.converted.length === 0) this.#acknowledge(sending, []);
     else this.#follow(sending, (this.#resender ?? producer).send(batch.converted));
     if (batch.polled.some(({ isMilestone }) => isMilestone === true)) return this.#flushAll();
@@ -138,6 +147,7 @@ export class AtLeastOnce implements SourceDelivery {
     if (this.#isClosed) return;
     this.#sent.acknowledge(sent);
     this.#activeBytes -= bytes;
+    this.#unwritten.delete(sent);
     try {
       if (reported !== null) this.#options.listener.onCommitted(reported.polled, placesOf(reported, results));
     } catch (error) {

@@ -40,6 +40,8 @@ export interface SourceDelivery {
   close(): Promise<void>;
   /** How many records are sent and not acknowledged. */
   readonly activeCount: number;
+  /** How many of the batches, counted from the first one, consumers can read in full. */
+  readonly writtenBatchCount: number;
 }
 
 export interface DeliveryListener {

@@ -35,6 +35,8 @@ const refusalStep =
   "With exactly once, errors.tolerance does not skip it: raise the limit, or drop it with a transform.";
 
 export class ExactlyOnce implements SourceDelivery {
+  writtenBatchCount = 0;
+  #batchCount = 0;
   readonly #options: ExactlyOnceOptions;
   /** The records that were sent, with the source offsets to store at the next commit. */
   readonly #sent = new SentRecords();
@@ -85,6 +87,7 @@ export class ExactlyOnce implements SourceDelivery {
     // one of its records has failed.
     this.#sent.acknowledge(sent);
     this.#activeCount += polled.length;
+    this.#batchCount++;
     this.#unflushedCount += converted.length;
     this.#unflushedBytes += bytesOf(converted);
     if (this.#unflushedCount <= activeRecordsMax && this.#unflushedBytes <= activeBytesMax) return null;
@@ -146,6 +149,7 @@ export class ExactlyOnce implements SourceDelivery {
     }
     this.#transaction = null;
     this.#activeCount = 0;
+    this.writtenBatchCount = this.#batchCount;
     this.#unflushedCount = 0;
     this.#unflushedBytes = 0;
     for (const { batch, results } of this.#reported.splice(0))

@@ -11,6 +11,7 @@ import type { TaskCounts } from "../base/task-counts.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
 import type { ConvertedBatch, SourceDelivery } from "./delivery.ts";
+import { SourceProofs } from "./source-proofs.ts";
 import type { SourceTopics } from "./source-topics.ts";
 
 /** How long a poll without records takes at least. A source that returns immediately when it has none would otherwise keep the processor busy. */
@@ -30,10 +31,12 @@ export interface SourceTaskParts {
 export class SourceTaskRun {
   readonly #parts: SourceTaskParts;
   readonly #turns: Turns;
+  readonly #proofs: SourceProofs;
 
   constructor(parts: SourceTaskParts) {
     this.#parts = parts;
     this.#turns = new Turns(parts.control);
+    this.#proofs = new SourceProofs(parts.counts.evidence);
   }
 
   /** Runs the task until it has to end. Then everything that it has sent is committed. Rejects if the task fails. */
@@ -48,6 +51,7 @@ export class SourceTaskRun {
           await control.resumed();
         }
         await this.#commit(await delivery.afterPoll());
+        this.#proofs.onWritten(delivery.writtenBatchCount);
         await nextTurn(control.timers);
       }
     } catch (error) {
@@ -64,13 +68,19 @@ export class SourceTaskRun {
     if (polled === null) return;
     const tookMs = control.clock.monotonicMs() - beganMs;
     control.noticed(task.report?.().notice ?? null);
-    if (polled.length === 0) return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
+    if (polled.length === 0) {
+      this.#proofs.onPolled(task);
+      return sleep(control.timers, Math.max(0, emptyPollMsMin - tookMs), control.signal);
+    }
     counts.onBatch(polled.length, tookMs);
     const batch = await this.#convert(polled);
     if (batch === null) return;
     retrier.succeeded();
     counts.written += batch.converted.length;
     const room = delivery.send(batch);
+    this.#proofs.onSent();
+    this.#proofs.onPolled(task);
+    counts.evidence.onTotals(counts.read, counts.errors.recordsSkipped);
     if (room !== null) await room;
   }
 

@@ -99,6 +99,8 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
     control.started();
+    counts.canProve = task.completeUpToMs !== undefined;
+    counts.evidence.intervalMs = (task.pollIntervalMs ?? 0) + transactionMsOf(settings, parts);
     await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, retrier, counts }).run();
   } finally {
     await closers.close();
@@ -133,8 +135,13 @@ function deliveryOf(
 
 function boundaryOf(settings: SourceSettings, parts: WorkerParts): TransactionBoundary {
   const kind = settings.get("transaction.boundary").toLowerCase() as BoundaryKind;
-  const intervalMs = settings.get("transaction.boundary.interval.ms") ?? parts.settings.get("offset.flush.interval.ms");
-  return new TransactionBoundary(kind, intervalMs);
+  return new TransactionBoundary(kind, transactionMsOf(settings, parts));
+}
+
+/** For how long a transaction stays open by the settings. */
+function transactionMsOf(settings: SourceSettings, parts: WorkerParts): number {
+  if (settings.get("transaction.boundary").toLowerCase() === "poll") return 0;
+  return settings.get("transaction.boundary.interval.ms") ?? parts.settings.get("offset.flush.interval.ms");
 }
 
 function topicsOf(
