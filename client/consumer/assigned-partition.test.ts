@@ -2,6 +2,7 @@
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { beforeEach, describe, expect, test } from "vitest";
 import { AssignedPartition, leaderEpochAt } from "./assigned-partition.ts";
+import { ResponseMemory } from "./response-memory.ts";
 
 const progress = { highWatermark: 100, lastStableOffset: 100, logStartOffset: 0 };
 const options = { isReadCommitted: false, checkCrcs: false, decompressedBytesMax: 1000 };
@@ -45,6 +46,23 @@ describe("buffered records", () => {
     expect([take(), take()]).toEqual([0, 1]);
     const value = partition.takeMessage(options)!.value!;
     expect([String(value), value.buffer.byteLength]).toEqual(["a", batchBytes]);
+  });
+
+  test.each([
+    ["stay in a response that is within the bound", 1000, 800, 1000],
+    ["are copied out of one that is beyond it, also within a batch", 1000, 799, 3 * batchBytes],
+    ["stay in one that they nearly fill", 3 * batchBytes + 9, 1, 3 * batchBytes + 9],
+  ])("%s", (_, responseBytes, bufferBytes, heldBytes) => {
+    const response = Buffer.alloc(responseBytes);
+    Buffer.concat([batch(0), batch(2), batch(4)]).copy(response);
+    partition.addRecords(response.subarray(0, 3 * batchBytes), [], progress);
+    expect([take(), take(), take(), partition.decompressedBytes]).toEqual([0, 1, 2, 0]);
+    const memory = new ResponseMemory(new Map([["", partition]]), bufferBytes);
+    // The first response has been read, and counts no more.
+    memory.onResponse(responseBytes);
+    memory.onResponse(responseBytes);
+    const { offset, value } = partition.takeMessage(options)!;
+    expect([offset, value!.buffer.byteLength, takeAll(), partition.bufferedBytes]).toEqual([3, heldBytes, [4, 5], 0]);
   });
 
   test("count as buffered until all of their fetch are handed out", () => {

@@ -22,11 +22,14 @@ export type ResetTarget = "earliest" | "latest" | { readonly timestamp: number }
 
 /** The records that one answer to a fetch contains for this partition. */
 interface Chunk {
-  readonly buffer: Buffer;
+  buffer: Buffer;
   at: number;
   readonly aborted: AbortedTransactions;
   readonly progress: PartitionProgress;
 }
+
+/** Without transactions it has no state, so chunks can share it. */
+const noneAborted = new AbortedTransactions([]);
 
 /** Node takes buffers below this size from pooled blocks of twice the size. */
 const pooledBytesMax = 4096;
@@ -36,7 +39,10 @@ const pooledBytesMax = 4096;
  * so a consumer that is behind on small records would hold many times the bytes that it counts.
  */
 function withoutSurroundings(batches: Buffer): Buffer {
-  if (batches.length >= pooledBytesMax) return batches;
+  return batches.length >= pooledBytesMax ? batches : unpooledCopy(batches);
+}
+
+function unpooledCopy(batches: Buffer): Buffer {
   const copy = Buffer.allocUnsafeSlow(batches.length);
   batches.copy(copy);
   return copy;
@@ -102,6 +108,8 @@ export class AssignedPartition {
   preferredReplicaUntilMs = 0;
   readonly #chunks: Chunk[] = [];
   #batch: MessageBatch | null = null;
+  /** Where `#batch` begins in the first chunk. */
+  #batchAt = 0;
   #iterator: BatchIterator | null = null;
 
   constructor(topic: string, partition: number, key: string, client: ClientFacts) {
@@ -129,6 +137,38 @@ export class AssignedPartition {
 
   get hasData(): boolean {
     return this.#batch !== null || this.#chunks.length > 0;
+  }
+
+  /** From how many responses the buffered records are. */
+  get chunkCount(): number {
+    return this.#chunks.length;
+  }
+
+  get buffers(): Buffer[] {
+    return this.#chunks.map(({ buffer }) => buffer);
+  }
+
+  /** The memory that the batch which is being handed out takes besides its chunk, because it was decompressed. */
+  get decompressedBytes(): number {
+    const records = this.#batch?.records;
+    return records === undefined || records.buffer === this.#chunks[0]!.buffer.buffer ? 0 : records.length;
+  }
+
+  /** Lets go of the batch that is being handed out. It is decoded again for its remaining messages. */
+  releaseBatch(): void {
+    if (this.#batch === null) return;
+    this.#chunks[0]!.at = this.#batchAt;
+    this.#batch = null;
+    this.#iterator = null;
+  }
+
+  /** Copies the buffered records that lie in the chosen blocks of memory, so that those can be collected. */
+  copyOutOf(isChosen: (memory: ArrayBufferLike) => boolean): void {
+    for (const chunk of this.#chunks) {
+      if (!isChosen(chunk.buffer.buffer)) continue;
+      if (chunk === this.#chunks[0]) this.releaseBatch();
+      chunk.buffer = unpooledCopy(chunk.buffer);
+    }
   }
 
   /**
@@ -203,7 +243,12 @@ export class AssignedPartition {
       );
     }
     const batches = this.#chunks.length === 0 ? buffer.subarray(0, at) : withoutSurroundings(buffer.subarray(0, at));
-    this.#chunks.push({ buffer: batches, at: 0, aborted: new AbortedTransactions(aborted), progress });
+    this.#chunks.push({
+      buffer: batches,
+      at: 0,
+      aborted: aborted.length === 0 ? noneAborted : new AbortedTransactions(aborted),
+      progress,
+    });
     this.fetchOffset = next;
     this.bufferedBytes += at;
     return at;
@@ -263,6 +308,7 @@ export class AssignedPartition {
       }
       const records = batchRecordsBytes(view, { outputBytesMax: options.decompressedBytesMax });
       if (records instanceof DecompressionProblem) throw this.#decompressionError(records, chunk);
+      this.#batchAt = chunk.at;
       chunk.at += size;
       this.#batch = new MessageBatch(this, view, records, this.position, chunk.progress);
     }

@@ -72,6 +72,15 @@ describe("memory", () => {
     expect([fetches().length, await drain(consumer)]).toEqual([2, range(0, 10)]);
   });
 
+  test.each([
+    [2048, 2],
+    [3 * 2048, 3],
+  ])("bufferBytes of %i holds %i small responses", async (bufferBytes, count) => {
+    const consumer = reader({ bufferBytes, partitionBufferBytes: bufferBytes, partitionBytesMax: batchBytes() });
+    await fixture.advance(100);
+    expect([fetches().length, await drain(consumer)]).toEqual([count, range(0, 10)]);
+  });
+
   test("fetches in flight count towards bufferBytes, and failed ones no longer do", async () => {
     fixture.fill(1, 1);
     const release = fixture.faults.hold(ApiKey.Fetch);

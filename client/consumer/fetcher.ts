@@ -15,6 +15,7 @@ import { FetchSession, type FetchTarget } from "./fetch-session.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
 import { PositionCheck } from "./position-check.ts";
 import { lookUpPositions } from "./position-lookup.ts";
+import { ResponseMemory } from "./response-memory.ts";
 
 type PartitionData = FetchResponse["responses"][number]["partitions"][number];
 
@@ -37,6 +38,13 @@ const noBytes = Buffer.alloc(0);
  * `fetchWaitMsMax` divided by this number.
  */
 const secondLaneHaste = 10;
+/**
+ * A partition's records from one response take some 400 bytes of objects, however few they are. So their number is
+ * limited too. A consumer that is behind on a trickle then fetches less often, and more at a time.
+ */
+const bufferBytesPerChunk = 2048;
+/** One is handed out while the next is fetched. */
+const chunksMin = 2;
 
 export class Fetcher {
   readonly partitions = new Map<string, AssignedPartition>();
@@ -49,6 +57,7 @@ export class Fetcher {
   readonly #throttled = new Set<number>();
   readonly #abort = new AbortController();
   readonly #stopListening: () => void;
+  readonly #memory: ResponseMemory;
   #bufferedBytes = 0;
   /** How many bytes the fetches in flight can return at most. */
   #requestedBytes = 0;
@@ -60,6 +69,7 @@ export class Fetcher {
   constructor(cluster: ClusterClient, options: ResolvedConsumerOptions, onData: () => void) {
     this.#cluster = cluster;
     this.#options = options;
+    this.#memory = new ResponseMemory(this.partitions, options.bufferBytes);
     this.#onData = onData;
     this.#positions = new PositionCheck(cluster, {
       resetTarget: (topic) => this.resetTarget(topic),
@@ -207,7 +217,9 @@ export class Fetcher {
       partition.notBeforeMs = this.#cluster.context.clock.monotonicMs() + this.#cluster.context.options.retryBackoffMs;
       return false;
     }
-    return partition.bufferedBytes < this.#options.partitionBufferBytes;
+    const { bufferBytes, partitionBufferBytes } = this.#options;
+    const chunksMax = Math.max(chunksMin, bufferBytes / bufferBytesPerChunk / this.partitions.size);
+    return partition.bufferedBytes < partitionBufferBytes && partition.chunkCount < chunksMax;
   }
 
   #lanesOf(nodeId: number): readonly [FetchLane, FetchLane] {
@@ -326,6 +338,7 @@ export class Fetcher {
       return;
     }
     let hasData = false;
+    let responseBytes = 0;
     for (const response of answer.responses) {
       const topic = response.topic !== "" ? response.topic : lane.session.topicName(response.topicId);
       if (topic === undefined) continue;
@@ -334,8 +347,10 @@ export class Fetcher {
         if (flight === undefined || flight.partition.isRevoked) continue;
         if (flight.partition.generation !== flight.generation) continue;
         hasData = this.#onPartition(flight.partition, data, answer) || hasData;
+        if (responseBytes === 0 && data.records?.length) responseBytes = data.records.buffer.byteLength;
       }
     }
+    this.#memory.onResponse(responseBytes);
     if (hasData) this.#onData();
   }
 

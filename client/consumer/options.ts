@@ -45,7 +45,10 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
    * `partitionBytesMax`.
    */
   readonly partitionBufferBytes?: number;
-  /** Memory for fetched records that are not handed out yet, for all partitions together. Default 64 MiB. */
+  /**
+   * The most bytes of fetched records that are not handed out yet, for all partitions together. They take at most twice
+   * as much memory, besides the batch that is being read and 1 KiB for each partition. Default 64 MiB.
+   */
   readonly bufferBytes?: number;
   /** The most messages that `poll` returns. Default 500. */
   readonly pollRecordsMax?: number;

@@ -1,5 +1,6 @@
 // Tests which partition's messages come next and which of them count as done, with records that the tests put in.
 import { Readable } from "node:stream";
+import { gzipSync } from "node:zlib";
 import { RecordBatchBuilder } from "@blumfeld/core/model";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ConsumerFixture, orders0, orders1 } from "../test-support/consumer-fixture.ts";
@@ -45,6 +46,25 @@ async function isWokenBy(change: () => void): Promise<boolean> {
 }
 
 describe("the set", () => {
+  test("lets paused partitions keep decompressed batches only up to a quarter of bufferBytes", () => {
+    const builder = new RecordBatchBuilder();
+    for (const value of [Buffer.alloc(9 * 2 ** 20), "v"]) builder.append(1000, null, value);
+    const plain = builder.build();
+    const bytes = Buffer.concat([plain.subarray(0, 61), gzipSync(plain.subarray(61))]);
+    bytes.writeInt32BE(bytes.length - 12, 8);
+    bytes.writeInt16BE(1, 21);
+    const unchecked = { isReadCommitted: false, checkCrcs: false, decompressedBytesMax: 2 ** 24 };
+    for (const partition of set.all) {
+      partition.addRecords(bytes, [], { highWatermark: 2, lastStableOffset: 2, logStartOffset: 0 });
+      set.wake();
+      partition.takeMessage(unchecked);
+      partition.isPaused = true;
+    }
+    expect(set.take(takeMessage)).toBeNull();
+    expect(set.all.map(({ decompressedBytes }) => decompressedBytes)).toEqual([plain.length - 61, 0]);
+    expect(set.all.map((partition) => partition.takeMessage(unchecked)!.offset)).toEqual([1, 1]);
+  });
+
   test("lets partitions take turns after each fetch, until none is ready", () => {
     expect(set.hasReady).toBe(false);
     for (const partition of [first, first, second, second]) fetched(partition, 1);

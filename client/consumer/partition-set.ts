@@ -15,6 +15,9 @@ import type { CommittedOffset } from "./group/group-offsets.ts";
 import type { Message, MessageBatch } from "./message.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
 
+/** The part of `bufferBytes` that paused partitions may keep in decompressed batches. */
+const pausedShareMax = 0.25;
+
 /** Where to start. A negative number is that many offsets before the end. */
 export type StartAt = "beginning" | "end" | number | { readonly timestamp: number };
 
@@ -110,8 +113,14 @@ export class PartitionSet {
    */
   take<Item>(take: Take<Item>): Item | null {
     this.throwError();
+    let pausedBytes = 0;
     for (const partition of this.#ready) {
-      if (!partition.isReadable) continue;
+      if (!partition.isReadable) {
+        // Each partition that was paused within a compressed batch holds all of that batch's records.
+        pausedBytes += partition.decompressedBytes;
+        if (pausedBytes > pausedShareMax * this.#options.bufferBytes) partition.releaseBatch();
+        continue;
+      }
       const { bufferedBytes: before, position, tracker } = partition;
       try {
         const item = take(partition, this.#options);
