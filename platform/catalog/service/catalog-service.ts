@@ -69,8 +69,6 @@ async function start(context: Context): Promise<StartedService> {
     topic: settings.get("storage.topic"),
     replicationFactor: settings.get("storage.replication.factor"),
     replicationFactorMin: 1,
-    // Each commit leaves a record, and only closed segments are compacted.
-    configs: { "segment.bytes": String(16 * 2 ** 20) },
     transactionalId: groupId,
     onRecord: (record) => state.apply(record.keyText()!, record.valueText()),
     onError,

@@ -83,3 +83,18 @@ test.each(["POLICY_VIOLATION", "INVALID_CONFIG"])("a new topic gets small segmen
   await ensureCompactedTopic(admin as unknown as Admin, { topic: "table" }, undefined);
   expect(sizes).toEqual([mebibytes(4), undefined]);
 });
+
+test.each([
+  { client: { bootstrapServers: "", requestBytesMax: 10 * 2 ** 20 } },
+  { configs: { "max.message.bytes": mebibytes(10) } },
+])("with %j, a new topic's segments hold the largest batch without being altered", async (wanted) => {
+  const createTopics = vi.fn(async (_topics: unknown) => [{ error: null }]);
+  const admin = {
+    describeTopics: async () => [{ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } }],
+    describeCluster: async () => ({ nodes: [1, 2, 3] }),
+    describeConfigs: async () => [{ error: { code: "TOPIC_AUTHORIZATION_FAILED" } }],
+    createTopics,
+  };
+  await ensureCompactedTopic(admin as unknown as Admin, { topic: "table", ...wanted }, undefined);
+  expect(createTopics.mock.calls).toMatchObject([[[{ configs: { "segment.bytes": mebibytes(10) } }]]]);
+});

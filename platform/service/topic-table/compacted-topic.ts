@@ -1,5 +1,5 @@
 // The compacted topic that stores a table: creates it if it is missing, and refuses one in which records could vanish or lose their order.
-import { type Admin, type ConfigEntry, KafkaError } from "@blumfeld/client";
+import { type Admin, type ClientOptions, type ConfigEntry, KafkaError, type ProducerOptions } from "@blumfeld/client";
 import { type Logger, mebibyte, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { possibleReplicas } from "./replicas.ts";
@@ -21,6 +21,8 @@ export interface CompactedTopic {
   readonly replicationFactorMin?: number;
   /** Further settings that the topic gets if it is created. */
   readonly configs?: Readonly<Record<string, string>>;
+  /** The options of the producer that writes to the topic. */
+  readonly client?: ClientOptions & Pick<ProducerOptions, "requestBytesMax">;
   /** Whether to create a missing topic. Default true. */
   readonly mayCreate?: boolean;
 }
@@ -93,7 +95,9 @@ async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | und
         configs: { ...defaults, ...configs, "cleanup.policy": "compact" },
       },
     ]);
-  let [created] = await createWith({ "segment.bytes": String(segmentBytesMin) });
+  // Brokers refuse a batch that is larger than a segment, and this user may lack the right to correct the size later.
+  const batchBytesMax = Math.max(wanted.client?.requestBytesMax ?? 0, Number(configs["max.message.bytes"] ?? 0));
+  let [created] = await createWith({ "segment.bytes": String(Math.max(segmentBytesMin, batchBytesMax)) });
   // Hosted clusters may demand larger segments, or refuse the setting.
   const code = created!.error?.code;
   if (code === "POLICY_VIOLATION" || code === "INVALID_CONFIG") [created] = await createWith({});
@@ -153,7 +157,8 @@ async function sizeSegments(
   const changes = [{ name: "segment.bytes", operation: "set" as const, value: String(wanted) }];
   const [altered] = await admin.alterConfigs([{ type: "topic", name: topic, changes }]);
   if (altered!.error === null) return;
-  logger?.info(
+  // Segments that are too large only slow a start down, but those that are too small refuse writes.
+  logger?.[present < wanted ? "warn" : "info"](
     { topic, error: altered!.error.message },
     `the size of the topic's segments could not be set. Run: blum topic alter ${topic} --set segment.bytes=${wanted}`,
   );
