@@ -15,6 +15,15 @@ interface Flags {
   readonly set: readonly string[];
 }
 
+const settings = [
+  "group.initial.rebalance.delay.ms=0",
+  "group.streams.initial.rebalance.delay.ms=0",
+  // Only closed segments are deleted or compacted. By default, the internal topics would grow for a week.
+  "log.roll.ms=600000",
+  "metadata.log.segment.ms=600000",
+  "metadata.max.retention.ms=3600000",
+];
+
 /** The demo keeps nothing unless --data names a directory, so that it never writes among the user's own topics. */
 export function withDemo<Given extends Flags>(flags: Given, args: readonly string[] = process.argv): Given {
   const refused = (["config", "env", "secure"] as const).find((name) => flags[name] !== undefined);
@@ -29,6 +38,6 @@ export function withDemo<Given extends Flags>(flags: Given, args: readonly strin
     // On a busy machine the demo's five processes warn of delays that are nothing to act on.
     ...(!args.some((arg) => /^--log-level(=|$)/.test(arg)) && { logLevel: "error" }),
     with: services.flat().join(),
-    set: ["group.initial.rebalance.delay.ms=0", "group.streams.initial.rebalance.delay.ms=0", ...flags.set],
+    set: [...settings, ...flags.set],
   };
 }

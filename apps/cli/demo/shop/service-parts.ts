@@ -4,6 +4,8 @@ import { ConnectClient } from "@blumfeld/connect/client";
 import { GatewayClient, listJobs } from "@blumfeld/sql/client";
 
 export const paymentsFile = (folder: string): string => join(folder, "payments.jsonl");
+export const archiveFile = (folder: string): string => join(folder, "archive.jsonl");
+export const revenueFile = (folder: string): string => join(folder, "revenue.jsonl");
 
 const asText = "org.apache.kafka.connect.storage.StringConverter";
 const fromJson = {
@@ -24,7 +26,7 @@ export async function startConnectors(url: string, folder: string): Promise<void
     "payment-archive": {
       "connector.class": "FileStreamSink",
       topics: "payments",
-      file: join(folder, "archive.jsonl"),
+      file: archiveFile(folder),
       ...fromJson,
       "errors.tolerance": "all",
       "errors.deadletterqueue.topic.name": "payments-dlq",
@@ -33,7 +35,7 @@ export async function startConnectors(url: string, folder: string): Promise<void
     "revenue-export": {
       "connector.class": "FileStreamSink",
       topics: "revenue-by-city",
-      file: join(folder, "revenue.jsonl"),
+      file: revenueFile(folder),
       ...fromJson,
     },
   };

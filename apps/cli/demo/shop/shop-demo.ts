@@ -9,6 +9,7 @@ import { systemTimers } from "@blumfeld/host/process";
 import { avro } from "@blumfeld/registry/serdes";
 import { KafkaStreams, StreamsBuilder } from "@blumfeld/streams";
 import { type Order, orderOf, orderSchema, paymentLine } from "./events.ts";
+import { rotateFiles } from "./rotate-files.ts";
 import { paymentsFile, startConnectors, startJob } from "./service-parts.ts";
 
 export interface DemoPlace {
@@ -28,6 +29,7 @@ const billingMs = 250;
 const historyMs = 5 * 60_000;
 /** One line in so many of the payments' file is cut off. */
 const deadLetterEvery = 600;
+const fileBytesMax = 256 * 1024;
 const retention = { "retention.ms": "3600000", "segment.ms": "600000" };
 const partitionCounts = { orders: 3, bestsellers: 1, "revenue-by-city": 1, payments: 1, "payments-dlq": 1 };
 
@@ -48,7 +50,7 @@ export class ShopDemo {
     const registryUrl = await urlOf("registry");
     const serde = avro<Order>({ registry: { url: registryUrl }, schema: orderSchema });
     const orders = topic<Order>("orders", serde);
-    this.#run("checkout", () => this.#checkout(orders, orderCount, paymentsFile(folder)));
+    this.#run("checkout", () => this.#checkout(orders, orderCount, folder));
     this.#run("bestsellers", () => this.#bestsellers(orders));
     this.#run("billing", () => this.#billing());
     await Promise.all([
@@ -93,7 +95,7 @@ export class ShopDemo {
     return ends.reduce((sum, { offset }) => sum + offset, 0);
   }
 
-  async #checkout(orders: OrdersTopic, orderCount: number, file: string): Promise<void> {
+  async #checkout(orders: OrdersTopic, orderCount: number, folder: string): Promise<void> {
     const { signal } = this.#stopping;
     await using producer = new Producer({ bootstrapServers: this.#place.bootstrap, clientId: "checkout" });
     let id = orderCount;
@@ -113,7 +115,8 @@ export class ShopDemo {
     for (let tick = 0; !signal.aborted; tick++) {
       const placed = place(Array(1 + Math.floor(Math.random() * 5)).fill(Date.now()));
       await send(placed);
-      await appendFile(file, paymentLine(placed[0]!, tick % deadLetterEvery === 2));
+      rotateFiles(folder, fileBytesMax);
+      await appendFile(paymentsFile(folder), paymentLine(placed[0]!, tick % deadLetterEvery === 2));
       await sleep(systemTimers, tickMs, signal);
     }
   }
@@ -148,6 +151,8 @@ export class ShopDemo {
       clientId: "billing",
       autoOffsetReset: "earliest",
       autoCommitIntervalMs: 1000,
+      // This consumer never catches up, so its buffer is always full.
+      bufferBytes: 256 * 1024,
     });
     consumer.subscribe(["orders"]);
     for await (const _ of consumer.messages({ signal })) await sleep(systemTimers, billingMs, signal);
