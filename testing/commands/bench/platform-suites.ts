@@ -1,5 +1,7 @@
 // The table of the measures of the services and libraries around the broker, with their sizes.
 
+import { consumerMemoryFigures, measureConsumerMemory } from "./age/consumer-memory.ts";
+import { historySuite } from "./age/start-history.ts";
 import { bucketSuite } from "./bucket/bucket-suite.ts";
 import { connectMeasureNames, connectRows } from "./connect/connect-measures.ts";
 import { consoleFigures, measureConsole } from "./console/console-measures.ts";
@@ -61,6 +63,8 @@ export function platformSuites(options: Options): Suite[] {
     lakeSuite(options),
     bucketSuite(options),
     standbySuite(options),
+    historySuite(rounds),
+    ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("rights", rightsFigures, rounds, () => measureRights(isQuick ? 2 : 10)),
