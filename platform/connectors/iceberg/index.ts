@@ -30,6 +30,7 @@ export const icebergSink = defineSink({
   copies: async (context) => (await import("./copies.ts")).lakeCopies(context),
   async startTask(context) {
     const [{ openLake }, { IcebergSinkTask }] = await Promise.all([import("./lake.ts"), import("./task.ts")]);
-    return new IcebergSinkTask(context, await openLake(context.config, context.worker, context.logger));
+    const task = new IcebergSinkTask(context, await openLake(context.config, context.worker, context.logger));
+    return Object.assign(task, { writeIntervalMs: context.settings.get("iceberg.control.commit.interval-ms") });
   },
 });

@@ -302,3 +302,22 @@ test.each([true, false])("a row without a key can be repeated only behind a trun
   void reading.add(record("t", "r", null), 1);
   expect([reading.lockHolder.isRepeatable(), reading.lockHolder.rowCount()]).toEqual([!isRowsOnly, 2]);
 });
+
+test("the task is complete up to a time when the records before it are polled, and not during a reading", async () => {
+  await using shop = await start({ config: { "max.batch.size": "1" }, meanwhile: async (run) => run.onComplete(200) });
+  const { run, task } = shop;
+  while (run.queue.recordCount > 0) await task.poll();
+  await changes(run);
+  run.onComplete(100);
+  await changes(run);
+  for (const expected of [null, null, 100, 100, 100, 100]) {
+    await task.poll();
+    expect(task.completeUpToMs!()).toBe(expected);
+  }
+  await shop.request("orders");
+  await shop.untilDone();
+  while (run.queue.recordCount > 0) await task.poll();
+  expect(task.completeUpToMs!()).toBe(100);
+  run.onComplete(300);
+  expect(task.completeUpToMs!()).toBe(300);
+});

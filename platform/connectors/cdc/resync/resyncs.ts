@@ -118,6 +118,11 @@ export class Resyncs implements TableResyncs {
     return this.#state.known as KnownTables<Shape> | null;
   }
 
+  /** Whether any reading is waiting or running. Changes from the log may then be held back or dropped. */
+  get hasPlanned(): boolean {
+    return this.#state.planned.length > 0;
+  }
+
   /** Whether a reading of this table is waiting or running. */
   isPlanned(id: TableId): boolean {
     return this.#state.planned.some(({ table }) => tableText(table) === tableText(id));

@@ -1,5 +1,6 @@
 // The source task of all connectors for change data capture: runs a reader in the background, gives its records to the Connect worker, and tells the reader
 // which offsets Kafka has stored.
+
 import type {
   Config,
   Position,
@@ -10,6 +11,8 @@ import type {
   TaskReport,
 } from "@blumfeld/connect";
 import { type Logger, mebibyte } from "@blumfeld/core/base";
+import { type Mark, PendingMarks } from "@blumfeld/core/freshness";
+import { systemClock } from "@blumfeld/host/process";
 import { withoutState } from "../resync/capture-state.ts";
 import { Resyncs } from "../resync/resyncs.ts";
 import { Notices } from "./notices.ts";
@@ -42,11 +45,14 @@ export interface ReaderRun {
    * status shows the error.
    */
   readonly connected: () => void;
+  /** Call this when the queue has got everything that the database had committed at this time of our clock. */
+  readonly onComplete: (timeMs: number) => void;
 }
 
 export interface ChangeTaskOptions extends Partial<Pick<SourceTaskContext, "connector" | "destinations" | "notices">> {
   readonly reader: ChangeReader;
   readonly config: Config;
+  readonly pollIntervalMs?: number;
   /** Gets the notices of the reader. */
   readonly logger?: Logger;
   /** The stored offset after which to continue; null if there is none. */
@@ -69,6 +75,9 @@ class ChangeTask implements SourceTask {
   readonly #options: ChangeTaskOptions;
   readonly #queue: RecordQueue;
   readonly #notices: Notices;
+  readonly #marks = new PendingMarks<Mark & { readonly pushedCount: number }>();
+  #polledCount = 0;
+  #completeUpToMs: number | null = null;
   #from: Position | null;
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
@@ -107,6 +116,7 @@ class ChangeTask implements SourceTask {
     const taken = await this.resyncs.withoutRefusedTruncates(this.#taken);
     // No offset may pass a loss before its notice is stored.
     await this.#notices.store();
+    this.#polledCount += this.#taken.length;
     this.#taken = null;
     if (taken.length > 0) return this.resyncs.withState(taken);
     // A failure is reported only now, when the worker has got all records that were read before it. So the next run begins after these records.
@@ -117,6 +127,17 @@ class ChangeTask implements SourceTask {
     this.#failure = null;
     this.#run = null;
     throw error;
+  }
+
+  get pollIntervalMs(): number {
+    return this.#options.pollIntervalMs ?? 0;
+  }
+
+  completeUpToMs(): number | null {
+    if (this.hasEnded) return systemClock.wallMs();
+    const mark = this.#marks.take(({ pushedCount }) => pushedCount <= this.#polledCount);
+    if (mark !== null) this.#completeUpToMs = mark.timeMs;
+    return this.#completeUpToMs;
   }
 
   async commit(offsets: readonly SourceOffset[]): Promise<void> {
@@ -155,8 +176,11 @@ class ChangeTask implements SourceTask {
     const queue = this.#queue;
     const notices = this.#notices;
     const resyncs = this.resyncs;
+    const onComplete = (timeMs: number): void => {
+      if (!resyncs.hasPlanned) this.#marks.add({ timeMs, pushedCount: queue.pushedCount });
+    };
     const done = reader
-      .run({ queue, notices, resyncs, from: this.#from, signal: stop.signal, connected })
+      .run({ queue, notices, resyncs, from: this.#from, signal: stop.signal, connected, onComplete })
       .then(() => {
         this.#hasReadAll = !stop.signal.aborted;
       })

@@ -32,6 +32,8 @@ export class RecordQueue {
   detour: Detour | null = null;
   /** How far the reader has come. Records that are not from the log get this offset. Null: nothing is read yet. */
   lastOffset: Position | null = null;
+  /** How many records were pushed so far. Those that a closed queue drops count too, since nobody has got them. */
+  pushedCount = 0;
   readonly #limits: QueueLimits;
   #groups: Group[] = [];
   #first = 0;
@@ -61,6 +63,7 @@ export class RecordQueue {
 
   /** Like `add`, for records that take no detour and do not move `lastOffset`. */
   push(records: readonly SourceRecord[], bytes: number): Promise<void> | null {
+    this.pushedCount += records.length;
     if (this.#isClosed) return null;
     if (records.length > 0) {
       this.#groups.push({ records, bytes });

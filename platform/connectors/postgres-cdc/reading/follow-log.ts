@@ -1,5 +1,7 @@
 // Follows the write-ahead log until the task ends. Also carries out Debezium's signals, such as a user's request for a new snapshot.
+
 import { type Position, RetriableError } from "@blumfeld/connect";
+import { systemClock } from "@blumfeld/host/process";
 import type { Client } from "pg";
 import {
   areMarksDeleted,
@@ -8,6 +10,7 @@ import {
   parseSignal,
   parseSnapshotRequest,
   type SignalRow,
+  startMarking,
   type Table,
   tableText,
   textsOf,
@@ -20,6 +23,7 @@ import type { TableFacts } from "../catalog/tables.ts";
 import { ReplicationStream } from "../replication/replication-stream.ts";
 import { ChangeStream } from "./change-stream.ts";
 import { postgresChunks } from "./chunks.ts";
+import { LogMarks } from "./log-marks.ts";
 import { readAgain } from "./read-again.ts";
 import { chosenTables, type Running } from "./running.ts";
 import { requireAllRows } from "./snapshot-guard.ts";
@@ -55,12 +59,18 @@ export async function followLog({ from, offset, onStream, replication, running, 
   failed.catch(() => {});
   const commits = new UnseenCommits(running);
   const snapshot = incrementalSnapshot(running, commits, fail);
+  const marks = new LogMarks((timeMs) => {
+    if (!snapshot.isRunning) running.onComplete(timeMs);
+  });
   const changes = new ChangeStream({
     ...running,
     snapshot,
     commits,
     from,
-    onReached: (lsn) => running.catalog.keys.onReached(lsn),
+    onReached: (lsn) => {
+      running.catalog.keys.onReached(lsn);
+      marks.onReached(lsn);
+    },
     onRelation: (relation, xid, previousOid) => watch.onRelation(relation, xid, previousOid),
     onPartition: (tableOid, partitionOid, xid) => watch.onPartition(tableOid, partitionOid, xid),
     onTruncate: (table, xid) => watch.onTruncate(table, xid),
@@ -90,15 +100,26 @@ export async function followLog({ from, offset, onStream, replication, running, 
   signal.addEventListener("abort", stop, { once: true });
   if (signal.aborted) stop();
   const timer = setInterval(() => void work().catch(fail), tickMs);
+  const stopMarking = markLog(running, stream, marks);
   try {
     await Promise.race([streaming, failed]);
   } finally {
     clearInterval(timer);
+    stopMarking();
     signal.removeEventListener("abort", stop);
     running.resyncs.detach();
     snapshot.close();
     await channels.close();
   }
+}
+
+function markLog({ logger, session }: Running, stream: ReplicationStream, marks: LogMarks): () => void {
+  stream.onKeepalive = (lsn) => marks.onReached(lsn);
+  return startMarking(logger, async (signal) => {
+    await marks.take(session, systemClock);
+    // A quiet server says only on request how far it has sent its log.
+    if (!signal.aborted) stream.sendStatus(true);
+  });
 }
 
 function incrementalSnapshot(

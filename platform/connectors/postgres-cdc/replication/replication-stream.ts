@@ -23,6 +23,8 @@ const headerLength = 25;
 const idleCheckMs = 10;
 
 export class ReplicationStream {
+  /** Called in order with the messages, when the server says that it has sent all commits before this LSN. */
+  onKeepalive: (lsn: bigint) => void = () => {};
   readonly #client: Client;
   readonly #onMessage: OnMessage;
   readonly #ended: Promise<void>;
@@ -168,6 +170,7 @@ export class ReplicationStream {
     if (kind === keepalive) {
       const lsn = chunk.readBigInt64BE(1);
       if (lsn > this.#receivedLsn) this.#receivedLsn = lsn;
+      this.onKeepalive(lsn);
       if (chunk[17] === 1) this.sendStatus(false);
     }
     return null;
