@@ -30,7 +30,6 @@ export * from "./signals/signal.ts";
 export * from "./table.ts";
 export * from "./task/change-task.ts";
 export * from "./task/lock-watch.ts";
-export * from "./task/log-marking.ts";
 export * from "./task/notices.ts";
 export * from "./task/record-queue.ts";
 export * from "./types/plain-types.ts";

@@ -8,10 +8,12 @@
 //
 // The *plan* is what each source supplies: what to watch, and how documents and events become records. A *token* is
 // MongoDB's resume token, a position in the change stream.
+
 import type { SourceRecord, SourceTask } from "@blumfeld/connect";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
-import { systemTimers } from "@blumfeld/host/process";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, type Timestamp } from "mongodb";
+import { batchesPerMark, OplogMarks } from "./oplog-marks.ts";
 import { RawBson, rawOf } from "./raw-document.ts";
 import { isTransient } from "./transient.ts";
 
@@ -64,6 +66,8 @@ export interface FollowPlan {
   onConnected?(isCopying: boolean): Promise<void>;
   /** Called once, before the first change is read. */
   onStreaming?(): void;
+  /** Called when the records of everything that MongoDB had at this time of our clock were taken. */
+  onComplete?(timeMs: number): void;
   /** Called between two batches of changes. */
   onIdle?(): Promise<void>;
 }
@@ -90,6 +94,7 @@ export class ChangeStreamFollower implements SourceTask {
   /** The resume token of the last event that was read. Null until the first connection, if the plan has none. */
   #token: string | null;
   #statusText: string | null = null;
+  #completeUpToMs: number | null = null;
   #isSplitting = false;
   #isClosed = false;
 
@@ -118,6 +123,14 @@ export class ChangeStreamFollower implements SourceTask {
     if (outcome.done) return sleep(systemTimers, pollWaitMs).then(() => []);
     this.#nextBatch = readAhead();
     return outcome.value;
+  }
+
+  get pollIntervalMs(): number {
+    return batchesPerMark * this.#plan.awaitMs;
+  }
+
+  completeUpToMs(): number | null {
+    return this.#completeUpToMs;
   }
 
   report() {
@@ -188,6 +201,11 @@ export class ChangeStreamFollower implements SourceTask {
       throw new Error("the connection string names several mongos routers; name one");
     // From MongoDB 7 on, the server can send a change event of more than 16 MB in parts.
     this.#isSplitting = this.#plan.splitsLargeEvents === true && maxWireVersion >= splittingVersion;
+  }
+
+  /** The cluster time of the primary's last write. */
+  async #operationTime(): Promise<Timestamp> {
+    return (await this.#client.db("admin").command({ ping: 1 }, { readPreference: "primary" })).operationTime;
   }
 
   /** Opens a change stream only to learn the resume token for the present time. */
@@ -275,7 +293,7 @@ export class ChangeStreamFollower implements SourceTask {
   async *#copy(token: string): AsyncGenerator<SourceRecord[]> {
     // The documents are read as of this time or later, and as a majority of the replica set has them. So the copy has
     // every write before the token, and none that an election can undo.
-    const { operationTime } = await this.#client.db("admin").command({ ping: 1 });
+    const operationTime = await this.#operationTime();
     // A document becomes records only when the next one is read, because the plan is told the next one's namespace, or
     // null for the last document.
     let previous: { readonly document: RawBson; readonly namespace: Namespace } | null = null;
@@ -302,6 +320,7 @@ export class ChangeStreamFollower implements SourceTask {
     const plan = this.#plan;
     let offsetSentMs = performance.now();
     const fragments: RawBson[] = [];
+    const marks = new OplogMarks(systemClock);
     for await (const { documents, token } of this.#watch()) {
       let records: SourceRecord[] = [];
       for (const document of documents) {
@@ -329,6 +348,12 @@ export class ChangeStreamFollower implements SourceTask {
       if (records.length > 0) yield records;
       // A resync reads this to learn how far the changes have been handed on.
       this.passedToken = this.#token;
+      const passedMs = marks.passedMs(this.#knownToken, documents.length);
+      if (passedMs !== null) {
+        this.#completeUpToMs = passedMs;
+        plan.onComplete?.(passedMs);
+      }
+      await marks.takeIfDue(() => this.#operationTime());
       await plan.onIdle?.();
     }
   }

@@ -123,6 +123,7 @@ export class MongodbReader implements ChangeReader {
           const copied = isCopying ? listed.filter((each) => plan.copyPipeline(each) !== null) : [];
           for (const { coll, db } of copied) run.notices.repair(`${db}.${coll}`, "rows");
         },
+        onComplete: run.onComplete,
         onStreaming: () => {
           this.#hasStarted = true;
           resyncs.attach({ read, fail });

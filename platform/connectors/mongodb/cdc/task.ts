@@ -1,8 +1,10 @@
 // Starts the task of Debezium's MongoDB connector.
+
 import type { SourceTask, SourceTaskContext } from "@blumfeld/connect";
 import { assert } from "@blumfeld/core/base";
 import { MongoClient } from "mongodb";
 import { startChangeTask } from "../../cdc/task/change-task.ts";
+import { batchesPerMark } from "../base/oplog-marks.ts";
 import { uriParts } from "../base/settings.ts";
 import { MongodbReader } from "./reader.ts";
 import { DocumentRecords } from "./records.ts";
@@ -40,5 +42,7 @@ export function clientOf({ config, settings }: Pick<Context, "config" | "setting
 export async function startCdcTask(context: Context): Promise<SourceTask> {
   const records = new DocumentRecords(context);
   const [from = null] = await context.offsets([records.partition]);
-  return startChangeTask({ ...context, from, reader: new MongodbReader(context, records, () => clientOf(context)) });
+  const reader = new MongodbReader(context, records, () => clientOf(context));
+  const pollIntervalMs = batchesPerMark * (context.settings.get("cursor.max.await.time.ms") ?? 0);
+  return startChangeTask({ ...context, from, reader, pollIntervalMs });
 }

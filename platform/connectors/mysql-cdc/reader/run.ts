@@ -3,6 +3,7 @@
 import type { Position } from "@blumfeld/connect";
 import { sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
+import { startMarking } from "../../base/marking.ts";
 import {
   areMarksDeleted,
   IncrementalSnapshot,
@@ -17,6 +18,7 @@ import type { ServerConnection } from "../protocol/connection.ts";
 import { chunkSource } from "./chunk-source.ts";
 import { cascadeProblem, cascadeStep } from "./foreign-keys.ts";
 import { heartbeats, positions } from "./heartbeats.ts";
+import { logEndReader } from "./log-end.ts";
 import { LogProgress } from "./log-progress.ts";
 import { LogReader } from "./log-reader.ts";
 import { explained, LogRemoved } from "./problems.ts";
@@ -33,6 +35,8 @@ import { findTables, readDefinitions } from "./snapshot-schema.ts";
 import { streamLog } from "./stream.ts";
 
 const signEveryMsMax = 10_000;
+/** A quiet connector passes its marks with the server's heartbeat events, so it asks for them at least this often. */
+const markSignMsMax = 2000;
 
 interface Beginning {
   readonly start: LogStart;
@@ -195,7 +199,7 @@ export class Run {
       offset,
     );
     this.#parts.records.startAt(offset ?? reader.position.offset(Math.floor(this.#options.nowMs() / 1000)));
-    const listeners = this.#attach(reader, facts, store, fail);
+    const { takeMark, ...listeners } = this.#attach(reader, common, signals, fail);
     const channels = openSignalChannels({
       ownerLogin: this.#options.ownerLogin,
       config,
@@ -205,6 +209,7 @@ export class Run {
     });
     const heartbeatMs = settings.get("heartbeat.interval.ms");
     const signEveryMs = Math.min(signEveryMsMax, heartbeatMs || signEveryMsMax);
+    const stopMarking = startMarking(logger, takeMark);
     try {
       await streamLog({
         connection,
@@ -212,7 +217,7 @@ export class Run {
         start: wanted,
         serverId: this.#serverId,
         wantsStatements: settings.get("include.query"),
-        signEveryMs,
+        signEveryMs: Math.min(signEveryMs, markSignMsMax),
         silenceMsMax: Math.max(settings.get("connect.keep.alive.interval.ms"), signEveryMs * 3),
         reader,
         logger,
@@ -221,6 +226,7 @@ export class Run {
     } catch (error) {
       throw failure.error ?? error;
     } finally {
+      stopMarking();
       this.#run.resyncs.detach();
       await channels.close();
       await reader.close();
@@ -228,9 +234,9 @@ export class Run {
   }
 
   /** Lets tables be read again beside the binlog. Returns what the binlog's stream has to call. */
-  #attach(reader: LogReader, facts: ServerFacts, store: SchemaStore, fail: (error: unknown) => void) {
+  #attach(reader: LogReader, { facts, store }: Common, signals: Signals | null, fail: (error: unknown) => void) {
     const { nowMs, settings } = this.#options;
-    const { connected, queue, resyncs } = this.#run;
+    const { connected, onComplete, queue, resyncs } = this.#run;
     const { records } = this.#parts;
     const progress = new LogProgress(reader, facts.isMariadb);
     const options = this.#parts.snapshotOptions(facts, store);
@@ -239,7 +245,12 @@ export class Run {
     const position = positions({ reader, records, queue, nowMs });
     queue.lastOffset ??= records.lastOffset;
     resyncs.attach({ read: (id, reading) => readAgain(parts, id, reading), fail });
+    const readEnd = logEndReader(this.#sessions, facts);
     return {
+      takeMark: async (): Promise<void> => {
+        const timeMs = nowMs();
+        progress.marks.add({ timeMs, end: await readEnd() });
+      },
       onEvents: (): void => {
         connected();
         progress.onEvents();
@@ -248,6 +259,8 @@ export class Run {
         const { newestSeconds } = reader;
         this.delaySeconds = newestSeconds === null ? 0 : Math.max(0, Math.round(nowMs() / 1000) - newestSeconds);
         progress.onPause();
+        const passedMs = progress.passedMs();
+        if (passedMs !== null && signals?.isSnapshotRunning !== true) onComplete(passedMs);
         return heartbeat() ?? position();
       },
     };

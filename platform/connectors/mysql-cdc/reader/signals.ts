@@ -46,6 +46,10 @@ export class Signals {
       }
   }
 
+  get isSnapshotRunning(): boolean {
+    return this.#snapshot.isRunning;
+  }
+
   /** Whether a new row of the signal table is a mark that an incremental snapshot has written. Other rows are signals. */
   isMark(row: Row): boolean {
     return markOf(row) !== null;

@@ -3,6 +3,7 @@
 import { type Position, RetriableError } from "@blumfeld/connect";
 import { systemClock } from "@blumfeld/host/process";
 import type { Client } from "pg";
+import { startMarking } from "../../base/marking.ts";
 import {
   areMarksDeleted,
   IncrementalSnapshot,
@@ -10,7 +11,6 @@ import {
   parseSignal,
   parseSnapshotRequest,
   type SignalRow,
-  startMarking,
   type Table,
   tableText,
   textsOf,

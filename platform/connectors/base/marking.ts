@@ -1,4 +1,4 @@
-// Lets a reader ask its database regularly where the log ends.
+// Lets a source ask its system regularly where its input ends.
 import type { Logger } from "@blumfeld/core/base";
 import { keepMarking } from "@blumfeld/core/freshness";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
@@ -9,7 +9,7 @@ export function startMarking(logger: Logger, takeMark: (signal: AbortSignal) => 
   void keepMarking(
     { clock: systemClock, timers: systemTimers, signal: stop.signal },
     () => takeMark(stop.signal),
-    (error) => logger.warn({ err: error }, "the connector cannot look up the end of the database's log"),
+    (error) => logger.warn({ err: error }, "the connector cannot look up the end of its input"),
   );
   return () => stop.abort();
 }
