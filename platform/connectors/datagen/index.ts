@@ -93,6 +93,8 @@ async function startTask(context: SourceTaskContext<typeof settings>): Promise<S
     };
   };
   return {
+    // A record exists only once a poll has made it.
+    completeUpToMs: () => Date.now(),
     async poll() {
       const waitMs = recordCount >= countMax ? pollMsMax : Math.max(0, Math.ceil(dueMs - performance.now()));
       await sleep(systemTimers, Math.min(waitMs, pollMsMax), signal);

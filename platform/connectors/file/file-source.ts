@@ -1,5 +1,6 @@
 // FileStreamSource: each line of a file becomes a record. The file may grow; a line is sent when its end has been written.
 
+import type { Stats } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import {
   defineSource,
@@ -48,6 +49,7 @@ const readBytesMax = mebibyte;
 const lineBytesMax = 64 * mebibyte;
 /** How long the task waits before it looks again at a file that has no more lines. */
 const idleMs = 200;
+const endCheckMsMin = 1000;
 const standardInput = 0;
 /**
  * The offset's field for the checksum of the file's first bytes. Because its name begins with `blumfeld.`, the worker stores it in a header of the record,
@@ -70,6 +72,9 @@ class FileSourceTask implements SourceTask {
   /** A buffer that the next read can use. Null if the last read has put bytes into its buffer, which must then stay unchanged. */
   #memory: Buffer | null = null;
   #readBytes = readBytesMin;
+  /** All bytes that the file had at this time are read, but some of their lines may still wait for a poll. */
+  #endReadMs: number | null = null;
+  #completeUpToMs: number | null = null;
 
   constructor(context: SourceTaskContext<typeof settings>) {
     const file = context.settings.get("file") ?? "";
@@ -83,6 +88,7 @@ class FileSourceTask implements SourceTask {
     this.#lines ??= new LineReader(await this.#storedPosition());
     let lines = this.#lines.take(this.#batchSize);
     if (lines.length === 0) {
+      this.#completeUpToMs = this.#endReadMs;
       if (!(await this.#read(this.#lines))) await sleep(systemTimers, idleMs, this.#context.signal);
       lines = this.#lines.take(this.#batchSize);
     }
@@ -100,6 +106,10 @@ class FileSourceTask implements SourceTask {
       sourcePartition: this.#partition,
       sourceOffset: start === null ? { position } : { position, [checksumField]: start.checksum(position) },
     }));
+  }
+
+  completeUpToMs(): number | null {
+    return this.#completeUpToMs;
   }
 
   async close(): Promise<void> {
@@ -124,6 +134,7 @@ class FileSourceTask implements SourceTask {
     this.#file ??= await this.#open();
     if (this.#file === null) return false;
     const name = this.#partition.filename;
+    const beganMs = Date.now();
     if (name !== undefined && !(await this.#isSameFile(this.#file, lines.readPosition))) {
       await this.#beginAnew(name, lines);
       return true;
@@ -138,7 +149,17 @@ class FileSourceTask implements SourceTask {
       this.#start?.add(bytes.subarray(0, bytesRead), lines.readPosition);
       lines.add(bytes.subarray(0, bytesRead));
     } else if (name !== undefined) await this.#beginAnewIfReplaced(name, this.#file, lines);
+    if (bytesRead < bytes.length && lines === this.#lines) await this.#onEndRead(this.#file, beganMs);
     return bytesRead > 0;
+  }
+
+  /** The end of the opened file proves nothing if the name is gone, or belongs to another file with lines by now. */
+  async #onEndRead(file: FileHandle, timeMs: number): Promise<void> {
+    if (Math.abs(timeMs - (this.#endReadMs ?? 0)) < endCheckMsMin) return;
+    const name = this.#partition.filename;
+    const own = await file.stat();
+    const named = name === undefined ? own : await stat(name).catch(() => null);
+    if (named !== null && !isSuccessor(named, own)) this.#endReadMs = timeMs;
   }
 
   /**
@@ -179,7 +200,7 @@ class FileSourceTask implements SourceTask {
     const named = await stat(name).catch(() => null);
     const own = await file.stat();
     if (!own.isFile() || own.size > lines.readPosition) return;
-    const isOther = named !== null && named.size > 0 && (named.ino !== own.ino || named.dev !== own.dev);
+    const isOther = named !== null && isSuccessor(named, own);
     // Some files of the operating system always report the size 0. Without the comparison with 0, they would be read from the beginning again and again.
     const isCut = own.size > 0 && own.size < lines.readPosition;
     if (!isOther && !isCut) return;
@@ -205,6 +226,9 @@ class FileSourceTask implements SourceTask {
     }
   }
 }
+
+const isSuccessor = (named: Stats, own: Stats): boolean =>
+  named.size > 0 && (named.ino !== own.ino || named.dev !== own.dev);
 
 const lineSchema = schemaOf("string");
 const noHeaders: SourceRecord["headers"] = [];

@@ -40,6 +40,9 @@ export class MirrorCheckpointTask implements SourceTask {
   readonly #added = new Change();
   #records: SourceRecord[] = [];
   #hasLoaded = false;
+  /** When the last round of checkpoints that has succeeded began. */
+  #checkedMs: number | null = null;
+  #completeUpToMs: number | null = null;
 
   private constructor(context: Context) {
     const { config, logger, settings } = context;
@@ -83,7 +86,16 @@ export class MirrorCheckpointTask implements SourceTask {
     if (this.#records.length === 0) await this.#added.wait(pollMsMax, this.#context.signal);
     const records = this.#records;
     this.#records = [];
+    this.#completeUpToMs = this.#checkedMs;
     return records;
+  }
+
+  get pollIntervalMs(): number {
+    return Math.max(0, this.#context.settings.get("emit.checkpoints.interval.seconds")) * 1000;
+  }
+
+  completeUpToMs(): number | null {
+    return this.#completeUpToMs;
   }
 
   async close(): Promise<void> {
@@ -105,6 +117,7 @@ export class MirrorCheckpointTask implements SourceTask {
 
   async #writeCheckpoints(): Promise<void> {
     const { signal } = this.#jobs;
+    const beganMs = Date.now();
     // The checkpoints of an earlier run are read first. Without them, a new checkpoint could move a group back.
     if (!this.#hasLoaded) this.#hasLoaded = await this.#checkpointReader.readNews(signal);
     // The groups' offsets are read before the offset syncs, so that the syncs are at least as new as the offsets.
@@ -126,6 +139,7 @@ export class MirrorCheckpointTask implements SourceTask {
       }
     const news = found.filter((checkpoint) => this.#checkpoints.update(checkpoint));
     this.#records.push(...news.map((checkpoint) => this.#recordOf(checkpoint)));
+    this.#checkedMs = beganMs;
     if (news.length > 0) this.#added.notify();
   }
 

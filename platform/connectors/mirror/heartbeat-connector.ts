@@ -58,6 +58,11 @@ class HeartbeatTask implements SourceTask {
     this.#context = context;
   }
 
+  /** A heartbeat exists only once a poll has made it. */
+  completeUpToMs(): number {
+    return Date.now();
+  }
+
   async poll(): Promise<SourceRecord[]> {
     const { settings, signal } = this.#context;
     const waitMs = this.#nextMs - performance.now();

@@ -15,6 +15,7 @@ import { type Config, connectorPlaces, Decimal, logicalNames, MemoryNoticeBoard,
 import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { spoolDirCsvSource as csv, spoolDirJsonSource as json } from "./index.ts";
+import { ScanMarks } from "./scan-marks.ts";
 
 function folderWith(contents: string | Buffer, more: Config = {}) {
   const folder = mkdtempSync(join(tmpdir(), "spool-"));
@@ -126,4 +127,24 @@ test("the owner must be allowed to write all three folders", () => {
   expect(connectorPlaces(csv, folderWith(""))).toMatchObject(
     ["read", "write", "write", "write"].map((operation) => ({ operation })),
   );
+});
+
+test("a file that waits holds the folder's time at the last scan without it", () => {
+  const marks = new ScanMarks();
+  const timesMs = [["a"], ["a"], [], ["b"], ["b", "c"], ["c"], []].map((unread, beganMs) => {
+    marks.onScanned(beganMs, unread);
+    return marks.completeUpToMs;
+  });
+  expect(timesMs).toEqual([null, null, 2, 2, 2, 3, 6]);
+});
+
+test("the folder is complete once its files are read", async () => {
+  const nowMs = Date.now();
+  await using source = await startSource(csv, folderWith("id\n1\n", { "file.minimum.age.ms": "0" }));
+  const [record] = await source.read(1);
+  expect(source.task.completeUpToMs!()).toBeNull();
+  source.task.committed!(record!, null);
+  await source.task.poll();
+  expect(source.task.completeUpToMs!()).toBeGreaterThanOrEqual(nowMs);
+  expect(source.task.pollIntervalMs).toBe(24_000);
 });

@@ -9,6 +9,7 @@
 //
 // A file's *version* is its size and modification time. A *notice* is a warning for the user, which stays until the
 // task withdraws it. A notice's *subject* is the key that identifies it.
+
 import { lstatSync, type Stats } from "node:fs";
 import { copyFile, mkdir, readdir, rename, rm } from "node:fs/promises";
 import { basename, join, parse } from "node:path";
@@ -23,6 +24,7 @@ import {
 import { sleep } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
+import { ScanMarks } from "./scan-marks.ts";
 import { type Row, rowConverter } from "./schemas.ts";
 import type { FolderSettings } from "./settings.ts";
 import { endsWithWholeRow, FinishedFiles, isWrittenInPlace, OpenFiles, versionOf } from "./writers.ts";
@@ -56,6 +58,7 @@ export class FolderTask implements SourceTask {
   readonly #rowsOf: Reader;
   readonly #batches = this.#watch();
   readonly #openFiles = new OpenFiles();
+  readonly #marks = new ScanMarks();
   readonly #finishedFiles: FinishedFiles;
   /** How many polled records Kafka does not have yet. */
   #unconfirmedCount = 0;
@@ -71,6 +74,15 @@ export class FolderTask implements SourceTask {
     const records = (await this.#batches.next()).value ?? [];
     this.#unconfirmedCount += records.length;
     return records;
+  }
+
+  /** For how long a finished file may wait until it counts as ready. */
+  get pollIntervalMs(): number {
+    return Math.max(this.#context.settings.get("file.minimum.age.ms"), quietScans.ifRowMayBeCut * pollMsMax);
+  }
+
+  completeUpToMs(): number | null {
+    return this.#marks.completeUpToMs;
   }
 
   committed(): void {
@@ -94,6 +106,7 @@ export class FolderTask implements SourceTask {
     const readVersions = new Map<string, string>();
     let polledMs = performance.now();
     for (;;) {
+      const beganMs = Date.now();
       const files = await listFiles(settings.get("input.path"), pattern);
       for (const [path, version] of readVersions) {
         if (version === versionOf(files.get(path))) files.delete(path);
@@ -103,12 +116,18 @@ export class FolderTask implements SourceTask {
       const quiet = new Map<string, Stats>();
       for (const [path, stats] of files) if (await this.#isQuiet(path, stats, scanMs)) quiet.set(path, stats);
       const beingWritten = await this.#openFiles.among(quiet);
+      const unread = new Map(files);
       for (const [path, stats] of quiet) {
         if (beingWritten.has(path) || !isUnchanged(path, stats)) continue;
         yield* this.#handle(path, stats);
+        unread.delete(path);
         const isStillInFolder = statOf(path)?.ino === stats.ino;
         if (isStillInFolder) readVersions.set(path, versionOf(stats));
       }
+      this.#marks.onScanned(
+        beganMs,
+        [...unread].map(([path, stats]) => `${path} ${versionOf(stats)}`),
+      );
       // This warns if a file has grown after it was moved or deleted, because its writer was not done.
       await this.#finishedFiles.check();
       await sleep(systemTimers, scanMs, signal);

@@ -42,6 +42,10 @@ export const ${constant} = defineSource({
           },
         ];
       },
+      // The time up to which \`poll\` has returned everything. Without it, the connector is never shown as current.
+      // If you read another system, return the time just before the last request that has reached the end of its data.
+      completeUpToMs: () => Date.now(),
+      pollIntervalMs: settings.get("interval.ms"),
     };
   },
 });

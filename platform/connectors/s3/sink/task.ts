@@ -14,6 +14,7 @@ import type { SinkPlan } from "./plan.ts";
 type TaskContext = Pick<SinkTaskContext, "logger" | "report" | "requestCommit" | "signal">;
 
 export class S3SinkTask implements SinkTask {
+  readonly writeIntervalMs?: number;
   readonly #plan: SinkPlan;
   readonly #objects: S3Objects;
   readonly #context: TaskContext;
@@ -27,6 +28,7 @@ export class S3SinkTask implements SinkTask {
     this.#plan = plan;
     this.#objects = objects;
     this.#context = context;
+    if (plan.rotation.scheduleMs !== null) this.writeIntervalMs = plan.rotation.scheduleMs;
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
