@@ -12,6 +12,7 @@ import type { SqlType } from "../types/type.ts";
 import type { Value } from "../values/value.ts";
 import type { ClusterLogin } from "./kafka/cluster-login.ts";
 import type { RecordSkips } from "./kafka/failed-record.ts";
+import type { ReadProof } from "./read-proof.ts";
 import type { ScanFilter } from "./scan-filter.ts";
 import type { Alignment } from "./watermark-options.ts";
 
@@ -186,6 +187,8 @@ export interface SourceOutput {
   readonly notes?: { get(name: string): number | null; set(name: string, value: number): void };
   /** Missing: the source reads all splits. Otherwise it reads only those that belong to this subtask. */
   readonly share?: SourceShare | undefined;
+  /** Updates what the job knows about how far the source has read. Missing: the job does not prove its freshness. */
+  readonly report?: ((news: Partial<ReadProof>) => void) | undefined;
 }
 
 /** Says that a table of changes takes no more of them, because it cannot follow one. The job's other tables continue. */
@@ -252,6 +255,10 @@ export interface Sink extends RowInput {
   prepare(): Promise<Uint8Array | null>;
   /** Makes the prepared rows visible to readers. */
   commit(): Promise<void>;
+  /** The files with rows that readers cannot see even after `commit`, because they are still growing. */
+  readonly hiddenFiles?: readonly string[];
+  /** How long a file stays hidden. */
+  readonly hiddenMsMax?: number;
   /** The transaction of the other system in which the sink writes its rows. Null if the sink needs none, or if rows may be written twice after a failure. */
   readonly transaction: SinkTransaction | null;
   /** Closes the sink. Rows that came after the last call of `prepare` are lost. */

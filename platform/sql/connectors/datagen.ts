@@ -244,6 +244,8 @@ export function pacedSource(
           }
         });
         row = until;
+        // A row does not exist before it is generated, so none can be missing.
+        output.report?.({ canProve: true, mark: { timeMs: host.now() } });
         if (row >= due && row < rowsMax) await sleep(host.timers, 1000 / ticksPerSecond);
       }
     },

@@ -3,6 +3,7 @@
 import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import { type DiskLock, housekeepingMs } from "@blumfeld/core/base";
+import { freshnessPath, type StepReport } from "@blumfeld/core/freshness";
 import { FileDisk } from "@blumfeld/host/disk";
 import { confineRedirects } from "@blumfeld/host/http";
 import { registryConnectionFrom } from "@blumfeld/registry/client/from-settings";
@@ -26,6 +27,7 @@ import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
 import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
+import { declareFreshnessMetrics, jobSteps, lastingJobs } from "./job-freshness.ts";
 import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { noteOutlines } from "./job-tables.ts";
@@ -125,6 +127,7 @@ async function start(
     routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
   );
   serveClusterId(context);
+  serveFreshness(context, engine.jobs, rights);
   declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
   let timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   function checkIdle(): void {
@@ -145,6 +148,19 @@ async function start(
       lock?.release();
     },
   };
+}
+
+function serveFreshness(
+  { clock, http, meter }: ServiceContext<GatewaySettings>,
+  jobs: Jobs,
+  rights: GatewayRights,
+): void {
+  http.route("GET", freshnessPath, { body: "none" }, async ({ user }): Promise<StepReport> => {
+    const lasting = lastingJobs(jobs);
+    const steps = jobSteps(lasting, await rights.jobs.list(rights.userOf(user), lasting));
+    return { nowMs: Math.floor(clock.wallMs()), steps };
+  });
+  declareFreshnessMetrics(meter, jobs, clock);
 }
 
 /** Creates the folder of the jobs, and keeps other gateways out of it. They would run the same jobs a second time. */

@@ -14,11 +14,12 @@ import {
   shareChangeBlocks,
   stateChangeBlocks,
 } from "../operators/index.ts";
+import { repeat } from "../repeat.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { HeldWatermark } from "./held-watermark.ts";
+import type { JobProofs } from "./job-proofs.ts";
 import { JobSinks } from "./job-sinks.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
-import { repeat } from "./repeat.ts";
 import { dividedOperators, type PlannedSink, type PlanStep } from "./runnable-plan.ts";
 import type { SourceProgress } from "./source-feed.ts";
 import { figuresOf, type SubtaskFigures, sumOfFigures } from "./subtask-figures.ts";
@@ -36,6 +37,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly isStoreTemporary?: boolean;
   /** How the job's other subtasks are started. `plan` is then that of the first subtask. Missing: the job has only one. */
   readonly others?: OtherSubtasksOptions | undefined;
+  readonly proofs?: JobProofs | undefined;
 }
 
 export interface JobProgress {
@@ -49,6 +51,8 @@ export type RunEnd = "finished" | "stopped";
 
 /** How often a run looks for partitions that hold back its watermark. */
 const heldWatermarkMs = 1000;
+/** How often it notes what its next proof waits for. */
+const proofsMs = 1000;
 
 export class JobRun {
   readonly #options: JobRunOptions;
@@ -162,7 +166,7 @@ export class JobRun {
   }
 
   async #run(): Promise<RunEnd> {
-    const { checkpointIntervalMs, timers } = this.#options;
+    const { checkpointIntervalMs, proofs, timers } = this.#options;
     const { signal } = this.#abort;
     const repeated: TimerHandle[] = [];
     this.#own.memory.watch();
@@ -170,6 +174,8 @@ export class JobRun {
       const savedOf = await this.#open();
       if (this.#hasCheckpoints) repeated.push(repeat(timers, checkpointIntervalMs, () => this.#checkpointInTurn()));
       if (this.#options.plan.sources.some(({ isAwaited }) => isAwaited)) repeated.push(this.#watchWatermark());
+      const delayMs = checkpointIntervalMs + this.#sinks.hiddenMsMax;
+      if (proofs !== undefined) repeated.push(repeat(timers, proofsMs, () => proofs.onFigures(this.#figures, delayMs)));
       await Promise.all([this.#own.run(savedOf), this.#others?.untilAllIsRead()]);
       this.#hasReadAll = true;
       await this.#checkpointing.run(() => this.#checkpoint(null, true));
@@ -330,6 +336,7 @@ export class JobRun {
       if (leavesOutState) await this.#checkpoints.amend(number, this.#ownChanges());
       throw error;
     }
+    this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
       own.memory.check();

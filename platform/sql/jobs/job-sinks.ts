@@ -68,6 +68,14 @@ export class JobSinks {
     return full.length === 0 ? null : Promise.all(full).then(() => {});
   }
 
+  get hiddenFiles(): readonly string[] {
+    return this.#sinks.flatMap((sink) => sink.hiddenFiles ?? []);
+  }
+
+  get hiddenMsMax(): number {
+    return Math.max(0, ...this.#sinks.map((sink) => sink.hiddenMsMax ?? 0));
+  }
+
   prepare(): Promise<(Uint8Array | null)[]> {
     return Promise.all(this.#sinks.map((sink) => sink.prepare()));
   }

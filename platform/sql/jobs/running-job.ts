@@ -12,6 +12,7 @@ import { Checkpoints } from "./checkpoints.ts";
 import { isRefusal } from "./job-guard.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
 import { JobNotices } from "./job-notices.ts";
+import { JobProofs } from "./job-proofs.ts";
 import { JobRun } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
@@ -27,6 +28,8 @@ export class RunningJob {
   /** Resolves when the job has finished or was ended. Rejects with the last error if the job has failed and is not started again. */
   readonly done: Promise<void>;
   readonly notices: JobNotices;
+  /** Missing in batch mode, and if the rows go to a client. */
+  readonly proofs: JobProofs | undefined;
   readonly #options: JobsOptions;
   readonly #job: Omit<NewJob, "results">;
   readonly #startedMs: number;
@@ -100,6 +103,7 @@ export class RunningJob {
       hide: (text) => this.withoutSecrets(text),
       onWarning: options.onWarning,
     });
+    if (results === null && job.settings.isBatch !== true) this.proofs = new JobProofs(clock, () => this.#host.dropped);
     this.#startedMs = clock.wallMs();
     this.done = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
@@ -463,12 +467,12 @@ export class RunningJob {
       store: this.#beginning.store.state,
       isStoreTemporary: this.#beginning.store.isTemporary,
       forms,
-      openSource: (source) =>
-        source.open?.(host) ??
+      openSource: (source, ofSource) =>
+        source.open?.(ofSource) ??
         connectors.of(source.table).source!(
           secrets.note(source.table),
           source.columns,
-          this.notices.hostOf(host, source.table),
+          this.notices.hostOf(ofSource, source.table),
         ),
       openSink: (sink, number, ofRun) => {
         const sinkHost = { ...ofSink(number), ...ofRun };
@@ -489,6 +493,8 @@ export class RunningJob {
       isStateOnDisk: settings.isStateOnDisk === true,
       budget: this.#job.guard?.budget,
       owner: this.owner,
+      proofs: this.proofs,
+      provesFreshness: this.proofs !== undefined,
     });
     this.#run = run;
     this.#phase = "RUNNING";
@@ -510,6 +516,7 @@ export class RunningJob {
       login: this.#login?.data,
       storedSecrets: this.#host.secrets.stored,
       skips,
+      provesFreshness: this.proofs !== undefined,
       aheadMsMax: this.#aheadMsMax,
     };
     const onCounts = (counts: JobCounts): void => this.#host.addCounts(counts);

@@ -1,6 +1,7 @@
 // Gives the rows of one source to the query, and knows how far each split of the source was read.
 
 import type { SourceOutput, SourceShare } from "../connectors/connector.ts";
+import { newReadProof, type ReadProof } from "../connectors/read-proof.ts";
 import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
 import { endOfInput, type RowInput, type SplitMark, type Subtask } from "../operators/index.ts";
 import { RowRate } from "./row-rate.ts";
@@ -31,6 +32,17 @@ export interface SourceFeedOptions {
   readonly subtask?: Subtask | undefined;
   /** Returns the source's lag in records, or null if it is not known. */
   readonly pendingRecords: () => number | null;
+  readonly provesFreshness?: boolean | undefined;
+}
+
+/** How far one subtask has read one source. */
+export interface InputFigures extends Readonly<ReadProof> {
+  /** The name of the source in the job, which is the same in all subtasks. */
+  readonly name: string;
+  readonly table: string;
+  readonly rows: number;
+  readonly droppedCount: number;
+  readonly hasEnded: boolean;
 }
 
 export interface SourceProgress {
@@ -59,14 +71,20 @@ export class SourceFeed implements SourceOutput {
   /** The positions of the splits that have stopped. */
   readonly #stops = new Map<string, number>();
   readonly #rate: RowRate;
+  readonly #proof = newReadProof();
   #rows = 0;
+  #hasEnded = false;
+  /** How many records the source has left out, for example because they cannot be decoded. */
+  droppedCount = 0;
   /** Whether a row of this source could not be decoded or processed. */
   hasFailed = false;
   readonly share: SourceShare | undefined;
+  readonly report: SourceOutput["report"];
 
   constructor(options: SourceFeedOptions) {
     this.#options = options;
     this.#rate = new RowRate(options.nowMs());
+    if (options.provesFreshness === true) this.report = (news) => void Object.assign(this.#proof, news);
     const { subtask } = options;
     this.share = subtask && { index: subtask.index, count: subtask.count, onOpened: () => this.#onOpened() };
   }
@@ -85,6 +103,12 @@ export class SourceFeed implements SourceOutput {
       rowsPerSecond: this.#rate.perSecond(nowMs()),
       pendingRecords: pendingRecords(),
     };
+  }
+
+  get figures(): InputFigures {
+    const { name, plan } = this.#options;
+    const table = plan.table.path.at(-1)!;
+    return { ...this.#proof, name, table, rows: this.#rows, droppedCount: this.droppedCount, hasEnded: this.#hasEnded };
   }
 
   open(split: string): number | null {
@@ -151,6 +175,7 @@ export class SourceFeed implements SourceOutput {
     for (const split of [...this.#splits.keys()]) this.#end(split);
     const { budget, plan } = this.#options;
     withinBudget(budget, () => plan.end());
+    this.#hasEnded = true;
   }
 
   #end(split: string): void {

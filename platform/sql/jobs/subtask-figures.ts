@@ -1,7 +1,7 @@
 // What each subtask knows about the progress of its job, and how that adds up to the job's status.
 import { ApplyChanges } from "../operators/index.ts";
 import type { PlanStep, RunnablePlan } from "./runnable-plan.ts";
-import type { AwaitedSplit, SourceProgress } from "./source-feed.ts";
+import type { AwaitedSplit, InputFigures, SourceProgress } from "./source-feed.ts";
 import type { SubtaskRun } from "./subtask-run.ts";
 
 export interface SubtaskFigures {
@@ -11,10 +11,12 @@ export interface SubtaskFigures {
   /** The watermark of each operator. */
   readonly watermarks: readonly number[];
   readonly awaitedSplits: readonly AwaitedSplit[];
+  readonly inputs: readonly InputFigures[];
 }
 
 export const figuresOf = (plan: RunnablePlan, { awaitedSplits, sources }: SubtaskRun): SubtaskFigures => ({
   awaitedSplits,
+  inputs: Array.from(sources.values(), ({ feed }) => feed.figures),
   sources: new Map([...sources].map(([place, { feed }]) => [place, feed.progress])),
   steps: plan.steps?.() ?? [],
   watermarks: plan.operators.filter((each) => !(each instanceof ApplyChanges)).map(({ watermark }) => watermark),
@@ -24,6 +26,7 @@ export const figuresOf = (plan: RunnablePlan, { awaitedSplits, sources }: Subtas
 export function sumOfFigures(sum: SubtaskFigures, more: SubtaskFigures): SubtaskFigures {
   return {
     awaitedSplits: [...sum.awaitedSplits, ...more.awaitedSplits],
+    inputs: [...sum.inputs, ...more.inputs],
     sources: new Map([...sum.sources].map(([place, own]) => [place, sumOfSources(own, more.sources.get(place))])),
     steps: sum.steps.map((own, place) => {
       const { kept, sent, watermark } = more.steps[place]!;

@@ -5,9 +5,9 @@ import { type Clock, sleep, type TimerHandle, type Timers, unlessAborted } from 
 import type { ConnectorHost, Source } from "../connectors/connector.ts";
 import { type WorkBudget, withinBudget } from "../operators/base/work-meter.ts";
 import { type ExchangeMessage, sendHeldBack } from "../operators/index.ts";
+import { repeat } from "../repeat.ts";
 import { align } from "./alignment.ts";
 import { Gate } from "./gate.ts";
-import { repeat } from "./repeat.ts";
 import type { PlannedSource, RunnablePlan } from "./runnable-plan.ts";
 import { type AwaitedSplit, SourceFeed } from "./source-feed.ts";
 import { type SharedHeap, threadHeap } from "./state-limit.ts";
@@ -27,6 +27,8 @@ export interface SubtaskSettings {
   readonly stateBytesMax?: number | undefined;
   /** Whether records that were not used lately leave the memory, and are read from the store when they are needed. Default: false. */
   readonly isStateOnDisk?: boolean;
+  /** Whether the sources report how far they have read. Default: false. */
+  readonly provesFreshness?: boolean;
 }
 
 export interface SubtaskOptions extends SubtaskSettings {
@@ -136,8 +138,12 @@ export class SubtaskRun {
     const { clock, host, openSource, plan } = this.#options;
     for (const place of places) {
       const planned = plan.sources[place]!;
-      const source = openSource(planned, host);
-      const feed = new SourceFeed({
+      const dropped = (reason: string, sample: string): void => {
+        feed.droppedCount++;
+        host.dropped(reason, sample);
+      };
+      const source = openSource(planned, { ...host, dropped });
+      const feed: SourceFeed = new SourceFeed({
         plan: planned,
         name: `${planned.table.path.join(".")}#${this.#owner.sourceNumber(place)}`,
         positions: this.#owner.positions,
@@ -146,6 +152,7 @@ export class SubtaskRun {
         settled: () => this.#afterRows(),
         fail: (error) => this.#owner.fail(error),
         nowMs: () => clock.monotonicMs(),
+        provesFreshness: this.#options.provesFreshness,
         pendingRecords: () => source.pendingRecords ?? null,
         subtask: plan.divided?.sharedSources.includes(place) ? plan.divided.exchanges.subtask : undefined,
       });

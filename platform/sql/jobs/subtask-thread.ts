@@ -4,8 +4,8 @@ import { type Clock, type Logger, type Random, type Timers, unlessAborted } from
 import type { Connectors } from "../connectors/index.ts";
 import { ClusterLogin } from "../connectors/kafka/cluster-login.ts";
 import { type DividedOperators, type ObjectForms, restoreShare, shareChangeBlocks } from "../operators/index.ts";
+import { repeat } from "../repeat.ts";
 import { JobHost } from "./job-host.ts";
-import { repeat } from "./repeat.ts";
 import { dividedOperators, type RunnablePlan, type StatementPlan } from "./runnable-plan.ts";
 import { figuresOf } from "./subtask-figures.ts";
 import {

@@ -53,6 +53,10 @@ interface TaskProgress {
    * this list.
    */
   readonly stored: SourceRecord[];
+  /** The query has everything that the task's system had at this time. Infinity: the task has ended. */
+  completeUpToMs: number | null;
+  /** Whether the last poll has failed. */
+  isFailing: boolean;
 }
 
 /** The records of each task are a split of the source. Returns the name of that split. */
@@ -83,6 +87,7 @@ export class ConnectSource implements Source {
     if (saved !== null)
       this.#offsets = new Map(JSON.parse(Buffer.from(saved).toString(), withBigints) as [string, Position][]);
     const { logger } = this.#host;
+    output.report?.({ canProve: true });
     const connector = await this.#options.connector();
     const running = await startConnector(connector, this.#options.config, logger, connector.name);
     const tasks: SourceTask[] = [];
@@ -101,6 +106,10 @@ export class ConnectSource implements Source {
           }),
         );
       }
+      output.report?.({
+        canProve: tasks.every((task) => task.completeUpToMs !== undefined),
+        intervalMs: Math.max(0, ...tasks.map((task) => task.pollIntervalMs ?? 0)),
+      });
       await Promise.all(tasks.map((task, number) => this.#poll(task, number, output, signal)));
     } finally {
       await Promise.allSettled(tasks.map((task) => task.close?.()));
@@ -120,16 +129,21 @@ export class ConnectSource implements Source {
 
   async #poll(task: SourceTask, number: number, output: SourceOutput, signal: AbortSignal): Promise<void> {
     const split = splitOf(number);
-    const progress: TaskProgress = { delivered: [], covered: [], stored: [] };
+    const progress: TaskProgress = { delivered: [], covered: [], stored: [], completeUpToMs: null, isFailing: false };
     this.#progress.set(task, progress);
     let count = 0;
     while (!signal.aborted) {
       await this.#options.tell?.();
       if (progress.stored.length > 0) await tellStored(task, progress);
-      const records = await this.#polled(task, signal);
+      const records = await this.#polled(task, progress, signal);
       this.#tellNotices(task, number);
-      if (records.length === 0 && "hasEnded" in task && task.hasEnded === true) return;
-      if (records.length === 0) continue;
+      if (records.length === 0 && "hasEnded" in task && task.hasEnded === true)
+        return this.#prove(progress, Number.POSITIVE_INFINITY, output);
+      const timeMs = progress.isFailing ? progress.completeUpToMs : (task.completeUpToMs?.() ?? null);
+      if (records.length === 0) {
+        this.#prove(progress, timeMs, output);
+        continue;
+      }
       count += records.length;
       await output.deliver(split, count, (input) => {
         for (const record of records) {
@@ -140,7 +154,19 @@ export class ConnectSource implements Source {
         for (const record of records) progress.delivered.push(record);
         if (task.committed === undefined) keepLastOfPartitions(progress.delivered);
       });
+      this.#prove(progress, timeMs, output);
     }
+  }
+
+  /** Call this when the query has all records that a task has returned. The slowest task decides the table's mark. */
+  #prove(progress: TaskProgress, completeUpToMs: number | null, output: SourceOutput): void {
+    progress.completeUpToMs = completeUpToMs;
+    const all = [...this.#progress.values()];
+    const timeMs = Math.min(...all.map((each) => each.completeUpToMs ?? Number.NEGATIVE_INFINITY));
+    output.report?.({
+      mark: Number.isFinite(timeMs) ? { timeMs } : null,
+      isFailing: all.some(({ isFailing }) => isFailing),
+    });
   }
 
   /** Passes on what a worker would show in the task's status, such as changes that the database's log does not have. */
@@ -155,18 +181,20 @@ export class ConnectSource implements Source {
     }
   }
 
-  async #polled(task: SourceTask, signal: AbortSignal): Promise<readonly SourceRecord[]> {
+  async #polled(task: SourceTask, progress: TaskProgress, signal: AbortSignal): Promise<readonly SourceRecord[]> {
     const { now, timers } = this.#host;
     const beganMs = now();
     let records: readonly SourceRecord[] = [];
     try {
       records = await task.poll();
+      progress.isFailing = false;
       if (records.length > 0) this.#problem = null;
     } catch (error) {
       // A task that cannot resume would repeat records, so the whole job goes back to its last checkpoint.
       if (!(error instanceof RetriableError) || !this.isDivisible) throw error;
       if (error.message !== this.#problem) this.#host.warn?.(`a table cannot be read: ${error.message}. Still trying`);
       this.#problem = error.message;
+      progress.isFailing = true;
       await sleep(timers, retryMs, signal);
     }
     // A task without records may answer at once. Without this pause it would be asked again and again, and nothing else could run.

@@ -208,6 +208,14 @@ export class FileSink<Each extends FileRecord = Uint8Array> implements Sink {
     return this.#bytes < waitingBytesMax ? null : this.#write();
   }
 
+  get hiddenFiles(): readonly string[] {
+    return Array.from(this.#files.values(), ({ path }) => path);
+  }
+
+  get hiddenMsMax(): number {
+    return this.#writing.encoderFor === undefined ? this.#table.rollMs : 0;
+  }
+
   async prepare(): Promise<Uint8Array | null> {
     const { inactivityMs, path, rollMs } = this.#table;
     const nowMs = this.#now();

@@ -41,13 +41,16 @@ export class FileSource implements Source {
   async run(output: SourceOutput, signal: AbortSignal): Promise<void> {
     const { monitorMs } = this.#table;
     const done = new Set<string>();
+    output.report?.({ canProve: true, intervalMs: monitorMs });
     do {
+      const timeMs = this.#host.now();
       for (const file of await filesOf(this.#table)) {
         if (done.has(file)) continue;
         done.add(file);
         await this.#read(file, output, signal);
         if (signal.aborted) return;
       }
+      output.report?.({ mark: { timeMs } });
       if (monitorMs > 0) await sleep(this.#host.timers, monitorMs, signal);
     } while (monitorMs > 0 && !signal.aborted);
   }

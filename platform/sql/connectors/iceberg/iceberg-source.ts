@@ -65,16 +65,19 @@ export class IcebergReader {
   async run(output: SourceOutput, signal: AbortSignal): Promise<void> {
     const { gateway, logger, timers } = this.#host;
     const { config, name, scan } = this.#options;
+    output.report?.({ canProve: true, intervalMs: scan.isStreaming ? scan.intervalMs : 0 });
     const lake = await openLake(config, gateway, logger, "read");
     try {
       output.open(rowsSplit);
       if (this.#state.progress?.isFirstScan ?? true) output.open(firstScanSplit);
       while (!signal.aborted) {
+        const timeMs = this.#host.now();
         const table = await lake.catalog.load(name);
         if (table === null)
           throw new TableProblem(`the catalog has no table ${name}; check 'catalog-database' and 'catalog-table'`);
         await this.#catchUp(table, output, signal);
         if (!scan.isStreaming) return;
+        output.report?.({ mark: { timeMs } });
         await sleep(timers, scan.intervalMs, signal);
       }
     } finally {

@@ -74,6 +74,7 @@ export function jdbcSource(
       return isRead;
     },
     async run(output, signal) {
+      output.report?.({ canProve: true });
       if (output.open("table") === 1) {
         isRead = true;
         return;

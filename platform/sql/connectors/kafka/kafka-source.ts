@@ -9,13 +9,15 @@ import {
   type MessageBatch,
   type TopicPartitionInput,
 } from "@blumfeld/client";
-import { type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
+import { OneAtATime, type TimerHandle, unlessAborted, within } from "@blumfeld/core/base";
 import { SqlError } from "../../errors.ts";
+import { repeat } from "../../repeat.ts";
 import type { ConnectorHost, Source, SourceOutput } from "../connector.ts";
 import type { Alignment } from "../watermark-options.ts";
 import { adminOptionsOf, consumerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
 import { InputGaps } from "./input-gaps.ts";
+import { KafkaMarks } from "./kafka-marks.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { readBatch } from "./read-batch.ts";
 import type { BatchReader, PartitionStop } from "./record-reader.ts";
@@ -34,6 +36,7 @@ export class KafkaSource implements Source {
   #hasBegun = false;
   #consumer: Consumer | null = null;
   #gaps!: InputGaps;
+  #marks: KafkaMarks | undefined;
   /** The offset at which this run has begun in each partition. */
   readonly #starts: Offsets = new Map();
   /** The topics with which this run has begun. Their further partitions are new, so all their records are wanted. */
@@ -54,6 +57,7 @@ export class KafkaSource implements Source {
     const endOf = (split: string): number => this.#ends?.get(split) ?? Number.POSITIVE_INFINITY;
     const gaps = new InputGaps({ host: this.#host, output, signal, endOf });
     this.#gaps = gaps;
+    output.report?.({ canProve: true });
     await using consumer: Consumer = new Consumer({
       ...this.#consumerOptions(),
       onGap: (gap) => gaps.onGap(consumer, gap),
@@ -68,37 +72,53 @@ export class KafkaSource implements Source {
     this.#hasBegun = this.#ends === null;
     this.#consumer = consumer;
     await share?.onOpened();
-    let search: TimerHandle | null = null;
-    let hasEnded = false;
-    const searchLater = (): void => {
-      if (hasEnded) return;
-      search = this.#host.timers.after(this.#options.discoveryMs, () => {
-        this.#partitions(admin, consumer)
-          .then(async (found) => {
-            const known = new Set(partitions.map(splitName));
-            const added = found.filter((each) => isOwn(each) && !known.has(splitName(each)));
-            partitions = [...partitions, ...added];
-            if (added.length > 0 && !signal.aborted)
-              consumer.assign([...consumer.assignment(), ...(await this.#begin(added, consumer, admin, output))]);
-          })
-          .catch((error: unknown) => this.#host.logger.warn({ err: error }, "could not look for new partitions"))
-          .finally(searchLater);
-      });
+    const addPartitions = async (): Promise<void> => {
+      const found = await this.#partitions(admin, consumer);
+      const known = new Set(partitions.map(splitName));
+      const added = found.filter((each) => isOwn(each) && !known.has(splitName(each)));
+      partitions = [...partitions, ...added];
+      if (added.length > 0 && !signal.aborted)
+        consumer.assign([...consumer.assignment(), ...(await this.#begin(added, consumer, admin, output))]);
     };
-    if (this.#ends === null && this.#options.discoveryMs > 0) searchLater();
+    const watch = this.#ends === null ? this.#watchTopics(consumer, admin, output, addPartitions) : null;
     const until = this.#ends === null ? undefined : this.#untilOf(partitions);
     try {
       const reading = { signal: AbortSignal.any([signal, gaps.failed]), ...(until && { until }) };
-      for await (const batch of consumer.batches(reading))
+      for await (const batch of consumer.batches(reading)) {
+        this.#marks?.onBatch();
         await gaps.inOrder(() => this.#deliver(batch, consumer, output));
+        this.#marks?.onDelivered();
+      }
       if (!signal.aborted) await gaps.settled();
       this.#hasReadAll = !signal.aborted;
     } finally {
-      hasEnded = true;
       this.#consumer = null;
-      (search as TimerHandle | null)?.cancel();
+      watch?.cancel();
       await within(this.#host.timers, lastCommitMsMax, this.#committing);
     }
+  }
+
+  /** Looks for new partitions, and takes marks if the job wants them. */
+  #watchTopics(
+    consumer: Consumer,
+    admin: Admin,
+    { report }: SourceOutput,
+    addPartitions: () => Promise<void>,
+  ): TimerHandle {
+    const host = this.#host;
+    const { discoveryMs } = this.#options;
+    const searches = new OneAtATime();
+    const search = async (): Promise<void> => (discoveryMs > 0 ? searches.run(addPartitions) : undefined);
+    const warn = (error: unknown): void => host.logger.warn({ err: error }, "could not look for new partitions");
+    const timer = discoveryMs > 0 ? repeat(host.timers, discoveryMs, () => search().catch(warn)) : null;
+    this.#marks = report && new KafkaMarks({ consumer, host, report, search, lookUpTopics: () => this.#topics(admin) });
+    this.#marks?.start();
+    return {
+      cancel: () => {
+        timer?.cancel();
+        this.#marks?.stop();
+      },
+    };
   }
 
   async findStarts(positionOf: (split: string) => number | null, saved: Uint8Array | null): Promise<Offsets> {
@@ -166,7 +186,9 @@ export class KafkaSource implements Source {
   }
 
   beforeCheckpoint(): void {
-    if (this.#consumer !== null) this.#gaps.notePassed(this.#consumer);
+    if (this.#consumer === null) return;
+    this.#gaps.notePassed(this.#consumer);
+    this.#marks?.look();
   }
 
   save(): Uint8Array {
@@ -348,12 +370,14 @@ export class KafkaSource implements Source {
     return offsets;
   }
 
-  async #partitions(admin: Admin, consumer: Consumer): Promise<TopicPartitionInput[]> {
+  async #topics(admin: Admin): Promise<readonly string[]> {
     const { topicPattern, topics } = this.#options;
-    const names =
-      topicPattern === null
-        ? topics
-        : (await admin.listTopics()).map(({ name }) => name).filter((name) => topicPattern.test(name));
+    if (topicPattern === null) return topics;
+    return (await admin.listTopics()).map(({ name }) => name).filter((name) => topicPattern.test(name));
+  }
+
+  async #partitions(admin: Admin, consumer: Consumer): Promise<TopicPartitionInput[]> {
+    const names = await this.#topics(admin);
     const found = await Promise.all(
       names.map(async (topic) => (await consumer.partitionsFor(topic)).map(({ partition }) => ({ topic, partition }))),
     );

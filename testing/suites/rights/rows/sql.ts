@@ -112,6 +112,7 @@ export async function sqlTable(world: World): Promise<Table> {
         may: who.users,
       },
     ),
+    "GET /blumfeld/v1/freshness": { may: who.users },
     ...each([`GET ${inSession}`, `POST ${inSession}/heartbeat`], own()),
     [`DELETE ${inSession}`]: own({ undo: openSession }),
     ...each(
