@@ -3,6 +3,7 @@
 // A quorum queue drops a message that it has delivered too often without an acknowledgement. So a message that is close
 // to this *delivery limit* gets a *notice*: a warning for the user, which stays until the task withdraws it. A notice's
 // *subject* is the key that identifies it.
+
 import { createHash } from "node:crypto";
 import {
   defineSource,
@@ -15,12 +16,15 @@ import {
   schemaOf,
 } from "@blumfeld/connect";
 import { high, list, required } from "@blumfeld/core/settings";
+import { systemClock } from "@blumfeld/host/process";
 import type { Message } from "amqplib";
 import { Change } from "../base/change.ts";
+import { startMarking } from "../base/marking.ts";
 import { sameTasks } from "../base/same-tasks.ts";
 import { count, flag, needed } from "../base/short-settings.ts";
 import { connect, connectionSettings, places } from "./connection.ts";
 import { returnCountOf, subscribe } from "./deliveries.ts";
+import { QueueMarks } from "./queue-marks.ts";
 import { samplesOf } from "./samples.ts";
 
 const keySchema = schemaOf("string", { isOptional: true });
@@ -59,12 +63,13 @@ export const rabbitmqSource = defineSource({
  * Starts the task that consumes the queues. Messages are pushed to it, wait for the next poll, and are acknowledged in
  * `committed`. After a failure, the messages that came before it are still delivered to Kafka.
  */
-async function startReading({ config, notices, settings, signal }: Context): Promise<SourceTask> {
+async function startReading({ config, logger, notices, settings, signal }: Context): Promise<SourceTask> {
   const waiting: SourceRecord[] = [];
   /** The notices of the messages that are close to the delivery limit, by their delivery tags. */
   const limitNotices = new Map<unknown, NoticeInit>();
   /** The subjects of the notices whose messages Kafka now has. The next poll withdraws them. */
   const subjectsToWithdraw: string[] = [];
+  const marks = new QueueMarks(settings.get("rabbitmq.queue"));
   const arrival = new Change();
   let failure: string | null = null;
   /**
@@ -77,6 +82,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       failure = `RabbitMQ has cancelled the consumer of ${queue}; check that the queue exists`;
       return false;
     }
+    marks.onDelivered(queue);
     if (returnCountOf(message) >= returnsNoticedMin)
       limitNotices.set(message.fields.deliveryTag, limitNotice(queue, message));
     failure ??= problemOf(queue, message, settings);
@@ -95,6 +101,7 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
     await channel.prefetch(prefetch, true);
     for (const queue of queues) await channel.consume(queue, (message) => onMessage(queue, message));
   });
+  const stopMarking = startMarking(logger, () => marks.take(connection.channel, systemClock));
   return {
     async poll() {
       connection.check();
@@ -108,8 +115,10 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       for (const subject of withdrawn) await notices?.withdraw(subject);
       // A failure is thrown only after the messages that came before it have been handed to the worker.
       if (failure !== null && records.length === 0) throw new Error(failure);
+      marks.onPolled(records.length);
       return records;
     },
+    completeUpToMs: () => marks.completeUpToMs(),
     /** Called when Kafka has a record. Acknowledges its message, and lets the next poll withdraw its notice, if any. */
     committed({ sourceOffset }) {
       // On a lost channel the message cannot be acknowledged. RabbitMQ will deliver it again.
@@ -119,7 +128,10 @@ async function startReading({ config, notices, settings, signal }: Context): Pro
       if (notice !== undefined) subjectsToWithdraw.push(notice.subject);
       limitNotices.delete(sourceOffset.deliveryTag);
     },
-    close: connection.close,
+    close() {
+      stopMarking();
+      return connection.close();
+    },
   };
 }
 

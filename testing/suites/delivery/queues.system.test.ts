@@ -153,3 +153,32 @@ test("a message that Kafka acknowledges while the source closes stays in its que
   await closing;
   await eventually(async () => expect(await channel.checkQueue(name)).toMatchObject({ messageCount: 1 }));
 });
+
+test.for(["classic", "quorum"])(
+  "the source is complete up to a time when it has read a %s queue",
+  { timeout: 60_000 },
+  async (type) => {
+    const queue = `complete-${type}`;
+    await channel.assertQueue(queue, { durable: true, arguments: { "x-queue-type": type } });
+    for (const text of "abc") channel.sendToQueue(queue, Buffer.from(text));
+    await channel.waitForConfirms();
+    const sentMs = Date.now();
+    await using source = await startSource(rabbitmqSource, {
+      "rabbitmq.host": "127.0.0.1",
+      "rabbitmq.port": rabbitmq.port,
+      "rabbitmq.queue": queue,
+      "rabbitmq.prefetch.count": "1",
+      "kafka.topic": "unused",
+    });
+    const { task } = source;
+    // Until the first message is acknowledged, the polls are empty although the queue is not.
+    const records = await source.read(2, 20);
+    expect(task.completeUpToMs!()).toBeNull();
+    let count = 0;
+    do {
+      records.push(...(await task.poll()));
+      while (count < records.length) task.committed!(records[count++]!, null);
+    } while ((task.completeUpToMs!() ?? 0) < sentMs);
+    expect(count).toBe(3);
+  },
+);

@@ -1,0 +1,50 @@
+// Finds out up to when a task has read its queues, by counting the messages that were ready at some time.
+import type { Clock } from "@blumfeld/core/base";
+import { type Mark, PendingMarks } from "@blumfeld/core/freshness";
+import { earliestMs } from "../base/earliest.ts";
+import type { QueueChannel } from "./deliveries.ts";
+
+class QueueProgress {
+  readonly pending = new PendingMarks<Mark & { readonly count: number }>();
+  deliveredCount = 0;
+  polledCount = 0;
+  completeUpToMs: number | null = null;
+}
+
+export class QueueMarks {
+  readonly #queues: ReadonlyMap<string, QueueProgress>;
+  /** The queue of each message that waits for a poll. */
+  readonly #waiting: QueueProgress[] = [];
+
+  constructor(queues: readonly string[]) {
+    this.#queues = new Map(queues.map((name) => [name, new QueueProgress()]));
+  }
+
+  /** `channel` must be the one that consumes, so that a response comes after the messages that it no longer counts. */
+  async take(channel: Pick<QueueChannel, "checkQueue">, clock: Pick<Clock, "wallMs">): Promise<void> {
+    for (const [name, queue] of this.#queues) {
+      const timeMs = clock.wallMs();
+      const { messageCount } = await channel.checkQueue(name);
+      queue.pending.add({ timeMs, count: queue.deliveredCount + messageCount });
+    }
+  }
+
+  onDelivered(name: string): void {
+    const queue = this.#queues.get(name)!;
+    queue.deliveredCount++;
+    this.#waiting.push(queue);
+  }
+
+  onPolled(count: number): void {
+    for (const queue of this.#waiting.splice(0, count)) queue.polledCount++;
+  }
+
+  completeUpToMs(): number | null {
+    const queues = [...this.#queues.values()];
+    for (const queue of queues) {
+      const mark = queue.pending.take(({ count }) => count <= queue.polledCount);
+      if (mark !== null) queue.completeUpToMs = mark.timeMs;
+    }
+    return earliestMs(queues.map(({ completeUpToMs }) => completeUpToMs));
+  }
+}
