@@ -8,6 +8,7 @@ x509.cryptoProvider.set(webcrypto as never);
 
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const dayMs = 86_400_000;
+const authorityName = "CN=Blumfeld development authority";
 const authorityDays = 3650;
 /** The broker's certificate is valid for this many days, because some clients refuse longer ones. */
 const brokerDays = 397;
@@ -24,10 +25,29 @@ export interface PemPair {
 }
 
 export async function createAuthority(nowMs: number): Promise<PemPair> {
-  const keys = await newKeys();
-  const name = "CN=Blumfeld development authority";
+  return signAuthority(await newKeys(), nowMs);
+}
+
+/**
+ * Returns the authority with new dates if half of its life is over, or if it is not valid yet; otherwise null. Its name
+ * and key stay, so a client with a copy of the former certificate trusts the broker until `formerEndMs`.
+ */
+export async function renewedAuthority(authority: PemPair, nowMs: number) {
+  const { notAfter, notBefore, publicKey, subject } = new x509.X509Certificate(authority.certificate);
+  const formerEndMs = notAfter.getTime();
+  const isDue = nowMs < notBefore.getTime() || formerEndMs - nowMs < (authorityDays / 2) * dayMs;
+  // An authority that the user has put into the folder is the user's to renew.
+  if (!isDue || subject !== authorityName) return null;
+  const keys = {
+    publicKey: await webcrypto.subtle.importKey("spki", publicKey.rawData, algorithm, true, ["verify"]),
+    privateKey: await webcrypto.subtle.importKey("pkcs8", derOf(authority.privateKey), algorithm, true, ["sign"]),
+  };
+  return { authority: await signAuthority(keys, nowMs), formerEndMs };
+}
+
+async function signAuthority(keys: webcrypto.CryptoKeyPair, nowMs: number): Promise<PemPair> {
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name,
+    name: authorityName,
     keys,
     signingAlgorithm: algorithm,
     serialNumber: serialNumber(),

@@ -14,7 +14,7 @@ import { protectingEntries } from "@blumfeld/operations/access/protection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { FirstAccess } from "blumfeld";
 import { keepRenewed } from "./certificate-renewal.ts";
-import { createAuthority, createBrokerCertificate, type PemPair } from "./certificates.ts";
+import { createAuthority, createBrokerCertificate, type PemPair, renewedAuthority } from "./certificates.ts";
 import { adminName, appName, servedFilesMarker } from "./how-to-connect.ts";
 
 const mechanism = "SCRAM-SHA-512";
@@ -27,11 +27,11 @@ export interface SecureFolder {
   readonly firstAccess: FirstAccess;
   /** Writes the broker's address to the files for clients. */
   nameBootstrap(bootstrap: string): void;
-  /** Renews the broker's certificate in time, and settles as `stopped` does. */
+  /** Renews the certificates in time, and settles as `stopped` does. */
   renewUntil(stopped: Promise<void>, logger: Logger): Promise<void>;
 }
 
-/** Creates the folder or reads the existing one. Passwords and the certificate authority stay; the broker's certificate is renewed. */
+/** Creates the folder or reads the existing one. Passwords and the authority's key stay; the certificates are renewed. */
 export async function openSecureFolder(
   path: string,
   node: {
@@ -51,9 +51,18 @@ export async function openSecureFolder(
   mkdirSync(path, { recursive: true, mode: 0o700 });
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.
   writeFileSync(join(path, ".gitignore"), "*\n");
-  const authority = isNew ? await createAuthority(nowMs) : readAuthority(path);
+  let authority = isNew ? await createAuthority(nowMs) : readAuthority(path);
   const hosts = hostsOf(node.host, node.servicesHost ?? "");
+  const warnings: string[] = [];
   const issue = async (atMs: number): Promise<void> => {
+    const renewed = await renewedAuthority(authority, atMs);
+    if (renewed !== null) {
+      writeFileSync(join(path, "ca.pem.new"), renewed.authority.certificate);
+      renameSync(join(path, "ca.pem.new"), join(path, "ca.pem"));
+      authority = renewed.authority;
+      const end = new Date(renewed.formerEndMs).toISOString();
+      warnings.push(`${join(path, "ca.pem")} is renewed. Replace its copies and restart its users before ${end}`);
+    }
     const broker = await createBrokerCertificate(authority, hosts, atMs);
     // Running services read the file at any moment, and must not find half of it.
     writeSecret(path, "broker.pem.new", broker.privateKey + broker.certificate);
@@ -87,7 +96,16 @@ export async function openSecureFolder(
     nameBootstrap,
     renewUntil: (stopped, logger) => {
       const stop = new AbortController();
-      void keepRenewed(issue, nowMs, { clock: systemClock, timers: systemTimers, logger, signal: stop.signal });
+      const warn = (): void => {
+        for (const warning of warnings.splice(0)) logger.warn({}, warning);
+      };
+      warn();
+      void keepRenewed((atMs) => issue(atMs).finally(warn), nowMs, {
+        clock: systemClock,
+        timers: systemTimers,
+        logger,
+        signal: stop.signal,
+      });
       return stopped.finally(() => stop.abort());
     },
   };
