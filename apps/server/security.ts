@@ -14,7 +14,7 @@ import type { Clock, Logger, Meter, Random, Timers } from "@blumfeld/core/base";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
-import { type CertificateUser, watchCertificates } from "@blumfeld/host/security";
+import { type CertificateUser, CertificateWatch } from "@blumfeld/host/security";
 import { StartRefused } from "./start-refused.ts";
 
 export interface NodeSecurity {
@@ -55,8 +55,9 @@ export function nodeSecurityFrom(
   );
   // Towards brokers a node uses the certificates of one of its listeners, but only a controller has the other kind.
   if (!settings.shape.isController) users.push(["the connection to controllers", controllers.tls]);
+  const certificates = new CertificateWatch(users, parts);
   return {
-    close: watchCertificates(users, parts),
+    close: () => certificates.close(),
     audit,
     listeners,
     towards: { brokers, controllers },

@@ -79,8 +79,8 @@ export class ListenerSecurity {
 
   /** Returns a function that is called for each connection, and returns the certificates and keys at that time. Undefined if the listener does not encrypt. */
   tlsFor(listenerName: string): (() => TlsMaterial) | undefined {
-    const source = this.encryptionOf.get(listenerName)?.source;
-    return source === undefined ? undefined : () => source.now();
+    // The certificates of a listener's clients are kept by this function, so it must always be the same one.
+    return this.encryptionOf.get(listenerName)?.source.now;
   }
 
   /**

@@ -37,7 +37,7 @@ export class TlsSource {
   }
 
   /** The keys and certificates for a TLS connection that begins now. If their files have changed, the new content is used. */
-  now(): TlsMaterial {
+  readonly now = (): TlsMaterial => {
     const { clock, logger, what } = this.parts;
     const nowMs = clock.monotonicMs();
     if (nowMs - this.checkedMs < fileCheckMs) return this.material;
@@ -54,7 +54,7 @@ export class TlsSource {
       logger.info({}, `${what} has new certificates`);
     }
     return this.material;
-  }
+  };
 
   /** Call this when the settings have changed: they are then checked at the next connection. */
   expire(): void {

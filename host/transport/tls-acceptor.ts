@@ -6,6 +6,7 @@
 import type { Socket } from "node:net";
 import tls from "node:tls";
 import type { TlsMaterial } from "@blumfeld/core/base";
+import { noteClientCertificate } from "./client-certificates.ts";
 import { HandshakeQueue, type Place } from "./handshake-queue.ts";
 import { handshakeStallShare, handshakesUnderWayMax, lateClosesPerTurnMax } from "./tcp-limits.ts";
 import { contextFor, contextOptions } from "./tls-context.ts";
@@ -190,8 +191,12 @@ export class TlsAcceptor {
     const pending = this.take(socket);
     if (pending === undefined) return void socket.destroy();
     socket.disableRenegotiation();
-    const isWrong = clientAuth !== "none" && !socket.authorized && socket.getPeerX509Certificate() !== undefined;
-    if (isWrong) pending.failed(`the peer's certificate was refused: ${socket.authorizationError}`);
-    else pending.secured(socket);
+    const certificate = clientAuth === "none" ? undefined : socket.getPeerX509Certificate();
+    if (certificate !== undefined) {
+      if (!socket.authorized)
+        return void pending.failed(`the peer's certificate was refused: ${socket.authorizationError}`);
+      noteClientCertificate(this.material, certificate);
+    }
+    pending.secured(socket);
   }
 }

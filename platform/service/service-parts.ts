@@ -4,7 +4,7 @@ import type { Clock, Logger } from "@blumfeld/core/base";
 import { problem, type Settings, SettingsRefused } from "@blumfeld/core/model/settings";
 import { parseSuperUsers } from "@blumfeld/core/security";
 import { HttpClient, type HttpFetch } from "@blumfeld/host/http";
-import { type CertificateUser, TlsSource, tlsForClient } from "@blumfeld/host/security";
+import { type CertificateUser, storesNamedIn, TlsSource, tlsForClient } from "@blumfeld/host/security";
 import { certificateNames, type Listener, tlsTextOf } from "./http/listeners.ts";
 import type { LoginMethod, LoginParts } from "./login/logins.ts";
 import type { ServiceProtocol } from "./service.ts";
@@ -109,4 +109,11 @@ export function certificateUsersOf(
   const tls = tlsForClient(cluster.tls, { ...parts, what });
   if ("problem" in tls) throw new SettingsRefused([problem(tls.setting, null, tls.problem, tls.nextStep)]);
   return [...users, [what, tls]];
+}
+
+/** The stores with which the service's parts connect to a registry, or to Kafka with settings of their own. */
+export function clientStoresOf(settings: ReadonlyMap<string, string>) {
+  return storesNamedIn(Object.fromEntries(settings)).filter(({ setting }) =>
+    /\b(registry|producer|consumer|admin)\.ssl\./.test(setting),
+  );
 }

@@ -4,6 +4,7 @@ import type { Clock, Logger, Meter, Random, Timers } from "@blumfeld/core/base";
 import type { Settings } from "@blumfeld/core/model/settings";
 import type { HttpFetch, OtherProtocol } from "@blumfeld/host/http";
 import type { BrokerLoggers } from "@blumfeld/host/logging";
+import type { CertificateWatch } from "@blumfeld/host/security";
 import type { HttpError } from "./http/http-error.ts";
 import type { HttpService } from "./http/http-service.ts";
 import type { MediaTypes } from "./http/media-type.ts";
@@ -112,6 +113,8 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
   /** The levels of the process's loggers, for a service whose users may change them. Null if the logger has no levels. */
   readonly loggers: Pick<BrokerLoggers, "levelOf" | "setLevel"> | null;
   readonly meter: Meter;
+  /** Announces the ends of certificates. It has those of the listeners and of the connection to the cluster. */
+  readonly certificates: CertificateWatch;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

@@ -7,7 +7,7 @@ import { type HttpHandler, HttpServer, livePage, probePage, probePages } from "@
 import { silentLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
-import { watchCertificates } from "@blumfeld/host/security";
+import { CertificateWatch } from "@blumfeld/host/security";
 import { TcpNetwork } from "@blumfeld/host/transport";
 import { type BesideBroker, clientIdPrefixOf, removePredecessors } from "./beside-broker.ts";
 import { holdLock } from "./hold-lock.ts";
@@ -24,6 +24,7 @@ import type { Service, ServiceContext, StartedService } from "./service.ts";
 import {
   auditFrom,
   certificateUsersOf,
+  clientStoresOf,
   corsFrom,
   factsFrom,
   limitsFrom,
@@ -150,7 +151,12 @@ async function startInstance<D extends ServiceDefinitions>(
     closers.push(() => logins.close());
     const admin = new Admin(cluster);
     closers.push(() => admin.close());
-    closers.push(watchCertificates(certificateUsersOf(listeners, cluster, ports), { ...ports, meter: metrics }));
+    const certificates = new CertificateWatch(certificateUsersOf(listeners, cluster, ports), {
+      ...ports,
+      meter: metrics,
+    });
+    certificates.addStores(service.title, clientStoresOf(settings.unknown));
+    closers.push(() => certificates.close());
     const { delegation } = logins;
     const audit = new Audit({ ...ports, ...delegation, ...auditFrom(http), serviceName: service.name });
     const rights = new Rights({ ...ports, ...delegation, audit });
@@ -234,6 +240,7 @@ async function startInstance<D extends ServiceDefinitions>(
       peerFetch: peerFetchFrom(http, ports),
       cluster,
       admin,
+      certificates,
       loggers: options.loggers ?? null,
       meter: metrics,
       basePath: below?.path ?? "",

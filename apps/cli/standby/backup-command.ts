@@ -30,7 +30,7 @@ import {
   withStore,
   withStoreAt,
 } from "./flags.ts";
-import { loggerOf, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
+import { loggerOf, type RunningFlags, serveMetrics, watchCertificates, withRunning } from "./running.ts";
 import {
   addStateCommands,
   exitIfProblems,
@@ -111,6 +111,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
   holdYoungGeneration();
   if (flags.once === true) return await once(io, options, flags);
   const page = await serveMetrics(flags);
+  const certificates = watchCertificates({ source: options.source }, options.logger, page);
   try {
     await runUntilStopped(io, {
       async start(fail) {
@@ -137,6 +138,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
       },
     });
   } finally {
+    certificates.close();
     await page?.close();
   }
 }

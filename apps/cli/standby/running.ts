@@ -1,8 +1,12 @@
 // What a running standby and a running backup share: their log, and their page of metrics.
+
+import type { ClientOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { formatHostAndPort, parseHostAndPort } from "@blumfeld/core/model/settings";
 import { createProcessLogger } from "@blumfeld/host/logging";
-import type { MetricRegistry } from "@blumfeld/host/metrics";
+import { MetricRegistry, measureProcess, metricsContentType } from "@blumfeld/host/metrics";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { CertificateWatch, storesNamedIn, tlsSettingsOf } from "@blumfeld/host/security";
 import type { Problem } from "@blumfeld/standby/base";
 import { type CopyStatus, lagSecondsMax } from "@blumfeld/standby/state";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -73,6 +77,7 @@ function troubleOf(status: CopyStatus, nowMs: number): string | null {
 }
 
 export interface MetricsPage {
+  readonly registry: MetricRegistry;
   readonly url: string;
   /** Call this when the copy has started. */
   show(kind: "standby" | "backup", copy: RunningCopy): void;
@@ -89,8 +94,7 @@ export async function serveMetrics({ metrics }: RunningFlags): Promise<MetricsPa
       "write it as --metrics 127.0.0.1:9401",
       exitCode.usage,
     );
-  const [{ listenHttp, probePage, probePages }, { MetricRegistry, measureProcess, metricsContentType }] =
-    await Promise.all([import("@blumfeld/host/http"), import("@blumfeld/host/metrics")]);
+  const { listenHttp, probePage, probePages } = await import("@blumfeld/host/http");
   const registry = new MetricRegistry();
   let copy: RunningCopy | null = null;
   const listener = await listenHttp(address, {
@@ -106,6 +110,7 @@ export async function serveMetrics({ metrics }: RunningFlags): Promise<MetricsPa
   );
   const stopMeasuring = measureProcess(registry);
   return {
+    registry,
     show(kind, started) {
       copy = started;
       measure(registry, kind, started);
@@ -116,4 +121,17 @@ export async function serveMetrics({ metrics }: RunningFlags): Promise<MetricsPa
       await listener.close();
     },
   };
+}
+
+/** `clusters` has the options for each cluster by its role, such as "source". */
+export function watchCertificates(
+  clusters: Readonly<Record<string, ClientOptions>>,
+  logger: Logger,
+  page: MetricsPage | null,
+): CertificateWatch {
+  const parts = { clock: systemClock, timers: systemTimers, logger, meter: page?.registry ?? new MetricRegistry() };
+  const watch = new CertificateWatch([], parts);
+  for (const [role, { tls }] of Object.entries(clusters))
+    if (tls && tls !== true) watch.addStores(`the connection to the ${role}`, storesNamedIn(tlsSettingsOf(tls)));
+  return watch;
 }

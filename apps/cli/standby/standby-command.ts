@@ -18,7 +18,7 @@ import {
 } from "./flags.ts";
 import { type PromoteFlags, runDrill, runPromote } from "./run-promote.ts";
 import { type ReverseFlags, runReverse } from "./run-reverse.ts";
-import { loggerOf, type RunningFlags, serveMetrics, withRunning } from "./running.ts";
+import { loggerOf, type RunningFlags, serveMetrics, watchCertificates, withRunning } from "./running.ts";
 import { showStatus } from "./standby-status.ts";
 import { addStateCommands } from "./stored-status.ts";
 
@@ -80,6 +80,7 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
   };
   limitHeapGrowth(heapGrowthPercent);
   const page = await serveMetrics(flags);
+  const certificates = watchCertificates({ source: options.source, standby: options.target }, options.logger, page);
   try {
     await runUntilStopped(io, {
       async start(fail) {
@@ -104,6 +105,7 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
       },
     });
   } finally {
+    certificates.close();
     await page?.close();
   }
 }

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import type { Network, TlsMaterial } from "@blumfeld/core/base";
 import { authorityEndingAt, certificateEndingAt } from "@blumfeld/testing/support/expiring-certificates.ts";
 import { expect, test } from "vitest";
-import { certificateFindingsIn, SeenCertificates } from "./certificates.ts";
+import { brokerCertificates, certificateFindingsIn, SeenCertificates, serviceCertificates } from "./certificates.ts";
 
 const dayMs = 86_400_000;
 const endMs = Date.UTC(2030, 0, 1);
@@ -28,4 +28,19 @@ test("a metrics page names the certificates of other listeners", () => {
   expect(certificateFindingsIn("page", page, endMs)).toMatchObject([
     { level: "problem", text: "the certificate O=x, CN=y of B (page) expires at 2030-01-01T00:00:00.000Z" },
   ]);
+});
+
+test("a service is asked at its first address, and only an expired certificate makes its failure a finding", async () => {
+  const asked: string[] = [];
+  const respond = async (url: string) => {
+    asked.push(url);
+    return new Response('blumfeld_certificate_expiry_timestamp_seconds{used_by="B",subject="CN=y"} 1\n');
+  };
+  expect(await serviceCertificates("127.0.0.1:1/ ,127.0.0.1:2", respond, 0)).toMatchObject([{ level: "problem" }]);
+  expect(asked).toEqual(["http://127.0.0.1:1/metrics"]);
+  const after = (code: string) =>
+    serviceCertificates("https://127.0.0.1:1", () => Promise.reject(Object.assign(new Error(code), { code })), 0);
+  expect(await after("ECONNREFUSED")).toEqual([]);
+  expect(await after("CERT_HAS_EXPIRED")).toMatchObject([{ text: expect.stringContaining("of https://127.0.0.1:1,") }]);
+  expect(await brokerCertificates({ bootstrapServers: "127.0.0.1:1" }, 0)).toEqual([]);
 });

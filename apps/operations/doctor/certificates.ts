@@ -1,7 +1,10 @@
 // Checks when certificates expire: those of the doctor's own connections, and those that metrics pages name.
 import { X509Certificate } from "node:crypto";
-import type { Network } from "@blumfeld/core/base";
+import { Admin, type ClientOptions } from "@blumfeld/client";
+import { type Network, withoutUrlSecrets } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { callHttp, type HttpFailure, type HttpFetch } from "@blumfeld/host/http";
 import {
   type CertificateExpiry,
   certificateWarningMs,
@@ -10,8 +13,10 @@ import {
   expiryText,
   renewalStep,
 } from "@blumfeld/host/security";
+import { TcpNetwork } from "@blumfeld/host/transport";
 
 const check = "certificates";
+const responseMsMax = 5000;
 const problemMs = 7 * 86_400_000;
 
 function findingsOf(user: string, expiry: CertificateExpiry, nowMs: number): Finding[] {
@@ -62,4 +67,45 @@ export function certificateFindingsIn(address: string, page: string, nowMs: numb
     const expiry = { subject: labels.get("subject")!, expiresMs: Number(seconds) * 1000 };
     return findingsOf(`${labels.get("used_by")} (${address})`, expiry, nowMs);
   });
+}
+
+/** The certificates that a service has on its metrics page: those of its listeners, clients and connectors. */
+export async function serviceCertificates(
+  url: string,
+  fetch: HttpFetch,
+  nowMs: number,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<Finding[]> {
+  const first = url.split(",")[0]!.trim().replace(/\/+$/, "");
+  const base = first.includes("://") ? first : `http://${first}`;
+  const address = withoutUrlSecrets(base);
+  try {
+    const page = await callHttp(`${base}/metrics`, { fetch, headers, timeoutMs: responseMsMax });
+    return certificateFindingsIn(address, page.text(), nowMs);
+  } catch (error) {
+    // Other checks report a service that does not respond or refuses the user.
+    if ((error as HttpFailure).code !== "CERT_HAS_EXPIRED") return [];
+    return [problem(check, `the certificate of ${address}, or its authority, has expired`, renewalStep)];
+  }
+}
+
+/** Shakes hands with each broker anew, because an old connection does not show a renewed certificate. */
+export async function brokerCertificates(options: ClientOptions, nowMs: number): Promise<Finding[]> {
+  if (!options.tls) return [];
+  const seen = new SeenCertificates();
+  const network = seen.observe(options.ports?.network ?? new TcpNetwork());
+  await using admin = new Admin({ ...options, ports: { ...options.ports, network } });
+  const briefly = { timeoutMs: responseMsMax };
+  try {
+    const { nodes } = await admin.describeCluster(briefly);
+    // Another check reports a broker that is down.
+    await Promise.allSettled(
+      nodes.map(({ nodeId }) => admin.request({ nodeId }, ApiKey.Metadata, { topics: [] }, briefly)),
+    );
+    return seen.findings(nowMs);
+  } catch (error) {
+    return [
+      warning(check, `a new connection to the cluster fails: ${(error as Error).message}`, "`blum doctor` shows more"),
+    ];
+  }
 }

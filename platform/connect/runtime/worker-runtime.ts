@@ -37,7 +37,7 @@ import { ManagedConnector } from "./tasks/managed-connector.ts";
 import { ManagedTask } from "./tasks/managed-task.ts";
 
 export interface RuntimeOptions
-  extends Pick<WorkerParts, "cluster" | "connectorRights" | "logger" | "clock" | "timers"> {
+  extends Pick<WorkerParts, "cluster" | "connectorRights" | "watchCertificates" | "logger" | "clock" | "timers"> {
   /** The worker's properties, with placeholders replaced. */
   readonly workerConfig: Config;
   readonly plugins: PluginTable;
@@ -71,6 +71,7 @@ export async function openRuntime(options: RuntimeOptions): Promise<ConnectRunti
     groupId: worker["group.id"] ?? "connect-cluster",
     cluster,
     connectorRights: options.connectorRights,
+    watchCertificates: options.watchCertificates,
     plugins,
     pipelines: options.pipelines ?? createPipelines(worker, plugins),
     offsets,

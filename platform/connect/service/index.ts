@@ -4,11 +4,12 @@ import { builtInPlugins, type ConnectPlugin, loadPlugins, PluginTable } from "..
 import { openRuntime } from "../runtime/worker-runtime.ts";
 import { pluginLibrary } from "../validation/plugin-library.ts";
 import { connectServiceWith } from "./connect-service.ts";
+import { connectorCertificates } from "./connector-certificates.ts";
 import { dryRun } from "./dry-run.ts";
 import type { ConnectSettings } from "./settings.ts";
 
 export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<ConnectSettings> {
-  return connectServiceWith(async ({ clock, cluster, logger, random, settings, timers }) => {
+  return connectServiceWith(async ({ certificates, clock, cluster, logger, random, settings, timers }) => {
     const loaded = await loadPlugins(settings.get("plugin.path") ?? [], process.cwd());
     for (const entry of loaded.skipped)
       logger.info(
@@ -18,7 +19,8 @@ export function connectServiceOf(plugins: readonly ConnectPlugin[]): Service<Con
     const table = new PluginTable([...plugins, ...builtInPlugins, ...loaded.plugins]);
     return {
       plugins: (workerConfig) => pluginLibrary(table, workerConfig),
-      createRuntime: (parts) => openRuntime({ ...parts, plugins: table }),
+      createRuntime: (parts) =>
+        openRuntime({ ...parts, plugins: table, watchCertificates: connectorCertificates(certificates, table) }),
       dryRun: (config, owner, parts) => dryRun(config, owner, { ...parts, plugins: table, cluster, logger }),
       async createVerifier(worker, connectorRights) {
         const { Verifier } = await import("../verify/verifier.ts");

@@ -36,6 +36,8 @@ export interface WorkerParts {
   readonly cluster: ClientOptions;
   /** Without this, only connectors that have no owner can run. */
   readonly connectorRights?: ConnectorRights | undefined;
+  /** Announces the ends of a connector's certificates, until the returned function is called. */
+  readonly watchCertificates?: ((connector: string, config: Config) => () => void) | undefined;
   readonly plugins: PluginTable;
   readonly pipelines: Pipelines;
   readonly offsets: OffsetStore;

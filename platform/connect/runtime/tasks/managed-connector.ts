@@ -28,7 +28,7 @@ export interface ManagedConnectorOptions {
   /** The connector's configuration as the user wrote it: its placeholders are not replaced. */
   readonly config: Config;
   readonly owner: Owner | null;
-  readonly parts: Pick<WorkerParts, "worker" | "plugins" | "connectorRights">;
+  readonly parts: Pick<WorkerParts, "worker" | "plugins" | "connectorRights" | "watchCertificates">;
   readonly listener: RuntimeListener;
   readonly logger: Logger;
   readonly clock: Clock;
@@ -42,6 +42,7 @@ interface Started {
   readonly secrets: Secrets;
   readonly beganMs: number;
   readonly endWatch: (() => void) | undefined;
+  readonly endCertificateWatch: (() => void) | undefined;
 }
 
 export class ManagedConnector {
@@ -114,7 +115,16 @@ export class ManagedConnector {
       };
       const connector = await plugin.start(context);
       const endWatch = actor?.watch(config, context.fail);
-      this.#started = { connector, plugin, config, secrets, endWatch, beganMs: clock.monotonicMs() };
+      const endCertificateWatch = parts.watchCertificates?.(name, config);
+      this.#started = {
+        connector,
+        plugin,
+        config,
+        secrets,
+        endWatch,
+        endCertificateWatch,
+        beganMs: clock.monotonicMs(),
+      };
       logger.info({ connector: name }, "the connector has started");
       this.#tell("RUNNING", null);
     } catch (error) {
@@ -152,6 +162,7 @@ export class ManagedConnector {
     const started = this.#started;
     this.#started = null;
     started?.endWatch?.();
+    started?.endCertificateWatch?.();
     try {
       await started?.connector.close?.();
     } catch (error) {
