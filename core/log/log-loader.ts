@@ -189,7 +189,8 @@ export class LogLoader {
     for (const swap of valid) {
       if (!swap.endsWith(fileSuffix.log + fileSuffix.swap)) continue;
       const from = fileNameOffset(swap)!;
-      const end = this.endOfFile(`${folder}/${swap}`, from);
+      // An empty replacement covers no offset, but the indexes of the segment with its name must not outlast that one.
+      const end = Math.max(from + 1, this.endOfFile(`${folder}/${swap}`, from));
       for (const name of [...names]) {
         const offset = fileNameOffset(name);
         if (offset === null || name.endsWith(fileSuffix.swap) || !isSegmentFile(name)) continue;

@@ -9,7 +9,7 @@
 //   4. The suffix `.swap` is removed, and the folder is synced.
 //
 // The sync between 3 and 4 is needed if there are several old segments: without it, a crash could leave the cleaned segment under its final name beside an old
-// one with the same offsets.
+// one with the same offsets. It is also needed if the cleaned segment is empty, because that one has no indexes that would replace the old ones.
 import { DiskError } from "../../base/index.ts";
 import { noteFailure } from "../append/pending-writes.ts";
 import { fileSuffix } from "../files/file-names.ts";
@@ -63,7 +63,7 @@ async function finishSwap(state: LogState, cleaned: Segment, originals: readonly
     const snapshot = original.baseOffset === cleaned.baseOffset ? -1 : state.snapshots.indexOf(original.baseOffset);
     if (snapshot >= 0) paths.push(state.renameSnapshotDeleted(state.snapshots.splice(snapshot, 1)[0]!));
   }
-  if (originals.length > 1) await syncFolder(state);
+  if (originals.length > 1 || cleaned.sizeBytes === 0) await syncFolder(state);
   // If retention has deleted the cleaned segment while the folder was synced, there is nothing to rename.
   if (state.segments.includes(cleaned) && isThere(state)) cleaned.changeSuffix("");
   await syncFolder(state);
