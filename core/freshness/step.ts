@@ -36,6 +36,18 @@ export interface Step {
   readonly losses: readonly Loss[];
 }
 
+/** A step of which only its obstacle is known. */
+export const absentStep = (kind: string, name: string, obstacle: Obstacle): Step => ({
+  kind,
+  name,
+  reads: [],
+  writes: [],
+  tasks: [],
+  stageCount: 1,
+  obstacle,
+  losses: [],
+});
+
 /** Covers a rebalance, or the election of a leader. */
 const graceMs = 30_000;
 /** New partitions and topics are found within five minutes by default. */

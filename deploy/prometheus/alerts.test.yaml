@@ -58,6 +58,20 @@ tests:
           - { labels: '{severity="warning", job_name="totals"}', value: 1 }
           - { labels: '{severity="critical", query="COPY"}', value: 1 }
 
+  - name: an output raises an alert if it is not current for ten minutes, unless it was paused
+    interval: 1m
+    input_series:
+      - { series: 'blumfeld_connect_freshness{connector="shop", state="stalled"}', values: 1x12 }
+      - { series: 'blumfeld_connect_freshness{connector="resting", state="paused"}', values: 1x12 }
+      - { series: 'blumfeld_sql_job_freshness{job_name="totals", state="behind"}', values: 1x12 }
+      - { series: 'blumfeld_ksql_query_freshness{query="COPY", state="stalled"}', values: 0x6 1x5 }
+    promql_expr_test:
+      - expr: count by (severity, connector, job_name, query) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{severity="critical", connector="shop"}', value: 1 }
+          - { labels: '{severity="warning", job_name="totals"}', value: 1 }
+
   - name: health checks and scrapes do not hide failed requests
     interval: 1m
     input_series:

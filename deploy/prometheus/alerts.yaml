@@ -239,6 +239,18 @@ groups:
         annotations:
           summary: "Data of {{ $labels.connector }}{{ $labels.job_name }}{{ $labels.query }} is {{ $labels.kind }}"
           description: "`blum notice list` shows the notice, and how to repair or dismiss it."
+      - alert: BlumfeldOutputNotCurrent
+        expr: >-
+          max by (job, connector, job_name, query, state) (
+            blumfeld_connect_freshness{state=~"behind|incomplete|stalled"}
+            or blumfeld_sql_job_freshness{state=~"behind|incomplete|stalled"}
+            or blumfeld_ksql_query_freshness{state=~"behind|incomplete|stalled"}
+          ) > 0
+        for: 10m
+        labels: { severity: '{{ if eq $labels.state "behind" }}warning{{ else }}critical{{ end }}' }
+        annotations:
+          summary: "The output of {{ $labels.connector }}{{ $labels.job_name }}{{ $labels.query }} is {{ $labels.state }}"
+          description: "`blum doctor` says up to when the output is complete, and which step holds it back."
       - alert: BlumfeldBalancerObstructed
         expr: max by (job) (blumfeld_balancer_obstacles) > 0
         for: 1h

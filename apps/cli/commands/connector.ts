@@ -1,4 +1,5 @@
 // `blum connector`: shows, creates and controls the connectors of a Connect worker, this project's or one written in Java.
+
 import { ConnectCallError, type ConnectClient, pathOf, type ShownStatus } from "@blumfeld/connect/client";
 import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -10,6 +11,8 @@ import { readConnectorFile } from "../connect/connector-file.ts";
 import { dryRun } from "../connect/dry-run.ts";
 import type { newPlugIn } from "../connect/plug-in/new-plug-in.ts";
 import { clientAt, clientOf, type WorkerFlags, withWorker, workerAddress } from "../connect/worker-flags.ts";
+import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 
 const examples = `
 Examples:
@@ -101,6 +104,7 @@ export function createConnectorCommand(io: CliIo): Command {
 
 async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
   const connectors = await (await clientOf(io, flags)).connectors();
+  const pipelines = await surveyPipelines(io, flags, "connect");
   const rows = connectors.map(({ connector, name, notices = [], tasks, type }) => ({
     name,
     type,
@@ -109,6 +113,7 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
     failed: tasks.filter(({ state }) => state === "FAILED").length,
     worker: connector.worker_id,
     notices,
+    freshness: pipelines.find("connector", name),
   }));
   const notices = rows.flatMap((row) => named(row.name, row.notices));
   exitIfNoticed(notices);
@@ -117,7 +122,7 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
     flags,
     rows,
     () =>
-      textTable(
+      textTable<(typeof rows)[number]>(
         [
           { title: "NAME", cell: ({ name }) => name },
           { title: "TYPE", cell: ({ type }) => type },
@@ -126,9 +131,12 @@ async function list(io: CliIo, flags: ConnectorFlags): Promise<void> {
           { title: "FAILED", align: "right", cell: ({ failed }) => failed },
           { title: "WORKER", cell: ({ worker }) => worker },
           { title: "NOTICES", align: "right", cell: (row) => row.notices.length },
+          freshnessColumn,
         ],
         rows,
-      ) + noticesText(notices),
+      ) +
+      heldBackLines(rows.map((row) => ({ ...row, kind: "connector" }))) +
+      noticesText(notices),
   );
 }
 

@@ -9,8 +9,8 @@ import { bootstrapOf, withAdmin, withConnection } from "@blumfeld/terminal/conne
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { Command } from "commander";
 import { findingLine, type SampleFlags, withSample } from "../diagnosis/sample-output.ts";
+import { checkWork } from "../diagnosis/work-findings.ts";
 import { workerFacts } from "../diagnosis/worker-facts.ts";
-import { checkNotices } from "../notices/notice-findings.ts";
 import { type NoticeFlags, withNoticeServices } from "../notices/notice-services.ts";
 
 const examples = `
@@ -38,8 +38,8 @@ export function createDoctorCommand(io: CliIo): Command {
 async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
   const certificates = new SeenCertificates();
   const check = async (admin: Admin) => {
-    const workers = await workerFacts(io, flags, admin);
-    return [
+    const [workers, work] = await Promise.all([workerFacts(io, flags, admin), checkWork(io, flags, admin)]);
+    const findings = [
       ...(await withSample(io, flags, async (options) =>
         checkCluster(admin, bootstrapOf(io, flags), {
           ...options,
@@ -49,11 +49,14 @@ async function examine(io: CliIo, flags: DoctorFlags): Promise<void> {
       )),
       ...certificates.findings(Date.now()),
       ...workers.findings,
-      ...(await checkNotices(io, flags, admin)),
+      ...work.findings,
       ...(flags.metrics === undefined ? [] : await checkProcesses(flags.metrics.split(","))),
     ];
+    return { findings, outputs: work.outputs };
   };
-  const findings = await withAdmin(io, flags, check, { ports: { network: certificates.observe(new TcpNetwork()) } });
-  report(io, flags, { findings }, () => findings.map(findingLine).join(""));
+  const { findings, outputs } = await withAdmin(io, flags, check, {
+    ports: { network: certificates.observe(new TcpNetwork()) },
+  });
+  report(io, flags, { findings, outputs }, () => findings.map(findingLine).join(""));
   if (findings.some(({ level }) => level === "problem")) process.exitCode = exitCode.failed;
 }

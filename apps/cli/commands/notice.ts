@@ -67,7 +67,7 @@ async function ask(
   const copies = (allCopies ?? []).filter(({ kind }) => kind === (flags.of ?? kind));
   // A standby cluster often runs no service. But "no notices" must not stand for services that were not reached.
   const hasAnswer =
-    found.answeredCount > 0 ||
+    found.answered.length > 0 ||
     copies.some(({ notices }) => notices.length > 0) ||
     (allCopies !== null && services.length === 0);
   if (!hasAnswer && found.refusal !== undefined) throw found.refusal;

@@ -1,6 +1,8 @@
 // The text of DESCRIBE, EXPLAIN and SHOW QUERIES.
+import type { Freshness } from "@blumfeld/core/freshness";
 import type { ListedQuery, QueryDescription, RebuildFacts, SourceDescription } from "@blumfeld/ksql/client";
 import { named, noticesText } from "../base/notice-text.ts";
+import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { fieldTable, joined, listing, oneLine, pairs, paragraph, section, table } from "./text-parts.ts";
 
 const skippedText = (queries: readonly Pick<ListedQuery, "id" | "skipped">[]): string =>
@@ -36,23 +38,29 @@ function stateOf({ state, statusCount = {} }: ListedQuery): string {
   return counts.map(([name, count]) => `${name} on ${count}`).join(", ");
 }
 
-export const queriesText = (queries: readonly ListedQuery[]): string =>
-  joined([
+export function queriesText(queries: readonly (ListedQuery & { readonly freshness?: Freshness })[]): string {
+  const outputs = queries.map(({ freshness = null, id }) => ({ kind: "query", name: id, freshness }));
+  // Confluent's server does not say up to when its outputs are complete.
+  const ifKnown = (cell: string): string[] => (outputs.some(({ freshness }) => freshness !== null) ? [cell] : []);
+  return joined([
     table(
-      ["query", "type", "state", "sink", "topic", "statement"],
-      queries.map((query) => [
+      ["query", "type", "state", "sink", "topic", ...ifKnown("complete up to"), "statement"],
+      queries.map((query, at) => [
         query.id,
         query.queryType,
         stateOf(query),
         query.sinks.join(", "),
         query.sinkKafkaTopics.join(", "),
+        ...ifKnown(freshnessColumn.cell(outputs[at]!)),
         oneLine(query.queryString),
       ]),
     ),
+    heldBackLines(outputs).trim(),
     rebuildsText(queries),
     skippedText(queries),
     noticesOf(queries),
   ]);
+}
 
 export function sourceText(source: SourceDescription): string {
   const { queryOffsetSummaries = [], readQueries, writeQueries } = source;

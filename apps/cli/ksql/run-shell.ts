@@ -6,6 +6,7 @@ import { requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
 import { serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
+import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { openPrompt } from "../sql/prompt.ts";
 import { screenSize } from "../sql/result-views.ts";
 import { readScript } from "../sql/script.ts";
@@ -72,6 +73,7 @@ export async function sessionOptionsOf(
   return {
     url: address.url,
     connect: (url) => (url === address.url ? first : serverOptionsOf(io, flags, { url, user, password, settings })),
+    pipelines: (server) => surveyPipelines(io, flags, "ksql", server),
     properties: { ...forServer, ...parsePairs("--set", flags.set ?? []) },
     variables: parsePlainPairs("--define", flags.define ?? []),
     queryRowsMax: limit("--query-row-limit", flags.queryRowLimit),

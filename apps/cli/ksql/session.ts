@@ -1,7 +1,9 @@
 // Runs the statements of `blum ksql` on a server and prints their results. The shell's own commands run here.
 
 import { realpathSync } from "node:fs";
+import type { Pipelines } from "@blumfeld/core/freshness";
 import {
+  type Entity,
   firstWordOf,
   KsqlClient,
   type KsqlClientOptions,
@@ -29,6 +31,8 @@ export interface SessionOptions extends ShowOptions, Pick<KsqlClientOptions, "pr
   readonly url: string;
   /** The way to a server, with its login. */
   connect(url: string): KsqlClientOptions;
+  /** Asks this server and the services beside it up to when their outputs are complete. */
+  pipelines?(server: KsqlClientOptions): Promise<Pipelines>;
   /** A query ends after this many rows, or after this time. */
   readonly queryRowsMax?: number | undefined;
   readonly queryMsMax?: number | undefined;
@@ -43,6 +47,8 @@ export class KsqlSession {
   client: KsqlClient;
   readonly #terminal: CliIo;
   #options: SessionOptions;
+  /** The address of the current server, as the user gave it. */
+  #url: string;
   #spool: Spool | null = null;
   /** The files of the RUN SCRIPT commands that are running. */
   readonly #scripts = new Set<string>();
@@ -52,6 +58,7 @@ export class KsqlSession {
     this.client = new KsqlClient({ ...options.connect(url), properties, variables });
     this.#terminal = io;
     this.#options = options;
+    this.#url = url;
   }
 
   get #io(): CliIo {
@@ -98,11 +105,21 @@ export class KsqlSession {
     const startedMs = this.#options.now();
     const result = await this.client.run(text, signal);
     if (result.kind !== "entities") return this.#showQuery(result, signal, startedMs);
-    const { entities } = result;
+    const entities = await Promise.all(result.entities.map((entity) => this.#withFreshness(entity)));
     for (const { message } of entities.flatMap(({ warnings }) => warnings ?? [])) warn(io, message);
     if (this.#options.json) io.out(entities.map((entity) => `${jsonForTerminal(JSON.stringify(entity))}\n`).join(""));
     else if (entities.length > 0) io.out(`${entities.map(entityText).join("\n\n")}\n`);
     else io.error(`${colors.dim("OK")}\n`);
+  }
+
+  async #withFreshness(entity: Entity): Promise<Entity> {
+    if (entity["@type"] !== "queries" || entity.queries.length === 0) return entity;
+    const pipelines = await this.#options.pipelines?.(this.#options.connect(this.#url));
+    const queries = entity.queries.map((query) => {
+      const freshness = pipelines?.find("query", query.id) ?? null;
+      return freshness === null ? query : { ...query, freshness };
+    });
+    return { ...entity, queries };
   }
 
   async #showQuery(query: RunningQuery | RunningPrint, signal: AbortSignal, startedMs: number): Promise<void> {
@@ -149,6 +166,7 @@ export class KsqlSession {
       default: {
         const client = command === "SERVER" && argument !== "" ? this.#clientFor(argument) : this.client;
         this.#io.out(`${await this.serverText(client, signal)}\n`);
+        if (client !== this.client) this.#url = argument;
         this.client = client;
       }
     }

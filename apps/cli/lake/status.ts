@@ -5,6 +5,7 @@ import { ConnectCallError, type ShownStatus } from "@blumfeld/connect/client";
 import { sum } from "@blumfeld/core/base";
 import { totalsOf, writersOf } from "@blumfeld/iceberg/format";
 import { durationText } from "@blumfeld/operations/base/duration-text";
+import { levelOfState } from "@blumfeld/operations/freshness/freshness-words";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { ForeignService } from "@blumfeld/terminal/connection/same-cluster";
@@ -12,10 +13,13 @@ import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { clientOf } from "../connect/worker-flags.ts";
+import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
 import { sourceNoticesOf, sourcesOf } from "./source-of.ts";
 import { sourceStateOf, stalledOf } from "./source-state.ts";
 import { refusedCell, statusNotes } from "./status-notes.ts";
+import { tableFreshness } from "./table-freshness.ts";
 
 type Connectors = Record<string, { info?: { config: Record<string, string | undefined> }; status?: ShownStatus }>;
 
@@ -63,6 +67,8 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   const catalog = await catalogOf(io, flags);
   const [sinks, existing] = await Promise.all([sinksOf(io, flags), catalog.tables()]);
   const tables = [...new Set([...existing, ...sinks.flatMap((sink) => sink.tables)])].sort();
+  const pipelines = sinks.length === 0 ? null : await surveyPipelines(io, flags, "connect");
+  const surveyedMs = Date.now();
   const describe = async (admin: Admin, table: string) => {
     const metadata = existing.includes(table) ? (await catalog.load(table))?.metadata : undefined;
     const sink = sinks.find(
@@ -70,7 +76,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
     );
     const { deadLetters = null, name: connector = null, problem = null, state = null } = sink ?? {};
     const totals = metadata === undefined ? { rows: 0, files: 0, bytes: 0, newestRowMs: null } : totalsOf(metadata);
-    return {
+    const row = {
       table,
       ...totals,
       refused: deadLetters === null ? null : await recordCount(admin, deadLetters),
@@ -84,6 +90,7 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
         ...(sink?.sourceNotices.filter(({ copy }) => (copy ?? table) === table).map(({ notice }) => notice) ?? []),
       ],
     };
+    return { ...row, freshness: pipelines && tableFreshness(pipelines, row, surveyedMs) };
   };
   const rows: Awaited<ReturnType<typeof describe>>[] = [];
   await withAdmin(io, flags, async (admin) => {
@@ -94,6 +101,13 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
     return `${state ?? "-"}${stalled.join("")}${notices.length > 0 ? ", with notices" : ""}`;
   };
   const notes = statusNotes(rows);
+  const hasStateFault = ({ notices, sources, state }: (typeof rows)[number]): boolean =>
+    notices.length > 0 || stalledOf(sources).length > 0 || state === "FAILED";
+  // The notes already explain what the states of the connectors show.
+  const unexplained = rows.filter((row) => stalledOf(row.sources).length === 0 && row.state !== "FAILED");
+  const heldBack = heldBackLines(
+    unexplained.map(({ connector, freshness }) => ({ kind: "connector", name: connector ?? "", freshness })),
+  );
   report(io, flags, rows, () =>
     rows.length === 0
       ? "no tables yet; blum lake add TOPIC makes one\n"
@@ -112,14 +126,13 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
             { title: "REFUSED", align: "right", cell: (row) => refusedCell(row, rows) },
             { title: "CONNECTOR", cell: (row) => row.connector ?? "-" },
             { title: "STATE", cell: stateCell },
+            freshnessColumn,
           ],
           rows,
-        ) + notes.map((note) => `${plainText(note)}\n`).join(""),
+        ) +
+        notes.map((note) => `${plainText(note)}\n`).join("") +
+        heldBack,
   );
-  if (
-    rows.some(
-      ({ notices, sources, state }) => notices.length > 0 || stalledOf(sources).length > 0 || state === "FAILED",
-    )
-  )
-    process.exitCode = exitCode.failed;
+  const hasProblem = rows.some(({ freshness }) => freshness !== null && levelOfState(freshness.state) === "problem");
+  if (hasProblem || rows.some(hasStateFault)) process.exitCode = exitCode.failed;
 }

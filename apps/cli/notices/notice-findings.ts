@@ -5,43 +5,17 @@ import { decodeWorkerState } from "@blumfeld/connect/client";
 import { someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import { ApiKey } from "@blumfeld/core/protocol";
-import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import { calledServices } from "@blumfeld/terminal/connection/service-address";
-import type { CliIo } from "@blumfeld/terminal/io";
 import { dismissCommand, headOf, named } from "../base/notice-text.ts";
-import {
-  type Holder,
-  holderKinds,
-  type NoticeFlags,
-  type NoticeService,
-  serviceOfHolder,
-  servicesOf,
-  survey,
-} from "./notice-services.ts";
+import { type Holder, holderKinds, type NoticeService, type NoticeSurvey, serviceOfHolder } from "./notice-services.ts";
 
 const check = "notices";
 const groupsMax = 20;
 const noticesShownMax = 5;
 const briefly = { timeoutMs: 5000 };
 
-export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<Finding[]> {
-  const given = servicesOf(io, flags);
-  const findings: Finding[] = [];
-  const found = await servicesIn(admin).catch((error: Error) => {
-    findings.push(
-      warning(check, `the services were not looked for: ${error.message}`, "name them with --worker and --ksql"),
-    );
-    return [];
-  });
-  const isIn = (services: readonly NoticeService[], { kind }: NoticeService) =>
-    services.some((one) => one.kind === kind);
-  const chosen = given.filter(({ origin }) => origin !== "default");
-  const known = [...chosen, ...found.filter((service) => !isIn(chosen, service))];
-  // What listens on this machine's usual ports belongs to the cluster on this machine's usual port.
-  const isUsual = bootstrapOf(io, flags).replace(/^localhost:/, "127.0.0.1:") === bootstrapDefault;
-  const usual = isUsual ? given.filter((service) => !isIn(known, service)) : [];
-  const { answeredCount, failures, holders } = await survey(io, flags, [...known, ...usual]);
-  findings.push(...holders.flatMap(findingsOf), ...failureFindings(holders), ...holders.flatMap(waitFindings));
+export function noticeFindings({ answered, failures, holders }: NoticeSurvey): Finding[] {
+  const findings = [...holders.flatMap(findingsOf), ...failureFindings(holders)];
   for (const { message, service } of failures)
     findings.push(
       warning(
@@ -50,7 +24,7 @@ export async function checkNotices(io: CliIo, flags: NoticeFlags, admin: Admin):
         `name an address that you can reach, and may use, with --${calledServices[serviceOfHolder[service.kind]].flag}`,
       ),
     );
-  if (findings.length > 0 || answeredCount === 0) return findings;
+  if (findings.length > 0 || answered.length === 0) return findings;
   return [ok(check, `none of ${holders.length} connectors, jobs and queries has failed or has a notice`)];
 }
 
@@ -68,11 +42,6 @@ function failureFindings(holders: readonly Holder[]): Finding[] {
     const text = `${names.length === 1 ? `a ${kind} has` : `${names.length} of the ${kind.replace(/y$/, "ie")}s have`} failed: ${someOf(names, 5)}`;
     return [(kind === "job" ? warning : problem)("failures", text, failureSteps[kind])];
   });
-}
-
-function waitFindings({ kind, name, waitReason }: Holder): Finding[] {
-  const nextStep = `bring that system back, and the ${kind} continues by itself`;
-  return waitReason ? [problem("failures", `the ${kind} ${name} stands still. ${waitReason}`, nextStep)] : [];
 }
 
 /** Those about missing data come first, so that they are never among the ones left out. */

@@ -1,6 +1,6 @@
 // The services that have notices, behind one interface: Connect workers, SQL gateways and ksqlDB servers.
 
-import { ConnectClient, waitReasonOf } from "@blumfeld/connect/client";
+import { ConnectClient } from "@blumfeld/connect/client";
 import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import type { ShownNotice } from "@blumfeld/service/notices";
@@ -30,8 +30,6 @@ export interface Holder {
   readonly notices: readonly ShownNotice[];
   /** Whether it has stopped for an error. */
   readonly hasFailed: boolean;
-  /** Set if it stands still because another system is unavailable. */
-  readonly waitReason?: string | null;
   /** Null dismisses all stored notices. Resolves with their subjects. */
   dismiss(subject: string | null): Promise<readonly string[]>;
 }
@@ -45,7 +43,7 @@ export interface NoticeService {
 
 export interface NoticeSurvey {
   readonly holders: readonly Holder[];
-  readonly answeredCount: number;
+  readonly answered: readonly NoticeService[];
   /** Why the first service that may belong to another cluster was not asked. */
   readonly refusal: ForeignService | undefined;
   readonly failures: readonly { readonly service: NoticeService; readonly message: string }[];
@@ -95,7 +93,8 @@ export async function survey(io: CliIo, flags: NoticeFlags, services: readonly N
   const answers = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
   const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason] : []));
   const refusal = errors.find((error) => error instanceof ForeignService);
-  return { holders: answers.flat(), answeredCount: answers.length, refusal, failures };
+  const answered = services.filter((_, at) => results[at]!.status === "fulfilled");
+  return { holders: answers.flat(), answered, refusal, failures };
 }
 
 async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: NoticeService): Promise<Holder[]> {
@@ -134,7 +133,6 @@ async function holdersOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: N
       name,
       notices,
       hasFailed,
-      waitReason: waitReasonOf(tasks),
       dismiss: (subject) => worker.dismissNotices(name, subject),
     };
   });

@@ -1,5 +1,6 @@
 // `blum sql jobs`: lists the jobs of a SQL gateway with their rates, lag, watermarks and state sizes.
 
+import type { Pipelines } from "@blumfeld/core/freshness";
 import { type ListedJob, listJobs } from "@blumfeld/sql/client";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import type { ConnectionFlags } from "@blumfeld/terminal/connection/connection";
@@ -9,6 +10,8 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { type Column, textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
+import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
+import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { gatewayDefault, gatewayOf, gatewayVariable } from "./gateway-address.ts";
 import { counted } from "./result-text.ts";
 
@@ -16,7 +19,7 @@ interface JobsFlags extends ConnectionFlags {
   readonly gateway?: string;
 }
 
-const rowOf = (job: ListedJob) => ({
+const rowOf = (job: ListedJob, pipelines: Pipelines) => ({
   id: job.jid,
   name: job.name,
   state: job.state,
@@ -29,6 +32,7 @@ const rowOf = (job: ListedJob) => ({
   notices: job.notices ?? [],
   error: job.error ?? null,
   restarts: job.restarts ?? 0,
+  freshness: pipelines.find("job", job.jid),
 });
 
 /** A job that fails again and again is RUNNING between its failures, so its state does not show them. */
@@ -55,6 +59,7 @@ const columns: readonly Column<ReturnType<typeof rowOf>>[] = [
   { title: "WATERMARK", cell: (job) => shown(job.watermarkMs, timeText) },
   { title: "STATE RECORDS", align: "right", cell: (job) => shown(job.stateRecords) },
   { title: "STATE SIZE", align: "right", cell: (job) => shown(job.stateBytes, bytesText) },
+  freshnessColumn,
   { title: "NAME", cell: ({ name }) => name },
 ];
 
@@ -72,12 +77,15 @@ export function createJobsCommand(io: CliIo): Command {
 
 async function run(io: CliIo, flags: JobsFlags): Promise<void> {
   const gateway = await gatewayOf(io, flags);
-  const rows = (await listJobs(gateway)).map(rowOf);
+  const jobs = await listJobs(gateway);
+  const pipelines = await surveyPipelines(io, flags, "sql", gateway);
+  const rows = jobs.map((job) => rowOf(job, pipelines));
+  const heldBack = heldBackLines(rows.map(({ freshness, id }) => ({ kind: "job", name: id, freshness })));
   const notices = rows.flatMap((row) => named(row.id, row.notices));
   report(io, flags, rows, () =>
     rows.length === 0
       ? `${gateway.url} has no jobs.\n`
-      : textTable(columns, rows) + errorsText(rows) + noticesText(notices),
+      : textTable(columns, rows) + errorsText(rows) + heldBack + noticesText(notices),
   );
   exitIfNoticed(notices);
 }

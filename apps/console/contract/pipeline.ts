@@ -1,4 +1,5 @@
 // GET api/pipeline: who writes and reads which topic. The list of topics, a topic's page and the overview name the same users.
+import type { Freshness } from "@blumfeld/core/freshness";
 import type { Failure, Thing } from "./common.ts";
 
 /** A user of topics is a program that writes or reads them. `query` is ksqlDB's, and `job` is Flink SQL's. */
@@ -60,6 +61,8 @@ export interface PipelineNode extends Omit<UserName, "about"> {
   /** Records a second: written to a topic, or passed through anything else. */
   readonly rate: number | null;
   readonly lag: Lag | null;
+  /** Up to when the output of a connector, job or query is complete. */
+  readonly freshness?: Freshness;
   readonly fault: Fault | null;
 }
 

@@ -97,7 +97,7 @@ interface Identity {
 }
 
 /** Null if the service does not tell it, as Flink's gateway does not. Undefined if nothing listens at its addresses. */
-async function clusterIdOf(service: ServiceAccess, timeoutMs: number): Promise<string | null | undefined> {
+export async function clusterIdOf(service: ServiceAccess, timeoutMs: number): Promise<string | null | undefined> {
   const path = service.name === "connect" ? "/" : "/v1/metadata/id";
   const addresses = commaList(service.url).map((text) => (text.includes("://") ? text : `http://${text}`));
   for (const address of addresses.filter((text) => /^https?:/i.test(text) && URL.canParse(text))) {

@@ -12,6 +12,7 @@ import { worstOf } from "../base/notices.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
 import { type UserSource, usageOf } from "../usage/usage.ts";
 import { noticeFaultOf, type UsageModel } from "../usage/usage-model.ts";
+import { heldBackLabel } from "../usage/user-freshness.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
 import { shortened } from "./shortened-findings.ts";
 
@@ -99,6 +100,15 @@ function noticeFindings({ users }: UsageModel): Finding[] {
   return found.sort((one, other) => rank[one.level] - rank[other.level]);
 }
 
+/** The steps that are not current for a reason of their own. The pipeline shows which others they hold back. */
+function freshnessFindings(model: UsageModel): Finding[] {
+  return model.users.flatMap((user) => {
+    const fault = model.freshnessFaultOf(user);
+    if (fault === null || fault.label === heldBackLabel) return [];
+    return { level: fault.level, check: "freshness", text: fault.text, nextStep: null, about: user.about };
+  });
+}
+
 async function findings(
   view: ClusterView,
   neighbours: Neighbours,
@@ -116,6 +126,7 @@ async function findings(
   const all = [
     ...(own.value ?? []).map(findingOf),
     ...noticeFindings(model),
+    ...freshnessFindings(model),
     ...groupFindings(model),
     ...usage.sources.flatMap(serviceFindings),
   ];

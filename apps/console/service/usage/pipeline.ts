@@ -43,7 +43,9 @@ export async function pipelinePage(view: ClusterView, neighbours: Neighbours): P
   for (const user of users) {
     const { about, id, idle, kind, name, role } = user;
     if (kind === "service") continue;
-    const node = { id, kind, name, role, about, idle, fault: model.faultOf(user), ...model.flowOf(view, user) };
+    const freshness = model.freshnessOf(user);
+    const health = { idle, fault: model.faultOf(user), ...(freshness && { freshness }) };
+    const node = { id, kind, name, role, about, ...health, ...model.flowOf(view, user) };
     if (kind === "connector" || kind === "job" || kind === "query") nodes.set(id, node);
     for (const system of user.sources) link(systemNode(system, "from", user), node);
     for (const read of user.reads) if (isShown.has(read)) link(topic(read), node);

@@ -1,5 +1,7 @@
 // Who writes and reads what, at one moment and as one person may see it.
+
 import { sum } from "@blumfeld/core/base";
+import type { Freshness, Pipelines } from "@blumfeld/core/freshness";
 import { levelOf } from "@blumfeld/operations/diagnosis/cause-words";
 import type { Failure, Fault, Lag, TopicUser, Use } from "../../contract/index.ts";
 import { noticeFault } from "../base/notices.ts";
@@ -10,6 +12,7 @@ import { addTo, groupUsers } from "./group-users.ts";
 import { usualOwnerOf } from "./own-topics.ts";
 import type { KnownProducer } from "./producers.ts";
 import type { User } from "./user.ts";
+import { freshnessFault, freshnessIn } from "./user-freshness.ts";
 
 export interface UsageFacts {
   readonly topics: readonly string[];
@@ -19,6 +22,7 @@ export interface UsageFacts {
   readonly told: readonly User[];
   /** Why users may be missing. `READING`: a service has not answered yet. */
   readonly gaps: readonly Failure[];
+  readonly pipelines?: Pipelines;
 }
 
 export interface Using {
@@ -42,9 +46,11 @@ export class UsageModel {
   readonly transactionalTopics: ReadonlySet<string>;
   readonly #groups: ReadonlyMap<string, GroupState>;
   readonly #byTopic = new Map<string, Using[]>();
+  readonly #freshness: ReadonlyMap<string, Freshness | null>;
 
-  constructor({ gaps, groups, producers, told, topics }: UsageFacts) {
+  constructor({ gaps, groups, pipelines, producers, told, topics }: UsageFacts) {
     this.gaps = gaps;
+    this.#freshness = new Map(pipelines && told.map((user) => [user.id, freshnessIn(pipelines, user)]));
     this.producers = producers;
     this.transactionalTopics = new Set(
       producers.flatMap((one) => (one.transactionalId === null ? [] : [...one.topics.keys()])),
@@ -119,8 +125,18 @@ export class UsageModel {
   }
 
   faultOf(user: User): Fault | null {
-    const faults = [user.fault, noticeFaultOf(user), this.lagFaultOf(user)].filter((fault) => fault !== null);
+    const faults = [user.fault, noticeFaultOf(user), this.lagFaultOf(user), this.freshnessFaultOf(user)].filter(
+      (fault) => fault !== null,
+    );
     return faults.find(({ level }) => level === "problem") ?? faults[0] ?? null;
+  }
+
+  freshnessOf({ id }: User): Freshness | null {
+    return this.#freshness.get(id) ?? null;
+  }
+
+  freshnessFaultOf(user: User): Fault | null {
+    return freshnessFault(user, this.freshnessOf(user));
   }
 
   lagFaultOf(user: User): Fault | null {

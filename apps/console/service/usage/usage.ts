@@ -1,5 +1,8 @@
 // Keeps the model of who writes and reads what for one view of the cluster. The services are asked with the rights of
 // the view's user, and only while a page needs the model.
+
+import type { Pipelines } from "@blumfeld/core/freshness";
+import { pipelinesOf, stepsAt } from "@blumfeld/operations/freshness/service-steps";
 import type { Failure } from "../../contract/index.ts";
 import { Cached, waitMsMax } from "../base/cached.ts";
 import type { Neighbours } from "../requests/neighbours.ts";
@@ -40,7 +43,9 @@ export class Usage {
   readonly #producers: Cached<readonly KnownProducer[]>;
   #made: { readonly from: readonly unknown[]; readonly model: UsageModel } | null = null;
 
-  constructor(view: ClusterView, { connect, registry, targets: { ksql, sql } }: Neighbours) {
+  constructor(view: ClusterView, { connect, registry, targets }: Neighbours) {
+    const { ksql, sql } = targets;
+    const stepServices = { connectors: targets.connect, jobs: sql, queries: ksql, schemas: null };
     this.#view = view;
     const source = (check: UserSource["check"], what: string, read: (topics: readonly string[]) => Promise<Told>) => {
       const told = new Cached(view.parts, async () => {
@@ -48,7 +53,12 @@ export class Usage {
         if (described.isNew) await described.part(servicesMsMax);
         const found = await read(described.value?.topics.names ?? []);
         if (check === "connectors") view.groups.commitIntervalsMs = commitIntervalsOf(found);
-        return found;
+        const service = stepServices[check];
+        if (service === null) return found;
+        return stepsAt(service, view.parts.clock).then(
+          (steps): Told => ({ ...found, stepReport: { steps, nowMs: view.parts.clock.wallMs() } }),
+          (stepsError: unknown): Told => ({ ...found, stepsError }),
+        );
       });
       return { check, what, told, ageMsMax: check === "schemas" ? registryMsMax : servicesMsMax };
     };
@@ -122,7 +132,20 @@ export class Usage {
       producers: this.#producers.value ?? [],
       told: this.sources.flatMap(({ told }) => told.value?.users ?? []),
       gaps: ofGroups === undefined ? gaps : [...gaps, missing("groups", ofGroups)],
+      pipelines: this.#pipelines(),
     });
+  }
+
+  /** Steps are judged at the time of the oldest response, so that a cached one does not look stalled. */
+  #pipelines(): Pipelines {
+    const services = this.sources.filter(({ check }) => check !== "schemas");
+    const silent = services.flatMap(({ told, what }) => {
+      const error = told.error?.code === "NOT_SUPPORTED" ? undefined : (told.error?.message ?? told.value?.stepsError);
+      return error === undefined ? [] : { title: `service of ${what}`, error };
+    });
+    const reports = services.flatMap(({ told }) => (told.error === null ? (told.value?.stepReport ?? []) : []));
+    const steps = reports.flatMap((report) => report.steps);
+    return pipelinesOf(steps, silent, Math.min(...reports.map(({ nowMs }) => nowMs)));
   }
 }
 

@@ -1,4 +1,5 @@
 // A user of topics, in the form that all sources of the model share: groups, producers, Connect, the SQL gateway and ksqlDB.
+import type { StepReport } from "@blumfeld/core/freshness";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
 import type { DataNotice, Fault, Lag, SystemKind, TableSubject, UserKind, UserName } from "../../contract/index.ts";
 
@@ -42,6 +43,9 @@ export interface OuterSystem {
 export interface Told {
   readonly users: readonly User[];
   readonly isWhole: boolean;
+  readonly stepReport?: StepReport;
+  /** Why the service has not reported its steps. */
+  readonly stepsError?: unknown;
 }
 
 export const userOf = (known: Pick<User, "id" | "kind" | "name" | "role"> & Partial<User>): User => ({

@@ -1,7 +1,9 @@
 // One flow of the pipeline: its nodes as links, and the lines between them. On a narrow screen it is a list, in which each node says where its records go.
+
 import { useMemo, useState } from "preact/hooks";
 import type { PipelineEdge, PipelineNode } from "../../../contract/index.ts";
 import { listed, rate } from "../../lib/numbers.ts";
+import { ago } from "../../lib/time.ts";
 import { fitOf } from "../../parts/graph-fit.ts";
 import { GraphIcon } from "../../parts/graph-icon.tsx";
 import { edgePath, type Layout, neighboursIn } from "../../parts/graph-layout.ts";
@@ -120,6 +122,21 @@ export function FlowPicture({ columns, flow: { edges, ids }, layout, nodes, room
 const paceOf = (perSecond: number | null): string =>
   (perSecond ?? 0) >= 1000 ? "fast" : (perSecond ?? 0) >= 10 ? "brisk" : "slow";
 
+function CompleteUpTo({ completeUpToMs, heldBackBy, isCurrent, state }: NonNullable<PipelineNode["freshness"]>) {
+  return (
+    <span class="complete" title={heldBackBy?.reason ?? "The output has everything up to this time."}>
+      <Mark level={isCurrent ? "ok" : "warn"} />{" "}
+      {completeUpToMs === null ? (
+        state
+      ) : (
+        <>
+          <span class="hidden-text">complete </span>up to {ago(completeUpToMs, Date.now())}
+        </>
+      )}
+    </span>
+  );
+}
+
 function Station({ node }: { node: PipelineNode }) {
   const { fault, idle, kind, lag, name, role } = node;
   const hasLag = lag !== null && (lag.records ?? lag.bytes ?? lag.ms ?? 0) > 0;
@@ -148,6 +165,7 @@ function Station({ node }: { node: PipelineNode }) {
           </span>
         )}
       </span>
+      {node.freshness !== undefined && <CompleteUpTo {...node.freshness} />}
       {fault !== null && (
         <span class="flag">
           <Mark level={fault.level === "problem" ? "bad" : "warn"} /> {fault.label}

@@ -1,0 +1,105 @@
+// The doctor's checks of lasting work: that its services respond, its notices and failures, and that it is current.
+import type { Admin } from "@blumfeld/client";
+import { errorMessage } from "@blumfeld/core/base";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
+import type { FreshnessState, Step } from "@blumfeld/core/freshness";
+import { systemClock } from "@blumfeld/host/process";
+import { freshnessFindings, type Output } from "@blumfeld/operations/freshness/freshness-findings";
+import { isSameStep, type StepName } from "@blumfeld/operations/freshness/freshness-words";
+import { pipelinesOf, type SilentService, stepsAt } from "@blumfeld/operations/freshness/service-steps";
+import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
+import { loginHeaders } from "@blumfeld/terminal/connection/same-cluster";
+import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
+import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
+import type { CliIo } from "@blumfeld/terminal/io";
+import { workerLogin } from "../connect/worker-flags.ts";
+import { noticeFindings, servicesIn } from "../notices/notice-findings.ts";
+import {
+  type Holder,
+  type NoticeFlags,
+  type NoticeService,
+  serviceOfHolder,
+  servicesOf,
+  survey,
+} from "../notices/notice-services.ts";
+import { silenceOf } from "./service-findings.ts";
+
+export interface WorkReport {
+  readonly findings: readonly Finding[];
+  readonly outputs: readonly Output[];
+}
+
+const titleOf = ({ kind }: NoticeService): string => calledServices[serviceOfHolder[kind]].title;
+
+export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<WorkReport> {
+  const findings: Finding[] = [];
+  const found = await servicesIn(admin).catch((error: Error) => {
+    findings.push(
+      warning("notices", `the services were not looked for: ${error.message}`, "name them with --worker and --ksql"),
+    );
+    return [];
+  });
+  const bootstrap = bootstrapOf(io, flags).replace(/^localhost:/, "127.0.0.1:");
+  // What listens on this machine's usual ports belongs to the cluster on this machine's usual port.
+  const isUsual = bootstrap === bootstrapDefault;
+  const services = chosenServices(servicesOf(io, flags), found, isUsual);
+  const withoutWork = [serviceAddress(io, flags, "registry"), serviceAddress(io, flags, "catalog")];
+  const silences = await Promise.all([
+    ...services.map(({ kind, origin, url }) => {
+      const name = serviceOfHolder[kind];
+      if (origin !== "found") return silenceOf(io, flags, { name, origin, url });
+      // The cluster may name a host that only its own machines reach, and then a timeout proves nothing.
+      const isReachable = URL.canParse(url) && bootstrap.startsWith(`${new URL(url).hostname}:`);
+      return isReachable ? silenceOf(io, flags, { name, origin: "default", url }) : null;
+    }),
+    ...withoutWork.filter(({ origin }) => isUsual || origin !== "default").map((one) => silenceOf(io, flags, one)),
+  ]);
+  findings.push(...silences.filter((finding) => finding !== null));
+  const surveyed = await survey(
+    io,
+    flags,
+    services.filter((_, at) => silences[at] === null),
+  );
+  const silent: SilentService[] = [
+    ...services.flatMap((service, at) =>
+      silences[at] ? { title: titleOf(service), error: "it does not respond" } : [],
+    ),
+    ...surveyed.failures.map(({ message, service }) => ({ title: titleOf(service), error: message })),
+  ];
+  const asking = surveyed.answered.map((service) =>
+    stepsOf(io, flags, service).catch((error: unknown): Step[] => {
+      const text = `the ${titleOf(service)} does not say up to when its outputs are complete: ${errorMessage(error)}`;
+      findings.push(warning("freshness", text, "read its log"));
+      silent.push({ title: titleOf(service), error });
+      return [];
+    }),
+  );
+  const steps = (await Promise.all(asking)).flat();
+  const pipelines = pipelinesOf(steps, silent, systemClock.wallMs());
+  const outputs = steps.map((step) => ({ kind: step.kind, name: step.name, freshness: pipelines.of(step) }));
+  findings.push(...noticeFindings(surveyed), ...freshnessFindings(outputs, reportedAmong(surveyed.holders)));
+  return { findings, outputs };
+}
+
+/** One that the user has named comes before one that the cluster names, and that one before a default address. */
+function chosenServices(given: readonly NoticeService[], found: readonly NoticeService[], isUsual: boolean) {
+  const isIn = (services: readonly NoticeService[], { kind }: NoticeService) =>
+    services.some((one) => one.kind === kind);
+  const named = given.filter(({ origin }) => origin !== "default");
+  const known = [...named, ...found.filter((service) => !isIn(named, service))];
+  return isUsual ? [...known, ...given.filter((service) => !isIn(known, service))] : known;
+}
+
+function stepsOf(io: CliIo, flags: NoticeFlags, { kind, origin, url }: NoticeService): Promise<Step[]> {
+  // Whoever may create a group can name any address there, so such an address does not get the worker's login.
+  const headers = kind === "connector" && origin !== "found" ? loginHeaders(workerLogin(io, flags)) : {};
+  return stepsAt({ url, headers, fetch: serviceFetch(io, flags, url) }, systemClock);
+}
+
+const reportedAmong =
+  (holders: readonly Holder[]) =>
+  (step: StepName, state: FreshnessState): boolean => {
+    const holder = holders.find((one) => isSameStep(one, step));
+    if (holder === undefined) return false;
+    return state === "incomplete" ? holder.notices.some(({ kind }) => kind === "missing") : holder.hasFailed;
+  };

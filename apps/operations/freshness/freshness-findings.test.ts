@@ -1,0 +1,48 @@
+// The doctor's findings about outputs, and how the steps are fetched.
+import { absentStep, type FreshnessState } from "@blumfeld/core/freshness";
+import { expect, test } from "vitest";
+import { freshnessFindings, type Output } from "./freshness-findings.ts";
+import { heldBackText } from "./freshness-words.ts";
+import { pipelinesOf } from "./service-steps.ts";
+
+function output(name: string, state: FreshnessState, completeUpToMs: number | null = null): Output {
+  const heldBackBy = { kind: "job", name: "a", reason: "It waits." };
+  const isCurrent = state === "current";
+  return { kind: "job", name, freshness: { state, isCurrent, completeUpToMs, ...(!isCurrent && { heldBackBy }) } };
+}
+
+test("one finding names the step with the cause and all outputs behind it", () => {
+  const outputs = [
+    output("a", "stalled", 1500),
+    output("b", "stalled"),
+    output("c", "current", 9000),
+    output("d", "current", 7000),
+  ];
+  expect(freshnessFindings(outputs, () => true).map(({ level, text }) => `${level}: ${text}`)).toEqual([
+    "problem: the job a stands still (complete up to 1970-01-01T00:00:01Z), and holds back the job b. It waits.",
+    "ok: 2 outputs are current, and complete up to 1970-01-01T00:00:07Z",
+  ]);
+  expect(freshnessFindings(outputs.slice(0, 1), () => true)).toEqual([]);
+});
+
+test.each([
+  ["current", "ok"],
+  ["starting", "warning"],
+  ["unknown", "warning"],
+  ["behind", "warning"],
+  ["paused", "warning"],
+  ["incomplete", "problem"],
+  ["stalled", "problem"],
+] as const)("an output that is %s has the level %s", (state, level) => {
+  expect(freshnessFindings([output("a", state, 0)], () => false)).toMatchObject([{ level }]);
+});
+
+test("a silent service holds back every reader of a topic, and no source", () => {
+  const source = absentStep("connector", "shop", { state: "starting", reason: "It is new." });
+  const reader = { ...source, kind: "job", reads: ["orders"] };
+  const pipelines = pipelinesOf([source, reader], [{ title: "ksqlDB server", error: new Error("refused") }], 0);
+  expect(heldBackText(source, pipelines.of(source))).toBe("the connector shop is not proven current yet. It is new.");
+  expect(heldBackText(reader, pipelines.of(reader))).toMatch(
+    /^the job shop is held back by the ksqlDB server, .*refused$/,
+  );
+});

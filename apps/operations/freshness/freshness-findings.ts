@@ -1,0 +1,49 @@
+// The doctor's findings about outputs that are not current. There is one for each step that holds outputs back.
+import { counted, groupBy, someOf } from "@blumfeld/core/base";
+import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
+import type { Freshness, FreshnessState } from "@blumfeld/core/freshness";
+import { isSameStep, levelOfState, type StepName, secondText, stateWords, stepText } from "./freshness-words.ts";
+
+export interface Output extends StepName {
+  readonly freshness: Freshness;
+}
+
+const check = "freshness";
+const outputsShownMax = 5;
+
+const nextSteps: Readonly<Record<Exclude<FreshnessState, "current">, string>> = {
+  starting: "look again after its first commit",
+  unknown: "compare its output with its input yourself",
+  behind: "if it does not catch up, give it more tasks, or let it write more often",
+  paused: "resume it, or delete it if it is no longer needed",
+  incomplete: "its notices and its log say which records are missing",
+  stalled: "remove that cause; work that waits for another system then continues by itself",
+};
+
+/** `isReported`: whether another check names this step's trouble. It then gets a finding only for the outputs behind it. */
+export function freshnessFindings(
+  outputs: readonly Output[],
+  isReported: (step: StepName, state: FreshnessState) => boolean,
+): Finding[] {
+  const groups = groupBy(outputs, ({ freshness }) => JSON.stringify([freshness.state, freshness.heldBackBy]));
+  return [...groups.values()].flatMap((group) => {
+    const { heldBackBy, state } = group[0]!.freshness;
+    if (state === "current" || heldBackBy === undefined) {
+      const timeMs = Math.min(...group.map(({ freshness }) => freshness.completeUpToMs!));
+      const subject = `${counted(group.length, "output")} ${group.length === 1 ? "is" : "are"}`;
+      return ok(check, `${subject} current, and complete up to ${secondText(timeMs)}`);
+    }
+    const others = group.filter((output) => !isSameStep(output, heldBackBy));
+    if (others.length === 0 && isReported(heldBackBy, state)) return [];
+    const own = group.find((output) => isSameStep(output, heldBackBy));
+    const held = others.map((output) => stepText(output) + timeNote(output));
+    const effect = held.length === 0 ? "" : `, and holds back ${someOf(held, outputsShownMax)}`;
+    const text = `${stepText(heldBackBy)} ${stateWords[state]}${timeNote(own)}${effect}. ${heldBackBy.reason}`;
+    return (levelOfState(state) === "problem" ? problem : warning)(check, text, nextSteps[state]);
+  });
+}
+
+function timeNote(output: Output | undefined): string {
+  const timeMs = output?.freshness.completeUpToMs ?? null;
+  return timeMs === null ? "" : ` (complete up to ${secondText(timeMs)})`;
+}

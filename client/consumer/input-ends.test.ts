@@ -1,0 +1,51 @@
+// The marks of a consumer's input, and the time up to which its program has handled it.
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { ConsumerFixture, orders0, orders1 } from "../test-support/consumer-fixture.ts";
+
+let fixture: ConsumerFixture;
+
+beforeEach(() => {
+  fixture = new ConsumerFixture();
+  fixture.fill(0, 3);
+});
+afterEach(() => fixture.close());
+
+test("a mark has the ends of the assigned partitions, and counts those of all its topics", async () => {
+  fixture.cluster.createTopic("returns", 3);
+  const consumer = fixture.consumer({ allowAutoTopicCreation: false });
+  consumer.assign([orders0]);
+  const ends = [{ ...orders0, offset: 3 }];
+  expect(await fixture.until(consumer.inputEnds())).toMatchObject({ ends, partitions: { own: 1, all: 2 } });
+  const others = await fixture.until(consumer.inputEnds({ topics: ["returns", "missing"] }));
+  expect(others).toMatchObject({ ends: [], partitions: { own: 0, all: 3 } });
+});
+
+test("a mark finds a new topic of a pattern, which the consumer then reads", async () => {
+  const consumer = fixture.consumer();
+  consumer.subscribe(/ord.*/);
+  await fixture.poll(consumer);
+  fixture.cluster.createTopic("ordinals", 1);
+  fixture.fill(0, 1, "ordinals");
+  expect((await fixture.until(consumer.inputEnds())).partitions).toEqual({ own: 2, all: 3 });
+  expect(await fixture.poll(consumer, 5000)).toEqual([0]);
+});
+
+test("the time waits for a handler, follows a quiet topic, and is forgotten with the assignment", async () => {
+  const consumer = fixture.consumer();
+  const timeMs = () => fixture.until(consumer.completeUpToMs());
+  expect(await timeMs()).toBeNull();
+  consumer.assign([orders0]);
+  const handler = fixture.handler("0:3", "1:0");
+  void consumer.run({ eachMessage: handler.eachMessage });
+  await fixture.advance(1000);
+  const firstMs = (await timeMs())!;
+  fixture.fill(0, 1);
+  await fixture.advance(1000);
+  expect(await timeMs()).toBe(firstMs);
+  handler.finish("0:3");
+  await fixture.advance(1000);
+  expect(await timeMs()).toBeGreaterThanOrEqual(firstMs + 2000);
+  fixture.fill(1, 1);
+  consumer.assign([orders0, orders1]);
+  expect(await timeMs()).toBeNull();
+});
