@@ -1,4 +1,5 @@
 // The marks of a consumer's input, and the time up to which its program has handled it.
+import { jointTimeMs } from "@blumfeld/core/freshness";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ConsumerFixture, orders0, orders1 } from "../test-support/consumer-fixture.ts";
 
@@ -20,13 +21,22 @@ test("a mark has the ends of the assigned partitions, and counts those of all it
   expect(others).toMatchObject({ ends: [], partitions: { own: 0, all: 3 } });
 });
 
+test("marks cover a topic only if they have different partitions", async () => {
+  const consumer = fixture.consumer();
+  consumer.assign([orders0]);
+  const first = await fixture.until(consumer.inputEnds());
+  consumer.assign([orders1]);
+  const second = await fixture.until(consumer.inputEnds());
+  expect([jointTimeMs([first, second]), jointTimeMs([first, first])]).toEqual([first.timeMs, null]);
+});
+
 test("a mark finds a new topic of a pattern, which the consumer then reads", async () => {
   const consumer = fixture.consumer();
   consumer.subscribe(/ord.*/);
   await fixture.poll(consumer);
   fixture.cluster.createTopic("ordinals", 1);
   fixture.fill(0, 1, "ordinals");
-  expect((await fixture.until(consumer.inputEnds())).partitions).toEqual({ own: 2, all: 3 });
+  expect((await fixture.until(consumer.inputEnds())).partitions).toMatchObject({ own: 2, all: 3 });
   expect(await fixture.poll(consumer, 5000)).toEqual([0]);
 });
 

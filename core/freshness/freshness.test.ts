@@ -21,7 +21,13 @@ function world() {
 
 /** The step `b` reads the topics that `more` names, and writes the topic `b`. */
 const step = (name: string, tasks: readonly Evidence[], more: Partial<Step> = {}): Step => ({
-  ...{ kind: "job", name, reads: [], writes: [name], stageCount: 1, obstacle: null, losses: [] },
+  kind: "job",
+  name,
+  reads: [],
+  writes: [name],
+  stageCount: 1,
+  obstacle: null,
+  losses: [],
   tasks: tasks.map((task) => task.report()),
   ...more,
 });

@@ -10,6 +10,7 @@ interface Place {
   readonly offset: number;
 }
 
+/** Where a reader's partitions ended, just after the mark's time. */
 export interface InputEnds extends Mark {
   /** The high watermarks, since committed records can lie behind a transaction that is still open. */
   readonly ends: readonly (Place & { readonly stableOffset?: number | undefined })[];

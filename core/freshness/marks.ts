@@ -4,8 +4,17 @@ import { type Clock, housekeepingMs, sleep, sum, type Timers } from "../base/ind
 export interface Mark {
   /** The time of the wall clock just before the input was asked for its end. */
   readonly timeMs: number;
-  /** For Kafka topics: how many partitions this task has, and how many all tasks of its step have to cover. */
-  readonly partitions?: { readonly own: number; readonly all: number } | undefined;
+  /** Set if the input is Kafka topics. */
+  readonly partitions?: PartitionShare | undefined;
+}
+
+/** How many partitions a task has, and how many all tasks of its step have to cover. */
+export interface PartitionShare {
+  readonly own: number;
+  readonly all: number;
+  /** The sums of the hashes of their names. In a rebalance, the counts can add up although one partition is counted twice. */
+  readonly ownHash?: number;
+  readonly allHash?: number;
 }
 
 /** How often work takes a mark. */
@@ -18,7 +27,11 @@ const pendingMax = 32;
 /** The time that the tasks of one step have reached together. Null if some partition belongs to none of them. */
 export function jointTimeMs(marks: readonly Mark[]): number | null {
   const covered = sum(marks, ({ partitions }) => partitions?.own ?? 0);
-  const isCovered = marks.every(({ partitions }) => partitions === undefined || partitions.all === covered);
+  const hash = sum(marks, ({ partitions }) => partitions?.ownHash ?? 0);
+  const isCovered = marks.every(
+    ({ partitions }) =>
+      partitions === undefined || (partitions.all === covered && (partitions.allHash ?? hash) === hash),
+  );
   return marks.length > 0 && isCovered ? Math.min(...marks.map(({ timeMs }) => timeMs)) : null;
 }
 

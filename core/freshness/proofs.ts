@@ -19,8 +19,7 @@ export function withProof(history: readonly Proof[], proof: Proof, steadyMs: num
   if (at < 0) return proofs;
   const [first, second, third] = proofs.slice(at) as [Proof, Proof, Proof];
   const lagMsMax = Math.max(first.lagMsMax ?? second.provenMs - first.timeMs, third.provenMs - second.timeMs);
-  const hasSameShare =
-    first.partitions?.own === second.partitions?.own && first.partitions?.all === second.partitions?.all;
+  const hasSameShare = JSON.stringify(first.partitions) === JSON.stringify(second.partitions);
   if (hasSameShare && lagMsMax <= steadyMs) proofs.splice(at, 2, { ...first, lagMsMax });
   return proofs.slice(-proofsMax);
 }

@@ -20,6 +20,8 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "core/controller/decide/client-metrics-settings.ts intervalMsMax": ofClients,
   "core/coordinator/group/consumer/consumer-heartbeat.ts metadataRefreshIntervalMs": age,
   "core/coordinator/group/consumer/consumer-regexes.ts regexIntervalMsMax": age,
+  "core/freshness/marks.ts markIntervalMs": "keepMarking passes its pause through housekeepingMs",
+  "core/freshness/marks.ts markIntervalMsMax": "it bounds that pause",
   "core/quorum/epoch-allowance.ts epochPeriodMs": "it is the window of a rate limit",
   "core/replication/bucket-health.ts probeIntervalMs": "it is the backoff after a failure",
   "host/metrics/process-metrics.ts utilizationPeriodMs": metric,

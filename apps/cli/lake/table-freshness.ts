@@ -2,7 +2,7 @@
 
 import { absentStep, type Freshness, Pipelines } from "@blumfeld/core/freshness";
 import type { Notice } from "@blumfeld/service/notices";
-import { lossesOf } from "@blumfeld/service/step-reports.ts";
+import { lossesOf } from "@blumfeld/service/step-reports";
 import type { SourceState } from "./source-state.ts";
 
 interface Table {

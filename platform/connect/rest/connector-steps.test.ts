@@ -6,8 +6,17 @@ import { type ConnectorFacts, connectorSteps, joinedStep } from "./connector-ste
 
 const tasks = [new Evidence({ wallMs: () => 0 }).report()];
 const facts = (more: Partial<ConnectorFacts>): ConnectorFacts => ({
-  ...{ name: "shop", config: {}, target: "STARTED", isSink: false, statuses: [], usedTopics: [], notices: [] },
-  ...{ tasks, canProve: true, hide: (text) => text.replace("secret", "…"), ...more },
+  name: "shop",
+  config: {},
+  target: "STARTED",
+  isSink: false,
+  statuses: [],
+  usedTopics: [],
+  notices: [],
+  tasks,
+  canProve: true,
+  hide: (text) => text.replace("secret", "…"),
+  ...more,
 });
 const step = (more: Partial<ConnectorFacts> = {}) => connectorSteps([facts(more)])[0]!;
 
