@@ -170,7 +170,7 @@ export {
   type SendWait,
 } from "./producer/producer.ts";
 export { type PreparedState, Transaction } from "./producer/transaction.ts";
-export { TransactionError } from "./producer/transaction-error.ts";
+export { isExpiredProducer, TransactionError } from "./producer/transaction-error.ts";
 export type { TypedRecord } from "./producer/typed-records.ts";
 export {
   adminOptionsFromProperties,

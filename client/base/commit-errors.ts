@@ -1,4 +1,4 @@
-// What a coordinator's refusal of a member's commit means.
+// What a coordinator's refusal of a member's commit or heartbeat means.
 import { ErrorCode } from "@blumfeld/core/protocol";
 
 /**
@@ -7,4 +7,9 @@ import { ErrorCode } from "@blumfeld/core/protocol";
  */
 export function commitErrorCode(errorCode: number, generation: number): number {
   return errorCode === ErrorCode.GROUP_ID_NOT_FOUND && generation >= 0 ? ErrorCode.UNKNOWN_MEMBER_ID : errorCode;
+}
+
+/** The same for a heartbeat. A member that joins has the epoch 0, and gets the error if the group is of another type. */
+export function heartbeatErrorCode(errorCode: number, memberEpoch: number): number {
+  return memberEpoch > 0 ? commitErrorCode(errorCode, memberEpoch) : errorCode;
 }

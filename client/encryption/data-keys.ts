@@ -2,7 +2,7 @@
 // topic for writing, which is replaced after a time, and those of the records that the program has read. Calls the key provider once per data key, not per
 // record.
 
-import { type Clock, failureClassOf, type Random, withFailureClass } from "@blumfeld/core/base";
+import { type Clock, type FailureClass, failureClassOf, type Random, withFailureClass } from "@blumfeld/core/base";
 import { keyBytes, nonceBytes, seal } from "@blumfeld/host/security";
 import { clientError, KafkaError } from "../base/errors.ts";
 import { thrownMessage } from "../base/thrown.ts";
@@ -52,6 +52,8 @@ export class DataKeys {
   /** Unwrapped keys in the order of their last use; null: the provider does not have the key. */
   readonly #reading = new Map<string, Buffer | null>();
   #rotation = 0;
+  /** The data keys for which the provider has thrown. */
+  readonly #failed = new Set<string>();
 
   constructor(provider: KeyProvider, ageMsMax: number, clock: Clock, random: Random) {
     this.#provider = provider;
@@ -94,9 +96,36 @@ export class DataKeys {
     return key;
   }
 
+  /**
+   * A key service throws in an outage, but also for a damaged data key, for which a reader must not wait forever. So a
+   * repeated failure is the record's if the provider answers for another key.
+   */
   async find(reference: KeyReference): Promise<void> {
-    const key = await this.#asked(() => this.#provider.unwrap(reference.keyId, reference.wrapped));
-    this.#remember(reference, key !== null && key.length === keyBytes ? key : null);
+    const name = nameOf(reference);
+    const failureClass = this.#failed.has(name) && (await this.#isAnswering()) ? "record" : "unavailable";
+    try {
+      const key = await this.#asked(() => this.#provider.unwrap(reference.keyId, reference.wrapped), failureClass);
+      this.#failed.delete(name);
+      this.#remember(reference, key !== null && key.length === keyBytes ? key : null);
+    } catch (error) {
+      if (this.#failed.size >= dataKeysReadMax) this.#failed.clear();
+      this.#failed.add(name);
+      throw error;
+    }
+  }
+
+  /** Tries a new data key, because a provider may have the known ones in a cache. */
+  async #isAnswering(): Promise<boolean> {
+    const provider = this.#provider;
+    try {
+      const keyId = await provider.currentKeyId();
+      const wrapped = await provider.wrap(keyId, this.#random.bytes(keyBytes));
+      await provider.unwrap(keyId, wrapped);
+      return true;
+    } catch {
+      // The caller's own request reports the outage.
+      return false;
+    }
   }
 
   /**
@@ -126,15 +155,14 @@ export class DataKeys {
     if (this.#reading.size > dataKeysReadMax) this.#reading.delete(this.#reading.keys().next().value!);
   }
 
-  async #asked<Answer>(ask: () => Promise<Answer> | Answer): Promise<Answer> {
+  async #asked<Answer>(ask: () => Promise<Answer> | Answer, otherwise: FailureClass = "unavailable"): Promise<Answer> {
     try {
       return await ask();
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const reason = thrownMessage(error);
       const failure = clientError("CLIENT_SERDE_FAILED", `the key provider failed: ${reason}`, error);
-      // A provider returns null for a key that it does not know, and throws only if it cannot answer now.
-      throw withFailureClass(failure, failureClassOf(error, "unavailable"));
+      throw withFailureClass(failure, failureClassOf(error, otherwise));
     }
   }
 }

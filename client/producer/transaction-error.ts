@@ -128,3 +128,7 @@ const ownFates: Readonly<Record<Exclude<TransactionCall, "produce">, Fates>> = {
     UNKNOWN_PRODUCER_ID: "abort-and-renew",
   },
 };
+
+/** Whether the cluster has forgotten a producer that was idle for `transactional.id.expiration.ms`. */
+export const isExpiredProducer = (error: unknown): boolean =>
+  error instanceof KafkaError && error.code === "INVALID_PRODUCER_ID_MAPPING";

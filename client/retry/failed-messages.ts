@@ -3,7 +3,7 @@
 //
 // Anyone who may write to a topic may write any header. So failure headers are trusted only in this group's own retry topics, and only within the limits of
 // the options: a record's producer cannot make it wait longer, fail earlier or go to another topic (CVE-2026-41727).
-import { failureClassOf, type Logger, outageDelayMs } from "@blumfeld/core/base";
+import { failureClassOf, isUnavailable, type Logger, outageDelayMs } from "@blumfeld/core/base";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
 import { processWarnings } from "../base/process-warnings.ts";
@@ -108,20 +108,31 @@ export class FailedMessages {
 
   /**
    * Decides what happens to a message after its handler failed, and copies the message to another topic if needed. `attemptsHere`: how often the handler was
-   * called since the message was read from its topic. Rejects if the copy could not be written.
+   * called since the message was read from its topic. Rejects if the copy is refused.
    */
   async fateOf(message: Message, error: unknown, attemptsHere: number): Promise<Fate> {
     const failureClass = failureClassOf(error);
     if (failureClass === "configuration") return "stop";
+    if (failureClass === "unavailable") return this.#waitAfter(message, error);
+    return this.#countAttempt(message, error, attemptsHere).catch((failure: unknown) => {
+      if (!isUnavailable(failure)) throw failure;
+      return this.#waitAfter(message, failure);
+    });
+  }
+
+  #waitAfter(message: Message, error: unknown): Fate {
     const { offset, partition, topic } = message;
     const waits = this.#waits.get(message) ?? 0;
-    if (failureClass === "unavailable") {
-      this.#waits.set(message, waits + 1);
-      const fields = { topic, partition, offset, error: thrownMessage(error) };
-      // One line for each message is enough, because thousands of them may wait for hours.
-      if (waits === 0) this.#logger.warn(fields, "another system is unavailable, so a message waits until it is back");
-      return { retryAfterMs: outageDelayMs(waits) };
-    }
+    this.#waits.set(message, waits + 1);
+    const fields = { topic, partition, offset, error: thrownMessage(error) };
+    // One line for each message is enough, because thousands of them may wait for hours.
+    if (waits === 0) this.#logger.warn(fields, "another system is unavailable, so a message waits until it is back");
+    return { retryAfterMs: outageDelayMs(waits) };
+  }
+
+  async #countAttempt(message: Message, error: unknown, attemptsHere: number): Promise<Fate> {
+    const { offset, partition, topic } = message;
+    const waits = this.#waits.get(message) ?? 0;
     const retry = this.#retry;
     const before = this.#failureOf(message);
     const from = before ?? message;

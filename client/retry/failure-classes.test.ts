@@ -1,5 +1,7 @@
 // Only a failure that is the record's fault uses up attempts and makes a dead letter.
+
 import { failureClassOf } from "@blumfeld/core/base";
+import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, onTestFinished, test } from "vitest";
 import { clientError } from "../base/errors.ts";
@@ -61,4 +63,18 @@ test.each(["fatal", "unknown"] as const)("a transaction with the fate %s ends th
 
 test("an aborted transaction has the class of its cause", () => {
   expect(failureClassOf(new TransactionError(outage, "abort"))).toBe("unavailable");
+});
+
+test("a dead letter that the brokers cannot take in time is written when they can", async () => {
+  const fixture = new ConsumerFixture();
+  onTestFinished(() => fixture.close());
+  fixture.cluster.createTopic("dead", 1);
+  fixture.fill(0, 1);
+  fixture.faults.refuse(ApiKey.Produce, ErrorCode.NOT_ENOUGH_REPLICAS, 20);
+  const consumer = fixture.member({ logger: silentLogger, retryBackoffMs: 10_000, retryBackoffMsMax: 10_000 });
+  const run = new Outcome(
+    consumer.run({ eachMessage: () => Promise.reject(bad), retry: { delays: [10], deadLetter: "dead" } }),
+  );
+  await fixture.advance(300_000);
+  expect([run.error, fixture.cluster.valuesOf("dead", 0)]).toEqual([undefined, ["v0"]]);
 });

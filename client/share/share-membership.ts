@@ -1,7 +1,9 @@
 // Membership of a share group (KIP-932): heartbeats send the subscribed topics, and the answers say which partitions to fetch from. A partition may belong to
 // several members, because each record is acquired separately. So a member can take a new partition at once, without waiting until another has given it up.
+
 import { randomUuid, type TimerHandle, type Uuid } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf } from "@blumfeld/core/protocol";
+import { heartbeatErrorCode } from "../base/commit-errors.ts";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { ResolvedShareOptions } from "./options.ts";
@@ -92,7 +94,11 @@ export class ShareMembership {
       );
       if (this.#isClosed) return;
       if (answer.errorCode !== ErrorCode.NONE)
-        throw errorFromCode(answer.errorCode, `share group ${this.#options.groupId}`, answer.errorMessage);
+        throw errorFromCode(
+          heartbeatErrorCode(answer.errorCode, this.#epoch),
+          `share group ${this.#options.groupId}`,
+          answer.errorMessage,
+        );
       this.#epoch = answer.memberEpoch;
       this.#heartbeatMs = answer.heartbeatIntervalMs;
       if (answer.assignment !== null) {

@@ -9,6 +9,7 @@
 import { clientBackoffMs, randomUuid, type TimerHandle, within } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { callObserver } from "../base/callbacks.ts";
+import { heartbeatErrorCode } from "../base/commit-errors.ts";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { thrownText } from "../base/thrown.ts";
@@ -231,7 +232,11 @@ export class StreamsMember implements AsyncDisposable {
     try {
       const answer = await this.#send(this.#body(isOwnedNew), this.#cluster.context.options.requestTimeoutMs);
       if (answer.errorCode !== ErrorCode.NONE)
-        throw errorFromCode(answer.errorCode, `heartbeat of group ${this.#options.groupId}`, answer.errorMessage);
+        throw errorFromCode(
+          heartbeatErrorCode(answer.errorCode, this.#epoch),
+          `heartbeat of group ${this.#options.groupId}`,
+          answer.errorMessage,
+        );
       this.#failures = 0;
       this.#onAnswer(answer);
       this.#arm(this.#heartbeatMs);

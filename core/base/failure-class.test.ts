@@ -1,6 +1,13 @@
 // Tests whose fault a failure is.
 import { expect, test } from "vitest";
-import { failureClassOf, isRecordsFault, outageDelayMs, withFailureClass } from "./failure-class.ts";
+import {
+  connectionFailureClass,
+  failureClassOf,
+  isOutageStatus,
+  isRecordsFault,
+  outageDelayMs,
+  withFailureClass,
+} from "./failure-class.ts";
 
 test.each(["record", "unavailable", "configuration"] as const)("the nearest class counts: %s", (given) => {
   const root = withFailureClass(new Error("root"), given === "record" ? "unavailable" : "record");
@@ -17,4 +24,17 @@ test("without a class, the record is at fault", () => {
 
 test("the waits of an outage double up to ten seconds", () => {
   expect([0, 1, 1000].map(outageDelayMs)).toEqual([300, 600, 10_000]);
+});
+
+test.each([
+  [undefined, "unavailable"],
+  ["ECONNREFUSED", "unavailable"],
+  ["CERT_HAS_EXPIRED", "configuration"],
+  ["ERR_INVALID_CHAR", "record"],
+])("a connection that fails with %s has the class %s", (code, wanted) => {
+  expect(connectionFailureClass(code)).toBe(wanted);
+});
+
+test("a status that one request may cause is no outage", () => {
+  expect([400, 408, 429, 500, 502, 503, 504].filter(isOutageStatus)).toEqual([408, 429, 502, 503, 504]);
 });

@@ -36,5 +36,15 @@ export function withFailureClass<Thrown extends Error>(error: Thrown, failureCla
   return Object.defineProperty(error, "failureClass", { value: failureClass, configurable: true });
 }
 
+/** The class of a connection's failure, by the code of the system, of TLS or of Node.js. Timeouts often have none. */
+export function connectionFailureClass(code: string | undefined): FailureClass {
+  if (/CERT|TLS|SSL|EPROTO|SIGNATURE/.test(code ?? "")) return "configuration";
+  // Node.js refuses to send an invalid URL or header, which may have been made from a record.
+  return /^ERR_(INVALID|UNESCAPED|HTTP_INVALID)/.test(code ?? "") ? "record" : "unavailable";
+}
+
+/** Whether a server, or a gateway before it, says with this HTTP status that it takes no requests now. */
+export const isOutageStatus = (status: number): boolean => [408, 429, 502, 503, 504].includes(status);
+
 /** How long to wait for an unavailable system, after `waits` earlier waits. */
 export const outageDelayMs = (waits: number): number => backoffMs(outageDelayMsFirst, outageDelayMsMax, waits);

@@ -1,7 +1,7 @@
 // Sends one HTTP request and reads its response, within a time limit and a size limit. Errors never contain what was sent
 // or received.
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
-import { mebibyte, onAbort } from "@blumfeld/core/base";
+import { connectionFailureClass, type FailureClass, mebibyte, onAbort } from "@blumfeld/core/base";
 import { systemTimers } from "../process/system-timers.ts";
 import { HttpClient, type HttpFetch, type HttpFetchInit } from "./http-client.ts";
 
@@ -41,6 +41,10 @@ export class HttpFailure extends Error {
     super(message);
     this.kind = kind;
     this.code = code;
+  }
+
+  get failureClass(): FailureClass | null {
+    return this.kind === "tooLarge" ? null : connectionFailureClass(this.code);
   }
 }
 

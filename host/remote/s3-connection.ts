@@ -1,7 +1,9 @@
 // The connection to a bucket of Amazon S3 or of another server with the S3 API. Loads the S3 library at the first request, so that programs without remote
 // storage never load it. After a temporary failure the library sends a request again, except uploads from a stream.
+
 import { createHash } from "node:crypto";
 import type { S3Client } from "@aws-sdk/client-s3";
+import { type FailureClass, isOutageStatus, withFailureClass } from "@blumfeld/core/base";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 
 export interface S3Place {
@@ -114,7 +116,8 @@ export class S3Connection {
       const status = answer?.httpStatusCode;
       const reported = `cannot ${what} ${this.place}${key}: ${name}${status === undefined ? "" : ` (${status})`}: ${message}`;
       const isMissing = name === "NoSuchKey" || name === "NotFound";
-      throw new RemoteStorageError(reported, { isMissing, isDenied: name === "AccessDenied", cause: error });
+      const failure = new RemoteStorageError(reported, { isMissing, isDenied: name === "AccessDenied", cause: error });
+      throw withFailureClass(failure, s3FailureClass(error));
     } finally {
       this.underWay.delete(stop);
     }
@@ -187,6 +190,14 @@ export type AnsweredError = Error & { $metadata?: { httpStatusCode?: number } };
 
 /** The codes with the status 400 whose cause may go away: a broken transfer, old credentials, too many requests. */
 const passingCodes = /Timeout|IncompleteBody|BadDigest|Token|Expired|Throttl|SlowDown|^KMS\./i;
+
+/** The class of an error of the S3 library. */
+export function s3FailureClass(error: unknown): FailureClass {
+  const { $metadata: answer, name } = error as AnsweredError;
+  const status = answer?.httpStatusCode;
+  if (status === undefined) return name === "CredentialsProviderError" ? "configuration" : "unavailable";
+  return status >= 500 || isOutageStatus(status) || name === "RequestTimeout" ? "unavailable" : "configuration";
+}
 
 /** Whether the server has called a request invalid, so that the same request will never succeed. */
 export function isInvalidRequest(error: unknown): boolean {

@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { backoffMs, errorMessage, mebibyte, onAbort, sleep } from "@blumfeld/core/base";
 import { type RemoteSource, type RemoteStorage, RemoteStorageError } from "@blumfeld/core/tiering";
 import { systemTimers } from "../process/system-timers.ts";
-import { type AnsweredError, S3Connection, type S3Operation, type S3Place, s3AttemptsMax } from "./s3-connection.ts";
+import { S3Connection, type S3Operation, type S3Place, s3AttemptsMax, s3FailureClass } from "./s3-connection.ts";
 
 /** The wait before an upload's first retry. Each later wait is four times as long. */
 const uploadPauseMs = 250;
@@ -36,7 +36,8 @@ export class S3Storage implements RemoteStorage {
               (checksum) => this.upload(operation, key, source, checksum),
             );
           } catch (error) {
-            if (attempt === s3AttemptsMax || stop.signal.aborted || !mayPass(error)) throw error;
+            const isAway = !(error instanceof SourceFailure) && s3FailureClass(error) === "unavailable";
+            if (attempt === s3AttemptsMax || stop.signal.aborted || !isAway) throw error;
           }
           // Each delay is four times the one before.
           const delayMs = backoffMs(uploadPauseMs, Number.POSITIVE_INFINITY, 2 * (attempt - 1));
@@ -168,15 +169,6 @@ class SourceFailure extends Error {
   constructor(cause: unknown) {
     super(errorMessage(cause), { cause });
   }
-}
-
-/** Whether a retry may succeed: the server failed or asked to retry later, or the connection was lost. */
-function mayPass(error: unknown): boolean {
-  if (error instanceof SourceFailure) return false;
-  const { $metadata: answer, name } = error as AnsweredError;
-  const status = answer?.httpStatusCode;
-  if (status === undefined) return name !== "CredentialsProviderError";
-  return status >= 500 || status === 408 || status === 429 || name === "RequestTimeout";
 }
 
 /** The bytes for a checksum, which is sent before them. So a source is read twice. */

@@ -122,6 +122,13 @@ describe("errors of heartbeats", () => {
     expect(beats()[3]).toMatchObject({ memberEpoch: 0, memberId: beats()[0]!.memberId });
   });
 
+  test("so has a member whose group was deleted while it was away", async () => {
+    await joined();
+    fixture.faults.refuse(heartbeat, ErrorCode.GROUP_ID_NOT_FOUND);
+    await fixture.advance(100);
+    expect(events.slice(1)).toMatchObject([{ isLost: true }, { assigned: [orders0, orders1] }]);
+  });
+
   test("so has a member whose commit is fenced", async () => {
     const consumer = await joined();
     fixture.faults.refuse(ApiKey.OffsetCommit, ErrorCode.FENCED_MEMBER_EPOCH);
@@ -235,7 +242,7 @@ describe("the choice of the protocol", () => {
   test("a member that has joined does not change it", async () => {
     const consumer = fixture.member();
     await fixture.poll(consumer, 50);
-    fixture.faults.refuse(heartbeat, ErrorCode.GROUP_ID_NOT_FOUND);
+    fixture.faults.refuse(heartbeat, ErrorCode.GROUP_ID_NOT_FOUND, 2);
     await expect(fixture.poll(consumer)).rejects.toMatchObject({ code: "GROUP_ID_NOT_FOUND" });
   });
 

@@ -5,8 +5,10 @@
 //   out → in: the first heartbeat is answered        in → out: fenced, unknown, too slow, closed
 //
 // Heartbeats run in the background. A new assignment is applied only while the program asks for messages.
+
 import { clientBackoffMs, randomUuid, type TimerHandle, type Uuid, uuidZero } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
+import { heartbeatErrorCode } from "../../base/commit-errors.ts";
 import { errorFromCode, KafkaError } from "../../base/errors.ts";
 import type { TopicPartitionInput } from "../../base/records.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
@@ -258,7 +260,11 @@ export class ConsumerMembership implements GroupMembership {
     try {
       const answer = await this.#send(body, this.#cluster.context.options.requestTimeoutMs);
       if (answer.errorCode !== ErrorCode.NONE)
-        throw errorFromCode(answer.errorCode, `heartbeat of group ${this.#options.groupId}`, answer.errorMessage);
+        throw errorFromCode(
+          heartbeatErrorCode(answer.errorCode, this.#epoch),
+          `heartbeat of group ${this.#options.groupId}`,
+          answer.errorMessage,
+        );
       this.#isFull = false;
       this.#onAnswer(answer);
     } catch (error) {

@@ -1,4 +1,5 @@
 import { runSource } from "@blumfeld/connect";
+import { startSource } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, test } from "vitest";
 import { httpSource } from "./index.ts";
@@ -46,3 +47,15 @@ test.each(["SIMPLE_INCREMENTING", "CHAINING", "CURSOR_PAGINATION"])(
     );
   },
 );
+
+test("without max.retries, the task outlasts an outage, and says what it waits for", async () => {
+  let status = 503;
+  await using server = await startHttpServer((_request, response) => void response.writeHead(status).end());
+  const pace = { "request.interval.ms": "1", "retry.backoff.ms": "1", "retry.backoff.policy": "CONSTANT_VALUE" };
+  await using source = await startSource(httpSource, { url: server.url, "topic.name.pattern": "api", ...pace });
+  for (let count = 0; count < 15; count++) await source.task.poll();
+  expect(source.task.report!().notice).toContain("responded with 503");
+  status = 204;
+  await source.task.poll();
+  expect(source.task.report!().notice).toBeNull();
+});

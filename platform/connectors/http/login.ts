@@ -1,6 +1,6 @@
 // The Authorization header of requests. A token from OAuth 2 is kept until shortly before it expires, or until the
 // server refuses it.
-import { mebibyte } from "@blumfeld/core/base";
+import { isOutageStatus, mebibyte, withFailureClass } from "@blumfeld/core/base";
 import { basicAuthorization, callHttp, type HttpClient } from "@blumfeld/host/http";
 import type { LoginSettings } from "./settings.ts";
 import { type Headers, parseHeaders } from "./template.ts";
@@ -101,10 +101,10 @@ class TokenLogin implements Login {
     });
     const granted = ((response.status === 200 ? response.json() : null) ?? {}) as Record<string, unknown>;
     const { expires_in: seconds, [settings.get("oauth2.token.property")]: value } = granted;
-    if (typeof value !== "string")
-      throw new Error(
-        `${new URL(url).origin} gave no token: status ${response.status}, and no ${settings.get("oauth2.token.property")}`,
-      );
+    if (typeof value !== "string") {
+      const message = `${new URL(url).origin} gave no token: status ${response.status}, and no ${settings.get("oauth2.token.property")}`;
+      throw withFailureClass(new Error(message), isOutageStatus(response.status) ? "unavailable" : "configuration");
+    }
     const lifeMs = typeof seconds === "number" ? Math.max(0, seconds * 1000 - marginMs) : unknownLifeMs;
     return { value, endMs: performance.now() + lifeMs, isNew: true };
   }

@@ -9,7 +9,7 @@ import {
   type SinkTask,
   type SinkTaskContext,
 } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
+import { isOutageStatus, isUnavailable, sleep } from "@blumfeld/core/base";
 import { callHttp, HttpClient, type HttpResponse } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
@@ -71,15 +71,14 @@ interface Failure {
    */
   readonly askedMs: number | null;
   readonly mayRetry: boolean;
+  /** Whether the server takes no requests now. */
+  readonly isAway: boolean;
   /** The status of the response. Null if there was no response. */
   readonly status: number | null;
 }
 
-/**
- * The statuses with which a server, or a gateway before it, says that it takes no requests now. They say nothing about
- * the records.
- */
-const outageStatuses: readonly number[] = [401, 407, 408, 429, 502, 503, 504];
+/** These are about the login, and say nothing about the records. */
+const loginStatuses: readonly number[] = [401, 407];
 /** These are about the URL, and so about a record only if the URL is made from it. */
 const urlStatuses: readonly number[] = [301, 302, 303, 307, 308, 403, 404, 405];
 
@@ -166,10 +165,16 @@ class HttpSinkTask implements SinkTask {
     // If the task has to end, its request is aborted. This does not mean that the server refuses the records, so the
     // next task must send them.
     if (failure.mayRetry && signal.aborted) throw new RetriableError(failure.message);
+    // An outage uses up no retries, unless the user has set their number.
+    if (failure.isAway && failure.mayRetry && !Object.hasOwn(this.#context.config, "max.retries")) {
+      // The worker adds its own exponential backoff.
+      await sleep(systemTimers, this.#waitMs(failure.askedMs, 1), signal);
+      throw new RetriableError(failure.message);
+    }
     const retriesMax = settings.get("max.retries");
     if (!failure.mayRetry || this.#failures >= retriesMax) return await this.#giveUp(records, failure);
     this.#failures++;
-    await sleep(systemTimers, this.#waitMs(failure.askedMs), signal);
+    await sleep(systemTimers, this.#waitMs(failure.askedMs, this.#failures), signal);
     throw new RetriableError(`${failure.message} (${this.#failures} of ${retriesMax} retries)`);
   }
 
@@ -178,14 +183,15 @@ class HttpSinkTask implements SinkTask {
    * records, `behavior.on.error=fail` fails the task instead of sending them to the dead letter queue. The task then
    * starts again by itself and sends them. In all other cases `#refuse` gives up the records.
    */
-  async #giveUp(records: readonly SinkRecord[], { mayRetry, message, status }: Failure): Promise<void> {
+  async #giveUp(records: readonly SinkRecord[], { isAway, mayRetry, message, status }: Failure): Promise<void> {
     const { settings } = this.#context;
     this.#failures = 0;
     const tries = mayRetry ? ` (after max.retries=${settings.get("max.retries")})` : "";
     const isUrlFixed = !settings.get("http.api.url").includes("${");
     // A null status means that no response came. A status about the URL, such as 404, cannot be the fault of a record
     // if the URL has no placeholders.
-    const isOutage = status === null || outageStatuses.includes(status) || (isUrlFixed && urlStatuses.includes(status));
+    const isOutage =
+      isAway || status === null || loginStatuses.includes(status) || (isUrlFixed && urlStatuses.includes(status));
     if (isOutage && settings.get("behavior.on.error").toLowerCase() === "fail")
       throw new Error(`the server is unavailable: ${message}${tries}`);
     await this.#refuse(records, message + tries, status !== null && status >= 500);
@@ -203,11 +209,18 @@ class HttpSinkTask implements SinkTask {
         message,
         askedMs: retryAfterMs(headers.get("retry-after")),
         mayRetry: hasStatus(this.#retryOn, status),
+        isAway: isOutageStatus(status),
         status,
       };
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      return { message: `${target} failed: ${message || code}`, askedMs: null, mayRetry: true, status: null };
+      return {
+        message: `${target} failed: ${message || code}`,
+        askedMs: null,
+        mayRetry: true,
+        isAway: isUnavailable(error),
+        status: null,
+      };
     }
   }
 
@@ -226,11 +239,11 @@ class HttpSinkTask implements SinkTask {
   }
 
   /** Returns the wait before the next attempt: the backoff, or the server's `Retry-After` if that is longer. */
-  #waitMs(askedMs: number | null): number {
+  #waitMs(askedMs: number | null, failureCount: number): number {
     const { settings } = this.#context;
     const first = settings.get("retry.backoff.ms");
     const isConstant = settings.get("retry.backoff.policy").toUpperCase() === "CONSTANT_VALUE";
-    const backoffMs = isConstant ? first : retryWaitMs(first, this.#failures);
+    const backoffMs = isConstant ? first : retryWaitMs(first, failureCount);
     return Math.min(Math.max(backoffMs, askedMs ?? 0), waitMsMax);
   }
 

@@ -3,9 +3,15 @@
 //
 // An *entity* is one collection of the API, from `entity.names`. Each has its own offset and its own time for the next
 // request.
-import { defineSource, type SourceRecord, type SourceTask, type SourceTaskContext } from "@blumfeld/connect";
+import {
+  defineSource,
+  type SourceRecord,
+  type SourceTask,
+  type SourceTaskContext,
+  type TaskReport,
+} from "@blumfeld/connect";
 import { plainFromJson } from "@blumfeld/connect/data";
-import { mebibyte, sleep } from "@blumfeld/core/base";
+import { isOutageStatus, isUnavailable, mebibyte, sleep } from "@blumfeld/core/base";
 import { callHttp, HttpClient, type HttpResponse } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
@@ -85,6 +91,8 @@ class HttpSourceTask implements SourceTask {
   readonly #entities: readonly Entity[];
   readonly #client: HttpClient;
   readonly #login: Login;
+  /** Why the last request of each entity has failed. */
+  readonly #problems = new Map<Entity, string>();
   #hasRequested = false;
 
   constructor(context: Context, entities: readonly Entity[]) {
@@ -100,6 +108,10 @@ class HttpSourceTask implements SourceTask {
       responseMsMax,
     });
     this.#login = loginFor(settings, this.#client, signal);
+  }
+
+  report(): TaskReport {
+    return { notice: this.#problems.values().next().value ?? null, measures: [] };
   }
 
   /**
@@ -122,6 +134,7 @@ class HttpSourceTask implements SourceTask {
       return [];
     }
     entity.failures = 0;
+    this.#problems.delete(entity);
     entity.dueMs = performance.now() + settings.get("request.interval.ms");
     return response.status === 204 ? [] : this.#records(entity, plainFromJson(response.text()));
   }
@@ -132,9 +145,12 @@ class HttpSourceTask implements SourceTask {
     return isDryRun === true && /post/i.test(settings.get("http.request.method"));
   }
 
-  /** Sets the time at which a failed request is repeated. Throws if it must not be repeated, which fails the task. */
+  /**
+   * Sets the time at which a failed request is repeated. Throws if it must not be repeated, which fails the task. An
+   * outage has no limit unless the user has set one.
+   */
   #scheduleRetry(entity: Entity, failure: HttpResponse | Error): void {
-    const { logger, settings } = this.#context;
+    const { config, isDryRun, logger, settings } = this.#context;
     const isUnreachable = failure instanceof Error;
     const problem = isUnreachable
       ? `failed: ${failure.message}`
@@ -144,13 +160,18 @@ class HttpSourceTask implements SourceTask {
     const mayRetry = isUnreachable || hasStatus(retryOn, failure.status);
     // A dry run may send only one POST, so it cannot repeat that.
     if (this.#isLimitedToOneRequest || !mayRetry) throw new Error(error);
+    const askedMs = isUnreachable ? null : retryAfterMs(failure.headers.get("retry-after"));
+    const isAway = isUnreachable ? isUnavailable(failure) : isOutageStatus(failure.status);
+    const limitNames = ["max.retries", "blumfeld.task.retry.timeout.ms", "blumfeld.task.restarts.max"];
+    const isWaitedFor = isAway && !isDryRun && !limitNames.some((name) => Object.hasOwn(config, name));
     entity.failures++;
-    if (entity.failures > settings.get("max.retries")) throw new Error(error);
+    const isExhausted = entity.failures > settings.get("max.retries");
+    if (isExhausted && !isWaitedFor) throw new Error(error);
+    this.#problems.set(entity, `The task waits, and repeats its request: ${error}`);
     logger.warn({ error }, "the request will be repeated");
     const firstMs = settings.get("retry.backoff.ms");
     const isConstant = /^constant/i.test(settings.get("retry.backoff.policy"));
     const backoffMs = isConstant ? firstMs : retryWaitMs(firstMs, entity.failures);
-    const askedMs = isUnreachable ? null : retryAfterMs(failure.headers.get("retry-after"));
     entity.dueMs = performance.now() + Math.max(backoffMs, Math.min(askedMs ?? 0, waitMsMax));
   }
 

@@ -1,5 +1,7 @@
 // The connection of the RabbitMQ connectors, and its settings.
+
 import { type Config, hostPlace, type Place, pluginSetting, type SettingsOf, tlsOptions } from "@blumfeld/connect";
+import { connectionFailureClass, type FailureClass, withFailureClass } from "@blumfeld/core/base";
 import { high, otherOptions, password } from "@blumfeld/core/settings";
 import { dialOptions } from "@blumfeld/host/transport";
 import type { ConfirmChannel } from "amqplib";
@@ -44,7 +46,7 @@ export async function connect(
   const port = own.get("rabbitmq.port");
   const isSecure = own.get("rabbitmq.security.protocol").toUpperCase() === "SSL";
   const tls = isSecure ? tlsFrom(config, "rabbitmq.https.") : null;
-  const connection = await amqp.connect(
+  const connecting = amqp.connect(
     {
       protocol: isSecure ? "amqps" : "amqp",
       hostname,
@@ -60,11 +62,13 @@ export async function connect(
       timeout: own.get("rabbitmq.connection.timeout.ms"),
     },
   );
+  const connection = await connecting.catch((error: Error) => Promise.reject(withFailureClass(error, classOf(error))));
   let isOpen = true;
   let failure = null as Error | null;
   let isClosing = false;
-  const onFailure = (error?: Error): void => {
-    failure ??= new Error(`RabbitMQ at ${hostname}:${port}: ${error?.message ?? "the connection is closed"}`);
+  const onFailure = (given?: Error): void => {
+    const error = given ?? new Error("the connection is closed");
+    failure ??= withFailureClass(new Error(`RabbitMQ at ${hostname}:${port}: ${error.message}`), classOf(error));
   };
   connection.on("error", onFailure);
   connection.on("close", (error?: Error) => {
@@ -93,4 +97,13 @@ export async function connect(
     if (isOpen) await connection.close();
     throw error;
   }
+}
+
+/** AMQP's reply code for a server that shuts down. */
+const connectionForced = 320;
+
+function classOf({ code, message }: Error & { readonly code?: number | string }): FailureClass {
+  if (typeof code === "number") return code === connectionForced ? "unavailable" : "configuration";
+  // The driver gives no code to a refused login or virtual host.
+  return /ACCESS.REFUSED|ConnectionOpenOk/.test(message) ? "configuration" : connectionFailureClass(code);
 }

@@ -1,5 +1,7 @@
 // The Redis sink: a record sets its key, and a tombstone deletes it. Options are those of kafka-connect-redis.
+
 import { defineSink, hostPlace, pluginSetting, type SinkTask, type SinkTaskContext } from "@blumfeld/connect";
+import { connectionFailureClass, type FailureClass, withFailureClass } from "@blumfeld/core/base";
 import { high, otherOptions, password } from "@blumfeld/core/settings";
 import { dialOptions } from "@blumfeld/host/transport";
 import { bytesOf, refuse } from "../base/records.ts";
@@ -81,7 +83,8 @@ async function startTask(context: SinkTaskContext<typeof settings>): Promise<Sin
   });
   const fail = (error: Error): never => {
     redis.disconnect();
-    throw new Error(`Redis at ${own.get("redis.hosts")}: ${(cause ?? error).message}`);
+    const reason = cause ?? error;
+    throw withFailureClass(new Error(`Redis at ${own.get("redis.hosts")}: ${reason.message}`), classOf(reason));
   };
   await redis.connect().catch(fail);
   await redis.select(own.get("redis.database")).catch(fail);
@@ -99,4 +102,9 @@ async function startTask(context: SinkTaskContext<typeof settings>): Promise<Sin
     },
     stop: () => redis.disconnect(),
   };
+}
+
+function classOf({ code, message, name }: NodeJS.ErrnoException): FailureClass {
+  if (name !== "ReplyError") return connectionFailureClass(code);
+  return /^(LOADING|BUSY|TRYAGAIN|MASTERDOWN|CLUSTERDOWN) /.test(message) ? "unavailable" : "configuration";
 }

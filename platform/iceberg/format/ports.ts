@@ -1,4 +1,6 @@
 // What tables need from outside: a catalog that orders their commits, and a store for their files.
+
+import type { FailureClass } from "@blumfeld/core/base";
 import type { TableMetadata } from "./metadata.ts";
 import type { NewTable } from "./new-table.ts";
 import type { Requirement } from "./requirements.ts";
@@ -7,6 +9,10 @@ import type { Update } from "./updates.ts";
 /** The catalog or the store has failed or did not respond. The request may have had its effect, or may still have it. */
 export class LakeUnavailable extends Error {
   override readonly name = "LakeUnavailable";
+
+  get failureClass(): FailureClass {
+    return "unavailable";
+  }
 }
 
 /** The store has responded that it has no such file. A newer snapshot may not need it, so callers may try again. */

@@ -34,6 +34,7 @@ test("after a machine's sleep, the token is replaced at its next use or check, u
   expect(logIn()).toBe("token-1");
   state.wallMs++;
   await Promise.all([delegated.user.admin(), delegated.user.admin()]);
+  await time.advance(1);
   expect(logIn()).toBe("token-2");
   await time.advance(30_000);
   state.wallMs += 48 * hourMs;
@@ -56,5 +57,20 @@ test.each([
   expect(logIn()).toBe("token-1");
   await time.advance(10_000);
   expect(logIn()).toBe(wanted);
+  await delegated.close();
+});
+
+test.each([
+  [12, true],
+  [22, false],
+])("after %i hours, a request goes on while the next token is slow to come: %s", async (hours, wanted) => {
+  const { delegated, login, state, time } = await acting();
+  login.mockReturnValueOnce(new Promise((resolve) => time.after(100, () => resolve(undefined as never))));
+  state.wallMs = hours * hourMs;
+  const onAdmin = vi.fn();
+  void delegated.user.admin().then(onAdmin);
+  await time.advance(50);
+  expect(onAdmin.mock.calls.length > 0).toBe(wanted);
+  await time.advance(50);
   await delegated.close();
 });

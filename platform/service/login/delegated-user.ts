@@ -85,6 +85,8 @@ export class DelegatedUser implements OpenUser {
   #timer: TimerHandle | null = null;
   /** When the token has to be replaced, by the wall clock. */
   #dueMs = Number.POSITIVE_INFINITY;
+  /** From when on requests wait for the next token, because this one is refused or about to expire. */
+  #unusableMs = Number.POSITIVE_INFINITY;
   /** Whether a client has logged in since the last check. It does not tell if it was refused. */
   #wasUsed = false;
   #replacing: Promise<void> | null = null;
@@ -107,7 +109,8 @@ export class DelegatedUser implements OpenUser {
         throw error;
       });
       const acting = await this.#acting;
-      await this.#replaceIfDue();
+      const replaced = this.#replaceIfDue();
+      if (parts.clock.wallMs() >= this.#unusableMs) await replaced;
       return acting;
     };
     this.user = {
@@ -185,6 +188,7 @@ export class DelegatedUser implements OpenUser {
     await this.#awaitKnown(token);
     this.#token = token;
     this.#dueMs = askedMs + (token.expiresMs - token.issuedMs) / 2;
+    this.#unusableMs = askedMs + (token.expiresMs - token.issuedMs) * 0.9;
   }
 
   /** Does not reject: the old token may still be valid, and the next check tries again. */
@@ -222,7 +226,9 @@ export class DelegatedUser implements OpenUser {
       await this.#logIn(token, probeMsMax);
     } catch (err) {
       this.#parts.logger.info({ err, user: this.#name }, "a login with the user's delegation token has failed");
-      if (isRefusal(err) && token === this.#token) this.#dueMs = Number.NEGATIVE_INFINITY;
+      if (!isRefusal(err) || token !== this.#token) return;
+      this.#dueMs = Number.NEGATIVE_INFINITY;
+      this.#unusableMs = Number.NEGATIVE_INFINITY;
     }
   }
 

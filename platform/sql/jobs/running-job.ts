@@ -1,6 +1,7 @@
 // A job: runs its statement, starts it again after failures, and reports its status.
 
-import { errorMessage, unlessAborted } from "@blumfeld/core/base";
+import { isExpiredProducer } from "@blumfeld/client";
+import { errorMessage, isUnavailable, unlessAborted } from "@blumfeld/core/base";
 import { Restarter } from "@blumfeld/host/process";
 import { StateWriteError } from "@blumfeld/state";
 import { secretValuesFor } from "../catalog/secret-options.ts";
@@ -339,6 +340,8 @@ export class RunningJob {
     } catch (thrown) {
       if (this.#ending.signal.aborted) return;
       const error = keptError(thrown);
+      // A rest is no failure, so the restart strategy is not asked. The next run renews the transactional id.
+      if (isExpiredProducer(error)) return this.#runOnce(onFailed);
       if (!this.#hasShownRows && (await this.#skips.onFailure(error).catch(() => false)))
         return this.#runOnce(onFailed);
       this.#error = error;
@@ -371,7 +374,7 @@ export class RunningJob {
     // The error does not come from the rows but from the statement. After a restart, the statement would fail at once again.
     if (error instanceof SqlError && error.stage !== "run") return true;
     // A schema keeps its rules, so it would be refused again.
-    if (error instanceof Error && error.name === "RuleError") return true;
+    if (error instanceof Error && error.name === "RuleError" && !isUnavailable(error)) return true;
     // The client gets the rows of a SELECT as they come. After a restart it would get those since the last checkpoint again, so the job is not restarted.
     if (this.#hasShownRows) return true;
     const { endsAtBadRow, failureRate } = this.#job.settings;

@@ -1,6 +1,7 @@
 // What the subtasks of a job tell each other, and the port through which they do it. Messages are copied between threads, so they have only plain data.
 
 import type { PositionGap } from "@blumfeld/client";
+import { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
 import type { NoticeInit } from "@blumfeld/service/notices";
 import type { TableStop } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
@@ -101,6 +102,7 @@ export interface SentError {
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
+  readonly failureClass: FailureClass;
   /** What a broker or the registry has answered. */
   readonly answer?: { readonly code: unknown; readonly status: unknown };
   readonly sql: { readonly stage: Stage; readonly at: Place | null } | null;
@@ -115,15 +117,16 @@ export function sentError(thrown: unknown): SentError {
     name,
     message,
     stack,
+    failureClass: failureClassOf(error),
     ...answer,
     sql: error instanceof SqlError ? { stage: error.stage, at: error.at } : null,
   };
 }
 
-export function receivedError({ answer, message, name, sql, stack }: SentError): Error {
+export function receivedError({ answer, failureClass, message, name, sql, stack }: SentError): Error {
   const ofRow = name === "RowError" ? new RowError(message) : null;
   const error = sql === null ? (ofRow ?? new Error(message)) : new SqlError(sql.stage, message, sql.at);
-  return Object.assign(error, { name, stack }, answer);
+  return Object.assign(withFailureClass(error, failureClass), { name, stack }, answer);
 }
 
 /** What a subtask has met in its input that needs a notice. */

@@ -111,10 +111,11 @@ export function restartLimits(written: Config, worker: Config): RestartLimits {
   const own = Object.entries(written).filter(([name]) => Object.hasOwn(restartSettings, name));
   const { config } = resolveConfig(Object.fromEntries(own), worker, restartSettings);
   const settings = readSettings(restartSettings, config, worker);
-  // A number of restarts that the user has set holds in an outage too.
-  const hasOwnLimit = [written, worker].some((each) => Object.hasOwn(each, "blumfeld.task.restarts.max"));
+  // Only the limits that the user has set hold in an outage.
+  const isSet = (name: string): boolean => [written, worker].some((each) => Object.hasOwn(each, name));
+  const timeoutMs = isSet("blumfeld.task.retry.timeout.ms") ? settings.get("blumfeld.task.retry.timeout.ms") : -1;
   return {
-    outageMsMax: hasOwnLimit ? 0 : settings.get("blumfeld.task.retry.timeout.ms"),
+    outageMsMax: isSet("blumfeld.task.restarts.max") ? 0 : timeoutMs,
     restartsMax: settings.get("blumfeld.task.restarts.max"),
     delayMsFirst: settings.get("blumfeld.task.restart.delay.ms"),
     delayMsMax: settings.get("blumfeld.task.restart.delay.max.ms"),

@@ -9,7 +9,7 @@ import { restartLimits } from "../base/worker-parts.ts";
 import { SinkBatch } from "../sink/sink-batch.ts";
 import { RecordErrorPolicy } from "./record-error-policy.ts";
 import { RecordErrors } from "./record-errors.ts";
-import { Restarts } from "./restarts.ts";
+import { Restarts, WaitedTooLong } from "./restarts.ts";
 
 const outage = withFailureClass(new Error("away"), "unavailable");
 const refusal = withFailureClass(new RetriableError("no login"), "configuration");
@@ -59,11 +59,24 @@ test.each([
   [{ [timeout]: "3000" }, later, [null, null, 1, null]],
   [{ "blumfeld.task.restarts.max": "2" }, later, [1, 2, undefined, 1]],
   [{}, refusal, [1, 2, 3, 1]],
-  [{}, new Error("gave up", { cause: outage }), [1, 2, 3, 1]],
+  [{ [timeout]: "3000" }, new WaitedTooLong("gave up", { cause: outage }), [1, 2, 3, 1]],
+  [{}, new WaitedTooLong("gave up", { cause: later }), [null, null, null, null]],
+  [{}, new Error("cannot start", { cause: outage }), [null, null, null, null]],
+  [{}, new Error("a bug"), [1, 2, 3, 1]],
 ])("with %j, the restarts after %s have the numbers %j", (config, error, numbers) => {
   for (const limits of [restartLimits(config, {}), restartLimits({}, config)]) {
     const restarts = new Restarts(limits);
     expect([0, 0, 0, 600_000].map((ranMs) => restarts.failed(ranMs, error)?.number)).toEqual(numbers);
     expect(restarts.describe({ delayMs: 1, number: null })).toContain("until the other system is back");
   }
+});
+
+test.each([
+  [{}, 10_000],
+  [{ "blumfeld.task.restart.delay.ms": "20000" }, 20_000],
+  [{ "blumfeld.task.restart.delay.max.ms": "2000" }, 2000],
+])("with %j, a task still restarts every %i ms after days of an outage", (config, delayMs) => {
+  const restarts = new Restarts(restartLimits(config, {}));
+  for (let count = 0; count < 20_000; count++) restarts.failed(0, outage);
+  expect(restarts.failed(0, outage)).toEqual({ delayMs, number: null });
 });

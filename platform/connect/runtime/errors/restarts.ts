@@ -1,6 +1,6 @@
 // Decides whether a failed connector or task starts again by itself, and when. In Kafka Connect it always stays FAILED; with `restartsMax` 0 it does so here
 // too. Does no IO.
-import { backoffMs, failureClassOf } from "@blumfeld/core/base";
+import { backoffMs, failureClassOf, outageDelayMsMax } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
 
 export interface RestartLimits {
@@ -17,6 +17,9 @@ export interface Restart {
   /** The number of this restart. The first one has the number 1. Null: it follows an outage, and does not count. */
   readonly number: number | null;
 }
+
+/** A running task has waited for another system for all of `blumfeld.task.retry.timeout.ms`. */
+export class WaitedTooLong extends Error {}
 
 export class Restarts {
   readonly #limits: RestartLimits;
@@ -37,9 +40,13 @@ export class Restarts {
       this.#count = 0;
       this.#outage = { waits: 0, lastedMs: 0 };
     }
-    const isOutage = error instanceof RetriableError && failureClassOf(error, "unavailable") === "unavailable";
-    if (isOutage && (outageMsMax < 0 || this.#outage.lastedMs < outageMsMax)) {
-      const delayMs = backoffMs(delayMsFirst, delayMsMax, this.#outage.waits++);
+    const isLate = error instanceof WaitedTooLong;
+    const isOutage =
+      failureClassOf(error, isLate || error instanceof RetriableError ? "unavailable" : "record") === "unavailable";
+    if (isOutage && (outageMsMax < 0 || (!isLate && this.#outage.lastedMs < outageMsMax))) {
+      // The task has to notice soon that the other system is back.
+      const longestMs = Math.min(delayMsMax, Math.max(delayMsFirst, outageDelayMsMax));
+      const delayMs = backoffMs(delayMsFirst, longestMs, this.#outage.waits++);
       this.#outage.lastedMs += delayMs;
       return { delayMs, number: null };
     }

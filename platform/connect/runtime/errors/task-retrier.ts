@@ -1,10 +1,12 @@
 // Calls a task again after a RetriableError, which says that another system is not available but may come back. The waits between the calls grow. The task's
 // status shows that it waits, and also if a single call takes long.
+
 import { outageDelayMsFirst, outageDelayMsMax, sleep, type TimerHandle } from "@blumfeld/core/base";
 import { RetriableError } from "../../api/connector.ts";
 import { waitingText } from "../../client/waiting.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import { RetrySchedule } from "../errors/retry-schedule.ts";
+import { WaitedTooLong } from "./restarts.ts";
 
 /** If a call of the task takes this long, its status says that the other system is slow. */
 export const slowCallMs = 30_000;
@@ -87,7 +89,7 @@ export class TaskRetrier {
     if (!(error instanceof RetriableError)) throw error;
     const delayMs = this.#retries.failed(clock.monotonicMs());
     if (delayMs === null)
-      throw new Error(`gave up after blumfeld.task.retry.timeout.ms=${this.#timeoutMs}: ${String(error)}`, {
+      throw new WaitedTooLong(`gave up after blumfeld.task.retry.timeout.ms=${this.#timeoutMs}: ${String(error)}`, {
         cause: error,
       });
     const count = this.#retries.failureCount;

@@ -5,7 +5,17 @@
 //
 // A task that has just been restarted may be about to fail again, so its trace keeps the failure for a while.
 
-import { type Clock, type Logger, sleep, type TimerHandle, type Timers, timedOut, within } from "@blumfeld/core/base";
+import { isExpiredProducer } from "@blumfeld/client";
+import {
+  type Clock,
+  type Logger,
+  outageDelayMsFirst,
+  sleep,
+  type TimerHandle,
+  type Timers,
+  timedOut,
+  within,
+} from "@blumfeld/core/base";
 import { type Config, RecordFailure } from "../../api/connector.ts";
 import type { Actor } from "../../rights/actor.ts";
 import { type TaskControl, TaskSuperseded } from "../base/task-control.ts";
@@ -174,6 +184,11 @@ export class ManagedTask implements TaskControl {
         this.#isStarted = false;
         this.#forgetFailure?.cancel();
         if (this.#isOver(error)) return;
+        if (isExpiredProducer(error)) {
+          this.logger.info(this.id, "the task's transactional id has expired, so the task starts again with a new one");
+          await sleep(timers, outageDelayMsFirst, this.#stop.signal);
+          continue;
+        }
         const restart = error instanceof RecordFailure ? null : restarts.failed(clock.monotonicMs() - beganMs, error);
         const next = error instanceof RecordFailure ? "" : restarts.describe(restart);
         this.logger.error({ ...this.id, err: error }, `the task has failed. ${next}`.trimEnd());

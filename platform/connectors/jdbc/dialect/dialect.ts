@@ -1,7 +1,7 @@
 // What the JDBC connectors ask of a database. A `Dialect` knows its SQL and does no IO; a `Session` is one connection. Each database has one file with both.
 
 import type { Schema } from "@blumfeld/connect";
-import { errorMessage } from "@blumfeld/core/base";
+import { errorMessage, type FailureClass } from "@blumfeld/core/base";
 import type { TimeZone } from "@blumfeld/core/java";
 import { likeRegExp } from "@blumfeld/core/java";
 import type { Instant } from "../base/instant.ts";
@@ -167,6 +167,10 @@ export class DatabaseError extends Error {
   constructor(refusal: Refusal, message: string, cause: unknown) {
     super(message, { cause });
     this.refusal = refusal;
+  }
+
+  get failureClass(): FailureClass | null {
+    return this.refusal === "away" ? "unavailable" : null;
   }
 }
 

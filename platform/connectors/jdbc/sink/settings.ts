@@ -130,7 +130,7 @@ export const sinkSettings = definePluginSettings({
   ...followSettings,
   "max.retries": pluginSetting(
     int(10, medium, atLeast(0)),
-    "How often the same records are tried again while the database is unavailable, before the task fails.",
+    "How often the same records are tried again while the database is unavailable, before the task fails. If it is not set, the task waits for the database.",
     display("Retries", "Maximum Retries", "SHORT"),
   ),
   "retry.backoff.ms": pluginSetting(

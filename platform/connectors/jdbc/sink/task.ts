@@ -8,7 +8,7 @@ import {
   type SinkTaskContext,
   type TopicPartition,
 } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
+import { isUnavailable, sleep, withFailureClass } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import type { CopyContext } from "../../base/copy-watch.ts";
 import { DatabaseError, type Session } from "../dialect/dialect.ts";
@@ -16,7 +16,7 @@ import { Follower, type FollowOptions } from "./follower.ts";
 import { KnownTables, type TableOptions } from "./tables.ts";
 import { type Refused, Writer, type WriterOptions } from "./writer.ts";
 
-type Context = Pick<SinkTaskContext, "connector" | "logger" | "report" | "signal"> & CopyContext;
+type Context = Pick<SinkTaskContext, "config" | "connector" | "logger" | "report" | "signal"> & CopyContext;
 
 /** What the settings of a sink ask for. Confluent's and Debezium's settings are both translated to this. */
 export interface SinkPlan
@@ -66,24 +66,26 @@ export class JdbcSinkTask implements SinkTask {
       this.#failures = 0;
     } catch (error) {
       await this.#disconnect();
-      if (!(error instanceof DatabaseError) || error.refusal !== "away") throw error;
+      if (!(error instanceof DatabaseError) || !isUnavailable(error)) throw error;
       await this.#waitFor(error);
     }
   }
 
   /**
-   * Called when the database cannot be reached. Waits, then throws a RetriableError, so that the worker tries again. After `max.retries` attempts it throws an
-   * error that fails the task.
+   * Called when the database cannot be reached. Waits, then throws a RetriableError, so that the worker tries again. If the user has set
+   * `max.retries`, it throws after these an error that fails the task.
    */
   async #waitFor(error: DatabaseError): Promise<never> {
     const { retriesMax, retryWaitMs, words } = this.#plan;
     this.#failures++;
-    if (this.#failures > retriesMax)
-      throw new Error(`the database is still unavailable after ${words.retries}=${retriesMax}: ${error.message}`, {
-        cause: error,
-      });
+    const hasLimit = Object.hasOwn(this.#context.config, words.retries);
+    if (hasLimit && this.#failures > retriesMax) {
+      const message = `the database is still unavailable after ${words.retries}=${retriesMax}: ${error.message}`;
+      throw withFailureClass(new Error(message, { cause: error }), "configuration");
+    }
+    const count = hasLimit ? ` (${this.#failures} of ${retriesMax} retries)` : "";
     await sleep(systemTimers, retryWaitMs, this.#context.signal);
-    throw new RetriableError(`cannot write now (${this.#failures} of ${retriesMax} retries): ${error.message}`, {
+    throw new RetriableError(`cannot write now${count}: ${error.message}`, {
       cause: error,
     });
   }

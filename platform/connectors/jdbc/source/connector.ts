@@ -1,7 +1,7 @@
 // The JDBC source connector: finds the tables, spreads them over the tasks, and looks for new and removed ones from time to time.
 
 import { type Config, type ConnectorContext, defineSource, type StartedConnector } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
+import { isUnavailable, sleep } from "@blumfeld/core/base";
 import { housekeepingInterval } from "@blumfeld/core/settings";
 import { systemTimers } from "@blumfeld/host/process";
 import { plainTable, quoteTable, type TableName } from "../base/table-name.ts";
@@ -70,7 +70,7 @@ class TableWatch implements StartedConnector {
         this.#tables = await this.#find();
         break;
       } catch (error) {
-        const isAway = error instanceof DatabaseError && error.refusal === "away";
+        const isAway = error instanceof DatabaseError && isUnavailable(error);
         if (!isAway || attempt >= settings.get("connection.attempts")) throw error;
         logger.warn({ error: error.message, attempt }, "cannot look for tables yet");
         await sleep(systemTimers, settings.get("connection.backoff.ms"), this.#ended.signal);

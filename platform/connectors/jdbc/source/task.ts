@@ -7,7 +7,7 @@ import {
   type SourceTask,
   type SourceTaskContext,
 } from "@blumfeld/connect";
-import { sleep } from "@blumfeld/core/base";
+import { isUnavailable, sleep } from "@blumfeld/core/base";
 import { utc } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
 import { zoneOf } from "../base/instant.ts";
@@ -97,7 +97,7 @@ class JdbcSourceTask implements SourceTask {
     } catch (error) {
       reader.forget();
       await this.#disconnect();
-      if (error instanceof DatabaseError && error.refusal === "away")
+      if (error instanceof DatabaseError && isUnavailable(error))
         throw new RetriableError(`cannot read ${reader.name} now: ${error.message}`, { cause: error });
       throw error;
     }

@@ -84,7 +84,8 @@ export class S3SourceTask implements SourceTask {
     } catch (error) {
       this.#records = null;
       if (this.#context.signal.aborted) return [];
-      if (records.length === 0) throw error instanceof RemoteStorageError ? new RetriableError(error.message) : error;
+      if (records.length === 0)
+        throw error instanceof RemoteStorageError ? new RetriableError(error.message, { cause: error }) : error;
       // Some records were read before the error. Return these first; the next call meets the same error again and
       // throws it.
     }

@@ -1,7 +1,7 @@
 // Reads the rules of a schema. ENCRYPT rules are executed. A schema with any other rule is refused, because the rule
 // would change or check its records.
 
-import { type FailureClass, failureClassOf } from "@blumfeld/core/base";
+import { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
 import { type Algorithm, algorithmOf, algorithms } from "../../keys/key-record.ts";
 import type { SchemaRule, StoredSchema } from "../registry-client.ts";
 
@@ -50,10 +50,11 @@ export function encryptRulesOf({ metadata, rules }: StoredSchema, direction: Dir
 /** For readers that never decrypt: throws a RuleError unless the schema's rules allow them to show ciphertext. */
 export function refuseRules(stored: StoredSchema, direction: "read"): void {
   const rule = encryptRulesOf(stored, direction).find(({ passesCiphertext }) => !passesCiphertext);
-  if (rule !== undefined)
-    throw rule.refusal(
-      'encrypts fields, which this service does not decrypt. Use a client with the key, or set the rule\'s onFailure to "ERROR,NONE" to get the ciphertext',
-    );
+  if (rule === undefined) return;
+  const refusal = rule.refusal(
+    'encrypts fields, which this service does not decrypt. Use a client with the key, or set the rule\'s onFailure to "ERROR,NONE" to get the ciphertext',
+  );
+  throw withFailureClass(refusal, "record");
 }
 
 const modeOf = ({ mode }: SchemaRule): string => (mode ?? "WRITEREAD").toUpperCase();
@@ -61,21 +62,26 @@ const modeOf = ({ mode }: SchemaRule): string => (mode ?? "WRITEREAD").toUpperCa
 function encryptRuleOf(rule: SchemaRule, params: Readonly<Record<string, string>>, direction: Direction): EncryptRule {
   const start = `messages of this schema cannot be ${direction === "write" ? "written" : "read"}: its rule ${rule.name} (${rule.type ?? "?"})`;
   const refusal = (problem: string, cause?: unknown) => new RuleError(`${start} ${problem}`, { cause });
+  // No setting of a reader helps with the schema that a record names, so the reader must be able to skip the record.
+  const unsupported = (problem: string) =>
+    withFailureClass(refusal(problem), direction === "read" ? "record" : "configuration");
   if (rule.type?.toUpperCase() !== "ENCRYPT" || (rule.kind ?? "TRANSFORM") !== "TRANSFORM")
-    throw refusal("is not supported. Use a client that executes rules, or a version of the schema without the rule");
+    throw unsupported(
+      "is not supported. Use a client that executes rules, or a version of the schema without the rule",
+    );
   const actionOf = (actions: string | undefined) =>
     actions
       ?.split(",")
       .at(direction === "write" ? 0 : -1)
       ?.trim();
   if ((actionOf(rule.onSuccess) || "NONE") !== "NONE")
-    throw refusal(`is not supported with onSuccess=${rule.onSuccess}`);
+    throw unsupported(`is not supported with onSuccess=${rule.onSuccess}`);
   const kekName = params["encrypt.kek.name"];
-  if (!kekName) throw refusal("is not supported without the parameter encrypt.kek.name");
+  if (!kekName) throw unsupported("is not supported without the parameter encrypt.kek.name");
   const { "encrypt.dek.algorithm": given = "AES256_GCM", "encrypt.dek.expiry.days": days = "0" } = params;
   const algorithm = algorithmOf(given);
-  if (algorithm === null) throw refusal(`has encrypt.dek.algorithm=${given}. Use ${algorithms.join(", ")}`);
-  if (!/^\d+$/.test(days)) throw refusal(`has encrypt.dek.expiry.days=${days}. Use an integer, or 0 for never`);
+  if (algorithm === null) throw unsupported(`has encrypt.dek.algorithm=${given}. Use ${algorithms.join(", ")}`);
+  if (!/^\d+$/.test(days)) throw unsupported(`has encrypt.dek.expiry.days=${days}. Use an integer, or 0 for never`);
   return {
     direction,
     tags: rule.tags ?? [],
