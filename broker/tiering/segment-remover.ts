@@ -64,6 +64,7 @@ export class SegmentRemover {
       },
       expiryNowMs(clock),
       clock.wallMs(),
+      clock.monotonicMs(),
     );
     // Some of the segments to delete still have records of delayed delivery that are not due yet. The broker first writes these records again at the log's end,
     // and deletes the segments at a later attempt.

@@ -27,7 +27,7 @@ export interface RemoteDeletions {
   readonly logStartOffset: Offset;
 }
 
-/** When a segment was first seen to have a timestamp from a wrong clock. It ages from then, as a local one does. */
+/** The monotonic time at which a segment was first seen to lie in the future. It ages from then, as a local one does. */
 const futureSeenMs = new WeakMap<RemoteSegment, number>();
 
 /** `nowMs` is the time of expiry, which is behind `wallMs` after a leap of the clock. */
@@ -36,15 +36,17 @@ export function remoteDeletions(
   log: RetainedLog,
   nowMs: number,
   wallMs = nowMs,
+  monotonicMs = wallMs,
 ): RemoteDeletions {
   const { aheadMsMax = Number.POSITIVE_INFINITY, epochs, retentionBytes, retentionMs } = log;
   for (const segment of remote.all()) {
     if (segment.maxTimestampMs <= wallMs + aheadMsMax) futureSeenMs.delete(segment);
-    else if (!futureSeenMs.has(segment)) futureSeenMs.set(segment, wallMs);
+    else if (!futureSeenMs.has(segment)) futureSeenMs.set(segment, monotonicMs);
   }
   const chain = remote.chain(log.logStartOffset, epochs);
-  const isOld = (segment: RemoteSegment): boolean =>
-    retentionMs >= 0 && nowMs - (futureSeenMs.get(segment) ?? segment.maxTimestampMs) > retentionMs;
+  const ageMsOf = (segment: RemoteSegment): number =>
+    futureSeenMs.has(segment) ? monotonicMs - futureSeenMs.get(segment)! : nowMs - segment.maxTimestampMs;
+  const isOld = (segment: RemoteSegment): boolean => retentionMs >= 0 && ageMsOf(segment) > retentionMs;
   const sizes = countedSizes(chain.segments, log);
   const remoteBytes = sum(sizes);
   let surplus = retentionBytes < 0 ? -1 : remoteBytes + log.localOnlyBytes(chain.endOffset) - retentionBytes;

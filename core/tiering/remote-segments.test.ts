@@ -144,3 +144,11 @@ test.each([
   const log = { ...plain, retentionMs: 5, aheadMsMax: 2 };
   expect(times.map((nowMs) => remoteDeletions(remote, log, nowMs).logStartOffset)).toEqual(starts);
 });
+
+test("a clock that was far behind and is partly corrected makes no remote segment old", () => {
+  const remote = three();
+  const log = { ...plain, retentionMs: 5, aheadMsMax: 0 };
+  const countAt = (wallMs: number, monotonicMs: number) =>
+    remoteDeletions(remote, log, wallMs, wallMs, monotonicMs).segments.length;
+  expect([countAt(-2000, 1), countAt(-1000, 6), countAt(-999, 7)]).toEqual([0, 0, 3]);
+});

@@ -34,7 +34,10 @@ export function cleanableRange(
   const dirty = closedSegments(state, firstDirtyOffset);
   if (config.minCompactionLagMs > 0) {
     const wallMs = Math.max(nowMs, state.environment.clock.wallMs());
-    const young = dirty.find((segment) => agesFromMs(segment, config, wallMs) > nowMs - config.minCompactionLagMs);
+    const monotonicMs = state.environment.clock.monotonicMs();
+    const young = dirty.find(
+      (segment) => agesFromMs(segment, config, wallMs, monotonicMs) > nowMs - config.minCompactionLagMs,
+    );
     if (young !== undefined) limit = Math.min(limit, young.baseOffset);
   }
   limit = Math.max(limit, firstDirtyOffset);

@@ -22,8 +22,9 @@ export interface RetentionActions {
 export function deleteOldSegments(state: LogState, nowMs: number, actions: RetentionActions): SegmentDeletion[] {
   state.waitingFloor.wantedOffset = 0;
   const wallMs = Math.max(nowMs, state.environment.clock.wallMs());
+  const monotonicMs = state.environment.clock.monotonicMs();
   // All segments that were written under a fast clock begin to age now, not each when it has become the oldest.
-  for (const segment of state.segments) lastWriteMs(segment, wallMs);
+  for (const segment of state.segments) lastWriteMs(segment, wallMs, monotonicMs);
   const deletions = deletePrefix(state, "log-start-offset", actions, (_segment, end, isLast) => {
     return !isLast && end <= state.logStartOffset;
   });
@@ -34,7 +35,7 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   if (!state.config.cleanupPolicy.delete && !isLocal) return deletions;
   const { retentionBytes, retentionMs } = isLocal ? localRetention(state.config) : state.config;
   const isOld = (segment: Segment): boolean =>
-    retentionMs >= 0 && nowMs - agesFromMs(segment, state.config, wallMs) > retentionMs;
+    retentionMs >= 0 && nowMs - agesFromMs(segment, state.config, wallMs, monotonicMs) > retentionMs;
   // Only closed segments are copied to remote storage. Without a roll, the last segment of an idle topic would stay on the broker's disk forever.
   if (isLocal && state.active.sizeBytes > 0 && isOld(state.active)) actions.roll();
   if (retentionBytes >= 0) {

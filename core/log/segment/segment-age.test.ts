@@ -1,6 +1,8 @@
 import { asClient, logWorld, plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
 import { expect, test } from "vitest";
 import type { LogConfig } from "../index.ts";
+import type { Segment } from "./segment.ts";
+import { lastWriteMs } from "./segment-age.ts";
 
 const yearMs = 365 * 86_400_000;
 
@@ -55,4 +57,9 @@ test("future timestamps that the topic allows still count", () => {
   const { startOffsetAt, writeAt } = newLog({ messageTimestampAfterMsMax: yearMs });
   writeAt(0, yearMs);
   expect([0, 5000, yearMs + 1001].map(startOffsetAt)).toEqual([0, 0, 1]);
+});
+
+test("a clock that was far behind and is partly corrected makes nothing old", () => {
+  const segment = { modifiedMs: 3 * yearMs } as Segment;
+  expect([lastWriteMs(segment, yearMs, 10), lastWriteMs(segment, 2 * yearMs, 15)]).toEqual([yearMs, 2 * yearMs - 5]);
 });
