@@ -111,10 +111,21 @@ export class HostedSharePartition {
       }
     }
     this.state = new SharePartition(state, start);
-    this.state.moveStart(log.logStartOffset);
+    this.followLogStart(this.state);
     // Adds the dead letters that the previous leader had not written, or had not recorded as written.
     this.deadLetters.add(this.state.deadLetters(this.limits));
     this.wake();
+  }
+
+  /** Passes over the records that the log has deleted. The protocol cannot tell the members, so the broker warns. */
+  followLogStart(state: SharePartition): void {
+    const logStartOffset = this.partition.log?.logStartOffset ?? 0;
+    const lostCount = state.moveStart(logStartOffset);
+    if (lostCount === 0) return;
+    this.parts.logger.warn(
+      { group: this.key.groupId, partition: this.partition.name, lostCount, logStartOffset },
+      `up to ${lostCount} records were deleted before the share group had processed them; raise the topic's retention, or add members`,
+    );
   }
 
   /** Resolves with the start offset for a group that has not consumed anything from this partition yet. */

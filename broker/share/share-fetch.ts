@@ -208,7 +208,7 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
     share.wasLookedAt = true;
     if (hosted.isBusy) return null;
     const { partition, state } = hosted;
-    state.moveStart(partition.log?.logStartOffset ?? 0);
+    hosted.followLogStart(state);
     if (!state.canAcquire(hosted.limits)) return null;
     const fetch = new FetchItem(share.topic, share.item.topicId, share.item.partition);
     fetch.partition = partition;

@@ -174,3 +174,9 @@ test("a write that is tried again says what others have finished meanwhile", () 
   share.confirm(first);
   expect(share.progress()).toEqual({ startOffset: 2, deliveryCompleteCount: 0 });
 });
+
+test("counts the records that the log has deleted before they were finished", () => {
+  const finished = { firstOffset: 12, lastOffset: 15, deliveryState: deliveryStates.archived, deliveryCount: 1 };
+  const share = new SharePartition({ batches: [finished] }, 10);
+  expect([10, 13, 16, 20, 20].map((offset) => share.moveStart(offset))).toEqual([0, 2, 0, 4, 0]);
+});

@@ -323,9 +323,12 @@ export class SharePartition {
     return ranges;
   }
 
-  /** Call this when the log start offset has moved: records below it are gone. */
-  moveStart(logStartOffset: number): void {
-    this.runs.dropBefore(logStartOffset);
+  /** Call this when the log start offset has moved: records below it are gone. Returns how many were not finished. */
+  moveStart(logStartOffset: number): number {
+    const { runs } = this;
+    const doneCount = runs.start + runs.finishedCount;
+    runs.dropBefore(logStartOffset);
+    return runs.start + runs.finishedCount - doneCount;
   }
 
   // --- persisting ------------------------------------------------------------------------------
