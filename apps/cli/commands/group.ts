@@ -2,6 +2,7 @@
 
 import type { Admin, ListedGroup } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
+import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import { byPartition } from "@blumfeld/operations/groups/offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -200,7 +201,11 @@ async function describe(io: CliIo, name: string, flags: ConnectionFlags): Promis
 }
 
 async function remove(io: CliIo, names: readonly string[], flags: ConnectionFlags): Promise<void> {
-  const results = await withAdmin(io, flags, (admin) => admin.deleteGroups(names));
+  const results = await withAdmin(io, flags, async (admin) => {
+    const deleted = await admin.deleteGroups(names);
+    for (const warning of await offsetCopyWarnings(admin, names)) io.error(warning);
+    return deleted;
+  });
   const groups = results.map(({ groupId, error }) => ({ groupId, error: error?.message ?? null }));
   report(io, flags, { groups }, () =>
     groups.map(({ groupId, error }) => `${groupId}: ${error ?? "deleted"}\n`).join(""),

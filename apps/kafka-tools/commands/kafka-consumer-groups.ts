@@ -2,6 +2,7 @@
 
 import type { Admin, GroupDescription, GroupMember, GroupOffset } from "@blumfeld/client";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
+import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import { byPartition, offsetsAt, type Place } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { undoGroupPrefix } from "@blumfeld/operations/groups/undo";
@@ -249,6 +250,7 @@ async function describeState(io: CliIo, admin: Admin, group: GroupDescription, i
 
 async function remove(io: CliIo, admin: Admin, groupIds: readonly string[]): Promise<void> {
   const results = await admin.deleteGroups(groupIds);
+  for (const warning of await offsetCopyWarnings(admin, groupIds)) io.error(warning);
   const failed = results.filter(({ error }) => error !== null);
   const done = results.filter(({ error }) => error === null).map(({ groupId }) => `'${groupId}'`);
   if (failed.length === 0)
@@ -265,6 +267,7 @@ async function remove(io: CliIo, admin: Admin, groupIds: readonly string[]): Pro
 async function deleteOffsets(io: CliIo, admin: Admin, groupId: string, flags: GroupsFlags): Promise<void> {
   const places = await scopeOf(admin, flags, []);
   const results = await admin.deleteGroupOffsets(groupId, places);
+  for (const warning of await offsetCopyWarnings(admin, [groupId])) io.error(warning);
   const failed = results.filter(({ error }) => error !== null);
   io.out(
     failed.length === 0

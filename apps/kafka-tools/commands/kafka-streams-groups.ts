@@ -1,6 +1,8 @@
 // `kafka-streams-groups`: lists, describes, resets and deletes groups of Kafka Streams applications.
+
 import type { Admin, StreamsGroupDescription } from "@blumfeld/client";
 import { offsetCopiesTopic } from "@blumfeld/core/model";
+import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import { byPartition, type Place } from "@blumfeld/operations/groups/offsets";
 import { planOffsets } from "@blumfeld/operations/groups/plan-offsets";
 import { collect } from "@blumfeld/terminal/connection/flags";
@@ -188,6 +190,7 @@ async function deleteOffsets(
   const widthOf = (title: string): number => (title === "PARTITION" ? 10 : 15);
   table(io, ["TOPIC", "PARTITION", "STATUS"], rows, widthOf, new Set(["TOPIC"]));
   if (failed !== undefined) throw failed.error!;
+  for (const warning of await offsetCopyWarnings(admin, [group.groupId])) io.error(warning);
 }
 
 async function remove(
@@ -201,7 +204,11 @@ async function remove(
     if (error !== null) throw error;
   const names = `('${groups.map(({ groupId }) => groupId).join("', '")}')`;
   io.out(`Deletion of requested streams groups ${names} was successful.\n`);
-  if (flags.deleteAllInternalTopics !== true) return;
+  if (flags.deleteAllInternalTopics !== true) {
+    const groupIds = groups.map(({ groupId }) => groupId);
+    for (const warning of await offsetCopyWarnings(admin, groupIds)) io.error(warning);
+    return;
+  }
   const topics = await allInternalTopics(admin, groups);
   if (topics.length === 0) return;
   for (const { error } of await admin.deleteTopics(topics)) if (error !== null) throw error;
