@@ -36,7 +36,8 @@ export async function topicAheadMsMax(admin: TopicSettingsAdmin, topic: string):
 export interface TimestampLimitsOptions {
   readonly aheadMsMaxOf: (topic: string) => Promise<number>;
   readonly wallMs: () => number;
-  readonly warn: (message: string) => void;
+  /** The record waits for this, so that a notice is stored first. */
+  readonly warn: (message: string) => Promise<void> | void;
 }
 
 export class TimestampLimits {
@@ -62,10 +63,10 @@ export class TimestampLimits {
     const aheadMsMax = await this.#limitOf(topic, nowMs);
     if (timestamp <= nowMs + aheadMsMax) return timestamp;
     if (Math.abs(nowMs - this.#warnedMs) >= warningIntervalMs) {
-      this.#warnedMs = nowMs;
-      this.#options.warn(
+      await this.#options.warn(
         `the timestamp ${timestamp} of a record for ${topic} is more than ${aheadMsMax} ms ahead of the clock, so such records are written with the present time; check the clocks of this machine and of the producers, or raise the topic's ${aheadSetting}`,
       );
+      this.#warnedMs = nowMs;
     }
     return nowMs;
   }

@@ -277,6 +277,10 @@ export interface SinkTransaction {
   open(): Promise<number | null>;
   /** Commits all rows that the job's sinks have prepared, together with the number of the checkpoint. */
   commit(checkpoint: number): Promise<void>;
+  /** For a system that may forget the number: describes the prepared rows, for `wasCommitted`. */
+  receipt?(): string;
+  /** Asked about an interrupted commit if `open` has found no number. Null: the checkpoint was stored without a receipt. */
+  wasCommitted?(receipt: string | null): Promise<boolean>;
 }
 
 export interface LookUp {

@@ -30,6 +30,7 @@ const kinds = {
   notices: 10,
   skips: 11,
   limitsWatermarks: 12,
+  receipt: 13,
 } as const;
 
 /** After this many bytes, the writes of a checkpoint bypass the store's log, so that the disk gets them only once. */
@@ -163,6 +164,15 @@ export class Checkpoints {
 
   limitWatermarks(): void {
     this.#store.write([{ key: keyOf(kinds.limitsWatermarks), value: Buffer.of(1) }]);
+  }
+
+  /** What the sinks' transaction has said about the rows of the held checkpoint. */
+  get receipt(): string | null {
+    return this.#store.get(keyOf(kinds.receipt))?.toString() ?? null;
+  }
+
+  set receipt(text: string) {
+    this.#store.write([{ key: keyOf(kinds.receipt), value: Buffer.from(text) }]);
   }
 
   /** Stores what the next process needs to plan the job again. */

@@ -46,11 +46,17 @@ export class JobSinks {
 
   async #settle(transaction: SinkTransaction, signal: AbortSignal): Promise<void> {
     const committed = await unlessAborted(transaction.open(), signal);
-    await this.#checkpoints.recover(committed);
+    await this.#checkpoints.recover(committed ?? (await unlessAborted(this.#forgottenNumber(transaction), signal)));
     const { last } = this.#checkpoints;
     // The Kafka cluster still has the checkpoint number of an earlier job with the same name. It is overwritten, because it could be taken for the number of a
     // checkpoint of this job.
     if (committed !== null && committed !== last) await unlessAborted(transaction.commit(last), signal);
+  }
+
+  /** The number of the held checkpoint if it was committed, although the other system has no number any more. */
+  async #forgottenNumber(transaction: SinkTransaction): Promise<number | null> {
+    const held = this.#checkpoints.heldNumber();
+    return held !== null && (await transaction.wasCommitted?.(this.#checkpoints.receipt)) ? held : null;
   }
 
   /** Returns null if all sinks take more rows now, otherwise a promise that resolves when they do. */
@@ -87,6 +93,7 @@ export class JobSinks {
       await checkpoints.save(checkpoint);
       await checkpoints.flush();
     } else {
+      if (this.#transaction.receipt) checkpoints.receipt = this.#transaction.receipt();
       await checkpoints.hold(checkpoint);
       await checkpoints.flush();
       await this.#transaction.commit(checkpoint.number);

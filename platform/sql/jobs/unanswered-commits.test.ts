@@ -13,6 +13,7 @@ class Log {
   readonly rows: Row[] = [];
   #checkpoint: number | null = null;
   #isAnswerLost = true;
+  isForgetful = false;
 
   readonly connector: Connector = {
     name: "log",
@@ -33,7 +34,9 @@ class Log {
     sink: () => {
       const written: Row[] = [];
       const transaction: SinkTransaction = {
-        open: async () => this.#checkpoint,
+        open: async () => (this.isForgetful ? null : this.#checkpoint),
+        receipt: () => String(written.at(-1)),
+        wasCommitted: async (receipt) => this.rows.map(String).includes(receipt!),
         commit: async (checkpoint) => {
           this.rows.push(...written.splice(0));
           this.#checkpoint = checkpoint;
@@ -57,8 +60,9 @@ class Log {
   };
 }
 
-test("the job that continues from its last checkpoint repeats no rows", async () => {
+test.each([false, true])("the job that continues repeats no rows (the number has expired: %s)", async (isForgetful) => {
   const log = new Log();
+  log.isForgetful = isForgetful;
   const engine = new SqlEngine({ directory: "state", disk: new MemoryDisk() }, [log.connector]);
   const runner = engine.openRunner(new Map([["restart-strategy.type", "none"]]));
   try {

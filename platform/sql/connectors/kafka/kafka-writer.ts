@@ -2,12 +2,21 @@
 // of all tables become visible together at each checkpoint. The same transaction also stores the checkpoint's number. Besides records, a Kafka transaction can
 // only contain committed offsets, so the number is stored as the committed offset of a consumer group that exists only for this.
 
-import { Admin, Producer, type ProducerRecord, type Transaction } from "@blumfeld/client";
+import {
+  Admin,
+  Consumer,
+  type PartitionOffset,
+  Producer,
+  type ProducerRecord,
+  type Transaction,
+} from "@blumfeld/client";
 import { mebibyte } from "@blumfeld/core/base";
 import { checkpointCommitMetadata } from "@blumfeld/core/model";
 import type { ConnectorHost, SinkTransaction } from "../connector.ts";
-import { adminOptionsOf, producerOptionsOf } from "./cluster-login.ts";
+import { adminOptionsOf, consumerOptionsOf, producerOptionsOf } from "./cluster-login.ts";
 import { ClusterWatch } from "./cluster-watch.ts";
+import { RecordTimes } from "./record-times.ts";
+import { outcomeOf } from "./transaction-outcome.ts";
 
 export interface KafkaWriterOptions {
   readonly properties: ReadonlyMap<string, string>;
@@ -15,7 +24,7 @@ export interface KafkaWriterOptions {
   readonly transactionalId: string | null;
   /** The checkpoint's number is stored as the committed offset of a consumer group, for partition 0 of this topic. */
   readonly topic: string;
-  readonly host: Pick<ConnectorHost, "login" | "timers" | "warn">;
+  readonly host: Pick<ConnectorHost, "login" | "notices" | "now" | "timers" | "warn">;
 }
 
 /** Roughly how many bytes of memory a record takes, besides its key and value. */
@@ -44,10 +53,14 @@ export class KafkaWriter implements SinkTransaction {
   #room: Promise<void> | null = null;
   #failure: unknown = null;
   #users = 0;
+  /** The record of the open transaction that was acknowledged last. */
+  #lastWritten: PartitionOffset | null = null;
+  readonly #times: RecordTimes;
 
   constructor(options: KafkaWriterOptions) {
     this.#options = options;
     this.#watch = new ClusterWatch(options.properties, options.host);
+    this.#times = new RecordTimes(options.properties, options.host);
     const client = producerOptionsOf(options.properties, options.host.login);
     this.#producer = new Producer(
       options.transactionalId === null
@@ -75,6 +88,34 @@ export class KafkaWriter implements SinkTransaction {
     if (found === undefined) return null;
     if (found.error !== null) throw found.error;
     return found.offset < 0 ? null : found.offset;
+  }
+
+  receipt(): string {
+    return JSON.stringify(this.#lastWritten);
+  }
+
+  async wasCommitted(receipt: string | null): Promise<boolean> {
+    const { host, properties, topic } = this.#options;
+    if (receipt !== null) {
+      const record = JSON.parse(receipt) as PartitionOffset | null;
+      // A transaction without records can be repeated.
+      if (record === null) return false;
+      const options = {
+        ...consumerOptionsOf(properties, host.login),
+        groupId: undefined,
+        autoOffsetReset: "none",
+      } as const;
+      await using committed = new Consumer({ ...options, isolationLevel: "read_committed" });
+      await using uncommitted = new Consumer({ ...options, isolationLevel: "read_uncommitted" });
+      const outcome = await outcomeOf(record, { committed, uncommitted });
+      if (outcome !== "unknown") return outcome === "committed";
+    }
+    await host.notices?.raise({
+      subject: "interrupted-commit",
+      kind: "doubtful",
+      text: `The job was interrupted in a commit to ${topic}. The cluster has no checkpoint number, and the commit's records are deleted or may not be read. The rows of that checkpoint are written again, so readers may get them twice.`,
+    });
+    return false;
   }
 
   async partitionCount(topic: string): Promise<number> {
@@ -126,6 +167,7 @@ export class KafkaWriter implements SinkTransaction {
       group,
     );
     await transaction.commit();
+    this.#lastWritten = null;
     this.#transaction = null;
   }
 
@@ -153,7 +195,14 @@ export class KafkaWriter implements SinkTransaction {
     const to = isTransactional ? this.#openTransaction() : this.#producer;
     const topics = this.#options.topic === "" ? [] : [this.#options.topic];
     const sent: Promise<unknown> = this.#watch
-      .during(to.send(records), topics)
+      .during(
+        this.#times.send(records, (accepted) => to.send(accepted)),
+        topics,
+      )
+      .then((written) => {
+        const { offset, partition, topic } = written.at(-1)!;
+        this.#lastWritten = { topic, partition, offset };
+      })
       .catch((error: unknown) => {
         this.#failure ??= error;
       })

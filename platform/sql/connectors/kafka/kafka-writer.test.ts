@@ -1,0 +1,60 @@
+// Tests what a writer does about times from the future, and about commits whose number the cluster has forgotten.
+import { originalTimestampHeader } from "@blumfeld/client";
+import { systemTimers } from "@blumfeld/host/process";
+import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { KafkaWriter } from "./kafka-writer.ts";
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startCluster();
+});
+afterAll(() => cluster.close());
+
+async function openWriter(topic: string) {
+  await cluster.admin().createTopics([{ name: topic }]);
+  const raise = vi.fn(async () => {});
+  const host = { timers: systemTimers, now: () => 5000, notices: { raise, withdraw: raise, list: () => [] } };
+  const properties = new Map([
+    ["bootstrap.servers", String(cluster.bootstrapServers)],
+    ["group.id", "readers"],
+  ]);
+  const writer = new KafkaWriter({ properties, transactionalId: topic, topic, host });
+  onTestFinished(() => writer.close());
+  await writer.open();
+  return { raise, writer };
+}
+
+test.each([
+  ["committed", true, 0],
+  ["aborted", false, 0],
+  ["empty", false, 0],
+  ["deleted", false, 1],
+  ["recreated", false, 1],
+  ["without-receipt", false, 1],
+])("a transaction that is %s counts: %s, with %i notices", async (topic, wanted, noticeCount) => {
+  const { writer: earlier } = await openWriter(topic);
+  earlier.send({ topic, value: "a" });
+  await earlier.flush();
+  if (topic === "empty") await earlier.commit(1);
+  const receipt = topic === "without-receipt" ? null : earlier.receipt();
+  await (topic === "aborted" ? earlier.close() : earlier.commit(2));
+  if (topic === "deleted") await cluster.admin().deleteRecords([{ topic, partition: 0, beforeOffset: 1 }]);
+  if (topic === "recreated") await cluster.admin().deleteTopics([topic]);
+  const { raise, writer } = await openWriter(topic);
+  expect([await writer.wasCommitted(receipt), raise.mock.calls.length]).toEqual([wanted, noticeCount]);
+});
+
+test("a time that the topic would refuse is replaced with a notice, and the records keep their order", async () => {
+  const topic = "times";
+  const { raise, writer } = await openWriter(topic);
+  for (const timestamp of [9e12, 7]) writer.sendNow([{ topic, value: "a", timestamp }]);
+  await writer.flush();
+  await writer.commit(1);
+  const consumer = cluster.consumer();
+  consumer.assign([{ topic, partition: 0, startAt: 0 }]);
+  const read: unknown[] = [];
+  for await (const message of consumer.messages({ until: [{ topic, partition: 0, offset: 2 }] }))
+    read.push(message.timestamp, message.header(originalTimestampHeader)?.toString());
+  expect([read, raise.mock.calls.length]).toEqual([[5000, "9000000000000", 7, undefined], 1]);
+});
