@@ -87,7 +87,7 @@ export {
   type ProduceEvent,
   type RequestEvent,
 } from "./base/diagnostics.ts";
-export { type ClientErrorCode, KafkaError, type Recovery } from "./base/errors.ts";
+export { type ClientErrorCode, isRefusedRecord, KafkaError, type Recovery } from "./base/errors.ts";
 export type { OffsetAnswer } from "./base/offset-lookup.ts";
 export type {
   Bytes,

@@ -155,6 +155,18 @@ export class KafkaError extends Error {
   }
 }
 
+/** CLIENT_INVALID_ARGUMENT is not among these, because it may be about a partition that exists later. */
+const recordCodes: ReadonlySet<string> = new Set([
+  "CLIENT_RECORD_TOO_LARGE",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+]);
+
+/** Whether a producer's record was refused for what it contains, so that the next one may be accepted. */
+export const isRefusedRecord = ({ code }: KafkaError): boolean => recordCodes.has(code);
+
 function stepFor(code: ErrorName | ClientErrorCode): string {
   return code in clientErrors ? clientErrors[code as ClientErrorCode][1] : nextSteps[code as ErrorName];
 }

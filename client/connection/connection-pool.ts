@@ -30,6 +30,9 @@ interface ClusterCheck {
   onMisrouted(error: KafkaError): void;
 }
 
+/** A broker that restarts quickly causes fewer failures in a row than this, and so no warning. */
+const failuresToWarn = 8;
+
 export class ConnectionPool {
   readonly #context: ClientContext;
   readonly #slots = new Map<string, Slot>();
@@ -39,6 +42,8 @@ export class ConnectionPool {
   /** For each broker that throttles this client, by its address: the time when it reads requests again. */
   readonly #throttledUntilMs = new Map<string, number>();
   readonly #check: ClusterCheck | null;
+  /** The addresses of the brokers whose present outage was logged. */
+  readonly #reported = new Set<string>();
   #closed = false;
 
   /** `onWaiting` is called whenever a connection begins to wait for its broker. */
@@ -179,6 +184,7 @@ export class ConnectionPool {
 
   async #open(slot: Slot): Promise<BrokerConnection> {
     const { options, logger } = this.#context;
+    const place = `${slot.address.host}:${slot.address.port}`;
     const timeoutMsMax = Math.max(options.connectTimeoutMs, options.connectTimeoutMsMax);
     const connectTimeoutMs = backoffMs(options.connectTimeoutMs, timeoutMsMax, slot.failures);
     try {
@@ -208,12 +214,17 @@ export class ConnectionPool {
         throw clientError("CLIENT_CLOSED", "the client is closed");
       }
       slot.connection = connection;
+      if (this.#reported.delete(place)) logger.info({ broker: place }, "the broker can be reached again");
       slot.failures = 0;
       slot.notBeforeMs = 0;
       this.#watchIdle(slot, connection);
       return connection;
     } catch (error) {
       this.#failed(slot);
+      if (slot.failures >= failuresToWarn && !this.#reported.has(place)) {
+        this.#reported.add(place);
+        logger.warn({ broker: place, error: String(error) }, "a broker cannot be reached, and the client keeps trying");
+      }
       if (error instanceof KafkaError && error.code === "REBOOTSTRAP_REQUIRED") this.#check?.onMisrouted(error);
       throw error;
     }

@@ -7,7 +7,7 @@
 //
 // A held query has a new application that is paused, so its stores still answer pull queries. A query that is down has
 // no application. PAUSE only pauses the application, and changes none of these states.
-import { backoffMs, sleep, unlessAborted, within } from "@blumfeld/core/base";
+import { backoffMs, isUnavailable, sleep, unlessAborted, within } from "@blumfeld/core/base";
 import { HttpError } from "@blumfeld/service";
 import type { QueryFacts, QueryState } from "../../api/index.ts";
 import { errorText, SqlError } from "../../base/errors.ts";
@@ -167,7 +167,8 @@ export class QueryRunner {
       } catch (error) {
         // Neither is a failure: the query was stopped, or has to restart at once with a new definition or new topics.
         if (signal.aborted || isOfChangedTopic(error)) continue;
-        if (clock.monotonicMs() - holdEndMs > recoveredMs) failures = 0;
+        // The delay does not grow in an outage, so that the query goes on soon after its end.
+        if (isUnavailable(error) || clock.monotonicMs() - holdEndMs > recoveredMs) failures = 0;
         const delayMs = backoffMs(backoffMsMin, backoffMsMax, failures);
         failures++;
         this.#onFailure(error, delayMs);

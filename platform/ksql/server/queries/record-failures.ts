@@ -1,6 +1,8 @@
 // Decides what a persistent query does with a record that it cannot read, process or write. It skips the record and
 // raises a notice, or it fails and remembers the record, so that a user can look at it and have it skipped.
+
 import { createHash } from "node:crypto";
+import { isRefusedRecord, KafkaError } from "@blumfeld/client";
 import { isRecordsFault } from "@blumfeld/core/base";
 import { RegistryCallError, type RegistryClient } from "@blumfeld/registry/client";
 import type { ErrorDecision, FailedRecord, StreamsOptions, UnreadableRecord } from "@blumfeld/streams";
@@ -28,15 +30,14 @@ export interface RecordFailuresOptions {
   readonly skips: readonly string[];
 }
 
-/** With these error codes, a broker refuses only one record, and would accept the next. */
-const singleRecordCodes = /TOO_LARGE|INVALID_TIMESTAMP|INVALID_RECORD|CORRUPT_MESSAGE/;
-
 /**
- * Whether an error comes from the registry. What that refuses, such as an incompatible schema, it refuses for all
- * records, so skipping one would not help.
+ * Whether the next record may succeed. All results of a query have one schema, so what the registry refuses, such as an
+ * incompatible schema, it refuses for all of them.
  */
-const isRegistryError = (error: unknown): boolean =>
-  error instanceof RegistryCallError || (error instanceof Error && isRegistryError(error.cause));
+function maySkip(error: unknown): boolean {
+  if (!isRecordsFault(error) || error instanceof RegistryCallError) return false;
+  return !(error instanceof Error) || maySkip(error.cause);
+}
 
 type Failure = UnreadableRecord | FailedRecord;
 
@@ -86,7 +87,7 @@ export class RecordFailures {
   #onUnprocessed(record: FailedRecord): ErrorDecision {
     const { report, settings } = this.#options;
     const { error, processor } = record;
-    if (isRegistryError(error)) return "fail";
+    if (!maySkip(error)) return "fail";
     if (error instanceof UnwritableRecord) return this.#onUnwritten(record);
     report.logUnprocessed(processor, placeOf(record), error);
     const mustFail = error instanceof InvalidTime || settings.get("blumfeld.ksql.fail.on.processing.error");
@@ -98,8 +99,8 @@ export class RecordFailures {
     const { report, settings } = this.#options;
     const { error } = record;
     report.logUnwritten(error);
-    const { code, name } = (error ?? {}) as { readonly code?: string; readonly name?: string };
-    if (isRegistryError(error) || (name === "KafkaError" && !singleRecordCodes.test(code ?? ""))) return "fail";
+    const isOfTopic = error instanceof KafkaError && !isRefusedRecord(error) && error.code !== "CORRUPT_MESSAGE";
+    if (isOfTopic || !maySkip(error)) return "fail";
     return this.#failOrSkip(record, "unwritable", { mustFail: settings.get("ksql.fail.on.production.error") });
   }
 
