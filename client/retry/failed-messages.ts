@@ -84,6 +84,10 @@ export class FailedMessages {
           error ? [] : [name],
         ),
       );
+      await this.#warnOfLostOffsets(
+        admin,
+        retryTopics.filter((name) => known.has(name)),
+      );
       const missing = wanted.filter(({ name }) => !known.has(name));
       const created = missing.length === 0 ? [] : await admin.createTopics(missing);
       for (const { error } of created) if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") throw error;
@@ -91,6 +95,25 @@ export class FailedMessages {
       await admin.close();
     }
     return retryTopics;
+  }
+
+  /** Only this group writes to its retry topics. So if they have had messages, the group is not new. */
+  async #warnOfLostOffsets(admin: Admin, retryTopics: readonly string[]): Promise<void> {
+    if (retryTopics.length === 0) return;
+    const groupId = this.#groupId;
+    try {
+      const places = (await admin.describeTopics([...retryTopics])).flatMap(({ name, partitions }) =>
+        partitions.map(({ partition }) => ({ topic: name, partition, spec: "latest" as const })),
+      );
+      if (places.length === 0 || !(await admin.listOffsets(places)).some(({ offset }) => offset > 0)) return;
+      if ((await admin.listGroupOffsets(groupId)).some(({ offset }) => offset >= 0)) return;
+      this.#logger.warn(
+        { groupId },
+        `the group ${groupId} has run before but has no offsets, so messages may be repeated or skipped; if they have expired, raise the brokers' offsets.retention.minutes`,
+      );
+    } catch (error) {
+      this.#logger.info({ groupId, error: thrownMessage(error) }, "the group's offsets could not be checked");
+    }
   }
 
   /** Gives a message from a retry topic the timestamp that it had at its first attempt. */
