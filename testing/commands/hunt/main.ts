@@ -54,6 +54,7 @@ const fresh = [
 ];
 const overdue = [
   ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
+  onFreshSeed("world-round", "world", 900),
   // Only a long run demands that every rare branch is reached. It uses both cores.
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
     onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),

@@ -99,8 +99,8 @@ export const killTests: readonly KillTest[] = [
   {
     name: "world",
     folders: ["platform/service", "platform/connect", "platform/mqtt", "apps/cli/services", "testing/commands/world"],
-    short: "world --events minutes,crash,abort",
-    full: "world --long --events minutes,crash,abort,kill,freeze,grow,expire,password",
+    short: "world --events days,crash",
+    full: "world --long --events days,tear,abort,freeze,grow,lose,password",
     ciSeed: 1,
     seconds: 80,
     isAlone: true,

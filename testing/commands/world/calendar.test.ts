@@ -38,6 +38,20 @@ test("as many rounds as a part has states reach every cell", () => {
   ]);
 });
 
+test("the first rounds of consecutive seeds reach every cell", () => {
+  const coverage = new Coverage(parts, names);
+  const steps = [7, 8, 9].flatMap((seed) => threeRounds(seed).slice(0, events.length));
+  for (const step of steps) for (const { name } of parts) coverage.count(step, name);
+  expect(coverage.summary()).toBe("6 steps, 8 of 8 cells");
+});
+
+test("the upgrades meet every state before the rounds begin", () => {
+  const drawn = calendar(1, parts, [events[0]!, { ...events[1]!, needsRelease: true }], 3);
+  const steps = Array.from({ length: 5 }, () => drawn.next().value);
+  expect(steps.map(({ needsRelease }) => needsRelease)).toEqual([true, true, true, false, false]);
+  expect(new Set(steps.slice(0, 3).map(({ states }) => states.get("sink"))).size).toBe(3);
+});
+
 test("time passes by just less and just more than the retention of offsets", () => {
   expect(durationsBetween(7 * dayMs, 8 * dayMs).map((ms) => ms / dayMs)).toEqual([6.65, 7.35]);
 });

@@ -4,7 +4,10 @@ import type { Choose, Occurrence, WorldEvent } from "./events/event.ts";
 import type { Part, State } from "./parts/part.ts";
 
 export interface Step extends Occurrence {
+  /** From 1 on. */
+  readonly number: number;
   readonly event: string;
+  readonly needsRelease: boolean;
   /** Whether orders are still being processed when the event begins. */
   readonly isBusy: boolean;
   /** By the part's name. */
@@ -12,36 +15,51 @@ export interface Step extends Occurrence {
   readonly endsRound: boolean;
 }
 
+/** So many consecutive seeds continue the turns of the states, so that their tables add up as those of rounds do. */
+const seedFamilySize = 100;
+
 export type Named = Pick<Part, "name" | "holds">;
 
 export const statesOf = (part: Named): State[] => ["running", ...part.holds];
 
 /**
  * A round has every event once. All rounds have the same order, so that their costs can be compared. From round to round
- * each part meets an event in its next state, so a few rounds reach every combination.
+ * each part meets an event in its next state, so a few rounds reach every combination. An event that needs the
+ * last release begins a world, so it has all its `roundCount` steps first, and leaves one world to the rounds.
  */
 export function* calendar(
   seed: number,
   parts: readonly Named[],
   events: readonly WorldEvent[],
+  roundCount = 1,
 ): Generator<Step, never> {
   const random = seededRandom(seed);
   const choose: Choose = (items) => items[random.below(items.length)]!;
+  const ofFamily = seededRandom(Math.floor(seed / seedFamilySize));
   const slots = events
-    .map((event) => ({ event, rank: random.uint32(), turns: parts.map(() => random.uint32()) }))
+    .map((event) => ({ event, rank: random.uint32(), turns: parts.map(() => ofFamily.uint32() + seed) }))
     .sort((one, other) => one.rank - other.rank);
-  for (let round = 0; ; round++)
-    for (const slot of slots) {
-      const states = parts.map((part, index) => {
-        const all = statesOf(part);
-        return [part.name, all[(slot.turns[index]! + round) % all.length]!] as const;
-      });
-      yield {
-        ...slot.event.draw(choose),
-        event: slot.event.name,
-        isBusy: choose([true, false]),
-        states: new Map(states),
-        endsRound: slot === slots.at(-1),
-      };
-    }
+  const openings = slots.filter(({ event }) => event.needsRelease);
+  const others = slots.filter(({ event }) => !event.needsRelease);
+  let number = 0;
+
+  function stepOf(slot: (typeof slots)[number], round: number): Step {
+    const states = parts.map((part, index) => {
+      const all = statesOf(part);
+      return [part.name, all[(slot.turns[index]! + round) % all.length]!] as const;
+    });
+    return {
+      ...slot.event.draw(choose),
+      number: ++number,
+      event: slot.event.name,
+      needsRelease: openings.includes(slot),
+      isBusy: choose([true, false]),
+      states: new Map(states),
+      endsRound: slot === others.at(-1),
+    };
+  }
+
+  for (let round = 0; round < roundCount || others.length === 0; round++)
+    for (const slot of openings) yield stepOf(slot, round);
+  for (let round = 0; ; round++) for (const slot of others) yield stepOf(slot, round);
 }

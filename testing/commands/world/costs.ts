@@ -9,6 +9,9 @@ import type { World } from "./world.ts";
 const noise = { memoryBytes: 8_000_000, descriptors: 20, startBytes: 4_000_000 };
 const growthFactorMax = 1.2;
 
+/** The first round fills caches, so the third is the first whose costs are compared with those of the round before. */
+export const costRoundMin = 3;
+
 type Cost = Record<keyof typeof noise, number>;
 /** By the name of the process. */
 export type Costs = Record<string, Cost>;
@@ -25,8 +28,7 @@ export async function measureCosts({ folder, machine }: World): Promise<Costs> {
   }
   await machine.stop();
   await machine.start();
-  for (const name of processNames)
-    costs[name]!.startBytes = Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${machine.pidOf(name)}/io`, "utf8"))![1]);
+  for (const name of processNames) costs[name]!.startBytes = machine.bytesReadBy(name);
   return costs;
 }
 

@@ -4,6 +4,7 @@ import { type Named, type Step, statesOf } from "./calendar.ts";
 export class Coverage {
   readonly #events: readonly string[];
   readonly #rows = new Map<string, number[]>();
+  readonly #steps = new Set<Step>();
 
   constructor(parts: readonly Named[], events: readonly string[]) {
     this.#events = events;
@@ -12,11 +13,17 @@ export class Coverage {
   }
 
   count(step: Step, part: string): void {
+    this.#steps.add(step);
     this.#rows.get(`${part} ${step.states.get(part)}`)![this.#events.indexOf(step.event)]!++;
   }
 
   get unreachedCount(): number {
     return [...this.#rows.values()].flat().filter((count) => count === 0).length;
+  }
+
+  summary(): string {
+    const cellCount = this.#rows.size * this.#events.length;
+    return `${this.#steps.size} steps, ${cellCount - this.unreachedCount} of ${cellCount} cells`;
   }
 
   table(): string {

@@ -1,10 +1,10 @@
 // The judge of the world accepts what a guarantee allows, and nothing else.
 import { expect, test } from "vitest";
-import { type Evidence, type Guarantee, judge, noOrder } from "./judge.ts";
+import { type Claim, type Evidence, type Guarantee, judge, judgeClaim, noOrder } from "./judge.ts";
 
 const once: Guarantee = { delivery: "exactly once" };
 const atLeastOnce: Guarantee = { delivery: "at least once" };
-const orders = [1, 2, 3].map((id) => ({ id, step: id, placedMs: id * 100 }));
+const orders = [1, 2, 3].map((id) => ({ id, step: id, placedMs: id * 100, acknowledgedMs: id * 100 }));
 
 const verdict = (guarantee: Guarantee, output: number[], more: Partial<Evidence> = {}) =>
   judge(guarantee, { orders, output, outputBefore: [1, 2], step: 3, nowMs: 300, absenceMs: 0, ...more });
@@ -34,4 +34,28 @@ test("lets a consumer group begin again only after its offsets have expired", ()
 
 test("misses only the orders that are within the retention", () => {
   expect(verdict({ ...once, retentionMs: 200 }, [3])?.text).toBe("1 of 3 orders are missing, first 2");
+});
+
+test("excuses only the orders that were destroyed", () => {
+  expect(verdict(once, [3], { excused: new Set([1]) })?.text).toBe("1 of 3 orders are missing, first 2");
+});
+
+function claimFault(claim: Partial<Claim>, heldMs = 0, excused = new Set<number>()): string | null {
+  const evidence = { orders, output: [1], outputBefore: [], step: 3, nowMs: 300, absenceMs: 0, excused };
+  return judgeClaim({ completeUpToMs: 200, isCurrent: true, ...claim }, evidence, heldMs);
+}
+
+test("believes a time only if all earlier orders are in the output", () => {
+  expect(claimFault({})).toBeNull();
+  expect(claimFault({ completeUpToMs: 201 })).toContain("lacks order 2");
+  expect(claimFault({ completeUpToMs: 201 }, 0, new Set([2]))).toBeNull();
+  expect(claimFault({ completeUpToMs: 301 })).toContain("1 ms from now");
+});
+
+test("wants evidence for green, and a cause for anything else", () => {
+  expect(claimFault({ completeUpToMs: null })).toContain("without a time");
+  expect(claimFault({}, 120_000)).toBeNull();
+  expect(claimFault({}, 120_001)).toContain("standing still");
+  expect(claimFault({ isCurrent: false })).toContain("nothing is named");
+  expect(claimFault({ isCurrent: false, completeUpToMs: null, heldBackBy: {} }, 120_001)).toBeNull();
 });

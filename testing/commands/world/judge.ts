@@ -7,6 +7,7 @@ export interface Order {
   readonly step: number;
   /** By a correct clock. */
   readonly placedMs: number;
+  readonly acknowledgedMs: number;
 }
 
 export interface Guarantee {
@@ -26,6 +27,8 @@ export interface Evidence {
   readonly step: number;
   readonly nowMs: number;
   readonly absenceMs: number;
+  /** The orders that an event has destroyed for this part. */
+  readonly excused?: ReadonlySet<number> | undefined;
 }
 
 export interface Verdict {
@@ -59,11 +62,35 @@ export function judge(guarantee: Guarantee, evidence: Evidence): Verdict | null 
     .filter((order) => (counts.get(order.id) ?? 0) > (countsBefore.get(order.id) ?? 1) && !mayRepeat(order))
     .map(({ id }) => id);
   const missing = orders
-    .filter(({ id, placedMs }) => !counts.has(id) && nowMs - placedMs < retentionMs)
+    .filter(({ id, placedMs }) => !counts.has(id) && !evidence.excused?.has(id) && nowMs - placedMs < retentionMs)
     .map(({ id }) => id);
 
   const texts = Object.entries({ invented, repeated, missing })
     .filter(([, ids]) => ids.length > 0)
     .map(([kind, ids]) => `${ids.length} of ${orders.length} orders are ${kind}, first ${ids.slice(0, shownIdsMax)}`);
   return texts.length === 0 ? null : { text: texts.join("; "), isFinal: invented.length + repeated.length > 0 };
+}
+
+/** What a list says about an output. */
+export interface Claim {
+  readonly completeUpToMs: number | null;
+  readonly isCurrent: boolean;
+  readonly heldBackBy?: unknown;
+}
+
+/** Work that stands still may pass for current for so long. */
+const unnoticedMsMax = 120_000;
+
+/** Null if the claim is true. `heldMs`: for how long the work has been unable to run. */
+export function judgeClaim(claim: Claim, { excused, nowMs, orders, output }: Evidence, heldMs: number): string | null {
+  const { completeUpToMs, heldBackBy, isCurrent } = claim;
+  if (isCurrent && heldMs > unnoticedMsMax) return `it is called current after standing still for ${heldMs} ms`;
+  if (!isCurrent && heldBackBy === undefined) return "nothing is named that holds it back";
+  if (completeUpToMs === null) return isCurrent ? "it is called current without a time" : null;
+  if (completeUpToMs > nowMs) return `it is called complete up to ${completeUpToMs - nowMs} ms from now`;
+  const present = new Set([...output, ...(excused ?? [])]);
+  const missing = orders.find(({ acknowledgedMs, id }) => acknowledgedMs < completeUpToMs && !present.has(id));
+  return missing === undefined
+    ? null
+    : `it lacks order ${missing.id}, which was acknowledged at ${missing.acknowledgedMs}`;
 }

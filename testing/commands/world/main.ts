@@ -1,22 +1,24 @@
 // npm run check -- world: every kind of lasting work processes the same orders, while a calendar of events goes by.
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { readCommandLine, refuseCommandLine, wholeNumberOption } from "../../support/command-line.ts";
 import { projectDir } from "../compat/runner/cache.ts";
 import { freshSeed } from "../seeded/seeds.ts";
-import { calendar, type Step, statesOf } from "./calendar.ts";
-import { type Costs, grownCosts, measureCosts } from "./costs.ts";
+import { calendar, statesOf } from "./calendar.ts";
+import { costRoundMin } from "./costs.ts";
 import { Coverage } from "./coverage.ts";
 import { allEvents } from "./events/all-events.ts";
+import { loadClockLibrary } from "./machine/openssl-clock.ts";
 import { allParts } from "./parts/all-parts.ts";
-import { runStep, warmUp } from "./run-step.ts";
-import { World } from "./world.ts";
+import { runCalendar, say } from "./run-calendar.ts";
 
 const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
 
 const usage = `npm run check -- world
   --seed N         decides the calendar, but not the timing (default: a fresh one)
   --steps N        how many steps run (default: one round, which has each event once)
+  --from N         leaves out the steps before this one
+  --minutes N      continues with the next seeds for so long, and sums their tables
   --long           runs until each part has met each event in each state, and fails if one has not
   --build DIR      the built checkout whose blum and libraries run (default: this one)
   --parts NAME,…   only these of ${namesOf(allParts).join(", ")}
@@ -25,12 +27,18 @@ const usage = `npm run check -- world
 After a step with a fault, the world's folder is kept, and the calendar continues in a new world.
 `;
 
-/** The first round fills caches, so the third is the first whose costs are compared with those of the round before. */
-const costRoundMin = 3;
-
 const text = { type: "string" } as const;
 const { values } = readCommandLine(usage, {
-  options: { seed: text, steps: text, long: { type: "boolean" }, build: text, parts: text, events: text },
+  options: {
+    seed: text,
+    steps: text,
+    from: text,
+    minutes: text,
+    long: { type: "boolean" },
+    build: text,
+    parts: text,
+    events: text,
+  },
 });
 
 function chosen<Item extends { readonly name: string }>(option: "parts" | "events", all: readonly Item[]): Item[] {
@@ -42,66 +50,41 @@ function chosen<Item extends { readonly name: string }>(option: "parts" | "event
 
 const parts = chosen("parts", allParts);
 const events = chosen("events", allEvents);
-const seed = wholeNumberOption(usage, "seed", values.seed, 0, 2 ** 31 - 1) ?? freshSeed();
+const firstSeed = wholeNumberOption(usage, "seed", values.seed, 0, 2 ** 31 - 1) ?? freshSeed();
 const roundCount = values.long ? Math.max(costRoundMin, ...parts.map((part) => statesOf(part).length)) : 1;
 const stepCount = wholeNumberOption(usage, "steps", values.steps, 1) ?? roundCount * events.length;
+const firstStep = wholeNumberOption(usage, "from", values.from, 1, stepCount) ?? 1;
+const minutes = wholeNumberOption(usage, "minutes", values.minutes, 1);
 const build = resolve(values.build ?? projectDir);
 if (!existsSync(join(build, "dist/blum.mjs")))
   refuseCommandLine(usage, `${build} is not built: run npm run build there.`);
 
-// The calendar is drawn for all parts, so that --parts narrows a failed run without changing its steps.
-const steps = calendar(seed, allParts, events);
+function commandOf(seed: number): string {
+  const options = Object.entries({ ...values, seed }).filter(([name]) => name !== "minutes");
+  const words = options.map(([name, value]) => (value === true ? `--${name}` : `--${name} ${value}`));
+  return `npm run check -- world ${words.join(" ")}`;
+}
+
+await loadClockLibrary();
 const coverage = new Coverage(parts, namesOf(events));
-let stepNumber = 0;
-
-const say = (line: string): void => console.log(`${process.uptime().toFixed(0).padStart(5)} s  ${line}`);
-
-async function judgeCosts(world: World, rounds: Costs[]): Promise<void> {
-  const costs = await measureCosts(world);
-  console.table(costs);
-  const grown = rounds.push(costs) < costRoundMin ? [] : grownCosts(rounds.at(-2)!, costs);
-  if (grown.length > 0) world.faults.set("costs", grown.join("; "));
-  await warmUp(world);
-}
-
-/** Runs steps until the last one or a fault. Returns the last step that has begun. */
-async function live(world: World): Promise<Step | undefined> {
-  const rounds: Costs[] = [];
-  let step: Step | undefined;
-  await world.attempt("machine", async () => {
-    await world.start(parts);
-    await warmUp(world);
-    while (world.faults.size === 0 && stepNumber < stepCount) {
-      step = steps.next().value;
-      say(`step ${++stepNumber}, ${step.event}, ${step.isBusy ? "busy" : "idle"}: ${step.text}`);
-      await runStep(world, step, coverage);
-      const hasCosts = step.endsRound && stepCount >= costRoundMin * events.length;
-      if (hasCosts && world.faults.size === 0) await judgeCosts(world, rounds);
-    }
-  });
-  return step;
-}
-
-while (stepNumber < stepCount) {
-  const world = new World(build);
-  say(`seed ${seed}: a new world in ${world.folder}`);
-  const step = await live(world);
-  for (const [name, fault] of world.faults) {
-    const state = step?.states.get(name);
-    console.log(`WRONG: ${step?.event ?? "the start"}: ${name}${state === undefined ? "" : ` (${state})`}: ${fault}`);
-    process.exitCode = 1;
-  }
-  await world[Symbol.asyncDispose]();
-  if (world.faults.size === 0) rmSync(world.folder, { recursive: true, maxRetries: 10 });
-  if (step === undefined) break;
-}
+const hasTime = (): boolean => minutes === undefined || process.uptime() < minutes * 60;
+const faults: string[] = [];
+const seeds: number[] = [];
+do {
+  const seed = firstSeed + seeds.length;
+  seeds.push(seed);
+  // The calendar is drawn for all parts, so that --parts narrows a failed run without changing its steps.
+  const drawn = calendar(seed, allParts, events, roundCount);
+  const steps = Array.from({ length: stepCount }, () => drawn.next().value).slice(firstStep - 1);
+  const found = await runCalendar(seed, steps, { build, coverage, hasTime, parts });
+  if (found.length > 0) console.log(`REPEAT  ${commandOf(seed)}`);
+  faults.push(...found);
+} while (minutes !== undefined && hasTime());
 
 console.log(coverage.table());
-if (values.long && coverage.unreachedCount > 0) {
-  console.log(`WRONG: ${coverage.unreachedCount} cells of the table were never reached`);
-  process.exitCode = 1;
-}
-if (process.exitCode === 1) {
-  const words = [...process.argv.slice(2), ...(values.seed === undefined ? ["--seed", seed] : [])];
-  console.log(`REPEAT  npm run check -- world ${words.join(" ")}`);
-} else say(`RIGHT: seed ${seed}: ${parts.length} parts in ${stepCount} steps`);
+if (values.long && coverage.unreachedCount > 0) faults.push("some cells of the table were never reached");
+for (const fault of faults) console.log(`WRONG: ${fault}`);
+say(
+  `${faults.length === 0 ? "RIGHT" : "WRONG"}: seed ${seeds.join(", ")}: ${parts.length} parts, ${coverage.summary()}`,
+);
+process.exitCode = faults.length === 0 ? 0 : 1;

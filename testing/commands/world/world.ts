@@ -1,21 +1,39 @@
 // One world: a machine with its users, the work that runs on it, and the orders that were acknowledged.
 import { once } from "node:events";
-import { mkdtempSync, realpathSync } from "node:fs";
+import { existsSync, mkdtempSync, realpathSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge, type Order, type Verdict } from "./judge.ts";
+import { type Evidence, judge, type Order, type Verdict } from "./judge.ts";
 import { Clocks, hourMs } from "./machine/clocks.ts";
 import { Machine } from "./machine/machine.ts";
 import { Users } from "./machine/users.ts";
-import { ordersTopic, type Part, type Row, type Work } from "./parts/part.ts";
+import { type Hold, ordersTopic, type Part, type Row, type Work } from "./parts/part.ts";
 import { poll } from "./waiting.ts";
 
 const batchSize = 6;
 const customerCount = 5;
 const rowGapMs = 1000;
 const statusLengthMax = 700;
+const hurryAfterMs = 8000;
+/** Longer than a group's session timeout, for which the successor of a killed process may wait. */
+const sessionMsMax = 48_000;
+
+/** Where an order lies in `ordersTopic`. */
+interface Position {
+  readonly id: number;
+  readonly step: number;
+  readonly partition: number;
+  readonly offset: number;
+}
+
+interface Holding {
+  readonly state: Hold;
+  /** By a correct clock. */
+  readonly sinceMs: number;
+  release(): unknown;
+}
 
 export class World implements AsyncDisposable {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "blumfeld-world-")));
@@ -24,23 +42,43 @@ export class World implements AsyncDisposable {
   readonly users: Users;
   /** What is wrong, by the name of the part. A part with a fault is left alone. */
   readonly faults = new Map<string, string>();
-  /** The parts to which an event has given cause for a notice. */
-  readonly noticeCauses = new Set<string>();
-  /** Where each order lies in `ordersTopic`. */
-  readonly positions: { readonly step: number; readonly partition: number; readonly offset: number }[] = [];
-  /** The parts that are not running, each with the true time since when. */
-  readonly held = new Map<Part, number>();
+  /** The parts that have lost input, and have not said so yet. */
+  readonly owedNotices = new Set<string>();
+  readonly positions: Position[] = [];
+  /** The parts that are not running. */
+  readonly held = new Map<Part, Holding>();
   partitionCount = 2;
-  step = 0;
+  /** When each step began, by a correct clock. */
+  readonly #stepTimesMs = [this.clocks.trueMs];
   readonly #works = new Map<Part, Work>();
   readonly #orders: Order[] = [];
   readonly #outputs = new Map<Part, readonly number[]>();
   readonly #endings: (() => unknown)[] = [];
+  readonly #excused = new Map<Part, ReadonlySet<number>>();
+  /** By the name of a part, the last step that has given it cause for a notice. */
+  readonly #noticeCauses = new Map<string, number>();
   #rowMs = 0;
 
-  constructor(build: string) {
-    this.machine = new Machine(build, this.folder);
+  constructor(build: string, release: string | null) {
+    this.machine = new Machine(build, release, this.folder);
     this.users = new Users(this.machine);
+  }
+
+  /** Releases up to 0.4 do not say up to when an output is complete. */
+  get reportsFreshness(): boolean {
+    return existsSync(join(this.machine.build, "docs/freshness.md"));
+  }
+
+  get hasCutOffWork(): boolean {
+    return [...this.held.values()].some(({ state }) => state === "cut off");
+  }
+
+  get step(): number {
+    return this.#stepTimesMs.length - 1;
+  }
+
+  beginStep(): void {
+    this.#stepTimesMs.push(this.clocks.trueMs);
   }
 
   async start(parts: readonly Part[]): Promise<void> {
@@ -66,6 +104,26 @@ export class World implements AsyncDisposable {
     await Promise.all(sound.map(([part, work]) => this.attempt(part.name, () => action(work, part))));
   }
 
+  async hold(part: Part, work: Work, state: Hold): Promise<void> {
+    this.held.set(part, { state, sinceMs: this.clocks.trueMs, release: await work.holds![state]!() });
+  }
+
+  /** From now on, the part's output may lack these orders. */
+  excuse(part: Part, orders: readonly Position[]): void {
+    this.#excused.set(part, new Set([...(this.#excused.get(part) ?? []), ...orders.map(({ id }) => id)]));
+  }
+
+  giveNoticeCause(name: string): void {
+    this.#noticeCauses.set(name, this.step);
+  }
+
+  /** A cause lasts into the next step, in which the work may read its record again. */
+  hasNoticeCause(name: string, subject: string): boolean {
+    // Every copy includes this compacted topic, and cannot know whether it has missed tombstones in a day without a look.
+    if (name === "backup" && subject.includes("_schemas")) return this.clocks.hasSkippedDay;
+    return (this.#noticeCauses.get(name) ?? Number.NEGATIVE_INFINITY) >= this.step - 1;
+  }
+
   /** Each row is at least a second later than the one before, and still in the past. */
   rowOf(id: number): Row {
     this.#rowMs = Math.max(this.#rowMs + rowGapMs, this.clocks.trueMs - hourMs);
@@ -81,7 +139,7 @@ export class World implements AsyncDisposable {
     const placedMs = this.clocks.trueMs;
     const ids = Array.from({ length: batchSize }, (_, index) => this.#orders.length + index + 1);
     await this.send(ids.map((id, index) => ({ ...this.rowOf(id), ...(index === 0 && fields) })));
-    this.#orders.push(...ids.map((id) => ({ id, step: this.step, placedMs })));
+    this.#orders.push(...ids.map((id) => ({ id, step: this.step, placedMs, acknowledgedMs: this.clocks.trueMs })));
   }
 
   async send(rows: readonly Row[]): Promise<void> {
@@ -91,7 +149,9 @@ export class World implements AsyncDisposable {
     const sent = await producer.send(
       records.map((record, index) => ({ ...record, partition: rows[index]!.id % this.partitionCount })),
     );
-    this.positions.push(...sent.map(({ offset, partition }) => ({ step: this.step, partition, offset })));
+    this.positions.push(
+      ...sent.map(({ offset, partition }, index) => ({ id: rows[index]!.id, step: this.step, partition, offset })),
+    );
   }
 
   async sendRaw(value: string): Promise<void> {
@@ -99,12 +159,24 @@ export class World implements AsyncDisposable {
     await producer.send({ topic: ordersTopic, partition: 0, timestamp: this.clocks.wallMs, value });
   }
 
-  /** Waits until the output of each running part is right, and notes a fault if it does not become so. */
-  judgeOutputs(absences: ReadonlyMap<Part, number> = new Map()): Promise<void> {
+  /** Waits until the output of each running part is right, and notes a fault if it does not become so. A long wait speeds up the clocks. */
+  async judgeOutputs(hurryMsMax = sessionMsMax): Promise<void> {
+    let isOver = false;
+    let hurry: Promise<void> | undefined;
+    const timer = setTimeout(() => {
+      hurry = this.clocks.stride(hurryMsMax, () => isOver);
+    }, hurryAfterMs);
+    await this.#awaitOutputs();
+    isOver = true;
+    clearTimeout(timer);
+    await hurry;
+  }
+
+  #awaitOutputs(): Promise<void> {
     return this.forEachWork(async (work, part) => {
       if (this.held.has(part)) return;
       const look = () =>
-        this.#verdictOn(part, work, absences.get(part) ?? 0).catch(
+        this.#verdictOn(part, work).catch(
           (error): Verdict => ({ text: `the output cannot be read: ${error}`, isFinal: false }),
         );
       const verdict = await poll(look, (found) => found === null || found.isFinal);
@@ -115,19 +187,23 @@ export class World implements AsyncDisposable {
     });
   }
 
-  async #verdictOn(part: Part, work: Work, absenceMs: number): Promise<Verdict | null> {
-    const output = await work.output();
-    const outputBefore = this.#outputs.get(part) ?? [];
-    const evidence = {
+  async evidenceOn(part: Part, work: Work): Promise<Evidence> {
+    return {
       orders: this.#orders,
-      output,
-      outputBefore,
+      output: await work.output(),
+      outputBefore: this.#outputs.get(part) ?? [],
       step: this.step,
       nowMs: this.clocks.trueMs,
-      absenceMs,
+      // While the clocks jump, running work gives no sign of life either. What it repeats may come in the next step.
+      absenceMs: this.clocks.trueMs - this.#stepTimesMs.slice(-2)[0]!,
+      excused: this.#excused.get(part),
     };
+  }
+
+  async #verdictOn(part: Part, work: Work): Promise<Verdict | null> {
+    const evidence = await this.evidenceOn(part, work);
     const verdict = judge(part.guarantee, evidence);
-    if (verdict === null) this.#outputs.set(part, output);
+    if (verdict === null) this.#outputs.set(part, evidence.output);
     return verdict;
   }
 
@@ -146,7 +222,7 @@ export class World implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.machine.kill();
+    await this.machine[Symbol.asyncDispose]();
     for (const ending of this.#endings) await ending();
   }
 }

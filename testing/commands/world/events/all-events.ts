@@ -1,8 +1,18 @@
 // The families of events. An event that is added here meets every part.
+
+import { commitEvents } from "./commits.ts";
 import type { WorldEvent } from "./event.ts";
+import { loadEvents } from "./loads.ts";
 import { loginEvents } from "./logins.ts";
 import { processEvents } from "./processes.ts";
 import { timeEvents } from "./time.ts";
 import { topicEvents } from "./topics.ts";
 
-export const allEvents: readonly WorldEvent[] = [...timeEvents, ...processEvents, ...topicEvents, ...loginEvents];
+export const allEvents: readonly WorldEvent[] = [
+  ...timeEvents,
+  ...processEvents,
+  ...commitEvents,
+  ...topicEvents,
+  ...loadEvents,
+  ...loginEvents,
+];

@@ -1,5 +1,6 @@
-// The events of processes: one or all are stopped, killed or frozen. In a busy step that can interrupt a commit.
+// The events of processes: one or all are stopped, killed, frozen or upgraded.
 import { isAlive } from "../../../support/service/started-command.ts";
+import { requireRedDoctor } from "../health/doctor.ts";
 import { dayMs, minuteMs, yearMs } from "../machine/clocks.ts";
 import type { ProcessName, ServiceName } from "../machine/machine.ts";
 import { housekeeping } from "../waiting.ts";
@@ -58,6 +59,17 @@ export const processEvents: readonly WorldEvent[] = [
     await machine.kill();
     await machine.start();
   }),
+  {
+    name: "upgrade",
+    needsRelease: true,
+    draw(choose) {
+      const ending = choose(["stop", "kill"] as const);
+      return {
+        text: `after a ${ending}, this build replaces the last release`,
+        happen: ({ machine }) => machine.upgrade(ending),
+      };
+    },
+  },
   ofOneService("kill", "is killed", ({ machine }, name) =>
     machine.untilStarted([name], () => process.kill(machine.pidOf(name), "SIGKILL")),
   ),
@@ -71,7 +83,11 @@ export const processEvents: readonly WorldEvent[] = [
   ofOneService("hang", "hangs until it is replaced", (world, name) =>
     whileFrozen(world, name, () =>
       world.machine.untilStarted([name], async () => {
-        for (let stride = 0; stride < 30; stride++) await world.clocks.pass(5000);
+        const pid = world.machine.pidOf(name);
+        // The doctor has no address of the MQTT gateway.
+        if (name !== "mqtt") await requireRedDoctor(world, "services", `${name} hangs`);
+        // On a busy machine, many of the probes do not count.
+        await world.clocks.stride(15 * minuteMs, () => !isAlive(pid));
       }),
     ),
   ),

@@ -1,13 +1,13 @@
 // The events of time: it passes, the wall clock is wrong for a while, or the machine sleeps.
+import { requireRedDoctor } from "../health/doctor.ts";
 import { dayMs, hourMs, minuteMs, yearMs } from "../machine/clocks.ts";
 import { housekeeping } from "../waiting.ts";
 import type { World } from "../world.ts";
 import { durationsBetween, durationText } from "./durations.ts";
 import { fixedEvent, type WorldEvent } from "./event.ts";
 
-/** Three strides are shorter than any session timeout, because a rebalance gives a failing task new retries. */
-const strideCount = 350;
-const strideMs = 3000;
+const monthCount = 12;
+const outageMs = 3 * minuteMs;
 
 function lasting(
   name: string,
@@ -30,9 +30,21 @@ const days = durationsBetween(dayMs, yearMs);
 export const timeEvents: readonly WorldEvent[] = [
   lasting("minutes", "time passes by", durationsBetween(minuteMs, dayMs), pass),
   lasting("days", "time passes by", days, pass),
-  lasting("year", "time passes by", [yearMs], pass),
-  fixedEvent("strides", `${durationText(strideCount * strideMs)} pass in short strides`, async ({ clocks }) => {
-    for (let stride = 0; stride < strideCount; stride++) await clocks.pass(strideMs);
+  fixedEvent("year", "a year passes, with orders in each month", async (world) => {
+    for (let month = 0; month < monthCount && world.faults.size === 0; month++) {
+      await pass(world, Math.round(yearMs / monthCount));
+      await housekeeping();
+      await world.placeOrders();
+      await world.judgeOutputs();
+    }
+  }),
+  fixedEvent("outage", `all outside systems are away for ${durationText(outageMs)}`, async (world) => {
+    await world.forEachWork(async (work, part) => {
+      if (!world.held.has(part) && part.holds.includes("cut off")) await world.hold(part, work, "cut off");
+    });
+    await world.placeOrders();
+    await world.clocks.stride(outageMs);
+    if (world.hasCutOffWork) await requireRedDoctor(world, "freshness", "work is cut off");
   }),
   lasting("sleep", "the machine sleeps for", days, ({ clocks }, ms) => clocks.sleep(ms)),
   lasting("off", "blum is stopped for", days, async ({ clocks, machine }, ms) => {
@@ -44,6 +56,8 @@ export const timeEvents: readonly WorldEvent[] = [
     await clocks.setError(ms);
     await housekeeping();
     await clocks.setError(0);
+    // A certificate that was renewed meanwhile is not valid yet, and is renewed again.
+    await housekeeping();
   }),
   lasting("back", "orders are processed, and then a fast clock is set back by", [2 * hourMs], async (world, ms) => {
     await world.clocks.setError(ms);

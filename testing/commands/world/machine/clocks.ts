@@ -2,6 +2,7 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { letTimePass } from "../../../support/real-time.ts";
+import { shiftOpensslClock } from "./openssl-clock.ts";
 
 export const minuteMs = 60_000;
 export const hourMs = 60 * minuteMs;
@@ -20,11 +21,17 @@ export interface ShiftChange {
   readonly before: Shift;
   readonly after: Shift;
   readonly atMs: number;
+  /** The real time over which the change is spread evenly. */
+  readonly overMs: number;
 }
 
 const announcementMs = 300;
+const strideMs = 12_000;
+const strideRealMs = 2000;
 
 export class Clocks {
+  /** Whether the wall clock has ever moved by about a day or more at once. */
+  hasSkippedDay = false;
   readonly #file: string;
   #shift: Shift = { wallMs: 0, monotonicMs: 0, sleepCount: 0 };
   #errorMs = 0;
@@ -49,6 +56,12 @@ export class Clocks {
     return this.#move({ wallMs: ms, monotonicMs: ms });
   }
 
+  /** Makes both clocks run about six times as fast, without a jump, for `ms` or until `isOver`. */
+  async stride(ms: number, isOver = () => false): Promise<void> {
+    for (let passedMs = 0; passedMs < ms && !isOver(); passedMs += strideMs)
+      await this.#move({ wallMs: strideMs, monotonicMs: strideMs }, strideRealMs);
+  }
+
   /** As on Linux, the monotonic clock stands still while the machine sleeps. */
   sleep(ms: number): Promise<void> {
     return this.#move({ wallMs: ms, sleepCount: 1 });
@@ -61,19 +74,22 @@ export class Clocks {
     return this.#move({ wallMs });
   }
 
-  async #move({ monotonicMs = 0, sleepCount = 0, wallMs = 0 }: Partial<Shift>): Promise<void> {
-    this.#announce({
+  async #move({ monotonicMs = 0, sleepCount = 0, wallMs = 0 }: Partial<Shift>, overMs = 0): Promise<void> {
+    this.hasSkippedDay ||= wallMs > 0.9 * dayMs;
+    const after = {
       wallMs: this.#shift.wallMs + wallMs,
       monotonicMs: this.#shift.monotonicMs + monotonicMs,
       sleepCount: this.#shift.sleepCount + sleepCount,
-    });
-    await letTimePass(2 * announcementMs, "the change takes effect, and timers fire");
+    };
+    this.#announce(after, overMs);
+    await letTimePass(announcementMs + Math.max(announcementMs, overMs), "the change takes effect, and timers fire");
   }
 
-  #announce(after: Shift): void {
-    const change: ShiftChange = { before: this.#shift, after, atMs: Date.now() + announcementMs };
+  #announce(after: Shift, overMs = 0): void {
+    const change: ShiftChange = { before: this.#shift, after, overMs, atMs: Date.now() + announcementMs };
     writeFileSync(`${this.#file}.new`, JSON.stringify(change));
     renameSync(`${this.#file}.new`, this.#file);
+    shiftOpensslClock(after.wallMs);
     this.#shift = after;
   }
 }

@@ -1,10 +1,11 @@
 // Runs first in every process and thread of the world. It moves their clocks and timers as the file of `clocks.ts` says.
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { isMainThread } from "node:worker_threads";
 import type { Shift, ShiftChange } from "./clocks.ts";
+import type { TrapPlan } from "./trap.ts";
 
 /** Node has no public way to move a timer, or to ask whether it has ended. */
 type Timer = NodeJS.Timeout & { _idleTimeout: number; readonly _destroyed: boolean };
@@ -20,6 +21,7 @@ const readChange = (): ShiftChange => JSON.parse(readFileSync(`${folder}/clocks.
 
 let change = readChange();
 let readMs = realWallMs();
+let speed = 1;
 
 function shift(): Shift {
   const nowMs = realWallMs();
@@ -27,7 +29,13 @@ function shift(): Shift {
     change = readChange();
     readMs = nowMs;
   }
-  return nowMs < change.atMs ? change.before : change.after;
+  const { after, atMs, before, overMs } = change;
+  speed = 1;
+  if (nowMs < atMs) return before;
+  if (nowMs >= atMs + overMs) return after;
+  speed += (after.monotonicMs - before.monotonicMs) / overMs;
+  const gainedMs = Math.floor((nowMs - atMs) * (speed - 1));
+  return { ...before, wallMs: before.wallMs + gainedMs, monotonicMs: before.monotonicMs + gainedMs };
 }
 
 const first = shift();
@@ -55,7 +63,7 @@ function applyShift(): void {
 
 function reschedule(timer: Timer, dueMs: number): void {
   const delayMs = timer._idleTimeout;
-  timer._idleTimeout = Math.max(1, Math.ceil(dueMs - performance.now()));
+  timer._idleTimeout = Math.max(1, Math.ceil((dueMs - performance.now()) / speed));
   refresh.call(timer);
   timer._idleTimeout = delayMs;
 }
@@ -86,6 +94,35 @@ globalThis.setInterval = movable(setInterval);
 Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
   apply(target, socket: Socket, args) {
     sockets.add(socket.once("close", () => sockets.delete(socket)));
+    return Reflect.apply(target, socket, args);
+  },
+});
+
+const trapFile = `${folder}/trap-${process.pid}.json`;
+const requestHeadBytes = 4096;
+
+/** Takes the trap that waits for this request, if there is one. */
+function takeTrap(chunk: string | Uint8Array): TrapPlan | null {
+  if (!existsSync(trapFile)) return null;
+  try {
+    const plan: TrapPlan = JSON.parse(readFileSync(trapFile, "utf8"));
+    const head = typeof chunk === "string" ? chunk : String.fromCharCode(...chunk.subarray(0, requestHeadBytes));
+    if (!new RegExp(plan.request, "s").test(head)) return null;
+    rmSync(trapFile);
+    return plan;
+  } catch (error) {
+    // Another thread was first.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
+    throw error;
+  }
+}
+
+Socket.prototype.write = new Proxy(Socket.prototype.write, {
+  apply(target, socket: Socket, args) {
+    const plan = takeTrap(args[0]);
+    // The rest of the request is written in this turn of the event loop.
+    if (plan?.isSent) setImmediate(() => process.kill(process.pid, plan.signal));
+    else if (plan !== null) process.kill(process.pid, plan.signal);
     return Reflect.apply(target, socket, args);
   },
 });

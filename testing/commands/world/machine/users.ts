@@ -56,8 +56,11 @@ export class Users {
   }
 
   /** The keys and values of a topic's committed records. */
-  async recordsOf(topic: string): Promise<[string, string][]> {
-    await using consumer = new Consumer({ ...this.loginOf("admin"), isolationLevel: "read_committed" });
+  async recordsOf(
+    topic: string,
+    cluster: { bootstrapServers: string } = this.loginOf("admin"),
+  ): Promise<[string, string][]> {
+    await using consumer = new Consumer({ ...cluster, isolationLevel: "read_committed" });
     await consumer.assignTopics([topic], "beginning");
     const records: [string, string][] = [];
     for await (const message of consumer.messages({ until: "end", signal: AbortSignal.timeout(requestMsMax) }))

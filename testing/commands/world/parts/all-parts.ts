@@ -2,10 +2,12 @@
 import { consumerGroups, shareGroup, streams } from "./applications.ts";
 import { avroSink } from "./avro-sink.ts";
 import { delayedRecords, retainedWeek } from "./broker-topics.ts";
+import { backup, standby } from "./copies.ts";
 import { httpSink } from "./http-sink.ts";
 import { ksqlTable } from "./ksql-table.ts";
 import { lakeTable } from "./lake-table.ts";
 import { mqttSubscriptions } from "./mqtt-subscriptions.ts";
+import { ownWorker } from "./own-worker.ts";
 import type { Part } from "./part.ts";
 import { postgresSource } from "./postgres-source.ts";
 import { sqlCopy, sqlWindows } from "./sql-jobs.ts";
@@ -13,6 +15,7 @@ import { sqlCopy, sqlWindows } from "./sql-jobs.ts";
 export const allParts: readonly Part[] = [
   httpSink,
   avroSink,
+  ownWorker,
   postgresSource,
   lakeTable,
   sqlCopy,
@@ -24,4 +27,6 @@ export const allParts: readonly Part[] = [
   ...mqttSubscriptions,
   delayedRecords,
   retainedWeek,
+  standby,
+  backup,
 ];

@@ -1,37 +1,31 @@
-// The parts that users run themselves, each in a process of `application-process.ts`. Nothing restarts one that ends.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+// The parts that users run themselves, each in a process of `application-process.ts`.
+
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { dayMs } from "../machine/clocks.ts";
+import { commitRequests } from "../machine/trap.ts";
 import { requireSuccess } from "../machine/users.ts";
 import type { World } from "../world.ts";
 import { idsInTable, ordersTopic, type Part, type Work } from "./part.ts";
 
-const program = "application.mjs";
+const source = new URL("application-process.ts", import.meta.url);
 const offsetsRetentionMs = 7 * dayMs;
 
-function startApplication(world: World, name: string): Work {
-  const { folder, machine, users } = world;
-  if (!existsSync(join(folder, program))) machine.bundle(new URL("application-process.ts", import.meta.url), program);
+function startApplication({ folder, machine, users }: World, name: string, commitRequest?: string): Work {
   const file = join(folder, `${name}.txt`);
   writeFileSync(file, "");
-  const launch = () => machine.launch(name, [program, name, ordersTopic, JSON.stringify(users.loginOf("app"))]);
-  let service = launch();
-  world.atEnd(() => service.kill());
+  const login = JSON.stringify(users.loginOf("app"));
+  const program = machine.startProgram(name, () => [
+    machine.bundle(source, "application.mjs"),
+    name,
+    ordersTopic,
+    login,
+  ]);
   return {
+    ...(commitRequest !== undefined && { commit: { by: program, request: commitRequest } }),
     output: async () => readFileSync(file, "utf8").split("\n").slice(0, -1).map(Number),
-    status: async () => ({
-      exitCode: service.exitCode(),
-      errors: readFileSync(join(folder, `${name}.log`), "utf8").match(/^\w*Error.*/gm),
-    }),
-    holds: {
-      async stopped() {
-        const { code } = await service.stop();
-        if (code !== 0) throw new Error(`the program has ended with ${code}`);
-        return () => {
-          service = launch();
-        };
-      },
-    },
+    status: () => program.status(),
+    holds: { stopped: () => program.stop() },
   };
 }
 
@@ -40,7 +34,7 @@ export const consumerGroups = ["consumer-group", "retry-worker"].map(
     name,
     guarantee: { delivery: "at least once", absenceMsMax: offsetsRetentionMs },
     holds: ["stopped"],
-    start: async (world) => startApplication(world, name),
+    start: async (world) => startApplication(world, name, commitRequests.offsetCommit),
   }),
 );
 
@@ -65,6 +59,9 @@ export const streams: Part = {
   holds: ["stopped"],
   async start(world) {
     await world.users.createTopic(this.name);
-    return { ...startApplication(world, this.name), output: () => idsInTable(world, this.name) };
+    return {
+      ...startApplication(world, this.name, commitRequests.endTransaction),
+      output: () => idsInTable(world, this.name),
+    };
   },
 };

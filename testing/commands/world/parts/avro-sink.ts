@@ -24,15 +24,19 @@ export const avroSink: Part = {
     });
     writeFileSync(file, "");
     await users.createTopic(topic);
-    const { holds, status } = await startConnector(world, "admin", "avro-sink", {
+    const { holds, listing, status } = await startConnector(world, "admin", "avro-sink", {
       "connector.class": "FileStreamSink",
       "value.converter": "AvroConverter",
       "value.converter.schema.registry.url": `http://${proxy}`,
+      // With these delays, the event `outage` outlasts all restarts of a task.
+      "blumfeld.task.restart.delay.ms": "50",
+      "blumfeld.task.restart.delay.max.ms": "15000",
       topics: topic,
       file,
     });
     return {
       status,
+      listing,
       async accept(rows, producer) {
         const fields = [{ name: "id", type: "int", default: ++schemaCount }];
         const schema = JSON.stringify({ type: "record", name: "Order", fields });

@@ -2,7 +2,7 @@
 import type { User } from "../machine/users.ts";
 import { until } from "../waiting.ts";
 import type { World } from "../world.ts";
-import type { EnterHold } from "./part.ts";
+import type { EnterHold, Listing } from "./part.ts";
 
 export const plainJson = { "value.converter": "JsonConverter", "value.converter.schemas.enable": "false" };
 
@@ -25,5 +25,6 @@ export async function startConnector(world: World, owner: User, name: string, co
     "blumfeld.task.retry.timeout.ms": "-1",
     ...config,
   });
-  return { call, status, holds: { paused: holdBy("pause"), stopped: holdBy("stop") } };
+  const listing = (): Listing => ({ list: "connectors", key: name });
+  return { call, listing, status, holds: { paused: holdBy("pause"), stopped: holdBy("stop") } };
 }

@@ -1,6 +1,8 @@
 // A team's connector, which sends the orders to an API that asks for the team's secret.
+
 import { text } from "node:stream/consumers";
 import { noOrder } from "../judge.ts";
+import { commitRequests } from "../machine/trap.ts";
 import { until } from "../waiting.ts";
 import { startConnector } from "./connector.ts";
 import { idsIn, ordersTopic, type Part } from "./part.ts";
@@ -10,6 +12,7 @@ const secret = "key-of-the-api";
 export const httpSink: Part = {
   name: "http-sink",
   guarantee: { delivery: "at least once" },
+  announcesGaps: true,
   holds: ["paused", "stopped", "failed", "cut off"],
   async start(world) {
     const ids: number[] = [];
@@ -23,7 +26,7 @@ export const httpSink: Part = {
     const team = await world.machine.blum("team", "create", "shop", "--members=member", `--hosts=${address}`);
     if (team.code !== 0) throw new Error(team.output);
     await world.users.call("member", "connect", "PUT /secrets/shop-api", { value: secret });
-    const { call, holds, status } = await startConnector(world, "member", "shop-http-sink", {
+    const { call, holds, listing, status } = await startConnector(world, "member", "shop-http-sink", {
       "connector.class": "HttpSink",
       "http.api.url": `http://${address}/?token=\${secret:shop-api}`,
       "retry.on.status.codes": "500-",
@@ -33,6 +36,8 @@ export const httpSink: Part = {
     });
     return {
       status,
+      listing,
+      commit: { by: "connect", request: commitRequests.offsetCommit },
       output: async () => [...ids],
       holds: {
         ...holds,

@@ -1,4 +1,5 @@
 // A user's exactly-once ksqlDB aggregate.
+import { commitRequests } from "../machine/trap.ts";
 import { idsInTable, ordersTopic, type Part } from "./part.ts";
 
 const topic = "ksql-table";
@@ -22,6 +23,8 @@ export const ksqlTable: Part = {
     );
     const { queryId } = commandStatus;
     return {
+      listing: () => ({ list: "queries", key: queryId }),
+      commit: { by: "ksql", request: commitRequests.endTransaction },
       output: () => idsInTable(world, topic),
       async status() {
         const [{ queryDescription }] = await run<{ queryDescription: Record<string, unknown> }>(`EXPLAIN ${queryId};`);

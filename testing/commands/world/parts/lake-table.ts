@@ -1,9 +1,11 @@
 // An Iceberg table of the orders. Its files are read from the warehouse's folder.
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseExact } from "@blumfeld/core/json";
 import type { TableMetadata } from "@blumfeld/iceberg/format";
 import { memoryStore, scan } from "@blumfeld/iceberg/test-support/memory-lake.ts";
+import { commitRequests } from "../machine/trap.ts";
 import { plainJson, startConnector } from "./connector.ts";
 import { ordersTopic, type Part } from "./part.ts";
 
@@ -17,6 +19,7 @@ function filesIn(warehouse: string): Map<string, Buffer> {
 export const lakeTable: Part = {
   name: "lake-table",
   guarantee: { delivery: "exactly once" },
+  announcesGaps: true,
   holds: ["paused", "stopped"],
   async start(world) {
     const { machine, users } = world;
@@ -31,6 +34,8 @@ export const lakeTable: Part = {
     });
     return {
       ...connector,
+      listing: () => ({ list: "tables", key: "shop.orders" }),
+      commit: { by: "connect", request: commitRequests.tableCommit },
       async output() {
         const response = await users.fetchAs("admin")(`${machine.urlOf("catalog")}/v1/namespaces/shop/tables/orders`);
         const text = await response.text();

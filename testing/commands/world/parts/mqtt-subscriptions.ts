@@ -35,6 +35,17 @@ async function open(world: World, clientId: string, received?: number[]): Promis
   return client;
 }
 
+type Publication = Parameters<typeof publish>[1];
+
+export async function publishAll(world: World, clientId: string, messages: readonly Publication[]): Promise<void> {
+  const writer = await open(world, clientId);
+  for (const message of messages) {
+    writer.send(publish(version, { ...message, qos: 1, packetId: 1 }));
+    await expectSuccess(writer, "PUBLISH");
+  }
+  writer.drop();
+}
+
 async function startDevice(world: World, name: string, filter: string): Promise<Work> {
   const changes = [{ name: "retention.ms", operation: "set", value: "-1" }] as const;
   await using admin = world.users.admin();
@@ -47,14 +58,12 @@ async function startDevice(world: World, name: string, filter: string): Promise<
     if (device.socket.destroyed) device = await open(world, name, ids);
   }
   return {
-    async accept(rows) {
-      const writer = await open(world, `${name}-writer`);
-      for (const { id } of rows) {
-        writer.send(publish(version, { topic: name, payload: `${id}`, qos: 1, packetId: 1 }));
-        await expectSuccess(writer, "PUBLISH");
-      }
-      writer.drop();
-    },
+    accept: (rows) =>
+      publishAll(
+        world,
+        `${name}-writer`,
+        rows.map(({ id }) => ({ topic: name, payload: `${id}` })),
+      ),
     async output() {
       await reconnect();
       return [...ids];

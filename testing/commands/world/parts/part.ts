@@ -1,6 +1,8 @@
 // What a kind of lasting work must offer to take part in the world.
 import type { Producer } from "@blumfeld/client";
 import type { Guarantee } from "../judge.ts";
+import type { ServiceName } from "../machine/machine.ts";
+import type { Program } from "../machine/program.ts";
 import type { World } from "../world.ts";
 
 /** The states besides "running". */
@@ -18,7 +20,23 @@ export interface Row {
   readonly ms: number;
 }
 
+export interface Commit {
+  readonly by: ServiceName | Program;
+  /** One of `commitRequests`. */
+  readonly request: string;
+}
+
+export interface Listing {
+  readonly list: "connectors" | "jobs" | "queries" | "tables";
+  /** The name or id in that list. */
+  readonly key: string;
+}
+
 export interface Work {
+  /** Where the product says up to when the output is complete. */
+  readonly listing?: () => Listing;
+  /** How to recognize the moment at which it commits. */
+  readonly commit?: Commit;
   /** One for each that its part names. */
   readonly holds?: Partial<Record<Hold, EnterHold>>;
   /** Gives orders to work that does not read `ordersTopic`. Resolves when they are acknowledged. */
@@ -33,6 +51,10 @@ export interface Part {
   readonly name: string;
   readonly guarantee: Guarantee;
   readonly holds: readonly Hold[];
+  /** Whether its output loses what is deleted from `ordersTopic`. */
+  readonly followsDeletions?: boolean;
+  /** Whether it owes a notice when its unread input is deleted. */
+  readonly announcesGaps?: boolean;
   start(world: World): Promise<Work>;
 }
 

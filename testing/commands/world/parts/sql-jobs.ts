@@ -1,6 +1,8 @@
 // Two exactly-once SQL jobs: one copies the orders, and one collects them in windows of their devices' time.
+
 import { GatewayClient } from "@blumfeld/sql/client";
 import { noOrder } from "../judge.ts";
+import { commitRequests } from "../machine/trap.ts";
 import type { World } from "../world.ts";
 import { ordersTopic, type Part, type Work } from "./part.ts";
 
@@ -32,6 +34,8 @@ async function startJob(world: World, name: string, input: string, columns: stri
   await world.users.createTopic(name);
   let jobId = await run(world, settings, statements);
   return {
+    listing: () => ({ list: "jobs", key: jobId }),
+    commit: { by: "sql", request: commitRequests.endTransaction },
     async output() {
       const rows = (await world.users.recordsOf(name)).map(([, value]): { id: number; n: number } => JSON.parse(value));
       return rows.flatMap(({ id, n }) => Array<number>(n).fill(id));
@@ -51,6 +55,7 @@ async function startJob(world: World, name: string, input: string, columns: stri
 export const sqlCopy: Part = {
   name: "sql-copy",
   guarantee: { delivery: "exactly once" },
+  announcesGaps: true,
   holds: ["stopped"],
   start: (world) => startJob(world, "sql-copy", ordersTopic, "id INT", "SELECT id, 1 FROM orders"),
 };
