@@ -22,6 +22,7 @@ import {
   servicesOf,
   survey,
 } from "../notices/notice-services.ts";
+import { certificatesOf } from "./service-certificates.ts";
 import { silenceOf } from "./service-findings.ts";
 
 export interface WorkReport {
@@ -43,7 +44,9 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   // What listens on this machine's usual ports belongs to the cluster on this machine's usual port.
   const isUsual = bootstrap === bootstrapDefault;
   const services = chosenServices(servicesOf(io, flags), found, isUsual);
-  const withoutWork = [serviceAddress(io, flags, "registry"), serviceAddress(io, flags, "catalog")];
+  const withoutWork = [serviceAddress(io, flags, "registry"), serviceAddress(io, flags, "catalog")].filter(
+    ({ origin }) => isUsual || origin !== "default",
+  );
   const silences = await Promise.all([
     ...services.map(({ kind, origin, url }) => {
       const name = serviceOfHolder[kind];
@@ -52,9 +55,11 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
       const isReachable = URL.canParse(url) && bootstrap.startsWith(`${new URL(url).hostname}:`);
       return isReachable ? silenceOf(io, flags, { name, origin: "default", url }) : null;
     }),
-    ...withoutWork.filter(({ origin }) => isUsual || origin !== "default").map((one) => silenceOf(io, flags, one)),
+    ...withoutWork.map((one) => silenceOf(io, flags, one)),
   ]);
   findings.push(...silences.filter((finding) => finding !== null));
+  const responding = [...services, ...withoutWork].filter((_, at) => silences[at] === null);
+  findings.push(...(await certificatesOf(io, flags, responding)));
   const surveyed = await survey(
     io,
     flags,

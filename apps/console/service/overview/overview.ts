@@ -14,6 +14,7 @@ import { type UserSource, usageOf } from "../usage/usage.ts";
 import { noticeFaultOf, type UsageModel } from "../usage/usage-model.ts";
 import { heldBackLabel } from "../usage/user-freshness.ts";
 import type { ClusterView } from "../watch/cluster-view.ts";
+import { certificateFindings } from "./certificate-findings.ts";
 import { shortened } from "./shortened-findings.ts";
 
 /**
@@ -115,16 +116,18 @@ async function findings(
   waitMs = waitMsMax,
 ): Promise<Part<readonly Finding[]>> {
   const usage = usageOf(view, neighbours);
-  const [own] = await Promise.all([
+  const [own, certificates] = await Promise.all([
     checksOf(view).part(
       checksMsMin + (view.topics.described.value?.topics.partitionCount ?? 0) * checkMsOfPartition,
       waitMs,
     ),
+    certificateFindings(view, neighbours, waitMs),
     usage.read(waitMs),
   ]);
   const model = usage.model;
   const all = [
     ...(own.value ?? []).map(findingOf),
+    ...certificates.map((found) => ({ ...found, about: null })),
     ...noticeFindings(model),
     ...freshnessFindings(model),
     ...groupFindings(model),
