@@ -2,6 +2,7 @@
 
 export { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
 export type { InputEnds } from "@blumfeld/core/freshness";
+export type { LogAncestor } from "@blumfeld/core/model";
 export {
   type Acl,
   type AclFilter,
@@ -131,7 +132,7 @@ export { LogTruncatedError, type LogTruncation } from "./consumer/log-truncated.
 export { BatchIterator, Message, MessageBatch, MessageOrigin, type PartitionProgress } from "./consumer/message.ts";
 export type { AutoOffsetReset, ConsumerOptions, IsolationLevel } from "./consumer/options.ts";
 export type { OffsetWithEpoch, PartitionOffset, StartAt } from "./consumer/partition-set.ts";
-export type { PositionGap } from "./consumer/position-gap.ts";
+export type { CopiedPartition, PositionGap } from "./consumer/position-gap.ts";
 export type { ReadOptions } from "./consumer/reading.ts";
 export type {
   RunBatches,

@@ -158,7 +158,7 @@ export const commandTable: readonly CommandRow[] = [
   },
   {
     name: "notice",
-    summary: "list and dismiss notices about missing or doubtful data",
+    summary: "list and dismiss notices about missing, repeated or doubtful data",
     load: async (io) => (await import("./commands/notice.ts")).createNoticeCommand(io),
   },
   {

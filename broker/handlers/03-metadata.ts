@@ -21,6 +21,7 @@ import type { BrokerParts } from "../parts.ts";
 import { operationsOmitted } from "./60-describe-cluster.ts";
 import { originOf } from "./forward.ts";
 import { anyUnfencedBrokerId, isReachable, offlineReplicas, reachableBrokers } from "./reachable-brokers.ts";
+import { ancestryOf } from "./topic-ancestry.ts";
 
 type MetadataParts = Pick<
   BrokerParts,
@@ -155,10 +156,13 @@ function topicOperations(parts: MetadataParts, request: Request, context: Contex
 
 function describedTopic(parts: MetadataParts, request: Request, context: Context, topic: TopicImage): Topic {
   const { image } = parts.metadata;
+  const { ancestors, isRestoring } = ancestryOf(image, topic.name, context.connection);
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,
     topicId: topic.id,
+    ancestors,
+    isRestoring,
     isInternal: isInternalTopic(topic.name),
     partitions: topic.partitions.map((partition, index) =>
       describedPartition(image, partition, index, context.listenerName, context.apiVersion),

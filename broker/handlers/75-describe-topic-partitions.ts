@@ -7,6 +7,7 @@ import { type Handler, type RequestContext, RequestError } from "../base/request
 import { AclOperation, authorizedOperations, ResourceType, unnoted } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 import { isReachable, offlineReplicas } from "./reachable-brokers.ts";
+import { ancestryOf } from "./topic-ancestry.ts";
 
 type Parts = Pick<BrokerParts, "authorizer" | "metadata" | "cluster">;
 type Context = RequestContext<typeof ApiKey.DescribeTopicPartitions>;
@@ -84,6 +85,7 @@ function describedTopic(parts: Parts, context: Context, topic: TopicImage, start
     errorCode: ErrorCode.NONE,
     name,
     topicId: topic.id,
+    ancestors: ancestryOf(parts.metadata.image, name, context.connection).ancestors,
     isInternal: isInternalTopic(name),
     partitions: topic.partitions
       .slice(start, end)

@@ -1,5 +1,6 @@
 // Lists, describes, creates and deletes topics, and adds partitions to them.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
+import { ancestorsProperty, type LogAncestor } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type RequestInitOf, type ResponseOf } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import {
@@ -72,6 +73,8 @@ export interface PartitionDescription {
 export interface TopicDescription extends ItemResult {
   readonly name: string;
   readonly id: Uuid;
+  /** If a standby or a restore has made the topic: the topics whose offsets it continues. */
+  readonly ancestors?: readonly LogAncestor[];
   readonly isInternal: boolean;
   readonly partitions: readonly PartitionDescription[];
   /** The operations that this user may do on the topic, as a bit mask (KIP-430); null if not reported. */
@@ -285,6 +288,7 @@ async function* pagesOf(
         known = {
           name,
           id: topic.topicId,
+          ...ancestorsProperty(topic.ancestors),
           isInternal: topic.isInternal,
           partitions: [],
           authorizedOperations: operationBits(topic.topicAuthorizedOperations),
@@ -344,6 +348,7 @@ async function describeByMetadata(
   return answer.topics.map((topic) => ({
     name: topic.name ?? "",
     id: topic.topicId,
+    ...ancestorsProperty(topic.ancestors),
     isInternal: topic.isInternal,
     authorizedOperations: operationBits(topic.topicAuthorizedOperations),
     error: itemError(topic.errorCode, `topic ${topic.name}`),

@@ -4,6 +4,7 @@
 // A leader with an older epoch never replaces a newer one. Otherwise an answer from a broker with outdated metadata would send requests back to the previous
 // leader.
 import { clientBackoffMs, type TimerHandle, type Uuid, unlessAborted, uuidZero } from "@blumfeld/core/base";
+import { ancestorsProperty, type LogAncestor } from "@blumfeld/core/model";
 import type { MetadataResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { BrokerAddress } from "./addresses.ts";
@@ -32,6 +33,10 @@ export interface TopicInfo {
   readonly name: string;
   /** The topic's id; `uuidZero` if the broker reports none (before Kafka 2.8). */
   readonly id: Uuid;
+  /** If a standby or a restore has made the topic: the topics whose offsets it continues. */
+  readonly ancestors?: readonly LogAncestor[];
+  /** Set while a restore is filling the topic. */
+  readonly isRestoring?: true;
   readonly isInternal: boolean;
   /** Indexed by partition number, without gaps. */
   readonly partitions: readonly PartitionInfo[];
@@ -355,7 +360,14 @@ export class Metadata {
       };
     }
     if (known !== undefined && known.id !== topic.topicId) this.#namesById.delete(known.id);
-    this.#topics.set(name, { name, id: topic.topicId, isInternal: topic.isInternal, partitions });
+    this.#topics.set(name, {
+      name,
+      id: topic.topicId,
+      isInternal: topic.isInternal,
+      partitions,
+      ...ancestorsProperty(topic.ancestors),
+      ...(topic.isRestoring && { isRestoring: true }),
+    });
     if (topic.topicId !== uuidZero) this.#namesById.set(topic.topicId, name);
     return isStale;
   }

@@ -65,6 +65,8 @@ export class AssignedPartition {
   /** The id of the topic from which the position stems; null until it is known. A topic that is created again has another. */
   topicId: Uuid | null = null;
   deletedTopicId: Uuid | null = null;
+  /** The `generation` in which the position was found to be ahead of the topic's copy. The program has to seek. */
+  divergedGeneration: number | null = null;
   /** Where reading starts: the beginning, the end or a time. This is set while the offset of that place still has to be looked up, and null afterwards. */
   reset: ResetTarget | null = null;
   isResetting = false;

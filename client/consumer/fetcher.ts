@@ -13,9 +13,10 @@ import { corruptMessageError } from "../log/corrupt-batch.ts";
 import { type AssignedPartition, leaderEpochAt, type ResetTarget } from "./assigned-partition.ts";
 import { FetchSession, type FetchTarget } from "./fetch-session.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
-import { PositionCheck } from "./position-check.ts";
+import { PositionCheck, type PositionCheckContext } from "./position-check.ts";
 import { lookUpPositions } from "./position-lookup.ts";
 import { ResponseMemory } from "./response-memory.ts";
+import { TopicChange } from "./topic-change.ts";
 
 type PartitionData = FetchResponse["responses"][number]["partitions"][number];
 
@@ -52,6 +53,7 @@ export class Fetcher {
   readonly #options: ResolvedConsumerOptions;
   readonly #onData: () => void;
   readonly #positions: PositionCheck;
+  readonly #topicChange: TopicChange;
   readonly #lanes = new Map<number, readonly [FetchLane, FetchLane]>();
   /** The ids of brokers that throttle this consumer. For each of them a timer is running that resumes fetching. */
   readonly #throttled = new Set<number>();
@@ -71,11 +73,13 @@ export class Fetcher {
     this.#options = options;
     this.#memory = new ResponseMemory(this.partitions, options.bufferBytes);
     this.#onData = onData;
-    this.#positions = new PositionCheck(cluster, {
+    const host: PositionCheckContext = {
       resetTarget: (topic) => this.resetTarget(topic),
       freed: (bytes) => this.freed(bytes),
       fail: (error) => this.#fail(error),
-    });
+    };
+    this.#positions = new PositionCheck(cluster, host);
+    this.#topicChange = new TopicChange(cluster, host, options);
     this.#stopListening = cluster.metadata.onUpdate(() => this.schedule());
   }
 
@@ -122,7 +126,7 @@ export class Fetcher {
     const toReset: AssignedPartition[] = [];
     const toCheck: AssignedPartition[] = [];
     for (const partition of this.partitions.values()) {
-      if (partition.isChecking || this.#isOfDeletedTopic(partition)) continue;
+      if (partition.isChecking || this.#topicChange.isPending(partition)) continue;
       const isUnsure = this.#isUnsure(partition);
       const isWanted = partition.reset === null ? isUnsure || this.#isFetchable(partition) : !partition.isResetting;
       if (!isWanted) continue;
@@ -151,35 +155,6 @@ export class Fetcher {
       const lane = this.#lanesOf(nodeId).find(({ isBusy }) => !isBusy);
       if (lane !== undefined) void this.#fetch(lane, partitions);
     }
-  }
-
-  /**
-   * Notices a topic that was deleted and created again. The position then means nothing, and no record of the new topic
-   * has been read, so reading continues at its beginning. Returns true as long as the partition must not be fetched.
-   */
-  #isOfDeletedTopic(partition: AssignedPartition): boolean {
-    const { key, topic } = partition;
-    const topicId = this.#cluster.metadata.topic(topic)?.id ?? uuidZero;
-    if (topicId === uuidZero || topicId === partition.topicId) return false;
-    // A broker with outdated metadata may name the deleted topic once more.
-    if (topicId === partition.deletedTopicId) {
-      this.#cluster.metadata.requestRefresh();
-      return true;
-    }
-    // The program first gets the records that were fetched from the deleted topic.
-    if (partition.hasData) return true;
-    const wasRead = partition.topicId !== null && partition.position >= 0;
-    partition.deletedTopicId = partition.topicId;
-    partition.topicId = topicId;
-    if (!wasRead) return false;
-    const message = `the topic of ${key} was deleted and created again`;
-    this.#cluster.context.logger.warn({ topic, partition: partition.partition, offset: partition.position }, message);
-    if (this.resetTarget(topic) === null) {
-      this.freed(partition.seek(-1));
-      this.#fail(clientError("CLIENT_NO_POSITION", `${message}, and autoOffsetReset is none`));
-    } else this.freed(partition.requireReset("earliest", { offset: partition.position, isRecreated: true }));
-    partition.tracker.startOffset = -1;
-    return false;
   }
 
   /**
@@ -427,6 +402,8 @@ export class Fetcher {
     // Do nothing while records are buffered: they come before the offset that is out of range, so the program gets them first. The partition is then fetched
     // again, with the same error.
     if (partition.hasData) return;
+    // A restore may not have got as far as the position yet.
+    if (this.#cluster.metadata.topic(partition.topic)?.isRestoring) return this.#cluster.metadata.requestRefresh();
     // Brokers that do not fence by leader epoch also answer OFFSET_OUT_OF_RANGE after an election has truncated the log. So check first whether the leader's
     // log still contains the position.
     if (!partition.isOutOfRange && partition.epochs.last >= 0) {

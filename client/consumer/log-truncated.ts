@@ -19,8 +19,11 @@ export interface LogTruncation {
  */
 export class LogTruncatedError extends KafkaError {
   readonly truncations: readonly LogTruncation[];
+  /** `copy`: the topic was replaced by a standby's or a restored copy that lacks the records. Only one read throws then. */
+  readonly lostIn: "election" | "copy";
 
-  constructor(truncations: readonly LogTruncation[]) {
+  constructor(truncations: readonly LogTruncation[], lostIn: "election" | "copy" = "election") {
+    const event = lostIn === "election" ? "a leader election" : "a forced switch or a restore";
     const places = truncations.map(({ divergentOffset, partition, position, topic }) => {
       const from =
         divergentOffset === null
@@ -30,9 +33,10 @@ export class LogTruncatedError extends KafkaError {
     });
     super({
       code: "CLIENT_LOG_TRUNCATED",
-      message: `records that this consumer has read were lost in a leader election: ${places.join("; ")} (CLIENT_LOG_TRUNCATED)`,
+      message: `records that this consumer has read were lost in ${event}: ${places.join("; ")} (CLIENT_LOG_TRUNCATED)`,
       retriable: false,
     });
     this.truncations = truncations;
+    this.lostIn = lostIn;
   }
 }

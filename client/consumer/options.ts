@@ -4,7 +4,7 @@ import { clientError } from "../base/errors.ts";
 import { type ClientOptions, checkedNumber, checkOptionNames } from "../connection/options.ts";
 import { type GroupOptions, type ResolvedGroupOptions, resolveGroupOptions } from "./group/options.ts";
 import type { ConsumerInterceptor } from "./interceptors.ts";
-import type { PositionGap } from "./position-gap.ts";
+import type { CopiedPartition, PositionGap } from "./position-gap.ts";
 
 /** "read_uncommitted" also reads messages of open and aborted transactions; "read_committed" does not. */
 export type IsolationLevel = "read_uncommitted" | "read_committed";
@@ -30,6 +30,11 @@ export interface ConsumerOptions extends ClientOptions, GroupOptions {
    * again. It is called before any message behind the gap is handed out. If it throws, the error is logged.
    */
   readonly onGap?: (gap: PositionGap) => void;
+  /**
+   * Called when the consumer continues in a standby's or a restored copy of the topic that it was reading. A program
+   * that stores topic ids with its offsets takes the new id from here on. If it throws, the error is logged.
+   */
+  readonly onCopy?: (partition: CopiedPartition) => void;
   /** Whether to read messages of open and aborted transactions. Default "read_uncommitted", which reads them. */
   readonly isolationLevel?: IsolationLevel;
   /** The broker answers a fetch when it has this many bytes, or after fetchWaitMsMax. Default 1. */
@@ -68,6 +73,7 @@ const consumerOptionNames: Readonly<Record<Exclude<keyof ConsumerOptions, keyof 
   autoOffsetReset: true,
   autoOffsetResetByTopic: true,
   onGap: true,
+  onCopy: true,
   isolationLevel: true,
   fetchBytesMin: true,
   fetchWaitMsMax: true,
@@ -97,6 +103,7 @@ export interface ResolvedConsumerOptions {
   readonly autoOffsetReset: AutoOffsetReset;
   readonly autoOffsetResetByTopic: ReadonlyMap<string, "earliest" | "latest">;
   readonly onGap: ConsumerOptions["onGap"];
+  readonly onCopy: ConsumerOptions["onCopy"];
   readonly isReadCommitted: boolean;
   readonly fetchBytesMin: number;
   readonly fetchWaitMsMax: number;
@@ -149,6 +156,7 @@ export function resolveConsumerOptions(options: ConsumerOptions): ResolvedConsum
     autoOffsetReset,
     autoOffsetResetByTopic: resolveResetsByTopic(options),
     onGap: options.onGap,
+    onCopy: options.onCopy,
     isReadCommitted: isolation === "read_committed",
     fetchBytesMin: checkedNumber("fetchBytesMin", options.fetchBytesMin, 1, 0, int32Max),
     fetchWaitMsMax: checkedNumber("fetchWaitMsMax", options.fetchWaitMsMax, 500, 0, int32Max),

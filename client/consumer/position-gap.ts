@@ -5,13 +5,20 @@ import type { TopicPartitionInput } from "../base/records.ts";
 export interface PositionGap extends TopicPartitionInput {
   /**
    * `deleted`: retention or DeleteRecords has removed the record at `offset`. `recreated`: the topic was deleted and
-   * created again. `beyondEnd`: the partition ends before `offset`.
+   * created again. `beyondEnd`: the partition ends before `offset`. `diverged`: the topic was replaced by a
+   * standby's or a restored copy, which lacks the records that were read from `nextOffset` on.
    */
-  readonly reason: "deleted" | "recreated" | "beyondEnd";
+  readonly reason: "deleted" | "recreated" | "beyondEnd" | "diverged";
   /** Where the consumer should have gone on. */
   readonly offset: number;
   /** Where it goes on. */
   readonly nextOffset: number;
+}
+
+/** A partition in which a consumer has moved on from a topic to its copy. */
+export interface CopiedPartition extends TopicPartitionInput {
+  /** The id of the copy. */
+  readonly topicId: string;
 }
 
 /** A position that was given up, while the new one is being looked up. */

@@ -12,6 +12,9 @@ export const producerIdMinSetting = "blumfeld.producer.id.min";
 /** `blumfeld.follows` begins with this in a topic that copies nothing, but is read-only because its standby has taken over. */
 export const replacedPrefix = "replaced-by:";
 
+/** `blumfeld.follows` begins with this while a restore fills the topic. */
+export const restoringPrefix = "backup:";
+
 /** The `acks` of a Produce request with copies. A broker that does not know copies refuses it, and so never renumbers them. */
 export const copyAcks = -2;
 

@@ -18,9 +18,10 @@ export * from "./gap-ranges.ts";
 export * from "./ids.ts";
 export { writeInt32 } from "./int32.ts";
 export * from "./int64.ts";
+export * from "./log-ancestors.ts";
+export * from "./log-identity.ts";
 export * from "./log-place.ts";
 export {
-  isSameTopic,
   mayHaveExpired,
   type OffsetCopy,
   offsetCopiesTopic,

@@ -1,6 +1,5 @@
 // Decides where lasting work continues if its group has no offset. Brokers delete the offsets of a group that has been
 // empty for `offsets.retention.minutes`, so the work keeps a copy of each beside its state.
-import { uuidZero } from "../base/index.ts";
 
 /** The copy of a committed offset. */
 export interface OffsetCopy {
@@ -15,12 +14,6 @@ export const offsetCopyAgeMsMax = 6 * 3_600_000;
 
 /** The topic of a Streams application's copies. It is named as a changelog, so that permissions and tools cover it. */
 export const offsetCopiesTopic = (applicationId: string): string => `${applicationId}-blumfeld-offsets-changelog`;
-
-const isUnknown = (topicId: string): boolean => topicId === "" || topicId === uuidZero;
-
-/** Whether two ids may be those of one topic. Old brokers have no ids, and then only the name is left to go by. */
-export const isSameTopic = (oneId: string, otherId: string): boolean =>
-  oneId === otherId || isUnknown(oneId) || isUnknown(otherId);
 
 /**
  * Whether the brokers may have let the copy's offset expire. If they cannot have, a user has deleted it in order to

@@ -235,7 +235,7 @@ groups:
             blumfeld_connect_notices or blumfeld_sql_job_notices or blumfeld_ksql_query_notices
           ) > 0
         for: 2m
-        labels: { severity: '{{ if eq $labels.kind "missing" }}critical{{ else }}warning{{ end }}' }
+        labels: { severity: '{{ if ne $labels.kind "doubtful" }}critical{{ else }}warning{{ end }}' }
         annotations:
           summary: "Data of {{ $labels.connector }}{{ $labels.job_name }}{{ $labels.query }} is {{ $labels.kind }}"
           description: "`blum notice list` shows the notice, and how to repair or dismiss it."
@@ -277,7 +277,7 @@ groups:
       - alert: BlumfeldCopyNotice
         expr: blumfeld_copy_notices > 0
         for: 2m
-        labels: { severity: '{{ if eq $labels.kind "missing" }}critical{{ else }}warning{{ end }}' }
+        labels: { severity: '{{ if ne $labels.kind "doubtful" }}critical{{ else }}warning{{ end }}' }
         annotations:
           summary: "Data of the {{ $labels.copy }} on {{ $labels.instance }} is {{ $labels.kind }}"
           description: "`blum {{ $labels.copy }} status` shows the notice, and how to repair or dismiss it."

@@ -94,7 +94,8 @@ export interface StreamsOptions {
   readonly deserializationErrorHandler?: (record: UnreadableRecord) => ErrorDecision;
   /**
    * Called when records of an input are gone before the application has read them. The application waits for it, and
-   * then continues with the records that are left. If it throws, the application fails.
+   * then continues with the records that are left. If it throws, the application fails. Without it, the application
+   * also fails if it has processed records that a forced switch or a restore has lost (the reason `diverged`).
    */
   readonly lostInputHandler?: (gap: PositionGap) => Promise<void> | void;
   /**

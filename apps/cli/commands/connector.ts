@@ -26,7 +26,7 @@ Examples:
   blum connector offsets orders --reset         from the beginning again; stop it first
   blum connector new order-sink --kind sink     a plug-in of your own, in TypeScript
 
-list and status have the exit code ${exitCode.failed} if they show a notice about missing or doubtful data.`;
+list and status have the exit code ${exitCode.failed} if they show a notice about missing, repeated or doubtful data.`;
 
 interface ConnectorFlags extends WorkerFlags {
   readonly json?: boolean;

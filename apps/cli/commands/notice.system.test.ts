@@ -15,7 +15,7 @@ import { listJobs } from "@blumfeld/sql/client";
 import { type Subject, startMsMax, startSubject } from "@blumfeld/testing/suites/client/subject.ts";
 import { ConsoleClient } from "@blumfeld/testing/support/console/console-client.ts";
 import { runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 
 vi.setConfig({ testTimeout: 240_000 });
 const soon = { timeout: 60_000, interval: 100 };
@@ -26,7 +26,7 @@ let admin: Admin;
 
 beforeAll(async () => {
   const small = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, ...small });
+  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": false, ...small });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
 }, startMsMax);
 afterAll(async () => {
@@ -208,6 +208,75 @@ test("a recreated topic is noticed and read from its beginning, whether the serv
   await recreate(200, 204);
   await services.haveRead(204);
   expect(await notices()).toMatchObject(ofEach("created again"));
+});
+
+/** Backs up the topic, and returns a function that replaces the topic by that backup. */
+async function backUp(name: string): Promise<() => Promise<void>> {
+  const run = async (...args: string[]) => {
+    const { code, error, out } = await runBlumWith({}, ...args, "--topics", "events", "-b", broker.bootstrap);
+    expect(code, out + error).toBe(0);
+  };
+  await run("backup", "start", join(folder, name), "--once");
+  return async () => {
+    await admin.deleteTopic("events");
+    await run("restore", join(folder, name), "--yes");
+    process.exitCode = undefined;
+  };
+}
+
+test.each([
+  ["are stopped", 300],
+  ["run", 400],
+])("a restored topic is the same log up to its backup, while the services %s", async (state, first) => {
+  let services = await startServices();
+  onTestFinished(() => services[Symbol.asyncDispose]());
+  const restarted = async (meanwhile?: () => Promise<void>): Promise<void> => {
+    await services[Symbol.asyncDispose]();
+    await meanwhile?.();
+    services = await startServices();
+  };
+  const during = (work: () => Promise<void>) => (state === "run" ? work() : restarted(work));
+  const notices = async () => (await services.notices()).filter(({ of }) => of !== "restore");
+  const dismissAll = async (): Promise<void> => {
+    for (const { name, subject } of await notices()) await services.blum("notice", "dismiss", name!, subject!);
+  };
+  /** The records from `first` on that the sink, the job and the query have written. */
+  const outputs = async (): Promise<number[][]> => {
+    const texts = [readFileSync(copy, "utf8")];
+    for (const topic of ["by-job", "by-query"])
+      texts.push((await services.blum("consume", topic, "--from", "beginning", "--until", "end")).text);
+    return texts.map((text) => [...text.matchAll(/:(\d+)}/g)].map(([, n]) => Number(n) - first).filter((n) => n >= 0));
+  };
+  await dismissAll();
+  await send(first, first);
+  await services.haveRead(first);
+  await during(await backUp(`whole-${first}`));
+  await send(first + 1, first + 1);
+  await services.haveRead(first + 1);
+  await restarted();
+  const restoreEarlier = await backUp(`earlier-${first}`);
+  await send(first + 2, first + 3);
+  await services.haveRead(first + 3);
+  expect([await notices(), await outputs()]).toEqual([[], Array(3).fill([0, 1, 2, 3])]);
+
+  await during(restoreEarlier);
+  await send(first + 4, first + 6);
+  await expect.poll(notices, soon).toMatchObject(ofEach("a restore has kept it only up to offset"));
+  await restarted();
+  expect(await outputs()).toEqual(Array(3).fill([0, 1, 2, 3]));
+  await dismissAll();
+  await services.blum("ksql", "PAUSE ALL; RESUME ALL;");
+  await services.haveRead(first + 6);
+  expect([await notices(), await outputs()]).toEqual([[], Array(3).fill([0, 1, 2, 3, 4, 5, 6])]);
+});
+
+test("notices end with their connector, job or query", async () => {
+  await admin.deleteTopic("events");
+  await admin.createTopic({ name: "events", partitions: 1 });
+  await using services = await startServices();
+  const { blum, notices } = services;
+  await blum("backup", "dismiss", "--all");
+  await expect.poll(notices, soon).toMatchObject(ofEach("created again"));
   await blum("sql", "--gateway", services.gateway.url, `STOP JOB '${(await listJobs(services.gateway))[0]!.jid}'`);
   await blum("ksql", "TERMINATE ALL;");
   await blum("connector", "delete", "copy");

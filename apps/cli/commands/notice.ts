@@ -34,7 +34,9 @@ interface Flags extends NoticeFlags {
 
 export function createNoticeCommand(io: CliIo): Command {
   const notice = new Command("notice")
-    .description("Notices: what connectors, SQL jobs, queries, standbys and backups know to be missing or doubtful.")
+    .description(
+      "Notices: what connectors, SQL jobs, queries, standbys and backups know to be missing, repeated or doubtful.",
+    )
     .addHelpText("after", examples);
   const add = (text: string, description: string): Command =>
     withNoticeServices(notice.command(text).description(description))

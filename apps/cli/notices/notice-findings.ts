@@ -47,7 +47,7 @@ function failureFindings(holders: readonly Holder[]): Finding[] {
 /** Those about missing data come first, so that they are never among the ones left out. */
 function findingsOf({ kind, name, notices }: Holder): Finding[] {
   const all = named(name, notices).sort(
-    (one, other) => Number(other.kind === "missing") - Number(one.kind === "missing"),
+    (one, other) => Number(other.kind !== "doubtful") - Number(one.kind !== "doubtful"),
   );
   const findings = all.slice(0, noticesShownMax).map((notice) => {
     const dismiss = dismissCommand(notice);
@@ -56,7 +56,7 @@ function findingsOf({ kind, name, notices }: Holder): Finding[] {
       dismiss && `\`${dismiss}\` dismisses the notice`,
     ];
     const nextStep = steps.filter(Boolean).join("; ") || "the notice ends with its cause";
-    return (notice.kind === "missing" ? problem : warning)(
+    return (notice.kind !== "doubtful" ? problem : warning)(
       check,
       `${kind} ${headOf(notice)}: ${notice.text}`,
       nextStep,

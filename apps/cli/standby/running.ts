@@ -7,6 +7,7 @@ import { createProcessLogger } from "@blumfeld/host/logging";
 import { MetricRegistry, measureProcess, metricsContentType } from "@blumfeld/host/metrics";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { CertificateWatch, storesNamedIn, tlsSettingsOf } from "@blumfeld/host/security";
+import { noticeKinds } from "@blumfeld/service/notices";
 import type { Problem } from "@blumfeld/standby/base";
 import { type CopyStatus, lagSecondsMax } from "@blumfeld/standby/state";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -58,7 +59,7 @@ export function measure(registry: MetricRegistry, kind: "standby" | "backup", co
       labels,
     );
     const notices = reading.gauge("blumfeld_copy_notices", "Notices of a standby or a backup, by kind.");
-    for (const wanted of ["missing", "doubtful"])
+    for (const wanted of noticeKinds)
       notices([...problems, ...copy.notices].filter((problem) => problem.kind === wanted).length, {
         ...labels,
         kind: wanted,

@@ -40,7 +40,7 @@ export const secondsText = (seconds: number): string =>
   seconds < 60 ? `${seconds.toFixed(1)} s` : durationText(seconds * 1000);
 
 export function problemText({ kind, repair, text }: Problem, dismiss: string | null = null): string {
-  const head = kind === "missing" ? colors.red("data is missing:") : colors.yellow("needs attention:");
+  const head = kind !== "doubtful" ? colors.red(`data is ${kind}:`) : colors.yellow("needs attention:");
   const lines = [
     `${head} ${plainText(text)}`,
     repair && `  repair: ${plainText(repair)}`,

@@ -108,7 +108,7 @@ export interface CopyRow {
   /** A standby's topics, those that are furthest behind first. */
   readonly topics: readonly { readonly name: string; readonly behindCount: number; readonly stoppedCount: number }[];
   readonly notices: readonly {
-    readonly kind: "missing" | "doubtful";
+    readonly kind: "missing" | "repeated" | "doubtful";
     readonly text: string;
     readonly nextStep: string;
   }[];

@@ -1,9 +1,9 @@
-// What a connector, a SQL job or a query of ksqlDB knows to be missing or doubtful.
+// What a connector, a SQL job or a query of ksqlDB knows to be missing, repeated or doubtful.
 
 export interface DataNotice {
   /** Its key within the connector, job or query. */
   readonly subject: string;
-  readonly kind: "missing" | "doubtful";
+  readonly kind: "missing" | "repeated" | "doubtful";
   readonly text: string;
   readonly sinceMs: number;
   readonly table?: string;

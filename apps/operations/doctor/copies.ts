@@ -12,10 +12,10 @@ export async function checkCopies(admin: Admin, nowMs = Date.now()): Promise<Fin
 
 export function findingsOf(summary: CopySummary): Finding[] {
   const { isRunning, kind, lagSeconds, problems, status, title } = summary;
-  const sorted = problems.toSorted((one, other) => Number(other.kind === "missing") - Number(one.kind === "missing"));
+  const sorted = problems.toSorted((one, other) => Number(other.kind !== "doubtful") - Number(one.kind !== "doubtful"));
   const findings = sorted.slice(0, shownMax).map((one) => {
     const steps = [one.repair, one.sinceMs !== null && `\`${dismissCommand(summary, one)}\` dismisses the notice`];
-    return (one.kind === "missing" ? problem : warning)(
+    return (one.kind !== "doubtful" ? problem : warning)(
       kind,
       `${title}: ${one.text}`,
       steps.filter(Boolean).join("; ") || "it ends with its cause",

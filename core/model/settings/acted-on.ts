@@ -340,6 +340,7 @@ const topicNames: readonly string[] = [
   "blumfeld.delivery.delay.enable",
   "blumfeld.delivery.delay.max.ms",
   "blumfeld.delivery.delay.max.records",
+  "blumfeld.ancestors",
   "blumfeld.follows",
   "blumfeld.promoted.leader.epoch",
   "blumfeld.replication.via",

@@ -67,6 +67,7 @@ export const topicDefinitions = define({
   "segment.jitter.ms": long(0, medium, atLeast(0)),
   "segment.ms": long(604800000, medium, atLeast(1)),
   "unclean.leader.election.enable": bool(false, medium),
+  "blumfeld.ancestors": blumfeldOnly(string("", low)),
   "blumfeld.delivery.delay.enable": blumfeldOnly(bool(false, medium)),
   "blumfeld.delivery.delay.max.ms": blumfeldOnly(long(2592000000, medium, between(1, 31536000000))),
   "blumfeld.delivery.delay.max.records": blumfeldOnly(int(100000, medium, between(1, 10000000))),

@@ -2,6 +2,7 @@
 // controller calls this before it writes anything.
 
 import { parseSettings, problem, type SettingProblem } from "../../settings/index.ts";
+import { ancestorsCharsMax, ancestorsSetting, parseAncestors } from "../log-ancestors.ts";
 import type { BrokerSettings } from "./broker-settings.ts";
 import { dynamicBrokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
 import { type TopicSettings, topicSettingsOf } from "./topic-settings.ts";
@@ -37,6 +38,13 @@ export function checkTopicSettings(broker: BrokerSettings, overrides: Pairs, top
     else if (!broker.get("remote.log.storage.system.enable"))
       wrong(via, "needs the bucket of tiered storage", "set remote.log.storage.system.enable on all nodes");
   }
+  const ancestors = topic.get(ancestorsSetting);
+  if (ancestors.length > ancestorsCharsMax || parseAncestors(ancestors) === null)
+    wrong(
+      ancestorsSetting,
+      `is not a list of topic ids and offsets with at most ${ancestorsCharsMax} characters`,
+      "leave it to `blum standby` and `blum restore`",
+    );
   if (topic.get("blumfeld.follows") !== "" && isBrokersOwn(topicName))
     wrong("blumfeld.follows", "is not possible for an internal topic, which the brokers write", "remove it");
   if (!topic.get("remote.storage.enable")) return problems;

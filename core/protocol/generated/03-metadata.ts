@@ -131,6 +131,8 @@ export interface MetadataResponseTopic {
   isInternal: boolean; // 1+, default false, ignorable
   partitions: MetadataResponsePartition[]; // 0+
   topicAuthorizedOperations: number; // 8+, default -2147483648
+  ancestors: string; // 9+, tag 10031, ignorable
+  isRestoring: boolean; // 9+, tag 10032, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -141,6 +143,8 @@ export interface MetadataResponseTopicInit {
   readonly isInternal?: boolean;
   readonly partitions: readonly MetadataResponsePartitionInit[];
   readonly topicAuthorizedOperations?: number;
+  readonly ancestors?: string;
+  readonly isRestoring?: boolean;
 }
 
 /** Part of MetadataResponse. */
@@ -197,8 +201,27 @@ function decodeMetadataResponseTopic(reader: ByteReader, version: number): Metad
   const partitions: MetadataResponsePartition[] = [];
   for (let left = version >= 9 ? reader.compactArrayCount(18) : version >= 7 ? reader.arrayCount(26) : version >= 5 ? reader.arrayCount(22) : reader.arrayCount(18); left > 0; left--) partitions.push(decodeMetadataResponsePartition(reader, version));
   const topicAuthorizedOperations: number = version >= 8 ? reader.int32() : -2147483648;
-  if (version >= 9) reader.skipTaggedFields();
-  return { errorCode, name, topicId, isInternal, partitions, topicAuthorizedOperations };
+  let ancestors: string = "";
+  let isRestoring: boolean = false;
+  if (version >= 9) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10031:
+          ancestors = reader.compactString();
+          break;
+        case 10032:
+          isRestoring = reader.bool();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { errorCode, name, topicId, isInternal, partitions, topicAuthorizedOperations, ancestors, isRestoring };
 }
 
 function decodeMetadataResponsePartition(reader: ByteReader, version: number): MetadataResponsePartition {
@@ -276,7 +299,19 @@ function encodeMetadataResponseTopic(writer: ByteWriter, message: MetadataRespon
   const topicAuthorizedOperations = message.topicAuthorizedOperations ?? -2147483648;
   if (version < 8 && topicAuthorizedOperations !== -2147483648) throw new UnsupportedVersion("MetadataResponse", version, "topicAuthorizedOperations");
   if (version >= 8) writer.int32(topicAuthorizedOperations);
-  if (version >= 9) writer.int8(0);
+  const ancestors = message.ancestors ?? "";
+  const isRestoring = message.isRestoring ?? false;
+  if (version >= 9) {
+    const hasAncestors = ancestors !== "";
+    const hasIsRestoring = isRestoring;
+    writer.unsignedVarint((hasAncestors ? 1 : 0) + (hasIsRestoring ? 1 : 0));
+    if (hasAncestors) {
+      const begin = writer.taggedFieldBegin(10031);
+      writer.compactString(ancestors);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasIsRestoring) { writer.unsignedVarint(10032); writer.unsignedVarint(1); writer.bool(isRestoring); }
+  }
 }
 
 function encodeMetadataResponsePartition(writer: ByteWriter, message: MetadataResponsePartitionInit, version: number): void {

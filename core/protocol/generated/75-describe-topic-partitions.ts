@@ -109,6 +109,7 @@ export interface DescribeTopicPartitionsResponseTopic {
   isInternal: boolean; // 0+, default false, ignorable
   partitions: DescribeTopicPartitionsResponsePartition[]; // 0+
   topicAuthorizedOperations: number; // 0+, default -2147483648
+  ancestors: string; // 0+, tag 10031, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -119,6 +120,7 @@ export interface DescribeTopicPartitionsResponseTopicInit {
   readonly isInternal?: boolean;
   readonly partitions: readonly DescribeTopicPartitionsResponsePartitionInit[];
   readonly topicAuthorizedOperations?: number;
+  readonly ancestors?: string;
 }
 
 /** Part of DescribeTopicPartitionsResponse. */
@@ -177,8 +179,21 @@ function decodeDescribeTopicPartitionsResponseTopic(reader: ByteReader, version:
   const partitions: DescribeTopicPartitionsResponsePartition[] = [];
   for (let left = reader.compactArrayCount(20); left > 0; left--) partitions.push(decodeDescribeTopicPartitionsResponsePartition(reader, version));
   const topicAuthorizedOperations: number = reader.int32();
-  reader.skipTaggedFields();
-  return { errorCode, name, topicId, isInternal, partitions, topicAuthorizedOperations };
+  let ancestors: string = "";
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10031:
+        ancestors = reader.compactString();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { errorCode, name, topicId, isInternal, partitions, topicAuthorizedOperations, ancestors };
 }
 
 function decodeDescribeTopicPartitionsResponsePartition(reader: ByteReader, version: number): DescribeTopicPartitionsResponsePartition {
@@ -247,7 +262,14 @@ function encodeDescribeTopicPartitionsResponseTopic(writer: ByteWriter, message:
   for (const element of partitions) encodeDescribeTopicPartitionsResponsePartition(writer, element, version);
   const topicAuthorizedOperations = message.topicAuthorizedOperations ?? -2147483648;
   writer.int32(topicAuthorizedOperations);
-  writer.int8(0);
+  const ancestors = message.ancestors ?? "";
+  const hasAncestors = ancestors !== "";
+  writer.unsignedVarint((hasAncestors ? 1 : 0));
+  if (hasAncestors) {
+    const begin = writer.taggedFieldBegin(10031);
+    writer.compactString(ancestors);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeDescribeTopicPartitionsResponsePartition(writer: ByteWriter, message: DescribeTopicPartitionsResponsePartitionInit, version: number): void {

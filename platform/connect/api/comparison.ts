@@ -1,5 +1,7 @@
 // What a source of change records and a sink offer to `blum verify`, which compares a table with its copy. The worker
 // calls these beside the running tasks, so they use connections of their own, and change nothing.
+
+import type { LogIdentity } from "@blumfeld/core/model";
 import type { Schema } from "../data/schema.ts";
 import type { Position } from "./record.ts";
 
@@ -97,6 +99,6 @@ export interface TableCopy {
   /** For a copy that can hold documents: the fields of its columns that are neither for these nor in its key. */
   otherFields?(fields: readonly string[]): Promise<readonly string[]>;
   /** For a copy that stores offsets with its rows: the next offset in each partition of a topic. */
-  offsets?(topic: { readonly name: string; readonly id: string }): Promise<ReadonlyMap<number, number>>;
+  offsets?(topic: LogIdentity & { readonly name: string }): Promise<ReadonlyMap<number, number>>;
   close(): Promise<void>;
 }

@@ -5,6 +5,7 @@
 import type { ConsumerOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { knownByMark } from "@blumfeld/core/base";
+import type { LogIdentity } from "@blumfeld/core/model";
 import type { HomeCatalog, NoticeBoard } from "@blumfeld/service";
 import type { InputMarks } from "@blumfeld/service/notices";
 import type { CapturedTables, SinkCopies } from "./comparison.ts";
@@ -130,7 +131,7 @@ interface TaskContext<S extends PluginSettings> {
   readonly ownerLogin?: OwnerLogin | undefined;
   /** Aborts when the task has to end. Calls that are still waiting then, such as `poll`, must return. */
   readonly signal: AbortSignal;
-  /** Where the task says that data is missing or doubtful. All tasks of the connector share it. Missing in a dry run. */
+  /** Where the task says that data is missing, repeated or doubtful. All tasks of the connector share it. Missing in a dry run. */
   readonly notices?: NoticeBoard;
 }
 
@@ -221,7 +222,12 @@ export interface SinkTaskContext<S extends PluginSettings = PluginSettings> exte
 /** For sinks that keep offsets in the other system, and learn from that system where they write. */
 export interface SinkWorker {
   /** A topic that was deleted and created again has another id. A topic that does not exist is missing. */
-  describeTopics(names: readonly string[]): Promise<ReadonlyMap<string, { id: string; partitionCount: number }>>;
+  describeTopics(names: readonly string[]): Promise<ReadonlyMap<string, LogIdentity & { partitionCount: number }>>;
+  /**
+   * Says that the sink has the records before `offset`, but the topic is a copy that has them only up to `nextOffset`.
+   * The worker raises a notice, and passes no more records on until it is dismissed. The task itself seeks.
+   */
+  onDiverged?(gap: TopicPartition & { readonly offset: number; readonly nextOffset: number }): void;
   /** The offsets of the connector's consumer group, in the order of the partitions; null where it has none. */
   committed(partitions: readonly TopicPartition[]): Promise<readonly (number | null)[]>;
   /** For each partition, whether it has records that `put` has not got. A sink that merges them waits for these. */

@@ -57,7 +57,10 @@ export function withRepair(
 /** Every worker reports all connectors, because a stopped one runs on no worker and still has its notices. */
 export function declareNoticeMetrics(meter: Meter, worker: Worker): void {
   meter.collect(async (reading) => {
-    const notices = reading.gauge("blumfeld_connect_notices", "Notices of a connector, by kind: missing or doubtful.");
+    const notices = reading.gauge(
+      "blumfeld_connect_notices",
+      "Notices of a connector, by kind: missing, repeated or doubtful.",
+    );
     for (const connector of worker.config.connectors.keys())
       for (const [kind, count] of countsByKind(noticesOf(worker, connector))) notices(count, { connector, kind });
   });

@@ -2,6 +2,7 @@
 // to pass that moment, and then the sink has to pass what the topic had by then.
 import { type Admin, type ClientOptions, Consumer } from "@blumfeld/client";
 import { assert, counted } from "@blumfeld/core/base";
+import type { LogIdentity } from "@blumfeld/core/model";
 import type { SourceTable, TableCopy } from "../api/comparison.ts";
 import type { SourceOffset } from "../api/connector.ts";
 import type { CopyFacts } from "./verification.ts";
@@ -18,8 +19,7 @@ export interface CopyPipeline {
 }
 
 /** The id of a topic, and its end offsets. */
-interface Ends {
-  readonly id: string;
+interface Ends extends LogIdentity {
   /** By partition. */
   readonly offsets: ReadonlyMap<number, number>;
 }
@@ -55,7 +55,11 @@ async function endsOf({ admin, facts: { topic } }: CopyPipeline): Promise<Ends> 
   if (error !== null) throw error;
   const ends = await admin.findOffsets(partitions.map(({ partition }) => ({ topic, partition, spec: "latest" })));
   for (const end of ends) if (end.error !== null) throw end.error;
-  return { id, offsets: new Map(partitions.map(({ partition }, at) => [partition, ends[at]!.offset])) };
+  return {
+    id,
+    ancestors: described.ancestors,
+    offsets: new Map(partitions.map(({ partition }, at) => [partition, ends[at]!.offset])),
+  };
 }
 
 /**
@@ -64,7 +68,7 @@ async function endsOf({ admin, facts: { topic } }: CopyPipeline): Promise<Ends> 
  */
 async function countBehind(pipeline: CopyPipeline, ends: Ends): Promise<number> {
   const { sink, topic } = pipeline.facts;
-  const reached = new Map(await pipeline.copy.offsets?.({ name: topic, id: ends.id }));
+  const reached = new Map(await pipeline.copy.offsets?.({ name: topic, id: ends.id, ancestors: ends.ancestors }));
   for (const { offset, partition } of await pipeline.offsetsOf(sink)) {
     const number = Number(partition.kafka_partition);
     if (partition.kafka_topic === topic)

@@ -11,10 +11,12 @@ import {
   type SinkCopies,
   type TableCopy,
 } from "@blumfeld/connect";
+import type { LogIdentity } from "@blumfeld/core/model";
 import { type FileColumn, FileMissing, recordNameOf, Table } from "@blumfeld/iceberg";
 import { kindOf as kindOfType } from "@blumfeld/iceberg/format";
 import { storedCellOf } from "./copy-cells.ts";
 import { type Match, readFile } from "./copy-file.ts";
+import { inputName, knownPartitions, positionsIn } from "./input.ts";
 import { type Lake, openLake } from "./lake.ts";
 import { router } from "./routes.ts";
 import { isKeyed, type sinkSettings, tableOption } from "./settings.ts";
@@ -132,11 +134,17 @@ class LakeCopy implements TableCopy {
    * The offsets that the table has for a topic, by partition. The table stores them under the names
    * `TOPIC/TOPIC_ID/PARTITION`.
    */
-  async offsets({ id, name }: { readonly name: string; readonly id: string }): Promise<ReadonlyMap<number, number>> {
-    const prefix = `${name}/${id}/`;
-    const view = await this.#load();
-    const ofTopic = [...(view?.progress.offsets ?? [])].filter(([input]) => input.startsWith(prefix));
-    return new Map(ofTopic.map(([input, offset]) => [Number(input.slice(prefix.length)), offset]));
+  async offsets({
+    ancestors,
+    id,
+    name,
+  }: LogIdentity & { readonly name: string }): Promise<ReadonlyMap<number, number>> {
+    const offsets = (await this.#load())?.progress.offsets ?? new Map<string, number>();
+    const inputOf = (partition: number) => ({ name: inputName(name, id, partition), ancestors });
+    const partitions = knownPartitions(inputOf(0), offsets.keys());
+    return new Map(
+      partitions.map((partition) => [partition, positionsIn(offsets, inputOf(partition))[0]?.nextOffset ?? 0]),
+    );
   }
 
   async close(): Promise<void> {

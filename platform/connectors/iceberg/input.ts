@@ -1,11 +1,17 @@
 // The partitions that a task of the sink reads, and how their offsets move.
 
+import { assert } from "@blumfeld/core/base";
+import { continuedOffset, isAnotherLog, type LogIdentity, type StoredLog } from "@blumfeld/core/model";
+import type { Offsets } from "@blumfeld/iceberg";
+
 /** A partition that the task reads. */
 export interface Input {
   readonly topic: string;
   readonly partition: number;
   /** Its name among a table's offsets. */
   readonly name: string;
+  /** The topics of which its topic is a copy. A table may have its offset under their ids. */
+  readonly ancestors?: LogIdentity["ancestors"];
   readonly partitionCount: number;
   /** The offset at which the task has last begun to read. Null: where the consumer was. */
   start: number | null;
@@ -33,14 +39,54 @@ export function advanceTo(input: Input, offset: number): void {
   input.position = Math.max(input.position ?? offset, offset);
 }
 
-/**
- * Whether the topic of an input was deleted and created again. Names are `TOPIC/TOPIC_ID/PARTITION`, so that shows as a
- * new name whose topic is among `knownNames` with another id.
- */
-export function isOfRecreatedTopic(topic: string, name: string, knownNames: readonly string[]): boolean {
-  const topicWithId = name.replace(/\d+$/, "");
-  const hasOtherId = (other: string): boolean => other.startsWith(`${topic}/`) && !other.startsWith(topicWithId);
-  return !knownNames.includes(name) && knownNames.some(hasOtherId);
+type NamedInput = Pick<Input, "ancestors" | "name">;
+
+export const inputName = (topic: string, topicId: string, partition: number): string =>
+  `${topic}/${topicId}/${partition}`;
+
+export function parseInputName(name: string): StoredLog & { readonly topic: string } {
+  const [topic = "", topicId = "", partition] = name.split("/");
+  return { topic, topicId, partition: Number(partition) };
+}
+
+/** The partitions that these names have of the input's topic, or of one of which it is a copy. */
+export function knownPartitions({ ancestors, name }: NamedInput, knownNames: Iterable<string>): number[] {
+  const { topic, topicId: id } = parseInputName(name);
+  return [...knownNames]
+    .map(parseInputName)
+    .filter((known) => known.topic === topic && !isAnotherLog(known.topicId, { id, ancestors }))
+    .map(({ partition }) => partition);
+}
+
+/** Whether the topic of an input was deleted and created again: `knownNames` lack the input, but have another log. */
+export function isOfRecreatedTopic(
+  topic: string,
+  name: string,
+  knownNames: readonly string[],
+  ancestors?: Input["ancestors"],
+): boolean {
+  const ofTopic = knownNames.filter((other) => other.startsWith(`${topic}/`));
+  const partitions = knownPartitions({ name, ancestors }, ofTopic);
+  return !partitions.includes(parseInputName(name).partition) && partitions.length < ofTopic.length;
+}
+
+/** A table's offset of an input or of an ancestor, and the offset at which that continues in the input. */
+export interface TablePosition {
+  readonly offset: number;
+  readonly nextOffset: number;
+}
+
+/** A table's positions in an input and in its ancestors. The furthest comes first: after a fail-back, that is not its own. */
+export function positionsIn(offsets: Offsets, { ancestors = [], name }: NamedInput): TablePosition[] {
+  const { partition, topic, topicId: id } = parseInputName(name);
+  const positions = [{ id }, ...ancestors].flatMap(({ id: topicId }) => {
+    const offset = offsets.get(inputName(topic, topicId, partition));
+    if (offset === undefined) return [];
+    const nextOffset = continuedOffset({ topicId, partition, offset }, { id, ancestors });
+    assert(nextOffset !== null, "a topic is the same log as its ancestors");
+    return { offset, nextOffset };
+  });
+  return positions.sort((one, other) => other.nextOffset - one.nextOffset || other.offset - one.offset);
 }
 
 export function lowest(offsets: readonly (number | null | undefined)[]): number | null {

@@ -7,7 +7,7 @@ import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
 import { type Batch, type Offsets, snapshotsMaxProperty } from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
-import type { Input } from "./input.ts";
+import { type Input, knownPartitions, positionsIn } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
 
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
@@ -17,7 +17,9 @@ export class TargetTable {
   readonly sink: TableSink;
   /** The offsets that this task has last read or written in the table. */
   offsets = new Map<string, number>();
-  starts: Offsets = new Map();
+  #starts: Offsets = new Map();
+  /** The results of `offsetOf`, which is called for each record. */
+  readonly #nextOffsets = new Map<string, number | null>();
   newestRecordMs = 0;
   /** Whether a record came since the last commit, also a refused one. */
   isTouched = false;
@@ -41,18 +43,36 @@ export class TargetTable {
    * The state with which this table follows the input's topic. It is made at the first call. `inputs` returns all
    * partitions that the task reads.
    */
-  followed({ name, partitionCount, topic }: Input, inputs: () => readonly Input[]): FollowedTopic {
+  followed(input: Input, inputs: () => readonly Input[]): FollowedTopic {
+    const { partitionCount, topic } = input;
     let followed = this.#followed.get(topic);
     if (followed !== undefined) return followed;
-    const topicPrefix = name.replace(/\d+$/, "");
-    const inputNames = new Set(inputs().map((other) => other.name));
+    const own = new Set(inputs().flatMap((other) => (other.topic === topic ? other.partition : [])));
     // Offsets for partitions of this topic that this task does not read show that another task writes the table too.
-    const isShared = [...this.offsets.keys()].some((other) => other.startsWith(topicPrefix) && !inputNames.has(other));
+    const isShared = knownPartitions(input, this.offsets.keys()).some((partition) => !own.has(partition));
     const isOnlyTopic = () => [...Object.keys(this.#marks), ...this.#followed.keys()].every((other) => other === topic);
     const marks = Object.hasOwn(this.#marks, topic) ? this.#marks[topic]! : {};
     followed = new FollowedTopic(this.#context, this.sink, topic, marks, { partitionCount, isShared, isOnlyTopic });
     this.#followed.set(topic, followed);
     return followed;
+  }
+
+  /** The offset from which on the table lacks an input's records. Tells the worker if the table is ahead of a copy. */
+  offsetOf(input: Pick<Input, "ancestors" | "name" | "partition" | "topic">): number | null {
+    const { name, partition, topic } = input;
+    let offset = this.#nextOffsets.get(name);
+    if (offset !== undefined) return offset;
+    const [position] = positionsIn(this.offsets, input);
+    if (position !== undefined && position.offset > position.nextOffset)
+      this.#context.worker?.onDiverged?.({ topic, partition, ...position });
+    offset = position?.nextOffset ?? null;
+    this.#nextOffsets.set(name, offset);
+    return offset;
+  }
+
+  /** The offset at which the table once began to read an input or its ancestors. A rollback may go back to there. */
+  startOf(input: Pick<Input, "ancestors" | "name">): number | null {
+    return positionsIn(this.#starts, input).at(-1)?.nextOffset ?? null;
   }
 
   /** Whether the table has had records of the input's topic. */
@@ -116,7 +136,8 @@ export class TargetTable {
     if (this.sink.writer === null) return;
     const { marks, offsets, starts } = this.#progress();
     this.offsets = new Map(offsets);
-    this.starts = starts;
+    this.#starts = starts;
+    this.#nextOffsets.clear();
     this.#marks = marks as Record<string, TopicMarks>;
     for (const topic of Object.keys(marks)) this.#followed.delete(topic);
   }
@@ -129,7 +150,7 @@ export class TargetTable {
   async seal(inputs: readonly Input[], nowMs: number, { isForced = false, isOnlyTable = false }): Promise<void> {
     // An input is omitted if the table has no offset for it yet and nothing was read from it.
     const ranges = this.#offsetRanges(inputs).filter(({ end, expected, start }) => expected !== null || end > start);
-    const isAhead = ranges.some(({ end, expected }) => end !== expected);
+    const isAhead = ranges.some(({ end, input }) => end !== this.#nextOffsets.get(input));
     const isDue = isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs);
     await this.announce();
     if (this.sink.writer !== null && !this.sink.isHalted && (isDue || isForced)) {
@@ -165,7 +186,10 @@ export class TargetTable {
       if (!isCommitted) return false;
       await sink.damage.end();
       // The batch's `stretches` are the ranges of offsets that it covers.
-      for (const { end, input } of batch.stretches) this.offsets.set(input, end);
+      for (const { end, input } of batch.stretches) {
+        this.offsets.set(input, end);
+        this.#nextOffsets.set(input, end);
+      }
       this.batch = null;
       this.#committedMs = nowMs;
     }
@@ -194,9 +218,11 @@ export class TargetTable {
    * stored to what the task has taken, and never ends before `expected`.
    */
   #offsetRanges(inputs: readonly Input[]) {
-    return inputs.map(({ name: input, position, stored }) => {
-      const expected = this.offsets.get(input) ?? null;
-      return { input, expected, start: stored ?? 0, end: Math.max(expected ?? 0, position ?? 0) };
+    return inputs.map((input) => {
+      const { name, position, stored } = input;
+      const expected = this.offsets.get(name) ?? null;
+      const start = (expected === null ? this.startOf(input) : null) ?? stored ?? 0;
+      return { input: name, expected, start, end: Math.max(this.offsetOf(input) ?? 0, position ?? 0) };
     });
   }
 

@@ -23,7 +23,7 @@ import { assert, groupBy, mebibyte, rareBranch, sum, withJitter } from "@blumfel
 import { FileMissing, LakeUnavailable, TableProblem } from "@blumfeld/iceberg";
 import type { FollowedTopic, Skipped } from "./follow/followed-topic.ts";
 import { withdrawRepairedGaps } from "./follow/repaired-gaps.ts";
-import { advanceTo, type Input, isOfRecreatedTopic, lowest, moveBackIfReset } from "./input.ts";
+import { advanceTo, type Input, inputName, isOfRecreatedTopic, lowest, moveBackIfReset } from "./input.ts";
 import type { Lake } from "./lake.ts";
 import { LogOrder, type PositionedRecord } from "./log-order.ts";
 import { appended, type Change, keyedChange } from "./records/change.ts";
@@ -218,14 +218,17 @@ export class IcebergSinkTask implements SinkTask {
    * Returns the names that the partitions have among a table's offsets. They include the topic's id, so a topic that
    * was created again has new names.
    */
-  async #describe(partitions: readonly TopicPartition[]): Promise<{ name: string; partitionCount: number }[]> {
+  async #describe(
+    partitions: readonly TopicPartition[],
+  ): Promise<Pick<Input, "ancestors" | "name" | "partitionCount">[]> {
     const topics = await this.#context.worker?.describeTopics([...new Set(partitions.map(({ topic }) => topic))]);
     const byTopic = groupBy(partitions, ({ topic }) => topic);
     return partitions.map(({ partition, topic }) => {
       if (topics?.has(topic) === false) throw new RetriableError(`the topic ${topic} does not exist`);
-      const { id = "", partitionCount = 1 } = topics?.get(topic) ?? {};
+      const { ancestors, id = "", partitionCount = 1 } = topics?.get(topic) ?? {};
       return {
-        name: `${topic}/${id}/${partition}`,
+        name: inputName(topic, id, partition),
+        ancestors,
         partitionCount: Math.max(partitionCount, byTopic.get(topic)!.length),
       };
     });
@@ -253,19 +256,19 @@ export class IcebergSinkTask implements SinkTask {
     const inputs = new Map<string, Input[]>();
     for (const [at, topicPartition] of partitions.entries()) {
       const { partition, topic } = topicPartition;
-      const { name, partitionCount } = described[at]!;
+      const input = { topic, partition, ...described[at]! };
       // A table without an offset for the partition begins here.
-      const defaultStart = isOfRecreatedTopic(topic, name, knownNames)
+      const defaultStart = isOfRecreatedTopic(topic, input.name, knownNames, input.ancestors)
         ? 0
-        : this.#defaultStartOf({ name, partition, topic }, groupOffsets[at] ?? null, unread);
+        : this.#defaultStartOf(input, groupOffsets[at] ?? null, unread);
       const start = lowest([
-        ...targets.map(({ offsets }) => offsets.get(name) ?? defaultStart),
+        ...targets.map((target) => target.offsetOf(input) ?? defaultStart),
         // With dynamic routing, a record may name a further table without an offset at any time.
         settings.get("iceberg.tables.dynamic-enabled") ? defaultStart : null,
       ]);
       if (start !== null) this.#context.seek(topicPartition, start);
       const ofTopic = inputs.get(topic) ?? [];
-      ofTopic[partition] = { topic, partition, name, partitionCount, start, stored: start, position: start };
+      ofTopic[partition] = { ...input, start, stored: start, position: start };
       inputs.set(topic, ofTopic);
     }
     this.#inputs = inputs;
@@ -285,7 +288,7 @@ export class IcebergSinkTask implements SinkTask {
    * 3. the lowest of the first record that is not taken and the offsets at which the tables once began.
    */
   #defaultStartOf(
-    { name, partition, topic }: Pick<Input, "name" | "partition" | "topic">,
+    { ancestors, name, partition, topic }: Pick<Input, "ancestors" | "name" | "partition" | "topic">,
     groupOffset: number | null,
     unread: readonly SinkRecord[],
   ): number | null {
@@ -296,7 +299,7 @@ export class IcebergSinkTask implements SinkTask {
       unread.find(({ original }) => isOfPartition(original))?.original.offset,
       // A record that a converter has refused must come again too, or no notice would name it.
       this.#skipped.find(isOfPartition)?.offset,
-      ...[...this.#targets.values()].map(({ starts }) => starts.get(name)),
+      ...[...this.#targets.values()].map((target) => target.startOf({ name, ancestors })),
     ]);
     return lastStored ?? groupOffset ?? earliest;
   }
@@ -401,7 +404,7 @@ export class IcebergSinkTask implements SinkTask {
     for (const skipped of this.#skipped)
       for (const target of this.#targets.values()) {
         const input = this.#inputOf(skipped);
-        if (skipped.offset < (target.offsets.get(input.name) ?? 0) || (isRouted && !target.follows(input))) continue;
+        if (skipped.offset < (target.offsetOf(input) ?? 0) || (isRouted && !target.follows(input))) continue;
         target.isTouched = true;
         this.#followedTopicOf(target, input)?.onSkipped(skipped);
       }
@@ -418,7 +421,7 @@ export class IcebergSinkTask implements SinkTask {
    */
   #apply(target: TargetTable, input: Input, positioned: PositionedRecord, hooks: TaskHooks): Promise<void> | null {
     const { record } = positioned;
-    if (record.original.offset < (target.offsets.get(input.name) ?? 0)) return null;
+    if (record.original.offset < (target.offsetOf(input) ?? 0)) return null;
     target.isTouched = true;
     const change = this.#changeOf(record);
     if (change === null) return null;

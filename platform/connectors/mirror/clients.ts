@@ -36,9 +36,14 @@ export function adminOf(from: ClientSource, cluster: Cluster): Admin {
 }
 
 /** A consumer that belongs to no group: the mirror stores its offsets itself. */
-export function consumerOf(from: ClientSource, cluster: Cluster, onGap?: ConsumerOptions["onGap"]): Consumer {
+export function consumerOf(
+  from: ClientSource,
+  cluster: Cluster,
+  watch?: Pick<ConsumerOptions, "onCopy" | "onGap"> | null,
+): Consumer {
   return new Consumer({
-    onGap,
+    onGap: watch?.onGap,
+    onCopy: watch?.onCopy,
     ...common(from),
     ...consumerOptions(from.config, cluster),
     ...loginOf(from, cluster, "consumer"),

@@ -11,7 +11,7 @@ import {
   type TopicPartition,
   type WrittenPlace,
 } from "@blumfeld/connect";
-import { housekeepingMs } from "@blumfeld/core/base";
+import { housekeepingMs, sleep } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { ConsumerWatch } from "@blumfeld/service/notices";
 import { partitionsIn } from "./assignment.ts";
@@ -80,6 +80,10 @@ export class MirrorSourceTask implements SourceTask {
       if (performance.now() - this.#markedMs >= housekeepingMs(systemTimers, markMs)) this.#markProgress(false);
       if (this.#held.length === 0) this.#held = await this.#consumer.poll(this.#pollMs, { signal });
       if (this.#watch?.isDue) await this.#noticeGaps(this.#watch, this.#consumer);
+      if (this.#watch?.isStopped) {
+        await sleep(systemTimers, pollMsMax, signal);
+        return [];
+      }
       const records = this.#held.map((message) => this.#recordOf(message));
       this.#held = [];
       return records;
@@ -109,7 +113,7 @@ export class MirrorSourceTask implements SourceTask {
   async #startReading(): Promise<Consumer> {
     const partitions = partitionsIn(this.#context.config[assignedPartitions] ?? "");
     const stored = await this.#storedOffsets(partitions);
-    const consumer = consumerOf(this.#context, "source", this.#watch?.onGap);
+    const consumer = consumerOf(this.#context, "source", this.#watch);
     consumer.assign(partitions.map((each, at) => (stored[at] == null ? each : { ...each, startAt: stored[at] })));
     this.#watch?.onAssigned(partitions);
     return consumer;
@@ -122,8 +126,11 @@ export class MirrorSourceTask implements SourceTask {
 
   /** A topic that was created again is copied from its beginning, whatever offset the old one had. */
   async #noticeGaps(watch: ConsumerWatch, consumer: Consumer): Promise<void> {
-    for (const { partition, topic } of await watch.settle(consumer, (wanted) => this.#storedOffsets(wanted))) {
-      consumer.seekToBeginning([{ topic, partition }]);
+    const recreated = await watch.settle(consumer, (wanted) => this.#storedOffsets(wanted));
+    const rewinds = watch.takeRewinds();
+    for (const place of recreated) consumer.seekToBeginning([place]);
+    for (const rewind of rewinds) consumer.seek(rewind, rewind.offset);
+    for (const { partition, topic } of [...recreated, ...rewinds]) {
       delete this.#origins.get(topic)?.[partition];
       this.#held = this.#held.filter((message) => message.topic !== topic || message.partition !== partition);
     }

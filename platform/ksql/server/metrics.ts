@@ -16,7 +16,10 @@ export function declareMetrics({ context, notices }: ServerParts, { runners }: P
       "blumfeld_ksql_query_skipped_total",
       "Records that a query has skipped or changed, by reason.",
     );
-    const noticed = reading.gauge("blumfeld_ksql_query_notices", "Notices of a query, by kind: missing or doubtful.");
+    const noticed = reading.gauge(
+      "blumfeld_ksql_query_notices",
+      "Notices of a query, by kind: missing, repeated or doubtful.",
+    );
     for (const [query, runner] of runners) {
       for (const [kind, count] of countsByKind(notices.of(runner.folder))) noticed(count, { query, kind });
       const facts = await runner.facts();

@@ -1,7 +1,7 @@
 // The offsets of shared subscriptions. A group's offsets expire while no member is connected, but the members' sessions
 // last. So the topic of sessions has a copy of them.
 import type { Admin, PartitionOffset } from "@blumfeld/client";
-import { isSameTopic, type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
+import { continuedOffset, type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
 
 type Copies = Readonly<Record<string, OffsetCopy>>;
 /** Writes a record to the topic of sessions, and resolves when `apply` has got it. */
@@ -38,9 +38,10 @@ export class ShareOffsets {
   async restore(group: string, topics: readonly string[], mayBeNew: boolean): Promise<void> {
     const missing = (await this.#partitionsOf(group, topics)).filter(({ offset }) => offset < 0);
     const copies = this.#copies.get(group);
-    let starts: PartitionOffset[] = missing.flatMap(({ name, partition, topic, topicId }) => {
+    let starts: PartitionOffset[] = missing.flatMap(({ ancestors, name, partition, topic, topicId }) => {
       const copy = copies?.[name];
-      return copy !== undefined && isSameTopic(copy.topicId, topicId) ? { topic, partition, offset: copy.offset } : [];
+      const offset = copy === undefined ? null : continuedOffset({ ...copy, partition }, { id: topicId, ancestors });
+      return offset === null ? [] : { topic, partition, offset };
     });
     if (copies === undefined && mayBeNew && missing.length > 0) {
       const ends = await this.#admin.listOffsets(missing.map((place) => ({ ...place, spec: "latest" as const })));
@@ -71,10 +72,10 @@ export class ShareOffsets {
     const described = await this.#admin.describeTopics([...topics]);
     const known = await this.#admin.listGroupOffsets(group);
     const offsets = new Map(known.map(({ offset, partition, topic }) => [topicPartitionKey(topic, partition), offset]));
-    return described.flatMap(({ id: topicId, name: topic, partitions }) =>
+    return described.flatMap(({ ancestors, id: topicId, name: topic, partitions }) =>
       partitions.map(({ partition }) => {
         const name = topicPartitionKey(topic, partition);
-        return { name, topic, partition, topicId, offset: offsets.get(name) ?? -1 };
+        return { name, topic, partition, topicId, ancestors, offset: offsets.get(name) ?? -1 };
       }),
     );
   }

@@ -9,8 +9,20 @@ import type {
   TopicPartitionInput,
 } from "@blumfeld/client";
 import { uuidZero } from "@blumfeld/core/base";
-import { type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
-import { InputLedger, type InputMarks, type InputProgress, type OpenedInput } from "./input-ledger.ts";
+import {
+  commitMetadataOf,
+  isAnotherLog,
+  type LogIdentity,
+  topicIdOfCommit,
+  topicPartitionKey,
+} from "@blumfeld/core/model";
+import {
+  type ContinuedCopy,
+  InputLedger,
+  type InputMarks,
+  type InputProgress,
+  type OpenedInput,
+} from "./input-ledger.ts";
 import type { NoticeBoard } from "./notice.ts";
 
 type Watched = Pick<Consumer, "assignment" | "progress" | "topicInfo">;
@@ -20,7 +32,11 @@ type Progress = Omit<InputProgress, "position">;
 /** Our connectors for change data capture and Debezium's give each record this header, which outlasts transforms. */
 const captureHeader = "__debezium.context.connectorName";
 
-const topicIdPrefix = "topic-id=";
+/** Whether the gap comes from a change of the topic. Unlike a deleted range, the consumer does not meet it again. */
+const isTopicChange = ({ reason }: PositionGap): boolean => reason === "recreated" || reason === "diverged";
+
+const logOf = (consumer: Pick<Consumer, "topicInfo">, topic: string): LogIdentity =>
+  consumer.topicInfo(topic) ?? { id: uuidZero };
 
 const nameOf = ({ partition, topic }: TopicPartitionInput): string => topicPartitionKey(topic, partition);
 
@@ -30,6 +46,7 @@ export class ConsumerWatch {
   readonly #unopened = new Set<string>();
   /** The gaps that the consumer has reported, and that have no notice yet. */
   #gaps: PositionGap[] = [];
+  readonly #rewinds: PartitionOffset[] = [];
 
   constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number, wallMs?: () => number) {
     this.#ledger = new InputLedger(board, marks, nowMs, wallMs);
@@ -39,7 +56,27 @@ export class ConsumerWatch {
   readonly onGap = (gap: PositionGap): void => {
     this.#gaps.push(gap);
     if (gap.reason === "recreated") this.onAssigned([gap]);
+    if (gap.reason === "diverged")
+      this.#rewinds.push({ topic: gap.topic, partition: gap.partition, offset: gap.nextOffset });
   };
+
+  /** For a reader that has found its own offsets ahead of a copy, and has moved back by itself. */
+  onDiverged(gap: Omit<PositionGap, "reason">): void {
+    this.#gaps.push({ ...gap, reason: "diverged" });
+  }
+
+  /** For the consumer's option `onCopy`. */
+  readonly onCopy = (place: TopicPartitionInput): void => this.onAssigned([place]);
+
+  /** Whether the reader must pass no records on, because it was ahead of a copy and that notice is not dismissed yet. */
+  get isStopped(): boolean {
+    return this.#ledger.stoppingNotice !== undefined;
+  }
+
+  /** Call this after `settle`. Returns the offsets to which the reader has to move back, because it is ahead of a copy. */
+  takeRewinds(): PartitionOffset[] {
+    return this.#rewinds.splice(0);
+  }
 
   /** Whether `settle` has anything to do. */
   get isDue(): boolean {
@@ -59,7 +96,7 @@ export class ConsumerWatch {
    * will meet it.
    */
   onSeek(partition: TopicPartitionInput): void {
-    this.#gaps = this.#gaps.filter((gap) => gap.reason === "recreated" || nameOf(gap) !== nameOf(partition));
+    this.#gaps = this.#gaps.filter((gap) => isTopicChange(gap) || nameOf(gap) !== nameOf(partition));
   }
 
   /**
@@ -72,10 +109,15 @@ export class ConsumerWatch {
     const offsets = fetched.length === 0 ? [] : await offsetsOf(fetched);
     const inputs = fetched.map((input, at): OpenedInput => ({ ...input, offset: offsets[at] ?? null }));
     const recreated: TopicPartitionInput[] = await this.#ledger.open(inputs);
-    for (const input of inputs) this.#unopened.delete(nameOf(input));
-    const names = new Set(recreated.map(nameOf));
+    for (const { offset: stored, partition, topic } of inputs) {
+      this.#unopened.delete(nameOf({ topic, partition }));
+      if (stored === null) continue;
+      const offset = this.#ledger.rewound({ topic, partition }, stored);
+      if (offset < stored) this.#rewinds.push({ topic, partition, offset });
+    }
+    const names = new Set([...recreated, ...this.#rewinds].map(nameOf));
     // Other gaps of these partitions come from offsets of the old topic.
-    this.#gaps = this.#gaps.filter((gap) => gap.reason === "recreated" || !names.has(nameOf(gap)));
+    this.#gaps = this.#gaps.filter((gap) => isTopicChange(gap) || !names.has(nameOf(gap)));
     for (const gap of this.#gaps.filter((one) => !this.#unopened.has(nameOf(one)))) {
       await this.#ledger.onGap(gap);
       this.#gaps = this.#gaps.filter((other) => other !== gap);
@@ -89,21 +131,21 @@ export class ConsumerWatch {
    * one. `isOfEarlierTopic` recognizes that by the id.
    */
   commitMetadataOf(place: TopicPartitionInput): string {
-    const topicId = this.#ledger.topicIdOf(place);
-    return topicId === "" ? "" : topicIdPrefix + topicId;
+    return commitMetadataOf(this.#ledger.topicIdOf(place));
   }
 
   /** The copy of the reader's offset. Null if it has none, or only one of an earlier topic of that name. */
-  copyOf(consumer: Pick<Consumer, "topicInfo">, place: TopicPartitionInput): OffsetCopy | null {
-    return this.#ledger.copyOf(place, consumer.topicInfo(place.topic)?.id ?? uuidZero);
+  copyOf(consumer: Pick<Consumer, "topicInfo">, place: TopicPartitionInput): ContinuedCopy | null {
+    return this.#ledger.copyOf(place, logOf(consumer, place.topic));
   }
 
   /** Whether a committed offset belongs to an earlier topic of that name. One that a mirror has copied does not. */
   isOfEarlierTopic(consumer: Pick<Consumer, "topicInfo">, committed: CommittedOffset | null | undefined): boolean {
-    if (committed?.metadata?.startsWith(topicIdPrefix) !== true) return false;
-    const topicId = consumer.topicInfo(committed.topic)?.id ?? uuidZero;
-    if (topicId === uuidZero || committed.metadata === topicIdPrefix + topicId) return false;
-    return this.#ledger.hasReadEarlierTopic(committed, topicId);
+    if (committed == null) return false;
+    const topic = logOf(consumer, committed.topic);
+    return (
+      isAnotherLog(topicIdOfCommit(committed.metadata), topic) && this.#ledger.hasReadEarlierTopic(committed, topic)
+    );
   }
 
   /** Whether `onFirstMessages` has anything to decide: a partition had lost records before the reader's first start. */
@@ -149,6 +191,7 @@ export class ConsumerWatch {
     return {
       ...place,
       topicId: topic.id === uuidZero ? "" : topic.id,
+      ancestors: topic.ancestors,
       partitionCount: topic.partitions.length,
       firstOffset: restart?.nextOffset ?? progress.logStartOffset,
     };

@@ -14,3 +14,11 @@ test("a truncate ends the gaps of its partition, and those of partitions that a 
   await raiseGap(board, { topic: "a", partition: 0, reason: "recreated", ...offsets });
   expect(ended()).toEqual(["gap:a-0", "gap:a-2", "recreated:a-0"]);
 });
+
+test("a gap is added to the ranges of a notice that has them only in its text", async () => {
+  const board = new MemoryNoticeBoard();
+  await board.raise({ subject: "gap:a-0", kind: "missing", text: "offsets 1 to 2 and others of partition 0" });
+  await raiseGap(board, { topic: "a", partition: 0, reason: "deleted", offset: 3, nextOffset: 6 });
+  const offsets = { topic: "a", partition: 0, ranges: [[1, 5]], hasMore: true };
+  expect(board.list()).toMatchObject([{ offsets, text: expect.stringContaining("offsets 1 to 5 and others of") }]);
+});

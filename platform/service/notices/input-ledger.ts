@@ -3,9 +3,18 @@
 // A consumer sees a gap only if it has a position. But a group loses its offsets with the topic, and after
 // `offsets.retention.minutes`, and has none where it has never got a record. So a mark is stored for each partition.
 import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
-import { isSameTopic, type OffsetCopy, offsetCopyAgeMsMax, topicPartitionKey } from "@blumfeld/core/model";
-import { raiseGap, recreatedSubject } from "./gap-notices.ts";
-import type { NoticeBoard } from "./notice.ts";
+import {
+  compareLog,
+  continuedOffset,
+  isAnotherLog,
+  type LogIdentity,
+  type OffsetCopy,
+  offsetCopyAgeMsMax,
+  topicPartitionKey,
+} from "@blumfeld/core/model";
+import { type GapReader, raiseGap, recreatedSubject } from "./gap-notices.ts";
+import type { Notice, NoticeBoard } from "./notice.ts";
+import { isStopping } from "./notice-bounds.ts";
 
 /** What a reader remembers of a partition. */
 export interface InputMark extends OffsetCopy {
@@ -18,6 +27,13 @@ export interface InputMark extends OffsetCopy {
   readonly offset: number;
   /** Offsets that the reader has passed without getting a record, such as those of transaction markers. */
   readonly empty: readonly [from: number, until: number] | null;
+  /** Offsets that the reader had read and the topic's copy lacks, from their notice until it has read others there. */
+  readonly lost?: readonly [from: number, until: number] | undefined;
+}
+
+/** The copy of a reader's offset. `isInherited`: it stems from an ancestor of the topic. */
+export interface ContinuedCopy extends OffsetCopy {
+  readonly isInherited: boolean;
 }
 
 /** The marks of one connector or query, by names such as `orders-0`. */
@@ -31,6 +47,7 @@ export interface InputMarks {
 export interface OpenedInput extends TopicPartitionInput {
   /** Empty if the brokers have no ids. */
   readonly topicId: string;
+  readonly ancestors?: LogIdentity["ancestors"];
   readonly partitionCount: number;
   readonly firstOffset: number;
   /** The reader's own stored offset. Null: it has none. */
@@ -67,6 +84,7 @@ export class InputLedger {
   readonly #marks: InputMarks;
   readonly #nowMs: () => number;
   readonly #wallMs: (() => number) | undefined;
+  readonly #reader: GapReader;
   readonly #followed = new Map<string, OpenPartition>();
   /**
    * For the partitions that had lost records before the reader's first start, and have given it none yet: that start.
@@ -74,7 +92,14 @@ export class InputLedger {
   readonly #lateStarts = new Map<string, number>();
 
   /** With `wallMs`, the marks are the copies of the reader's offsets: each new offset is stored at once, with its time. */
-  constructor(board: NoticeBoard, marks: InputMarks, nowMs: () => number, wallMs?: () => number) {
+  constructor(
+    board: NoticeBoard,
+    marks: InputMarks,
+    nowMs: () => number,
+    wallMs?: () => number,
+    reader: GapReader = {},
+  ) {
+    this.#reader = reader;
     this.#wallMs = wallMs;
     this.#board = board;
     this.#marks = marks;
@@ -93,14 +118,16 @@ export class InputLedger {
       const { firstOffset, partition, partitionCount, topic, topicId } = input;
       let { offset } = input;
       let mark = this.#markOf(input) ?? this.#newMark(input);
-      const isRecreated = !isSameTopic(mark.topicId, topicId);
-      if (isRecreated) {
+      const log = compareLog({ topicId: mark.topicId, partition }, { id: topicId, ancestors: input.ancestors });
+      if (log.kind === "sameUpTo") mark = await this.#inherited(mark, input, log.offset);
+      if (log.kind === "another") {
         const gap = { topic, partition, offset: mark.offset, nextOffset: firstOffset };
-        await raiseGap(this.#board, { ...gap, reason: "recreated" });
+        await raiseGap(this.#board, { ...gap, reason: "recreated" }, this.#reader);
         recreated.push(input);
         mark = { topicId, partitionCount, start: 0, offset: 0, empty: null };
         offset = null;
       }
+      if (offset !== null) offset = rewound(mark, offset);
       // With an offset of its own, the consumer meets a gap by itself. Without one, only the mark shows it.
       if (offset === null)
         await this.#raiseDeleted(mark, { topic, partition, offset: mark.offset, nextOffset: firstOffset });
@@ -129,7 +156,22 @@ export class InputLedger {
   async onGap(gap: PositionGap): Promise<void> {
     const mark = this.#markOf(gap);
     if (gap.reason === "deleted" && mark !== null) return this.#raiseDeleted(mark, gap);
-    await raiseGap(this.#board, gap);
+    if (gap.reason !== "diverged") return raiseGap(this.#board, gap, this.#reader);
+    const before = mark ?? { topicId: "", partitionCount: Number.MAX_SAFE_INTEGER, start: 0, offset: 0, empty: null };
+    const after = await this.#diverged(before, gap);
+    const followed = this.#followed.get(nameOf(gap));
+    if (followed !== undefined) followed.mark = after;
+    this.#marks.set(new Map([[nameOf(gap), after]]));
+  }
+
+  /** The notice that keeps the reader waiting until it is dismissed, because it was ahead of a copy. */
+  get stoppingNotice(): Notice | undefined {
+    return this.#board.list().find(isStopping);
+  }
+
+  /** Where a reader with this stored offset continues in a partition that it has opened. */
+  rewound(place: TopicPartitionInput, offset: number): number {
+    return rewound(this.#markOf(place), offset);
   }
 
   /** The id of the topic that the reader's offsets of this partition belong to. Empty if that is unknown. */
@@ -142,17 +184,18 @@ export class InputLedger {
     return this.#markOf(place)?.offset ?? null;
   }
 
-  /** The copy of the reader's offset in a partition of the topic with this id. Null: it has had no offset there. */
-  copyOf(place: TopicPartitionInput, topicId: string): OffsetCopy | null {
+  /** The copy of the reader's offset in a partition of this topic. Null: it has had no offset there. */
+  copyOf(place: TopicPartitionInput, topic: LogIdentity): ContinuedCopy | null {
     const mark = this.#markOf(place);
-    if (mark === null || !isSameTopic(mark.topicId, topicId)) return null;
-    return mark.committedMs !== undefined || mark.offset > mark.start ? mark : null;
+    if (mark === null || (mark.committedMs === undefined && mark.offset <= mark.start)) return null;
+    const position = { ...mark, partition: place.partition };
+    const offset = continuedOffset(position, topic);
+    return offset === null ? null : { ...mark, offset, isInherited: compareLog(position, topic).kind === "sameUpTo" };
   }
 
-  /** Whether the reader has read the partition of an earlier topic than the one with this id. */
-  hasReadEarlierTopic(place: TopicPartitionInput, topicId: string): boolean {
-    const known = this.topicIdOf(place);
-    if (known !== "" && known !== topicId) return true;
+  /** Whether the reader has read the partition of an earlier topic than this one. */
+  hasReadEarlierTopic(place: TopicPartitionInput, topic: LogIdentity): boolean {
+    if (isAnotherLog(this.topicIdOf(place), topic)) return true;
     return this.#board.list().some(({ subject }) => subject === recreatedSubject(place));
   }
 
@@ -200,6 +243,34 @@ export class InputLedger {
     this.#marks.set(due);
   }
 
+  /** Returns the mark for a copy that has the marked topic's records up to `sharedEnd`. */
+  async #inherited(mark: InputMark, input: OpenedInput, sharedEnd: number): Promise<InputMark> {
+    const { partition, topic } = input;
+    // A reader whose marks lag may have moved to the copy while it ran, and then has an offset of the copy.
+    const own = this.#reader.isPositionOld ? null : input.offset;
+    const offset = Math.max(mark.offset, rewound(mark, own ?? 0));
+    // The copy may have records where its ancestor had none.
+    const kept = mark.empty !== null && mark.empty[1] > sharedEnd ? { ...mark, empty: null } : mark;
+    if (offset <= sharedEnd) return kept;
+    return this.#diverged(
+      { ...kept, lost: undefined },
+      { topic, partition, reason: "diverged", offset, nextOffset: sharedEnd },
+    );
+  }
+
+  /** Raises the notice unless the mark shows that this was done, so that a dismissed one does not return. */
+  async #diverged(mark: InputMark, gap: PositionGap): Promise<InputMark> {
+    const { nextOffset, offset } = gap;
+    const known = mark.lost?.[0] === nextOffset ? mark.lost : null;
+    if (known === null) await raiseGap(this.#board, gap, this.#reader);
+    return {
+      ...mark,
+      start: Math.min(mark.start, nextOffset),
+      offset: Math.min(mark.offset, nextOffset),
+      lost: [nextOffset, Math.max(offset, known?.[1] ?? 0)],
+    };
+  }
+
   /** Gives a copy the present time, unless it has a recent one. */
   #dated(mark: InputMark): InputMark {
     if (this.#wallMs === undefined) return mark;
@@ -216,9 +287,12 @@ export class InputLedger {
    * Returns the first mark of a partition. One that was added to the topic after the reader's first start has to be
    * read from offset 0.
    */
-  #newMark({ firstOffset, offset, partition, partitionCount, topic, topicId }: OpenedInput): InputMark {
+  #newMark({ ancestors, firstOffset, offset, partition, partitionCount, topic, topicId }: OpenedInput): InputMark {
     const sibling = this.#markOf({ topic, partition: 0 });
-    const isAdded = sibling?.topicId === topicId && partition >= sibling.partitionCount;
+    const isAdded =
+      sibling !== null &&
+      !isAnotherLog(sibling.topicId, { id: topicId, ancestors }) &&
+      partition >= sibling.partitionCount;
     const start = offset ?? (isAdded ? 0 : firstOffset);
     return { topicId, partitionCount, start, offset: start, empty: null };
   }
@@ -243,13 +317,21 @@ function advanced(mark: InputMark, { offset, position, recordsEnd }: InputProgre
   // A consumer that has moved back has not yet passed again what is known to be empty.
   const isNew = position !== null && position > from && position >= (mark.empty?.[1] ?? 0);
   const empty = isNew ? ([from, position] as const) : mark.empty;
-  return { ...mark, offset: offset ?? mark.offset, empty };
+  const hasMovedOn = (recordsEnd ?? offset ?? 0) > (mark.lost?.[0] ?? 0);
+  return { ...mark, offset: offset ?? mark.offset, empty, lost: hasMovedOn ? undefined : mark.lost };
+}
+
+/** An offset among the lost ones was stored before the histories parted. */
+function rewound(mark: InputMark | null, offset: number): number {
+  const lost = mark?.lost;
+  return lost !== undefined && offset <= lost[1] ? Math.min(offset, lost[0]) : offset;
 }
 
 /** Compares the parts of two marks that change while a partition is read. */
 const isSame = (one: InputMark, other: InputMark | null): boolean =>
   one.topicId === other?.topicId &&
   one.offset === other.offset &&
+  one.lost?.[0] === other.lost?.[0] &&
   one.committedMs === other.committedMs &&
   one.empty?.[0] === other.empty?.[0] &&
   one.empty?.[1] === other.empty?.[1];

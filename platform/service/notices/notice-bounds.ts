@@ -1,6 +1,7 @@
 // The bounds of notices. What is beyond them is shortened and never refused, because a refusal would hide a loss.
 import { createHash } from "node:crypto";
-import type { NoticeInit } from "./notice.ts";
+import { gapRangeCountMax } from "@blumfeld/core/model";
+import { type NoticeInit, type NoticeOffsets, noticeKinds } from "./notice.ts";
 
 /** How many subjects a connector or query may have. One more notice stands for all further ones. */
 export const noticeCountMax = 200;
@@ -25,15 +26,18 @@ export function boundedSubject(subject: string): string {
  * Returns the notice with its parts within their bounds. Throws a TypeError if a plug-in has passed something other
  * than a notice.
  */
-export function boundedNotice({ kind, repair, resync, subject, table, text }: NoticeInit): NoticeInit {
+export function boundedNotice({ kind, offsets, repair, resync, subject, table, text }: NoticeInit): NoticeInit {
   if (typeof subject !== "string" || subject === "" || typeof text !== "string")
     throw new TypeError(`the notice ${JSON.stringify(subject)} needs the strings subject and text`);
-  if (kind !== "missing" && kind !== "doubtful")
-    throw new TypeError(`the notice ${subject} has the kind ${JSON.stringify(kind)}; use "missing" or "doubtful"`);
+  if (!noticeKinds.includes(kind))
+    throw new TypeError(
+      `the notice ${subject} has the kind ${JSON.stringify(kind)}; use "missing", "repeated" or "doubtful"`,
+    );
   return {
     subject: boundedSubject(subject),
     kind,
     text: cut(text, textCharsMax),
+    ...(offsets && { offsets: boundedOffsets(subject, offsets) }),
     ...(typeof table === "string" && { table: cut(table, nameCharsMax) }),
     // A shortened command would do something else.
     ...(fitsUncut(repair) && { repair }),
@@ -43,14 +47,26 @@ export function boundedNotice({ kind, repair, resync, subject, table, text }: No
   };
 }
 
+function boundedOffsets(subject: string, { hasMore, partition, ranges, topic }: NoticeOffsets): NoticeOffsets {
+  const isRange = (range: unknown) => Array.isArray(range) && range.length === 2 && range.every(Number.isInteger);
+  if (!fitsUncut(topic) || !Number.isInteger(partition) || !Array.isArray(ranges) || !ranges.every(isRange))
+    throw new TypeError(`the offsets of the notice ${subject} need a topic, a partition and pairs of integers`);
+  const isCut = ranges.length > gapRangeCountMax;
+  return { topic, partition, ranges: ranges.slice(0, gapRangeCountMax), hasMore: hasMore === true || isCut };
+}
+
+/** A reader or a standby waits while such a notice stands, so no other one can stand for it. */
+export const isStopping = ({ subject }: Pick<NoticeInit, "subject">): boolean =>
+  /(^|:)diverged:[^:]+-\d+$/.test(subject);
+
 /** Returns the notice if it fits beside `present`, and otherwise the one that stands for all further ones. */
 export function fittingNotice(notice: NoticeInit, present: ReadonlyMap<string, NoticeInit>): NoticeInit {
   const overflow = present.get(overflowSubject);
   const ordinaryCount = overflow === undefined ? present.size : present.size - 1;
-  if (present.has(notice.subject) || ordinaryCount < noticeCountMax) return notice;
+  if (present.has(notice.subject) || ordinaryCount < noticeCountMax || isStopping(notice)) return notice;
   return boundedNotice({
     subject: overflowSubject,
-    kind: overflow?.kind === "missing" ? "missing" : notice.kind,
+    kind: noticeKinds.find((kind) => kind === overflow?.kind || kind === notice.kind) ?? notice.kind,
     text: `There are more than ${noticeCountMax} notices. The log has the others. The latest: ${notice.text}`,
   });
 }

@@ -38,11 +38,11 @@ function parseNotice(subject: string, value: string): Notice {
 }
 
 function parseMark(name: string, value: string): InputMark {
-  const { committedMs, empty, offset, partitionCount, start, topicId } = JSON.parse(value) as InputMark;
+  const { committedMs, empty, lost, offset, partitionCount, start, topicId } = JSON.parse(value) as InputMark;
   if (
     typeof topicId !== "string" ||
-    ![partitionCount, start, offset, committedMs ?? 0, ...(empty ?? [])].every(Number.isSafeInteger)
+    ![partitionCount, start, offset, committedMs ?? 0, ...(empty ?? []), ...(lost ?? [])].every(Number.isSafeInteger)
   )
     throw new TypeError(`the mark of ${name} needs a topic id and integers`);
-  return { topicId, partitionCount, start, offset, empty: empty ?? null, committedMs };
+  return { topicId, partitionCount, start, offset, empty: empty ?? null, committedMs, lost };
 }

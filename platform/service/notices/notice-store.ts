@@ -1,6 +1,6 @@
 // The notices and input marks of all connectors or queries of a service, in memory and in whatever stores them: a
 // compacted topic, or a document that is written as a whole.
-import { assert, type Clock, type Logger } from "@blumfeld/core/base";
+import { assert, type Clock, type Logger, OneAtATimePerKey } from "@blumfeld/core/base";
 import type { InputMark, InputMarks } from "./input-ledger.ts";
 import type { Notice, NoticeBoard, NoticeInit } from "./notice.ts";
 import { boundedNotice, boundedSubject, fittingNotice } from "./notice-bounds.ts";
@@ -24,7 +24,7 @@ export interface NoticeDocument {
   flush?(): Promise<void>;
 }
 
-type Write = (records: readonly NoticeRecord[]) => Promise<void>;
+type Write = (records: readonly NoticeRecord[], entries: readonly NoticeEntry[]) => Promise<void>;
 /** Values by their owners, and then by their names. An owner is a connector or a query. */
 type Table<Value> = Map<string, Map<string, Value>>;
 
@@ -33,11 +33,11 @@ export class NoticeStore {
   readonly #write: Write;
   readonly #notices: Table<Notice> = new Map();
   readonly #marks: Table<InputMark> = new Map();
-  /** The last change of each owner's notices. A change waits for the one before, because it depends on its result. */
-  readonly #changes = new Map<string, Promise<void>>();
+  /** A change of an owner's notices waits for the one before, because it depends on its result. */
+  readonly #changes = new OneAtATimePerKey<string>();
   readonly #markWrites = new Set<Promise<void>>();
 
-  /** `write` resolves when the records are stored, and `replay` has got them. */
+  /** `write` resolves when the records are stored, and `replay` has got them, or `apply` their entries. */
   constructor(write: Write, options: NoticeStoreOptions) {
     this.#write = write;
     this.#options = options;
@@ -66,8 +66,13 @@ export class NoticeStore {
   /** Applies a stored record, and ignores one of another kind. Throws if it is damaged. */
   replay(record: NoticeRecord): void {
     const entry = decodeEntry(record);
-    if (entry?.kind === "notice") put(this.#notices, entry.owner, entry.name, entry.value);
-    else if (entry?.kind === "input") put(this.#marks, entry.owner, entry.name, entry.value);
+    if (entry !== null) this.apply(entry);
+  }
+
+  /** Applies a stored entry. This is for a topic whose records have a format of their own. */
+  apply(entry: NoticeEntry): void {
+    if (entry.kind === "notice") put(this.#notices, entry.owner, entry.name, entry.value);
+    else put(this.#marks, entry.owner, entry.name, entry.value);
   }
 
   /** The connectors or queries for which anything is stored. */
@@ -84,7 +89,7 @@ export class NoticeStore {
 
   boardOf(owner: string): NoticeBoard {
     return {
-      raise: (notice) => this.#inTurn(owner, () => this.#raise(owner, boundedNotice(notice))),
+      raise: (notice) => this.#changes.run(owner, () => this.#raise(owner, boundedNotice(notice))),
       withdraw: async (subject) => void (await this.dismiss(owner, subject)),
       list: () => this.of(owner),
     };
@@ -99,8 +104,10 @@ export class NoticeStore {
 
   /** Removes the notice with this subject or, with null, all of them. Resolves with those that were removed. */
   dismiss(owner: string, subject: string | null): Promise<Notice[]> {
-    return this.#inTurn(owner, async () => {
-      const found = this.of(owner).filter((one) => subject === null || one.subject === boundedSubject(subject));
+    return this.#changes.run(owner, async () => {
+      const found = this.of(owner).filter(
+        (one) => subject === null || [subject, boundedSubject(subject)].includes(one.subject),
+      );
       await this.#store(found.map(({ subject: name }) => ({ kind: "notice", owner, name, value: null })));
       return found;
     });
@@ -135,7 +142,7 @@ export class NoticeStore {
 
   /** Resolves when all changes so far are stored, or have failed. */
   async flush(): Promise<void> {
-    await Promise.all([...this.#markWrites, ...this.#changes.values()]);
+    await Promise.all([...this.#markWrites, this.#changes.allSettled()]);
   }
 
   /** Logs and stores a notice, unless the same one exists. A subject that exists keeps its time. */
@@ -171,18 +178,7 @@ export class NoticeStore {
   }
 
   async #store(entries: readonly NoticeEntry[]): Promise<void> {
-    if (entries.length > 0) await this.#write(entries.map(encodeEntry));
-  }
-
-  /** Runs `work` when the owner's earlier changes have ended, whether they have failed or not. */
-  #inTurn<Result>(owner: string, work: () => Promise<Result>): Promise<Result> {
-    const result = (this.#changes.get(owner) ?? Promise.resolve()).then(work);
-    const end = (): void => {
-      if (this.#changes.get(owner) === ended) this.#changes.delete(owner);
-    };
-    const ended: Promise<void> = result.then(end, end);
-    this.#changes.set(owner, ended);
-    return result;
+    if (entries.length > 0) await this.#write(entries.map(encodeEntry), entries);
   }
 }
 

@@ -1,12 +1,24 @@
 // What a notice is, and the board on which a connector or a query raises and withdraws its notices.
+import type { GapRanges } from "@blumfeld/core/model";
 
-/** Says that data is missing or doubtful although the connector or query runs. */
+/** The gravest kind comes first. */
+export const noticeKinds = ["missing", "repeated", "doubtful"] as const;
+
+/** The offsets of a partition that a notice is about. */
+export interface NoticeOffsets extends GapRanges {
+  readonly topic: string;
+  readonly partition: number;
+}
+
+/** Says that data is missing, repeated or doubtful although the connector or query runs. */
 export interface NoticeInit {
   /** A stable key within the connector or query. Raising it again replaces the text and keeps the time. */
   readonly subject: string;
-  /** `missing`: data is known to be lost or wrong. `doubtful`: it may be. */
-  readonly kind: "missing" | "doubtful";
+  /** `missing`: data is known to be lost or wrong. `repeated`: some was delivered twice. `doubtful`: it may be wrong. */
+  readonly kind: (typeof noticeKinds)[number];
   readonly text: string;
+  /** The offsets that the text names. */
+  readonly offsets?: NoticeOffsets;
   /** The table that the notice is about. */
   readonly table?: string;
   /** The command that repairs it. */

@@ -1,5 +1,5 @@
 // Prepares notices for routes and metrics.
-import type { NoticeInit, ShownNotice } from "./notice.ts";
+import { type NoticeInit, noticeKinds, type ShownNotice } from "./notice.ts";
 import { boundedNotice, noticeCountMax } from "./notice-bounds.ts";
 
 /** Makes a notice of each line that a task reports about itself. */
@@ -18,6 +18,6 @@ export function withTexts<Given extends NoticeInit>(notice: Given, change: (text
   return { ...notice, text: change(text), ...(typeof repair === "string" && { repair: change(repair) }) };
 }
 
-/** Counts the notices of each kind. Both kinds are always there, so that a metric falls to 0 instead of vanishing. */
+/** Counts the notices of each kind. All kinds are always there, so that a metric falls to 0 instead of vanishing. */
 export const countsByKind = (notices: readonly NoticeInit[]): [kind: NoticeInit["kind"], count: number][] =>
-  (["missing", "doubtful"] as const).map((kind) => [kind, notices.filter((one) => one.kind === kind).length]);
+  noticeKinds.map((kind) => [kind, notices.filter((one) => one.kind === kind).length]);

@@ -1,6 +1,6 @@
 // The compacted topic that stores a table: creates it if it is missing, and refuses one in which records could vanish or lose their order.
 import { type Admin, type ClientOptions, type ConfigEntry, KafkaError, type ProducerOptions } from "@blumfeld/client";
-import { type Logger, mebibyte, sleep } from "@blumfeld/core/base";
+import { type Logger, mebibyte, sleep, type Timers } from "@blumfeld/core/base";
 import { systemTimers } from "@blumfeld/host/process";
 import { possibleReplicas } from "./replicas.ts";
 
@@ -46,6 +46,7 @@ export async function ensureCompactedTopic(
   admin: Admin,
   wanted: CompactedTopic,
   logger: Logger | undefined,
+  timers: Timers = systemTimers,
 ): Promise<number> {
   const count = (await existingPartitions(admin, wanted.topic)) ?? (await create(admin, wanted, logger));
   const { partitions = 1, topic } = wanted;
@@ -55,7 +56,7 @@ export async function ensureCompactedTopic(
       `Name another topic, or copy the records into a new topic with one partition.`,
     );
   }
-  const entries = await checkCleanup(admin, topic, logger);
+  const entries = await checkCleanup(admin, topic, logger, timers);
   await sizeSegments(admin, topic, entries, logger);
   return count;
 }
@@ -111,18 +112,23 @@ async function create(admin: Admin, wanted: CompactedTopic, logger: Logger | und
 const unknownRetriesMax = 300;
 const unknownRetryMs = 100;
 
-async function describeCleanup(admin: Admin, topic: string): ReturnType<Admin["describeConfigs"]> {
+async function describeCleanup(admin: Admin, topic: string, timers: Timers): ReturnType<Admin["describeConfigs"]> {
   const keys = ["cleanup.policy", "segment.bytes", "max.message.bytes"];
   for (let retries = 0; ; retries++) {
     const described = await admin.describeConfigs([{ type: "topic", name: topic }], { keys });
     if (described[0]!.error?.code !== "UNKNOWN_TOPIC_OR_PARTITION" || retries === unknownRetriesMax) return described;
-    await sleep(systemTimers, unknownRetryMs);
+    await sleep(timers, unknownRetryMs);
   }
 }
 
 /** Returns the topic's settings, as far as this user may see them. */
-async function checkCleanup(admin: Admin, topic: string, logger: Logger | undefined): Promise<readonly ConfigEntry[]> {
-  const [described] = await describeCleanup(admin, topic);
+async function checkCleanup(
+  admin: Admin,
+  topic: string,
+  logger: Logger | undefined,
+  timers: Timers,
+): Promise<readonly ConfigEntry[]> {
+  const [described] = await describeCleanup(admin, topic, timers);
   const { entries, error } = described!;
   if (error?.code === "TOPIC_AUTHORIZATION_FAILED" || error?.code === "CLUSTER_AUTHORIZATION_FAILED") {
     logger?.warn({ topic }, "this user may not see whether the topic is compacted: make sure that it is");

@@ -2,7 +2,7 @@
 import type { Admin } from "@blumfeld/client";
 
 /** Limits a replication factor to the cluster's brokers. One that is down for the moment counts too. */
-export async function possibleReplicas(admin: Admin, replicationFactor: number): Promise<number> {
+export async function possibleReplicas(admin: Admin, replicationFactor = Number.POSITIVE_INFINITY): Promise<number> {
   const { nodes } = await admin.describeCluster({ includeFencedBrokers: true });
   return Math.min(replicationFactor, nodes.length);
 }

@@ -1,8 +1,8 @@
 // Writes a table's records, either idempotently or in transactions that fence earlier writers. A record counts as written when all in-sync replicas have it.
 import {
-  type ClientOptions,
   KafkaError,
   Producer,
+  type ProducerOptions,
   type ProducerRecord,
   type RecordMetadata,
   TransactionError,
@@ -14,7 +14,7 @@ const isExpired = (error: unknown): boolean =>
   error instanceof KafkaError && error.code === "INVALID_PRODUCER_ID_MAPPING";
 
 export class TableWriter {
-  readonly #client: ClientOptions;
+  readonly #client: ProducerOptions;
   readonly #topic: string;
   readonly #transactionalId: string | undefined;
   readonly #lastTransactionOffset: () => Promise<number>;
@@ -28,10 +28,10 @@ export class TableWriter {
 
   /** `lastTransactionOffset` reads the topic to its end, and returns the offset of the last record of a transaction. */
   constructor(
-    client: ClientOptions,
+    client: ProducerOptions,
     topic: string,
-    transactionalId: string | undefined,
-    lastTransactionOffset: () => Promise<number>,
+    transactionalId?: string,
+    lastTransactionOffset: () => Promise<number> = async () => -1,
   ) {
     this.#lastTransactionOffset = lastTransactionOffset;
     this.#client = client;

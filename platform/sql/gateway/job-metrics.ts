@@ -16,7 +16,10 @@ export function declareJobMetrics(meter: Meter, statuses: () => readonly JobStat
     const pending = reading.gauge("blumfeld_sql_job_pending_records", "Records in Kafka that a job has yet to read.");
     const bytes = reading.gauge("blumfeld_sql_job_state_bytes", "Size of a job's state.");
     const checkpoints = reading.counter("blumfeld_sql_job_checkpoints_total", "Checkpoints that a job has completed.");
-    const notices = reading.gauge("blumfeld_sql_job_notices", "Notices of a job, by kind: missing or doubtful.");
+    const notices = reading.gauge(
+      "blumfeld_sql_job_notices",
+      "Notices of a job, by kind: missing, repeated or doubtful.",
+    );
     for (const job of statuses()) {
       const isShown = shownStates.some((each) => each === job.state);
       // Prometheus has its own label `job`.

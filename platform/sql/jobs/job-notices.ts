@@ -3,6 +3,7 @@
 import type { PositionGap } from "@blumfeld/client";
 import type { Clock, Logger } from "@blumfeld/core/base";
 import {
+  divergedSubject,
   type NoticeBoard,
   type NoticeInit,
   NoticeStore,
@@ -33,6 +34,8 @@ export class JobNotices {
   readonly #reports = new Map<string, { readonly text: string; readonly sinceMs: number }>();
   #store: NoticeStore;
   #isEnded = false;
+  /** Wakes the sources that wait for the dismissal of a notice. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(options: JobNoticesOptions) {
     this.#options = options;
@@ -51,7 +54,7 @@ export class JobNotices {
     this.#store = this.#open(new Checkpoints(this.#options.state()).notices);
   }
 
-  readonly onGap = (gap: PositionGap): Promise<void> => raiseGap(this.#boardOf(""), gap);
+  readonly onGap = (gap: PositionGap): Promise<void> => this.#raiseGap(this.#boardOf(""), gap);
 
   raise(notice: NoticeInit): Promise<void> {
     return this.#boardOf("").raise(notice);
@@ -77,9 +80,19 @@ export class JobNotices {
       notices,
       onReport: (task, text) => this.#report(`${prefix}task-${task}`, text),
       // A new reading repairs the gaps of a table whose rows the job keeps, but not those of another one on its topic.
-      onGap: applied === undefined ? host.onGap : (gap) => raiseGap(notices, gap),
+      onGap: applied === undefined ? host.onGap : (gap) => this.#raiseGap(notices, gap),
     };
     return Object.assign(Object.defineProperties({}, Object.getOwnPropertyDescriptors(host)), own) as Host;
+  }
+
+  /** For a job that is ahead of a copy, this resolves only when the notice is dismissed. */
+  async #raiseGap(board: NoticeBoard, gap: PositionGap): Promise<void> {
+    // Nobody can dismiss a notice of a program that only prints warnings.
+    if (this.#options.onWarning !== undefined)
+      return raiseGap(board, gap, { continuation: "Reading continues there." });
+    await raiseGap(board, gap);
+    while (board.list().some(({ subject }) => subject === divergedSubject(gap)))
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
   /** A board whose subjects begin with `prefix`. Repairs are left out: those of connectors name a Connect worker's. */
@@ -112,7 +125,9 @@ export class JobNotices {
 
   /** Null dismisses all stored notices. Resolves with their subjects. */
   async dismiss(subject: string | null): Promise<string[]> {
-    return (await this.#store.dismiss(owner, subject)).map((notice) => notice.subject);
+    const dismissed = await this.#store.dismiss(owner, subject);
+    for (const wake of this.#waiting.splice(0)) wake();
+    return dismissed.map((notice) => notice.subject);
   }
 
   /** Call this before the job's state is closed. `isShown`: whether the job that has ended still shows its notices. */

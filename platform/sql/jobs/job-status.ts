@@ -36,7 +36,7 @@ export interface JobStatus {
   readonly dropped: readonly DroppedRows[];
   /** The values that did not fit their columns and were read as other ones, such as null. Their rows were kept. */
   readonly changedValues: readonly ReasonCount[];
-  /** What is missing or doubtful in the job's input or results. */
+  /** What is missing, repeated or doubtful in the job's input or results. */
   readonly notices: readonly ShownNotice[];
   /** The folder with the last checkpoint of a job that has ended, from which a new job can begin; null if it was not kept. */
   readonly keptCheckpoint: string | null;

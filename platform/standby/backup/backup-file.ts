@@ -5,7 +5,7 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { Acl } from "@blumfeld/client";
 import { mebibyte, type Uuid } from "@blumfeld/core/base";
-import { crc32c } from "@blumfeld/core/model";
+import { crc32c, type LogAncestor } from "@blumfeld/core/model";
 import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Problem } from "../base/index.ts";
 import type { BackupStore } from "../stores/store.ts";
 
@@ -20,6 +20,8 @@ export interface BackupTopic {
   readonly partitionCount: number;
   readonly replicationFactor: number;
   readonly settings: CopiedSettings;
+  /** Missing unless the topic is itself a copy. */
+  readonly ancestors?: readonly LogAncestor[];
   /** When it was first seen. */
   readonly sinceMs: number;
   /** When it was found deleted or truncated; null while it is copied. */

@@ -5,7 +5,7 @@
 // the source's partitions have when it begins. If it reaches them all, its last file is a *checkpoint*. A *cursor*
 // tracks how far one partition is copied, and a topic's `row` is its entry in the headers, where a number identifies
 // it.
-import { mebibyte, rareBranch, sleep, sum } from "@blumfeld/core/base";
+import { mebibyte, OneAtATimeUntilFailure, rareBranch, sleep, sum } from "@blumfeld/core/base";
 import {
   type Cluster,
   CopyFailure,
@@ -78,7 +78,7 @@ export class GenerationWriter implements CopySink {
    * two, because a restore takes one only if there is a checkpoint after the one with its markers.
    */
   #owedCheckpoints = 1;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #writes = new OneAtATimeUntilFailure();
 
   /**
    * Continues the generation after its stored files, which `contents` describes. That is empty for a new generation.
@@ -215,7 +215,7 @@ export class GenerationWriter implements CopySink {
       this.#changedTopics.set(row.number, { ...row, goneMs: nowMs });
       this.#topics.delete(name);
     }
-    for (const [{ id, name, partitions, replicationFactor }, described] of survey.topics) {
+    for (const [{ ancestors, id, name, partitions, replicationFactor }, described] of survey.topics) {
       const tracked = this.#topics.get(name);
       const row: BackupTopic = {
         number: tracked?.row.number ?? this.#nextNumber++,
@@ -224,6 +224,7 @@ export class GenerationWriter implements CopySink {
         partitionCount: Math.max(partitions.length, tracked?.row.partitionCount ?? 0),
         replicationFactor,
         settings: described ?? tracked?.row.settings ?? unknownSettings,
+        ...(ancestors && { ancestors }),
         sinceMs: tracked?.row.sinceMs ?? nowMs,
         goneMs: null,
       };
@@ -257,7 +258,7 @@ export class GenerationWriter implements CopySink {
    * written one after another. After a failure, none is written any more.
    */
   #write(checkpoint: Checkpoint | null): Promise<void> {
-    this.#writing = this.#writing.then(async () => {
+    return this.#writes.run(async () => {
       const header = this.#nextHeader(checkpoint);
       if (header === null) return;
       const pieces = [encodeHeader(header), ...this.#pieces];
@@ -272,7 +273,6 @@ export class GenerationWriter implements CopySink {
       await this.#store(header, pieces);
       this.contents.apply(header);
     });
-    return this.#writing;
   }
 
   /**

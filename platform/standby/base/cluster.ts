@@ -11,7 +11,7 @@ import {
   type Uuid,
   uuidZero,
 } from "@blumfeld/core/base";
-import { topicPartitionKey } from "@blumfeld/core/model";
+import { ancestorsProperty, type LogIdentity, topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { asKafkaError, CopyFailure } from "./failure.ts";
@@ -21,7 +21,7 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-export interface ClusterTopic {
+export interface ClusterTopic extends LogIdentity {
   readonly name: string;
   readonly id: Uuid;
   readonly replicationFactor: number;
@@ -110,12 +110,13 @@ export class Cluster {
         `it is now the cluster ${id}, not ${this.id}`,
       );
     const topics = new Map<string, ClusterTopic>();
-    for (const { name, partitions, topicId } of response.topics) {
+    for (const { ancestors, name, partitions, topicId } of response.topics) {
       if (name === null || partitions.length === 0) continue;
       const sorted = partitions.toSorted((one, other) => one.partitionIndex - other.partitionIndex);
       topics.set(name, {
         name,
         id: topicId,
+        ...ancestorsProperty(ancestors),
         replicationFactor: sorted[0]?.replicaNodes.length ?? 1,
         partitions: sorted.map(({ leaderEpoch, leaderId }) => ({ leaderId, leaderEpoch })),
       });

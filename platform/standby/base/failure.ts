@@ -1,6 +1,7 @@
 // The errors that people are told, with what to do next.
 import { KafkaError } from "@blumfeld/client";
 import { someOf } from "@blumfeld/core/base";
+import type { NoticeInit } from "@blumfeld/service/notices";
 
 export class CopyFailure extends Error {
   override readonly name: string = "CopyFailure";
@@ -12,15 +13,8 @@ export class CopyFailure extends Error {
   }
 }
 
-/** Something that keeps a copy from being complete or equal. It has the fields of the services' notices. */
-export interface Problem {
-  /** A key that stays the same while the problem lasts. */
-  readonly subject: string;
-  /** `missing`: the copy is known to lack data. `doubtful`: it may. */
-  readonly kind: "missing" | "doubtful";
-  readonly text: string;
-  readonly repair?: string;
-}
+/** Something that keeps a copy from being complete or equal. */
+export type Problem = NoticeInit;
 
 /** Returns a cluster's error, so that the caller can carry on. Any other error is a bug, and is thrown. */
 export function asKafkaError(error: unknown): KafkaError {

@@ -4,6 +4,7 @@
 // take copied offsets for it only from a sender that names the same value.
 import type { KafkaError } from "@blumfeld/client";
 import { groupByTopic } from "@blumfeld/core/base";
+import { commitMetadataOf, topicIdOfCommit } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type Cluster, errorWithCode, type TopicPartition } from "./cluster.ts";
 import { asKafkaError, throwFirst } from "./failure.ts";
@@ -29,9 +30,6 @@ export interface ReadGroups {
 }
 
 const commitVersions = { versionMin: 8, versionMax: 9 };
-
-/** Sinks commit this prefix and the topic's id as an offset's metadata, to notice a topic that was created again. */
-const topicIdMetadata = "topic-id=";
 
 /**
  * Reads the committed offsets of all consumer groups and share groups in the wanted topics. Groups without any are
@@ -95,10 +93,9 @@ export async function commitGroup(
       partitions: list.map(({ metadata, offset, partition }) => ({
         partitionIndex: partition,
         committedOffset: offset,
-        // Sinks commit the topic's id to notice a topic that was created again, so they must find the copy's id.
-        committedMetadata: metadata.startsWith(topicIdMetadata)
-          ? topicIdMetadata + target.topics.get(name)?.id
-          : metadata,
+        // The offset has been limited to the copy's end, so it is now a position in the copy.
+        committedMetadata:
+          topicIdOfCommit(metadata) === "" ? metadata : commitMetadataOf(target.topics.get(name)?.id ?? ""),
       })),
     }));
     const request = { groupId: id, generationIdOrMemberEpoch: -1, memberId: "", topics };

@@ -4,9 +4,15 @@
 // A topic *follows* while it is a read-only copy of another log, which its setting `blumfeld.follows` names. An
 // *append* is a Produce request that keeps the batches' offsets. It must name the same value, or is refused with
 // FENCED_STATE_EPOCH. An append without batches only asks for the log's end. A *promotion* makes the topic writable.
-import { KafkaError } from "@blumfeld/client";
+import { type ConfigChange, KafkaError } from "@blumfeld/client";
 import { groupByTopic, sleep } from "@blumfeld/core/base";
-import { copyAcks, followsSetting, producerIdMinSetting, promotedEpochSetting } from "@blumfeld/core/model";
+import {
+  ancestorsSetting,
+  copyAcks,
+  followsSetting,
+  producerIdMinSetting,
+  promotedEpochSetting,
+} from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import {
   type Cluster,
@@ -130,15 +136,6 @@ export async function raiseProducerIds(target: Cluster, lastSeenIdMin: number, s
   return wanted;
 }
 
-/**
- * Returns a function that limits a replication factor to the cluster's number of brokers. A broker that is down for the
- * moment counts too.
- */
-export async function replicaCounter({ admin }: Cluster): Promise<(wanted: number) => number> {
-  const { nodes } = await admin.describeCluster({ includeFencedBrokers: true });
-  return (wanted) => Math.min(wanted, nodes.length);
-}
-
 /** Sets blumfeld.follows, or removes it where the value is empty. */
 export function setFollows(
   { admin }: Cluster,
@@ -186,12 +183,14 @@ export async function commitGroups(
 
 /**
  * Aborts the copied transactions that are open, and makes the topics writable. Nobody else may be copying into them.
- * `sourceEpochMax` is the highest leader epoch that clients may know from the source.
+ * `sourceEpochMax` is the highest leader epoch that clients may know from the source. `ancestors` has the new values of
+ * `blumfeld.ancestors`, by topic.
  */
 export async function makeWritable(
   target: Cluster,
   topics: readonly FollowingTopic[],
   sourceEpochMax: number,
+  ancestors?: ReadonlyMap<string, string>,
 ): Promise<void> {
   const appends = appendsOf(topics);
   await abortOpenTransactions(target, appends);
@@ -200,7 +199,7 @@ export async function makeWritable(
   await target.retryUntilDone(firstPartitions, async (left) => {
     const names = left.map(({ topic }) => topic);
     const validateOnly = false;
-    const errors = await promote(target, names, sourceEpochMax, validateOnly);
+    const errors = await promote(target, names, sourceEpochMax, validateOnly, ancestors);
     return new Map(left.map((item) => [item, errors.get(item.topic) ?? true]));
   });
   await waitUntilWritable(target, appends);
@@ -246,15 +245,18 @@ export async function promote(
   names: readonly string[],
   sourceEpochMax: number,
   validateOnly: boolean,
+  ancestors?: ReadonlyMap<string, string>,
 ): Promise<Map<string, KafkaError>> {
   if (names.length === 0) return new Map();
   const alterations = names.map((name) => {
     const epochs = (target.topics.get(name)?.partitions ?? []).map(({ leaderEpoch }) => leaderEpoch);
     const epoch = epochs.reduce((highest, one) => Math.max(highest, one), sourceEpochMax) + epochMargin;
-    const changes = [
+    const changes: ConfigChange[] = [
       { name: followsSetting, operation: "delete" },
       { name: promotedEpochSetting, operation: "set", value: String(epoch) },
-    ] as const;
+    ];
+    const value = ancestors?.get(name);
+    if (value !== undefined) changes.push({ name: ancestorsSetting, operation: "set", value });
     return { type: "topic", name, changes } as const;
   });
   const results = await target.admin.alterConfigs(alterations, { validateOnly });

@@ -10,6 +10,15 @@ test("a further gap is added to the notice of its partition", () => {
   expect(gapProblem(cursor(0, 1010, 1012), earlier)).toEqual({
     subject: "gap:orders-0",
     kind: "missing",
+    offsets: {
+      topic: "orders",
+      partition: 0,
+      ranges: [
+        [10, 999],
+        [1010, 1011],
+      ],
+      hasMore: false,
+    },
     text: "The source has deleted the offsets 10 to 999, 1010 to 1011 of orders-0 before they were copied.",
   });
 });

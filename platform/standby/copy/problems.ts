@@ -5,7 +5,7 @@
 
 import type { KafkaError } from "@blumfeld/client";
 import { groupBy, sum } from "@blumfeld/core/base";
-import { gapRangesText } from "@blumfeld/core/model";
+import { gapRangesText, withGapRange } from "@blumfeld/core/model";
 import { type CopiedSettings, isRefusal, keyOf, type Problem, settingOf, someNames, timeText } from "../base/index.ts";
 import type { Cursor } from "./cursor.ts";
 
@@ -35,10 +35,11 @@ export function failureProblems(cursors: readonly Cursor[], nowMs: number): Prob
 export function gapProblem(cursor: Cursor, notices: Iterable<Problem>): Problem {
   const subject = `gap:${keyOf(cursor)}`;
   // The result replaces the partition's notice, so it has to name the earlier gaps too.
-  const before = [...notices].findLast((notice) => notice.subject === subject)?.text ?? "";
-  const ranges = gapRangesText(before, [cursor.endOffset, cursor.sourceStart - 1]);
-  const text = `The source has deleted the offsets ${ranges} of ${keyOf(cursor)} before they were copied.`;
-  return { subject, kind: "missing", text };
+  const before = [...notices].findLast((notice) => notice.subject === subject);
+  const { endOffset, partition, sourceStart, topic } = cursor;
+  const offsets = { topic, partition, ...withGapRange(before, [endOffset, sourceStart - 1]) };
+  const text = `The source has deleted the offsets ${gapRangesText(offsets)} of ${keyOf(cursor)} before they were copied.`;
+  return { subject, kind: "missing", text, offsets };
 }
 
 /**

@@ -6,7 +6,17 @@
 // batches of one partition in a backup file, and a *piece* is as many of them as fit into one request. A log's
 // `sentOffset` is where it ends once all requests that were sent have succeeded.
 import { groupBy, mebibyte, rareBranch, sleep, someOf, sum } from "@blumfeld/core/base";
-import { batchSizeAt, followsSetting, RecordBatchView, topicPartitionKey } from "@blumfeld/core/model";
+import {
+  ancestorsSetting,
+  ancestorsText,
+  batchSizeAt,
+  followsSetting,
+  RecordBatchView,
+  restoringPrefix,
+  topicPartitionKey,
+} from "@blumfeld/core/model";
+import { textCharsMax } from "@blumfeld/service/notices";
+import { possibleReplicas } from "@blumfeld/service/topic-table";
 import {
   DamagedFile,
   type Generation,
@@ -45,7 +55,6 @@ import {
   groupProblems,
   makeWritable,
   raiseProducerIds,
-  replicaCounter,
   requireBlumfeld,
 } from "../copy/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
@@ -59,6 +68,8 @@ export interface RestoreTarget extends FollowingTopic {
   readonly state: "new" | "begun";
   /** The retention.ms that keeps the restored records as long as the source would have; null if the source's does. */
   readonly retentionMs: number | null;
+  /** The value of `blumfeld.ancestors`. Null for a topic with a new name, which is another log. */
+  readonly ancestors: string | null;
 }
 
 export interface RestoreOptions {
@@ -83,7 +94,7 @@ const shownPositionsMax = 100;
 
 /** The value of `blumfeld.follows` during a restore. It has all that is needed to make the same plan again. */
 const followsOf = ({ atMs, generation, lastSequence }: RestorePlan, { topicId }: PlannedTopic): string =>
-  `backup:${topicId}:${generation}:${lastSequence}:${atMs}`;
+  `${restoringPrefix}${topicId}:${generation}:${lastSequence}:${atMs}`;
 
 export interface InterruptedRestore {
   readonly atMs: number;
@@ -125,6 +136,7 @@ export async function restoreTargets(
     plan.topics.map(({ name }) => nameOf(name)).filter((name) => cluster.topics.has(name)),
   );
   const ageMs = cluster.clock.wallMs() - plan.atMs;
+  const knowsAncestors = await hasAncestorsSetting(cluster, plan);
   const taken: string[] = [];
   const targets = plan.topics.map((topic): RestoreTarget => {
     const name = nameOf(topic.name);
@@ -140,6 +152,7 @@ export async function restoreTargets(
       topic,
       state: found === undefined ? "new" : "begun",
       retentionMs,
+      ancestors: name === topic.name && knowsAncestors ? ancestorsOf(topic) : null,
     };
   });
   if (taken.length === 0) return targets;
@@ -147,6 +160,19 @@ export async function restoreTargets(
     `the cluster already has ${someNames(taken)}, and a restore never overwrites a topic`,
     "restore one topic under another name with --topics NAME --as NEW_NAME, leave these out with --exclude, or delete them first",
   );
+}
+
+/** Whether the brokers have `blumfeld.ancestors`. Those of release 0.4 refuse a topic with it. */
+async function hasAncestorsSetting({ admin }: Cluster, { topics }: RestorePlan): Promise<boolean> {
+  const configs = { [ancestorsSetting]: "" };
+  const trial = { name: `restore-${topics[0]?.topicId}`, partitions: 1, replicationFactor: 1, configs };
+  const [result] = await admin.createTopics([trial], { validateOnly: true });
+  return result?.error?.code !== "INVALID_CONFIG";
+}
+
+function ancestorsOf({ ancestors = [], partitions, topicId }: PlannedTopic): string {
+  const ends = partitions.map(({ endOffset }) => endOffset);
+  return ancestorsText(topicId, ends, ancestors);
 }
 
 /**
@@ -249,20 +275,23 @@ async function restoreAcls(cluster: Cluster, { acls }: RestorePlan): Promise<Pro
  * Returns the settings for a restored topic, which are the source's. If `retentionMs` is set, it replaces
  * `retention.ms`, so that old records are not deleted right after the restore.
  */
-function wantedSettings({ retentionMs, topic: { settings } }: RestoreTarget): CopiedSettings {
-  if (retentionMs === null) return settings;
-  return { ...settings, own: { ...settings.own, "retention.ms": String(retentionMs) } };
+function wantedSettings({ ancestors, retentionMs, topic: { settings } }: RestoreTarget): CopiedSettings {
+  const own = { ...settings.own };
+  if (retentionMs !== null) own["retention.ms"] = String(retentionMs);
+  if (ancestors === null) delete own[ancestorsSetting];
+  else own[ancestorsSetting] = ancestors;
+  return { ...settings, own };
 }
 
 /** Creates the topics that do not exist yet as read-only ones, waits for their leaders, and adjusts their settings. */
 async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
-  const replicasFor = await replicaCounter(cluster);
+  const replicasMax = await possibleReplicas(cluster.admin);
   const topics = targets
     .filter(({ state }) => state === "new")
     .map((one) => ({
       name: one.name,
       partitions: one.partitionCount,
-      replicationFactor: replicasFor(one.topic.replicationFactor),
+      replicationFactor: Math.min(replicasMax, one.topic.replicationFactor),
       configs: { ...wantedSettings(one).own, [followsSetting]: one.follows },
     }));
   // TOPIC_ALREADY_EXISTS is ignored, because the client repeats a request whose response was lost. If the topic really
@@ -516,6 +545,11 @@ async function restoreGroups(
     .flatMap(({ id, positions }) =>
       positions.map((position) => `${id} at offset ${position.offset} of ${keyOf(position)}`),
     );
-  const repair = `stop their members, and set the offsets with \`blum group reset\`: ${someOf(lacking, shownPositionsMax)}`;
+  const repairWith = (count: number) =>
+    `stop their members, and set the offsets with \`blum group reset\`: ${someOf(lacking, count)}`;
+  // A notice does not keep a repair that is too long.
+  let count = shownPositionsMax;
+  while (count > 1 && repairWith(count).length > textCharsMax) count--;
+  const repair = repairWith(count);
   return groupProblems(failures).map((problem) => ({ ...problem, repair }));
 }

@@ -8,6 +8,8 @@
 import type { Acl, KafkaError } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { followsSetting } from "@blumfeld/core/model";
+import { divergedSubject } from "@blumfeld/service/notices";
+import { possibleReplicas } from "@blumfeld/service/topic-table";
 import {
   aclKey,
   asKafkaError,
@@ -31,11 +33,10 @@ import {
   gapProblem,
   LogCopier,
   raiseProducerIds,
-  replicaCounter,
   setFollows,
   takeTombstoneProblem,
 } from "../copy/index.ts";
-import { noticeName, type StateWriter } from "../state/index.ts";
+import type { StateWriter } from "../state/index.ts";
 import { followsText, type Phase } from "./follows.ts";
 import { StandbySink } from "./standby-sink.ts";
 import { type Comparison, compareTopics, settingsOf, type TopicPair } from "./topic-pairs.ts";
@@ -161,6 +162,7 @@ export class Follower {
     const { source, state } = this.#parts;
     const names = new Set(pairs.map((pair) => pair.source.name));
     for (const name of this.topics.keys()) if (!names.has(name)) this.topics.delete(name);
+    const noticed = new Set(state.noticesOf(source.id).map(({ subject }) => subject));
     const storedStatus = state.tables.standby.get(source.id);
     for (const pair of pairs) {
       const { id, name, partitions } = pair.source;
@@ -177,7 +179,7 @@ export class Follower {
         const stored = storedStatus?.topics.find((one) => one.name === name) ?? storedStatus;
         cursor.completeMs = isNew ? null : (stored?.completeMs ?? null);
         // A stored notice that the source has lost copied records keeps the partition stopped across restarts.
-        cursor.hasDiverged = state.tables.notice.has(noticeName(source.id, `diverged:${keyOf(cursor)}`));
+        cursor.hasDiverged = noticed.has(divergedSubject(cursor));
         topic.cursors.push(cursor);
       }
       for (const cursor of topic.cursors) cursor.mayBeCompacted = mayBeCompacted(settingsOf(pair));
@@ -317,13 +319,13 @@ export class Follower {
     const names = pairs.map((pair) => pair.source.name);
     await state.withdraw(source.id, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
     for (const pair of pairs) this.#created.add(pair.source.id);
-    const replicasFor = await replicaCounter(target);
+    const replicasMax = await possibleReplicas(target.admin);
     const missing = pairs
       .filter(({ copy }) => copy === null)
       .map((pair) => ({
         name: pair.source.name,
         partitions: pair.source.partitions.length,
-        replicationFactor: replicasFor(pair.source.replicationFactor),
+        replicationFactor: Math.min(replicasMax, pair.source.replicationFactor),
         configs: { ...settingsOf(pair).own, [followsSetting]: this.followsOf(pair.source.id) },
       }));
     const empty = pairs
@@ -353,7 +355,7 @@ export class Follower {
 }
 
 export const divergedProblem = (cursor: Cursor): Problem => ({
-  subject: `diverged:${keyOf(cursor)}`,
+  subject: divergedSubject(cursor),
   kind: "missing",
   text: `The source has lost records of ${keyOf(cursor)} that the standby has, as after an unclean election. The standby keeps them, and has stopped copying this partition.`,
   repair: `save what you need from it, and run \`blum topic delete ${cursor.topic} -b STANDBY\` in the standby, which then copies the topic again`,

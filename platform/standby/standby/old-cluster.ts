@@ -6,7 +6,7 @@
 import { KafkaError } from "@blumfeld/client";
 import { counted } from "@blumfeld/core/base";
 import { type Cluster, type Problem, partitionsOf, someNames } from "../base/index.ts";
-import type { Promotion } from "../state/index.ts";
+import { type Promotion, sharedEndAfter } from "../state/index.ts";
 
 /** Returns a problem if the old cluster has offsets in the promoted topics beyond those that both clusters share. */
 export async function oldClusterProblems(old: Cluster, promoted: ReadonlyMap<string, Promotion>): Promise<Problem[]> {
@@ -18,9 +18,10 @@ export async function oldClusterProblems(old: Cluster, promoted: ReadonlyMap<str
   let offsetCount = 0;
   for (const [{ partition, topic }, end] of await old.offsets(partitions, "end")) {
     const promotion = promoted.get(topic);
-    // If the old cluster has created the topic again since, it shares nothing with the promoted one.
-    const sharedEnd = promotion?.sourceTopicId === old.topics.get(topic)?.id ? (promotion?.ends[partition] ?? 0) : 0;
-    if (end instanceof KafkaError || end <= sharedEnd) continue;
+    const topicId = old.topics.get(topic)?.id;
+    if (end instanceof KafkaError || promotion === undefined || topicId === undefined) continue;
+    const sharedEnd = sharedEndAfter(promotion, { topicId, partition, offset: end });
+    if (end === sharedEnd) continue;
     topics.add(topic);
     offsetCount += end - sharedEnd;
   }

@@ -12,6 +12,7 @@
 // until every leader knows the value, and returns the logs' ends. `target` is the standby. To *freeze* the source is to
 // make its topics read-only with the same setting.
 import { counted, sleep, sum } from "@blumfeld/core/base";
+import { ancestorsText } from "@blumfeld/core/model";
 import {
   type Cluster,
   CopyFailure,
@@ -232,9 +233,19 @@ async function finishPromotion(
     promotions.set(name, isResumed ? earlier : promotion);
   }
   await state.write("promotion", [...promotions]);
-  await makeWritable(target, fenced, sourceEpochMax);
+  await makeWritable(target, fenced, sourceEpochMax, ancestorsAfter(target, promotions));
   await forgetPromoted(state, topics);
   return promotions;
+}
+
+/** The values of `blumfeld.ancestors` for promoted topics. Brokers that show no ancestors do not have the setting. */
+function ancestorsAfter(target: Cluster, promotions: ReadonlyMap<string, Promotion>): Map<string, string> {
+  const texts = new Map<string, string>();
+  for (const [name, { ends, sourceTopicId }] of promotions) {
+    const older = target.topics.get(name)?.ancestors;
+    if (older !== undefined) texts.set(name, ancestorsText(sourceTopicId, ends, older));
+  }
+  return texts;
 }
 
 /**

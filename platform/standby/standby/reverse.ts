@@ -10,7 +10,7 @@ import { sleep } from "@blumfeld/core/base";
 import type { Cluster, ClusterTopic } from "../base/index.ts";
 import { CopyFailure, contradicts, partitionsOf, type TopicPartition, throwFirst } from "../base/index.ts";
 import { requireBlumfeld, setFollows } from "../copy/index.ts";
-import { type Promotion, StateWriter } from "../state/index.ts";
+import { type Promotion, StateWriter, sharedEndAfter } from "../state/index.ts";
 import { Follower, type FollowerParts } from "./follower.ts";
 import { followedIn, followsText, replacedBy } from "./follows.ts";
 import { frozenEnds } from "./promote.ts";
@@ -80,13 +80,12 @@ async function oldRangesOf(
   old: ClusterTopic,
   promotion: Promotion,
 ): Promise<OldRange[]> {
-  const isSameTopic = promotion.sourceTopicId === old.id;
   const starts = await target.allOffsets(partitionsOf(old), "start");
   const ends = await target.allOffsets([...starts.keys()], "end");
   // `endOffset` is the offset up to which both clusters should have the same batches.
   const shared = [...starts].map(([item, start]) => {
     const oldEnd = ends.get(item) ?? start;
-    const endOffset = isSameTopic ? Math.min(oldEnd, promotion.ends[item.partition] ?? 0) : 0;
+    const endOffset = sharedEndAfter(promotion, { topicId: old.id, partition: item.partition, offset: oldEnd });
     return { ...item, start, oldEnd, endOffset };
   });
   const ofOld = await target.retryUntilDone(shared, (left) => lastBatches(target, left));

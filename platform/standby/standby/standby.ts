@@ -90,6 +90,7 @@ export class Standby {
     this.#groupsMs = state.tables.standby.get(source.id)?.groupsMs ?? null;
     // The first report is written before the loop of the topics has had a turn, and must not look healthy by mistake.
     this.#problems.set("topics", [...follower.comparison.problems, ...follower.topicProblems]);
+    for (const { repair, subject, text } of this.notices) options.logger.warn({ subject, repair }, text);
     const loops = [
       this.#repeat("records", recordsPauseMs, () => this.#copyRecords()),
       this.#repeat("topics", housekeepingMs(this.#target.timers, topicsPauseMs), () => this.#copyTopics()),
@@ -108,7 +109,7 @@ export class Standby {
     const options = { selection: allTopics, copiesAcls: true, ...given };
     const source = new Cluster(options.source);
     const target = new Cluster(options.target);
-    const state = new StateWriter(target);
+    const state = new StateWriter(target, options.logger);
     try {
       await Promise.all([source.refresh(), target.refresh()]);
       const follower = new Follower({ source, target, state, selection: options.selection });
@@ -316,10 +317,9 @@ export class Standby {
   /** Logs the problems that are new, and writes the status to the topic `_standby`. */
   async #report(isStopped: boolean): Promise<Problem[]> {
     const { status } = this;
-    const all = [...status.problems, ...this.notices];
-    for (const { repair, subject, text } of all)
+    for (const { repair, subject, text } of status.problems)
       if (!this.#logged.has(subject)) this.#options.logger.warn({ subject, repair }, text);
-    this.#logged = new Set(all.map(({ subject }) => subject));
+    this.#logged = new Set(status.problems.map(({ subject }) => subject));
     await this.#state.write("standby", [[this.#source.id, { ...status, isStopped }]]);
     return [];
   }

@@ -1,5 +1,6 @@
 // The records of the topic `_standby`. A key is `KIND/NAME`, and a value is JSON.
 import type { Acl } from "@blumfeld/client";
+import { continuedOffset, type StoredLog } from "@blumfeld/core/model";
 import type { Problem, Selection } from "../base/index.ts";
 
 /** What a standby and a backup both report. */
@@ -61,20 +62,33 @@ export interface Promotion {
   readonly stableEnds: readonly number[];
 }
 
+/** The offset up to which a promoted topic has the records of a partition of the old cluster, which ends at `old.offset`. */
+export function sharedEndAfter(
+  { ends, sourceTopicId, topicId }: Promotion,
+  old: StoredLog & { readonly offset: number },
+): number {
+  // If the old cluster has created the topic again since, it shares nothing with the promoted one.
+  return continuedOffset(old, { id: topicId, ancestors: [{ id: sourceTopicId, ends }] }) ?? 0;
+}
+
 export interface StateValues {
   /** By the id of the source cluster. */
   readonly standby: StandbyStatus;
   /** By place. */
   readonly backup: BackupStatus;
-  /** By `noticeName`. */
-  readonly notice: StoredNotice;
   /** By topic. */
   readonly promotion: Promotion;
   /** The ACLs that a standby has created, and so may delete. By the source's id and the ACL's fields. */
   readonly acl: Acl;
 }
 
-export const noticeName = (owner: string, subject: string): string => `${owner} ${subject}`;
+export const noticeKey = (owner: string, subject: string): string => `notice/${owner} ${subject}`;
+
+export interface StateRecord {
+  readonly key: string;
+  /** Null deletes the key. */
+  readonly value: string | null;
+}
 
 /** A process that has missed this many reports counts as dead. */
 const missedReportsMax = 3;

@@ -2,31 +2,38 @@
 //
 // That compacted topic has the status and the warnings of standbys and backups. A key is `KIND/NAME`, a value is JSON,
 // and `tables` has a map for each kind.
-import type { Admin, LogBatch } from "@blumfeld/client";
+import { type Admin, KafkaError } from "@blumfeld/client";
+import { OneAtATime } from "@blumfeld/core/base";
+import { silentLogger } from "@blumfeld/host/logging";
+import { systemClock } from "@blumfeld/host/process";
+import { type NoticeEntry, NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";
+import { readTable } from "@blumfeld/service/read-table";
 import { stateTopic } from "../base/selection.ts";
-import type { StateValues, StoredNotice } from "./records.ts";
+import { noticeKey, type StateRecord, type StateValues, type StoredNotice } from "./records.ts";
 
 type Tables = { readonly [Kind in keyof StateValues]: Map<string, StateValues[Kind]> };
 
-const statePartition = { topic: stateTopic, partition: 0 };
-const retriesMax = 5;
-
 export class StoredState {
-  readonly tables: Tables = {
-    standby: new Map(),
-    backup: new Map(),
-    notice: new Map(),
-    promotion: new Map(),
-    acl: new Map(),
-  };
+  readonly tables: Tables = { standby: new Map(), backup: new Map(), promotion: new Map(), acl: new Map() };
+  readonly notices: NoticeStore;
   /** "absent": nothing has ever been reported to this cluster. "hidden": the user may not read the topic. */
   presence: "absent" | "hidden" | "present" = "absent";
-  /** How many records were no JSON objects, and were skipped. */
+  /** How many records were invalid, and were skipped. */
   damagedCount = 0;
+  readonly #readings = new OneAtATime();
   #offset = 0;
 
+  constructor({ clock = systemClock, logger = silentLogger }: Partial<NoticeStoreOptions> = {}) {
+    // The notices keep the format of this topic, so that the commands of release 0.4 show and dismiss them too.
+    const recordOf = ({ name, owner, value }: NoticeEntry): StateRecord => ({
+      key: noticeKey(owner, name),
+      value: value && JSON.stringify({ ...value, owner }),
+    });
+    this.notices = new NoticeStore((_, entries) => this.store(entries.map(recordOf)), { clock, logger });
+  }
+
   noticesOf(owner: string): StoredNotice[] {
-    return [...this.tables.notice.values()].filter((notice) => notice.owner === owner);
+    return this.notices.of(owner).map((notice) => ({ ...notice, owner }));
   }
 
   /**
@@ -34,62 +41,63 @@ export class StoredState {
    * read is not an error: `presence` then says `absent` or `hidden`.
    */
   async update(admin: Admin): Promise<this> {
-    if (this.presence !== "present") {
-      const error = (await admin.describeTopics([stateTopic]))[0]?.error;
-      if (error?.code === "TOPIC_AUTHORIZATION_FAILED") this.presence = "hidden";
-      else if (error && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-      if (error) return this;
-    }
-    let retries = 0;
-    for (;;) {
-      const [fetched] = await admin.readLogs([{ ...statePartition, offset: this.#offset }]);
-      this.presence = fetched?.error?.code === "TOPIC_AUTHORIZATION_FAILED" ? "hidden" : "present";
-      if (fetched === undefined || this.presence === "hidden") return this;
-      if (fetched.error !== null) {
-        retries++;
-        if (retries > retriesMax) throw fetched.error;
-        // This also waits until the partition has a leader again.
-        const [start] = await admin.listOffsets([{ ...statePartition, spec: "earliest" }]);
-        if (fetched.error.code === "OFFSET_OUT_OF_RANGE") this.#offset = start?.offset ?? 0;
-        continue;
-      }
-      for (const batch of fetched.batches) this.#applyBatch(batch);
-      const isAtEnd = fetched.nextOffset <= this.#offset || fetched.nextOffset >= fetched.highWatermark;
-      this.#offset = Math.max(this.#offset, fetched.nextOffset);
-      if (isAtEnd) return this;
-    }
+    await this.#readings.run(() =>
+      this.#read(admin, this.#offset).catch((error: unknown) => {
+        // The topic was created again, or has lost its end.
+        if (error instanceof KafkaError && error.code === "OFFSET_OUT_OF_RANGE") return this.#read(admin, 0);
+        throw error;
+      }),
+    );
+    return this;
   }
 
-  /** Applies the records of a batch that were not read before. A control batch, which has a `mark`, is skipped. */
-  #applyBatch(batch: LogBatch): void {
-    if (batch.mark !== null) return;
-    const cursor = batch.cursor();
-    while (cursor.next())
-      if (cursor.offset >= this.#offset) this.apply(String(cursor.key), cursor.value?.toString() ?? null);
+  /** Applies changes. A `StateWriter` first writes them to the topic. */
+  protected async store(records: readonly StateRecord[]): Promise<void> {
+    for (const { key, value } of records) this.#apply(key, value);
   }
 
-  /** Applies one record to the tables. A null value deletes its key. */
-  apply(key: string, text: string | null): void {
+  async #read(admin: Admin, fromOffset: number): Promise<void> {
+    const reading = await readTable(admin, stateTopic, (key, text) => this.#apply(String(key), text), fromOffset);
+    if (reading.presence === "offline") {
+      // This waits until the partition has a leader again, and rejects at the client's timeout.
+      await admin.listOffsets([{ topic: stateTopic, partition: 0, spec: "latest" }]);
+      return this.#read(admin, fromOffset);
+    }
+    this.presence = reading.presence;
+    this.damagedCount += reading.damagedCount;
+    this.#offset = reading.presence === "absent" ? 0 : reading.nextOffset;
+  }
+
+  /** Applies one record. A null value deletes its key. Throws if the record is invalid. */
+  #apply(key: string, text: string | null): void {
     const kind = key.slice(0, key.indexOf("/"));
+    if (kind === "notice") return this.#applyNotice(key, text);
     // A later release may write other kinds.
     if (!Object.hasOwn(this.tables, kind)) return;
     const table: Map<string, unknown> = this.tables[kind as keyof Tables];
     const name = key.slice(kind.length + 1);
-    const value = text === null ? null : parseObject(text);
     if (text === null) table.delete(name);
-    else if (value === null) this.damagedCount++;
-    else table.set(name, value);
+    else table.set(name, parseObject(text));
+  }
+
+  #applyNotice(key: string, text: string | null): void {
+    if (text !== null) {
+      const { owner, ...value } = parseObject(text) as StoredNotice;
+      return this.notices.apply({ kind: "notice", owner, name: value.subject, value });
+    }
+    // An owner may have spaces, so the key alone does not tell where the subject begins.
+    for (const owner of this.notices.owners) {
+      const prefix = noticeKey(owner, "");
+      if (key.startsWith(prefix))
+        this.notices.apply({ kind: "notice", owner, name: key.slice(prefix.length), value: null });
+    }
   }
 }
 
-/** Parses JSON. Returns null if it is invalid or not an object. */
-function parseObject(text: string): object | null {
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === "object" ? value : null;
-  } catch {
-    return null;
-  }
+function parseObject(text: string): object {
+  const value: unknown = JSON.parse(text);
+  if (typeof value !== "object" || value === null) throw new TypeError(`a value of ${stateTopic} is not a JSON object`);
+  return value;
 }
 
 export const readState = (admin: Admin): Promise<StoredState> => new StoredState().update(admin);

@@ -51,7 +51,9 @@ export class InputOffsets {
       const source = sources.get(input.topic);
       // A repartition topic is read from its first record, because all of its records are for this application.
       const reset = source === undefined ? "earliest" : (source.offsetReset ?? autoOffsetReset);
-      if (committed[index] != null) continue;
+      const inherited = await copies.inherited(input, committed[index] ?? null);
+      if (inherited !== null) starts.set(input.topic, inherited);
+      if (inherited !== null || committed[index] != null) continue;
       const given = startOffsets.filter(({ topic }) => topic === input.topic);
       const start = given.find((each) => each.partition === partition);
       const restored = await copies.restored(input);
@@ -63,7 +65,7 @@ export class InputOffsets {
     // These offsets are committed now, so that the task begins there again if it fails before its first own commit, here or in another instance. It then reads
     // all records that were written since.
     if (starts.size > 0) await group.commit([...starts.values()]);
-    return inputs.map((input, index) => ({ ...input, committed: committed[index] ?? starts.get(input.topic) ?? null }));
+    return inputs.map((input, index) => ({ ...input, committed: starts.get(input.topic) ?? committed[index] ?? null }));
   }
 
   async #startOf(

@@ -6,6 +6,7 @@ import { StreamsError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import type { OffsetReset } from "../topology/offset-reset.ts";
 import { alert } from "./alerts.ts";
+import { acceptDivergence } from "./diverged-input.ts";
 import { placeOf } from "./restore.ts";
 import type { RunningTask } from "./running-task.ts";
 import type { TaskGroup } from "./task-group.ts";
@@ -19,6 +20,7 @@ export interface LostInputOptions {
   readonly group: TaskGroup;
   readonly running: TaskSet;
   readonly autoOffsetReset: OffsetReset;
+  readonly applicationId: string;
   readonly logger: Logger;
   readonly onGap?: StreamsOptions["lostInputHandler"];
 }
@@ -35,17 +37,20 @@ export class LostInput {
    * throws a StreamsError if the source has the offset reset "none". Throws other errors again.
    */
   async skip(error: unknown, signal: AbortSignal): Promise<void> {
-    const { consumer } = this.#options;
+    const { applicationId, consumer, onGap } = this.#options;
     if (error instanceof LogTruncatedError) {
       for (const { divergentOffset, position, ...input } of error.truncations) {
-        this.#report(input, `the log of ${placeOf(input)} has lost records before offset ${position} in an election`);
         const gap = {
           topic: input.topic,
           partition: input.partition,
           offset: position,
           nextOffset: divergentOffset ?? 0,
         };
-        await this.#options.onGap?.({ ...gap, reason: "beyondEnd" });
+        if (error.lostIn === "copy") await acceptDivergence({ applicationId, lostInputHandler: onGap }, gap);
+        else {
+          this.#report(input, `the log of ${placeOf(input)} has lost records before offset ${position} in an election`);
+          await onGap?.({ ...gap, reason: "beyondEnd" });
+        }
         if (divergentOffset === null) consumer.seekToBeginning([input]);
         else consumer.seek(input, divergentOffset, input);
       }

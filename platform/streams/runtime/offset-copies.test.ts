@@ -2,6 +2,7 @@
 import { KafkaError } from "@blumfeld/client";
 import { offsetCopyAgeMsMax } from "@blumfeld/core/model";
 import { silentLogger } from "@blumfeld/host/logging";
+import { replaceByCopy } from "@blumfeld/testing/support/replace-by-copy.ts";
 import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { OffsetCopies, type OffsetCopiesOptions } from "./offset-copies.ts";
@@ -92,4 +93,23 @@ test.each(["POLICY_VIOLATION", "INVALID_CONFIG"])("after %s, the topic does with
   const asked = create.mock.calls.map(([topics]) => topics[0]!.configs);
   expect(asked).toEqual([{ ...configs, "segment.bytes": "4194304" }, configs]);
   expect(copies.recordsOf([committed])).toHaveLength(1);
+});
+
+test("after a switch, the copy counts where the group's offset is older than the state", async () => {
+  const older = { ...committed, offset: 3 };
+  expect(await (await run(0)).inherited(input, older)).toBeNull();
+  for (const name of ["in", "state"]) await replaceByCopy(cluster.admin(), name, 7);
+  const copies = await run(0);
+  const starts = await Promise.all([null, older, committed].map((each) => copies.inherited(input, each)));
+  expect([starts, copies.isDue(committed)]).toEqual([[committed, committed, null], true]);
+  copies.onCopy({ ...input, topicId: "third" });
+  expect(copies.recordsOf([committed])[0]!.value).toContain('"topicId":"third"');
+});
+
+test("an application that is ahead of its input's copy fails, unless its handler accepts that", async () => {
+  await replaceByCopy(cluster.admin(), "in", 5);
+  await expect((await run(0)).inherited(input, null)).rejects.toThrow(/in-0 up to offset 7, .* up to offset 5/);
+  const lostInputHandler = vi.fn();
+  expect(await (await run(0, { lostInputHandler })).inherited(input, null)).toEqual({ ...committed, offset: 5 });
+  expect(lostInputHandler.mock.calls).toEqual([[{ ...input, reason: "diverged", offset: 7, nextOffset: 5 }]]);
 });

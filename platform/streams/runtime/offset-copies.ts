@@ -1,9 +1,18 @@
 // Keeps a copy of each committed offset in a compacted topic of the application, because the group's offsets expire and
 // the state does not. With exactly-once the copies are part of the commit's transaction, so no crash leaves them behind.
-import type { Admin, CommittedOffset, Consumer, ProducerRecord, TopicPartitionInput } from "@blumfeld/client";
+import type {
+  Admin,
+  CommittedOffset,
+  Consumer,
+  CopiedPartition,
+  ProducerRecord,
+  TopicPartitionInput,
+} from "@blumfeld/client";
 import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
 import {
-  isSameTopic,
+  compareLog,
+  isAnotherLog,
+  type LogIdentity,
   mayHaveExpired,
   type OffsetCopy,
   offsetCopiesTopic,
@@ -12,13 +21,16 @@ import {
 } from "@blumfeld/core/model";
 import { AclOperation } from "@blumfeld/core/security";
 import { StreamsError } from "../errors.ts";
+import type { StreamsOptions } from "../options.ts";
 import { alert } from "./alerts.ts";
+import { acceptDivergence } from "./diverged-input.ts";
 import { placeOf } from "./restore.ts";
 
 type RestoreOffsets = "always" | "expired" | "never";
 
 export interface OffsetCopiesOptions {
   readonly applicationId: string;
+  readonly lostInputHandler?: StreamsOptions["lostInputHandler"];
   readonly restores: RestoreOffsets;
   /** The changelog topics of the application's stores. */
   readonly changelogs: readonly string[];
@@ -47,8 +59,10 @@ export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
   readonly #topic: string;
   readonly #copies = new Map<string, StoredCopy>();
-  /** The ids that the inputs and the changelogs had when a task was last opened. */
-  readonly #topicIds = new Map<string, string>();
+  /** The inputs and the changelogs as they were when a task was last opened. */
+  readonly #logs = new Map<string, LogIdentity>();
+  /** For each input partition, the id of the topic that its task is reading. */
+  readonly #readIds = new Map<string, string>();
   #readOffset = 0;
   /** Whether copies are kept. Null until the first task is opened. */
   #isKept: boolean | null;
@@ -66,8 +80,30 @@ export class OffsetCopies {
     if (!this.#isKept) return;
     const { admin, changelogs } = this.#options;
     const names = [...inputs.map(({ topic }) => topic), ...changelogs];
-    for (const { id, name } of await admin.describeTopics(names, { signal })) this.#topicIds.set(name, id);
+    for (const { ancestors, id, name } of await admin.describeTopics(names, { signal }))
+      this.#logs.set(name, { id, ancestors });
+    for (const input of inputs) this.#readIds.set(placeOf(input), this.#logOf(input.topic).id);
     await this.#readToEnd(signal);
+  }
+
+  /** For the consumer's option `onCopy`. */
+  onCopy(copied: CopiedPartition): void {
+    this.#readIds.set(placeOf(copied), copied.topicId);
+  }
+
+  /**
+   * Returns where to continue at the first start after a switch or a restore. The group's offset may then be older
+   * than the state, which was committed together with the copy. Null: the group's offset counts.
+   */
+  async inherited(input: TopicPartitionInput, committed: CommittedOffset | null): Promise<CommittedOffset | null> {
+    const copy = this.#copies.get(placeOf(input));
+    if (copy === undefined || !this.#fits(input, copy)) return null;
+    const { metadata, offset, topicId } = copy;
+    const log = compareLog({ topicId, partition: input.partition }, this.#logOf(input.topic));
+    if (log.kind !== "sameUpTo") return null;
+    if (offset <= log.offset) return offset > (committed?.offset ?? -1) ? { ...input, offset, metadata } : null;
+    await acceptDivergence(this.#options, { ...input, offset, nextOffset: log.offset });
+    return { ...input, offset: log.offset, metadata };
   }
 
   /** Returns the offset at which to continue in a partition for which the group has none. Null: begin anew. */
@@ -88,7 +124,8 @@ export class OffsetCopies {
   isDue(committed: CommittedOffset): boolean {
     if (!this.#isKept) return false;
     const copy = this.#copies.get(placeOf(committed));
-    if (copy?.offset !== committed.offset || !this.#fits(committed, copy)) return true;
+    if (copy?.offset !== committed.offset || copy.topicId !== this.#readIdOf(committed) || !this.#isOfState(copy))
+      return true;
     return this.#options.clock.wallMs() - copy.committedMs >= offsetCopyAgeMsMax;
   }
 
@@ -107,21 +144,29 @@ export class OffsetCopies {
     if (this.#isKept) for (const offset of offsets) this.#copies.set(placeOf(offset), this.#copyOf(offset));
   }
 
-  #copyOf({ metadata, offset, topic }: CommittedOffset): StoredCopy {
+  #copyOf(committed: CommittedOffset): StoredCopy {
+    const { metadata, offset } = committed;
     const [changelog] = this.#options.changelogs;
-    const state = changelog === undefined ? null : { topic: changelog, topicId: this.#idOf(changelog) };
+    const state = changelog === undefined ? null : { topic: changelog, topicId: this.#logOf(changelog).id };
     const committedMs = Math.round(this.#options.clock.wallMs());
-    return { topicId: this.#idOf(topic), offset, metadata, committedMs, state };
+    return { topicId: this.#readIdOf(committed), offset, metadata, committedMs, state };
   }
 
-  #idOf(topic: string): string {
-    return this.#topicIds.get(topic) ?? "";
+  #logOf(topic: string): LogIdentity {
+    return this.#logs.get(topic) ?? { id: "" };
+  }
+
+  #readIdOf(input: TopicPartitionInput): string {
+    return this.#readIds.get(placeOf(input)) ?? this.#logOf(input.topic).id;
+  }
+
+  #isOfState({ state }: StoredCopy): boolean {
+    return state === null || !isAnotherLog(state.topicId, this.#logOf(state.topic));
   }
 
   /** Whether the copy belongs to the present input topic and to the present state. */
-  #fits({ topic }: TopicPartitionInput, { state, topicId }: StoredCopy): boolean {
-    const isSameState = state === null || isSameTopic(state.topicId, this.#idOf(state.topic));
-    return isSameState && isSameTopic(topicId, this.#idOf(topic));
+  #fits({ topic }: TopicPartitionInput, copy: StoredCopy): boolean {
+    return this.#isOfState(copy) && !isAnotherLog(copy.topicId, this.#logOf(topic));
   }
 
   /** Creates the topic if it is missing. Resolves with false if the cluster does not let the application use it. */

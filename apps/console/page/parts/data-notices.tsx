@@ -24,7 +24,7 @@ export function DataNotices({ holder, notices }: { holder: NoticeHolder; notices
       {notices.map(({ isPassing, kind, repair, sinceMs, subject, table, text }) => (
         <Notice
           key={subject}
-          level={kind === "missing" ? "bad" : "warn"}
+          level={kind !== "doubtful" ? "bad" : "warn"}
           action={
             isPassing ? undefined : (
               <Button look="small" onClick={() => dismiss(subject)}>

@@ -11,7 +11,7 @@ export const shownNotices = (notices: readonly DataNotice[] = []): DataNotice[] 
 
 /** The oldest of those about missing data, or else the oldest. */
 export const worstOf = (notices: readonly DataNotice[]): DataNotice | undefined =>
-  notices.find(({ kind }) => kind === "missing") ?? notices[0];
+  notices.find(({ kind }) => kind !== "doubtful") ?? notices[0];
 
 /** `who` stands first in the sentence, such as `connector orders`. Null if there are no notices. */
 export function noticeFault(who: string, notices: readonly DataNotice[]): Fault | null {
@@ -20,6 +20,6 @@ export function noticeFault(who: string, notices: readonly DataNotice[]): Fault 
   const line = worst.text.split("\n", 1)[0]!;
   const text = line.length > textCharsMax ? `${line.slice(0, textCharsMax)}…` : line;
   const count = notices.length === 1 ? "a notice" : `${notices.length} notices`;
-  const level = worst.kind === "missing" ? "problem" : "warning";
+  const level = worst.kind !== "doubtful" ? "problem" : "warning";
   return { level, label: `data ${worst.kind}`, text: `${who} has ${count}: ${text}` };
 }

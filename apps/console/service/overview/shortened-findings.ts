@@ -4,7 +4,7 @@ import type { Finding } from "../../contract/index.ts";
 const restTexts: Readonly<Record<string, (count: number) => string>> = {
   groups: (count) => `${count} more ${count === 1 ? "group is" : "groups are"} behind`,
   connectors: (count) => `${count} more ${count === 1 ? "connector has" : "connectors have"} stopped`,
-  notices: (count) => `${count} more ${count === 1 ? "has" : "have"} notices about missing or doubtful data`,
+  notices: (count) => `${count} more ${count === 1 ? "has" : "have"} notices about missing, repeated or doubtful data`,
   jobs: (count) => `${count} more SQL ${count === 1 ? "job has" : "jobs have"} failed`,
 };
 

@@ -22,7 +22,7 @@ async function sink(offset: number | null = null) {
     Object.assign(state, changes);
     const sought: number[] = [];
     const consumer = {
-      topicInfo: () => ({ id: state.topicId }),
+      topicInfo: () => ({ id: state.topicId, ancestors: state.topicId === "copy" ? [{ id: "one", ends: [15] }] : [] }),
       partitionsFor: async () => [],
       committed: async () => [state.committed],
       seek: (_: unknown, to: number) => sought.push(to),
@@ -47,6 +47,9 @@ test.each([
   ["was deleted by a user", { day: 1 }, []],
   ["is missing, and the retention is unknown", { day: 1, retentionMs: null }, [20]],
   ["is there", { day: 8, committed: { offset: 3 } }, []],
+  ["was not copied with its topic", { topicId: "copy" }, [15]],
+  ["is older in a copy", { topicId: "copy", committed: { offset: 3 } }, [15]],
+  ["has moved on in a copy", { topicId: "copy", committed: { offset: 16 } }, []],
   ["went with its topic", { day: 8, topicId: "two" }, []],
 ])("a killed sink whose offset %s", async (_, changes, wanted) => {
   const { commit, restored } = await sink();

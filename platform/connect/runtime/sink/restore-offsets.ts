@@ -1,4 +1,5 @@
-// Gives a sink's group the offsets back that have expired while the sink was stopped or had failed.
+// Gives a sink's group the offsets back that have expired while the sink was stopped or had failed, or that a
+// switch or a restore has set back.
 import type { Consumer, TopicPartitionInput } from "@blumfeld/client";
 import { mayHaveExpired } from "@blumfeld/core/model";
 import type { ConsumerWatch } from "@blumfeld/service/notices";
@@ -19,15 +20,20 @@ export async function restoreOffsets(parts: RestoreParts, partitions: readonly T
   const marked = partitions.filter((place) => watch.copyOf(consumer, place) !== null);
   if (marked.length === 0) return;
   const committed = await consumer.committed(marked, { signal });
-  const missing = marked.filter((_, at) => committed[at] === null);
-  if (missing.length === 0) return;
+  const groupOffsets = new Map(marked.map((place, at) => [place, committed[at]?.offset ?? null]));
+  const differing = marked.filter((place) => groupOffsets.get(place) !== watch.copyOf(consumer, place)?.offset);
   // This loads the ids of the topics, which the consumer need not know before its first fetch.
-  for (const topic of new Set(missing.map((place) => place.topic))) await consumer.partitionsFor(topic, { signal });
-  const retentionMs = await parts.offsetsRetentionMs();
-  const offsets = missing.flatMap((place) => {
+  for (const topic of new Set(differing.map((place) => place.topic))) await consumer.partitionsFor(topic, { signal });
+  const retentionMs = committed.includes(null) ? await parts.offsetsRetentionMs() : null;
+  const offsets = differing.flatMap((place) => {
     const copy = watch.copyOf(consumer, place);
-    if (copy === null || !mayHaveExpired(copy, clock.wallMs(), retentionMs)) return [];
-    return { ...place, offset: copy.offset, metadata: watch.commitMetadataOf(place) };
+    if (copy === null) return [];
+    const groupOffset = groupOffsets.get(place) ?? -1;
+    // A standby and a backup have older offsets of the group than the sink had reached.
+    const isLost = copy.isInherited
+      ? groupOffset < copy.offset
+      : groupOffset < 0 && mayHaveExpired(copy, clock.wallMs(), retentionMs);
+    return isLost ? { ...place, offset: copy.offset, metadata: watch.commitMetadataOf(place) } : [];
   });
   if (offsets.length === 0) return;
   for (const restored of offsets) consumer.seek(restored, restored.offset);

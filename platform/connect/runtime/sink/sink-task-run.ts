@@ -6,7 +6,7 @@
 //   the end              flush, commit, close. What `put` has not accepted is not committed
 //   a gap in the input   its notice is stored after `put` has accepted the records before it, and before it gets one behind it
 
-import type { Message, Subscription } from "@blumfeld/client";
+import type { Message, PartitionOffset, Subscription } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
 import { RetriableError, type SinkTask } from "../../api/connector.ts";
 import type { TopicPartition } from "../../api/partition.ts";
@@ -202,6 +202,7 @@ export class SinkTaskRun {
     } catch (error) {
       return retrier.failed(error);
     }
+    if (watch.isStopped) return pollMsMax;
     this.#onTopics(batch);
     let records: readonly SinkRecord[] | null;
     try {
@@ -256,6 +257,19 @@ export class SinkTaskRun {
     });
     for (const partition of recreated) this.#offsets.restart(partition);
     if (recreated.length > 0) batch.note(this.#offsets);
+    for (const rewind of watch.takeRewinds()) await this.#moveBack(task, rewind);
+  }
+
+  /** Opens a partition again in which the sink was ahead of the topic's copy, because its offsets go back. */
+  async #moveBack(task: SinkTask, { offset, ...place }: PartitionOffset): Promise<void> {
+    for (const partition of this.#offsets.own([place])) {
+      this.#batch?.drop([partition]);
+      await task.close?.([partition]);
+      this.#offsets.restart(partition);
+      this.seek(partition, offset);
+      await task.open?.([partition]);
+      this.#applySeeks();
+    }
   }
 
   /** For the partitions in which the consumer has begun at an offset of an earlier topic, unless the task has chosen. */

@@ -34,11 +34,12 @@ export function sinkWorker(
       return new Map(
         existing.map((topic) =>
           topic.error === null
-            ? [topic.name, { id: topic.id, partitionCount: topic.partitions.length }]
+            ? [topic.name, { id: topic.id, ancestors: topic.ancestors, partitionCount: topic.partitions.length }]
             : throwRetriable(topic.error),
         ),
       );
     },
+    onDiverged: (gap) => watch.onDiverged(gap),
     async committed(partitions) {
       const committed = await consumer.committed(partitions, { signal }).catch(throwRetriable);
       return committed.map((one) => (watch.isOfEarlierTopic(consumer, one) ? 0 : (one?.offset ?? null)));

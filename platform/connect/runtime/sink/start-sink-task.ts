@@ -63,7 +63,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
       () => control.clock.wallMs(),
     );
     const options = { ...connector.consumerDefaults?.(own), ...sinkConsumerOptions(client, groupId) };
-    const consumer = new Consumer({ ...options, onGap: watch.onGap });
+    const consumer = new Consumer({ ...options, onGap: watch.onGap, onCopy: watch.onCopy });
     closers.add(() => consumer.close());
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());

@@ -2,6 +2,7 @@
 
 import type { Config, SinkRecord, TopicPartition } from "@blumfeld/connect";
 import { readPluginSettings } from "@blumfeld/connect/plugins/plugin-settings.ts";
+import type { LogAncestor } from "@blumfeld/core/model";
 import { currentSchema, type Row, type TableMetadata } from "@blumfeld/iceberg";
 import { scan } from "@blumfeld/iceberg/test-support/memory-lake.ts";
 import { WatchedLake } from "@blumfeld/iceberg/test-support/watched-lake.ts";
@@ -27,6 +28,9 @@ const usualConfig = {
 export class SinkLab extends WatchedLake {
   records: SinkRecord[] = [];
   topicId = "id";
+  ancestors: readonly LogAncestor[] = [];
+  /** What tasks have told their worker about tables that are ahead of a copy. */
+  readonly divergences: unknown[] = [];
   partitionCount = 1;
   readonly groupOffsets: number[] = [];
   readonly deadLetters: { readonly offset: number; readonly reason: string }[] = [];
@@ -114,7 +118,9 @@ export class Worker {
       assignment: () => partitions,
       seek: (partition, offset) => void this.#seeks.set(partition, offset),
       worker: {
-        describeTopics: async () => new Map([[topic, { id: lab.topicId, partitionCount: lab.partitionCount }]]),
+        describeTopics: async () =>
+          new Map([[topic, { id: lab.topicId, ancestors: lab.ancestors, partitionCount: lab.partitionCount }]]),
+        onDiverged: (gap) => void lab.divergences.push(gap),
         committed: async () => numbers.map((number) => lab.groupOffsets[number] ?? null),
         hasUnread: async (some) =>
           some.map((one) =>

@@ -3,8 +3,7 @@
 
 import type { Admin, PartitionOffset, PositionGap, TopicDescription, TopicPartitionInput } from "@blumfeld/client";
 import { housekeepingMs, sleep, uuidZero } from "@blumfeld/core/base";
-import { offsetCopiesTopic, topicPartitionKey } from "@blumfeld/core/model";
-import type { NoticeBoard } from "@blumfeld/service/notices";
+import { isAnotherLog, offsetCopiesTopic, topicPartitionKey } from "@blumfeld/core/model";
 import { InputLedger, type NoticeStore } from "@blumfeld/service/notices";
 import { refusal, SqlError } from "../../base/errors.ts";
 import type { Context } from "../base/server-settings.ts";
@@ -56,35 +55,23 @@ export class InputWatch {
   #lostOffsets: readonly PartitionOffset[] = [];
   #described: readonly TopicDescription[] = [];
 
-  /**
-   * Sets up the ledger, which stores how far the query has read each partition, and raises a notice (a lasting warning
-   * to the user) when input was lost. Its notices about a topic that was created again are amended with the command
-   * that rebuilds the query.
-   */
+  /** Sets up the ledger, which stores how far the query has read each partition, and raises a notice for lost input. */
   constructor(options: InputWatchOptions) {
-    const { context, folder, store } = options;
+    const { context, folder, repair, store } = options;
     this.#options = options;
-    const board = store.boardOf(folder);
-    const boardWithRepair: NoticeBoard = {
-      // A query stores its position only once a minute, so it may have read further than the notice says.
-      raise: (notice) =>
-        board.raise(
-          notice.subject.startsWith("recreated:")
-            ? {
-                ...notice,
-                text: notice.text.replace("had been read up to", "had been read at least up to"),
-                repair: options.repair,
-              }
-            : notice,
-        ),
-      withdraw: (subject) => board.withdraw(subject),
-      list: () => board.list(),
-    };
-    this.#ledger = new InputLedger(boardWithRepair, store.marksOf(folder), () => context.clock.monotonicMs());
+    const nowMs = () => context.clock.monotonicMs();
+    this.#ledger = new InputLedger(store.boardOf(folder), store.marksOf(folder), nowMs, undefined, {
+      isPositionOld: true,
+      rebuild: repair,
+      continuation: "The query has stopped. To continue there, dismiss the notice, and PAUSE and RESUME the query.",
+    });
   }
 
   /** For the application's `lostInputHandler`. */
-  readonly onGap = (gap: PositionGap): Promise<void> => this.#ledger.onGap(gap);
+  readonly onGap = async (gap: PositionGap): Promise<void> => {
+    await this.#ledger.onGap(gap);
+    this.#refuseIfAhead();
+  };
 
   readonly partitionCountOf = (topic: string): number =>
     this.#described.find(({ name }) => name === topic)?.partitions.length ?? 1;
@@ -112,8 +99,8 @@ export class InputWatch {
     const described = await this.#describe();
     const sourcePartitions = described
       .filter(({ name }) => topics.includes(name))
-      .flatMap(({ id, name: topic, partitions }) => {
-        const common = { topic, topicId: idText(id), partitionCount: partitions.length };
+      .flatMap(({ ancestors, id, name: topic, partitions }) => {
+        const common = { topic, topicId: idText(id), ancestors, partitionCount: partitions.length };
         return partitions.map(({ partition }) => ({ ...common, partition }));
       });
     const firsts = await admin.listOffsets(
@@ -125,9 +112,9 @@ export class InputWatch {
     // partition for which the ledger remembers nothing.
     const neverStored = startOffsets.filter((start) => this.#ledger.offsetOf(start) === null);
     const queryOffsets = new Map([...neverStored, ...committed].map((each) => [nameOf(each), each.offset]));
-    this.#lostOffsets = sourcePartitions.flatMap(({ partition, topic, topicId }) => {
+    this.#lostOffsets = sourcePartitions.flatMap(({ ancestors, partition, topic, topicId }) => {
       const place = { topic, partition };
-      const copy = queryOffsets.has(nameOf(place)) ? null : this.#ledger.copyOf(place, topicId);
+      const copy = queryOffsets.has(nameOf(place)) ? null : this.#ledger.copyOf(place, { id: topicId, ancestors });
       return copy === null ? [] : { ...place, offset: copy.offset };
     });
     if (this.#lostOffsets.length > 0 && (await this.#hasCopies(admin))) {
@@ -147,6 +134,7 @@ export class InputWatch {
     // A second check compares each whole topic with the previous run, to find a recreated sink or added partitions.
     for (const topic of described) await this.#compareWithPreviousRun(topic);
     this.#described = described;
+    this.#refuseIfAhead();
   }
 
   /**
@@ -180,6 +168,11 @@ export class InputWatch {
         context.logger.info({ groupId, err }, "how far a query has read its topics is not known at the moment");
       }
     }
+  }
+
+  #refuseIfAhead(): void {
+    const notice = this.#ledger.stoppingNotice;
+    if (notice !== undefined) throw refusal(notice.text);
   }
 
   async #hasCopies(admin: Admin): Promise<boolean> {
@@ -232,7 +225,7 @@ export class InputWatch {
    * stores the new ones. Raises a notice for the user if the sink was created again, or if a source has another number
    * of partitions and the query depends on that number.
    */
-  async #compareWithPreviousRun({ id, name: topic, partitions }: TopicDescription): Promise<void> {
+  async #compareWithPreviousRun({ ancestors, id, name: topic, partitions }: TopicDescription): Promise<void> {
     const { folder, hasState = false, keyedTopics = [], repair, sinkTopic, store, topics } = this.#options;
     // A query can depend on the number in two ways. Its internal topics may have been created with that number, which
     // any rebuild corrects. Or it may expect each key in one partition. New partitions spread a key's old and new
@@ -250,7 +243,7 @@ export class InputWatch {
     const now = { topicId: idText(id), partitionCount: partitions.length, ...unusedPosition };
     const before = marks.get(name);
     if (before?.topicId === now.topicId && before.partitionCount === now.partitionCount) return;
-    if (before !== null && topic === sinkTopic && before.topicId !== now.topicId) {
+    if (before !== null && topic === sinkTopic && isAnotherLog(before.topicId, { id, ancestors })) {
       const text = `Results are missing: the topic ${topic} was deleted and created again, so it lacks what the query had written before.`;
       await notices.raise({ subject: `sink:${topic}`, kind: "missing", text, repair });
     }

@@ -14,7 +14,7 @@ const deleted = (offset: number, nextOffset: number): PositionGap => ({
 
 const consumerAt = (offset: number, id = "one") =>
   ({
-    topicInfo: () => ({ id }),
+    topicInfo: () => ({ id, ancestors: id === "copy" ? [{ id: "one", ends: [10] }] : [] }),
     positions: () => [{ ...place, offset }],
     beginningOffsets: async () => [{ ...place, offset: 3 }],
   }) as unknown as Consumer;
@@ -65,4 +65,22 @@ test("the position stays if the notice cannot be stored", async () => {
   gaps.onGap(consumerAt(20), deleted(10, 20));
   await expect(gaps.settled()).rejects.toThrow("the disk is full");
   expect([events, gaps.failed.aborted]).toEqual([[], true]);
+});
+
+test.each([
+  [10, []],
+  [11, ["diverged 11 to 10", "at 10"]],
+])("a job at offset %i resumes in a copy that has its topic up to offset 10", async (offset, wanted) => {
+  const { events, gaps } = watched();
+  await gaps.resumeAt(consumerAt(0), place, 0);
+  expect(await gaps.resumeAt(consumerAt(0, "copy"), place, offset)).toBe(10);
+  expect([await gaps.resumeAt(consumerAt(0, "copy"), place, 20), events]).toEqual([20, wanted]);
+});
+
+test("a running job takes the id of the copy to which its consumer has moved", async () => {
+  const { events, gaps } = watched();
+  await gaps.resumeAt(consumerAt(0), place, 0);
+  gaps.onCopy({ ...place, topicId: "copy" });
+  await gaps.settled();
+  expect([await gaps.resumeAt(consumerAt(0, "copy"), place, 20), events]).toEqual([20, []]);
 });

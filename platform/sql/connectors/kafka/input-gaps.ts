@@ -3,8 +3,9 @@
 // Two numbers for each partition are part of the job's checkpoints: a hash of the topic's id, and the offset up to
 // which the consumer had passed transaction markers and aborted records.
 import { createHash } from "node:crypto";
-import type { Consumer, PositionGap, TopicPartitionInput } from "@blumfeld/client";
-import { unlessAborted, uuidZero } from "@blumfeld/core/base";
+import type { Consumer, CopiedPartition, PositionGap, TopicPartitionInput } from "@blumfeld/client";
+import { OneAtATimeUntilFailure, unlessAborted, uuidZero } from "@blumfeld/core/base";
+import { continuedOffset, type LogIdentity } from "@blumfeld/core/model";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { splitName } from "./split-places.ts";
 
@@ -19,8 +20,8 @@ export interface InputGapsOptions {
 export class InputGaps {
   readonly #options: InputGapsOptions;
   readonly #failed = new AbortController();
-  /** Settles when all batches and gaps so far have been passed on, in their order. */
-  #last: Promise<void> = Promise.resolve();
+  /** Passes batches and gaps on in their order. */
+  readonly #deliveries = new OneAtATimeUntilFailure();
   #waitingCount = 0;
 
   constructor(options: InputGapsOptions) {
@@ -33,17 +34,16 @@ export class InputGaps {
   }
 
   settled(): Promise<void> {
-    return this.#last;
+    return this.#deliveries.succeeded();
   }
 
   /** Runs the delivery of a batch after the gaps before it. */
   inOrder(work: () => Promise<void>): Promise<void> {
     this.#waitingCount++;
-    this.#last = this.#last.then(async () => {
+    return this.#deliveries.run(async () => {
       await work();
       this.#waitingCount--;
     });
-    return this.#last;
   }
 
   /** For the consumer's option `onGap`. */
@@ -51,15 +51,30 @@ export class InputGaps {
     this.inOrder(() => this.#pass(consumer, gap)).catch((error: unknown) => this.#failed.abort(error));
   }
 
-  /** Returns where the job goes on in an open split: at `offset`, or at the beginning of a topic that is a new one. */
+  /** For the consumer's option `onCopy`. */
+  onCopy(copied: CopiedPartition): void {
+    const note = async () => this.#options.output.notes?.set(`topic/${splitName(copied)}`, hashOf(copied.topicId));
+    this.inOrder(note).catch((error: unknown) => this.#failed.abort(error));
+  }
+
+  /**
+   * Returns where the job goes on in an open split: at `offset`, where a copy that lacks it has parted from the job's
+   * topic, or at the beginning of a topic that is a new one.
+   */
   async resumeAt(consumer: Consumer, place: TopicPartitionInput, offset: number): Promise<number> {
     const { notes } = this.#options.output;
-    const known = notes?.get(`topic/${splitName(place)}`) ?? null;
-    const topicId = topicIdOf(consumer, place.topic);
-    if (topicId === null || known === topicId) return offset;
-    if (known === null) {
-      notes?.set(`topic/${splitName(place)}`, topicId);
+    const split = splitName(place);
+    const topic = consumer.topicInfo(place.topic);
+    if (topic === null || topic.id === uuidZero) return offset;
+    const stored = { topicId: idWithHash(notes?.get(`topic/${split}`) ?? null, topic), partition: place.partition };
+    const nextOffset = continuedOffset({ ...stored, offset }, topic);
+    if (nextOffset === offset) {
+      notes?.set(`topic/${split}`, hashOf(topic.id));
       return offset;
+    }
+    if (nextOffset !== null) {
+      await this.#pass(consumer, { ...place, reason: "diverged", offset, nextOffset });
+      return nextOffset;
     }
     const [first] = await consumer.beginningOffsets([place]);
     await this.#pass(consumer, { ...place, reason: "recreated", offset, nextOffset: first!.offset });
@@ -83,18 +98,22 @@ export class InputGaps {
     const nextOffset = Math.min(gap.nextOffset, endOf(split));
     const isDeleted = gap.reason === "deleted";
     const offset = Math.max(gap.offset, isDeleted ? (output.notes?.get(`passed/${split}`) ?? 0) : 0);
-    if (offset < (isDeleted ? nextOffset : endOf(split)) && host.onGap !== undefined)
-      await unlessAborted(host.onGap({ ...gap, offset, nextOffset }), signal);
-    const topicId = topicIdOf(consumer, gap.topic);
+    const isNeeded = offset < (isDeleted ? nextOffset : endOf(split)) || gap.reason === "diverged";
+    if (isNeeded && host.onGap !== undefined) await unlessAborted(host.onGap({ ...gap, offset, nextOffset }), signal);
+    const topicId = consumer.topicInfo(gap.topic)?.id ?? uuidZero;
+    const hasNewId = gap.reason === "recreated" || gap.reason === "diverged";
     await output.deliver(split, nextOffset, () => {
       output.notes?.set(`passed/${split}`, nextOffset);
-      if (gap.reason === "recreated" && topicId !== null) output.notes?.set(`topic/${split}`, topicId);
+      if (hasNewId && topicId !== uuidZero) output.notes?.set(`topic/${split}`, hashOf(topicId));
     });
   }
 }
 
-/** 48 bits of a hash, because a checkpoint has only numbers for a partition. Null if the brokers have no ids. */
-function topicIdOf(consumer: Consumer, topic: string): number | null {
-  const id = consumer.topicInfo(topic)?.id ?? uuidZero;
-  return id === uuidZero ? null : createHash("sha256").update(id).digest().readUIntBE(0, 6);
+/** 48 bits of a hash, because a checkpoint has only numbers for a partition. */
+const hashOf = (topicId: string): number => createHash("sha256").update(topicId).digest().readUIntBE(0, 6);
+
+/** The id that a checkpoint's hash stands for. If the topic knows no such id, the hash itself serves as a foreign one. */
+function idWithHash(hash: number | null, topic: LogIdentity): string {
+  if (hash === null) return "";
+  return [topic, ...(topic.ancestors ?? [])].find(({ id }) => hashOf(id) === hash)?.id ?? String(hash);
 }

@@ -61,6 +61,7 @@ export class KafkaSource implements Source {
     await using consumer: Consumer = new Consumer({
       ...this.#consumerOptions(),
       onGap: (gap) => gaps.onGap(consumer, gap),
+      onCopy: (copied) => gaps.onCopy(copied),
     });
     await using admin = this.#newAdmin();
     const { share } = output;

@@ -1,7 +1,7 @@
 // Creates the objects that a stream thread consists of, such as its consumer, its tasks and its membership in the group, and connects them.
 
 import { randomUUID } from "node:crypto";
-import { Admin, type ClientOptions, Consumer } from "@blumfeld/client";
+import { Admin, type ClientOptions, Consumer, type ConsumerOptions } from "@blumfeld/client";
 import type { Logger } from "@blumfeld/core/base";
 import { TimestampLimits, topicAheadMsMax } from "@blumfeld/core/model";
 import { FileDisk } from "@blumfeld/host/disk";
@@ -118,14 +118,15 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     clock,
     logger,
   });
-  const newConsumer = (kind: Parameters<typeof consumerSettings>[1]) => {
+  const newConsumer = (kind: Parameters<typeof consumerSettings>[1], onCopy?: ConsumerOptions["onCopy"]) => {
     const own = { pollRecordsMax: 1000, partitionBytesMax, ...consumerSettings(streams, kind) };
     // The consumer keeps only one fetch response per partition in advance, and not two, because bytes that wait long are freed late.
     own.partitionBufferBytes ??= own.partitionBytesMax;
     // `LostInput` moves the consumer of the inputs, so that no record is skipped unnoticed.
-    return new Consumer({ ...client, ...own, autoOffsetReset: kind === "mainConsumer" ? "none" : "earliest" });
+    const autoOffsetReset = kind === "mainConsumer" ? "none" : "earliest";
+    return new Consumer({ ...client, ...own, autoOffsetReset, onCopy });
   };
-  const consumer = newConsumer("mainConsumer");
+  const consumer = newConsumer("mainConsumer", (copied) => copies.onCopy(copied));
   const reader = newConsumer("restoreConsumer");
   const standbyReader = newConsumer("restoreConsumer");
   const ends = new Consumer({ ...client, ...consumerSettings(streams, "restoreConsumer"), isolationLevel: undefined });
@@ -182,6 +183,7 @@ export function threadParts(topology: Topology, streams: KafkaStreamsOptions, pl
     running,
     autoOffsetReset,
     logger,
+    applicationId,
     onGap: streams.lostInputHandler,
   });
   const retention = new TombstoneRetention(admin);
@@ -294,6 +296,7 @@ function offsetCopiesOf(
   return new OffsetCopies({
     ...shared,
     applicationId: streams.applicationId,
+    lostInputHandler: streams.lostInputHandler,
     restores: streams.restoreOffsets ?? (changelogs.length > 0 ? "always" : "expired"),
     changelogs,
     replicationFactor: streams.replicationFactor,

@@ -125,7 +125,9 @@ export class Endings {
     await sites.sleep(50_000);
     const west = await sites.connect(sites.west);
     const stopped = new Set(
-      [...(await new StateWriter(west).read()).tables.notice.values()].map(({ subject }) => subject),
+      await new StateWriter(west)
+        .read()
+        .then(({ notices }) => notices.owners.flatMap((owner) => notices.of(owner).map(({ subject }) => subject))),
     );
     for (const topic of [orders, payments]) {
       const follows = ({ partition }: LoggedRecord): boolean => !stopped.has(`diverged:${topic}-${partition}`);

@@ -49,7 +49,7 @@ function Copy({ copy }: { copy: CopyRow }) {
         <Notice level={copy.topicCount === 0 ? "info" : isWell ? "ok" : "warn"}>{stateText(copy)}</Notice>
       )}
       {copy.notices.map(({ kind, nextStep, text }) => (
-        <Notice key={text} level={kind === "missing" ? "bad" : "warn"}>
+        <Notice key={text} level={kind !== "doubtful" ? "bad" : "warn"}>
           <Words text={nextStep === "" ? text : `${text} Next step: ${nextStep}.`} />
         </Notice>
       ))}

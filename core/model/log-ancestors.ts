@@ -1,0 +1,52 @@
+// How a copy stores its ancestors: in a topic setting such as `PARENT_ID:120,80;GRANDPARENT_ID:100,80`, whose numbers
+// are the offsets at which the histories of the partitions part.
+import { followsSetting, promotedEpochSetting } from "./copied-log.ts";
+import { type LogAncestor, sharedEndOf } from "./log-identity.ts";
+
+export const ancestorsSetting = "blumfeld.ancestors";
+
+/** The longest string that Kafka's protocol can carry, less the room for the id of a followed topic. */
+export const ancestorsCharsMax = 32_700;
+
+/** Returns the ancestors that a text names, or null if it is invalid. */
+export function parseAncestors(text: string): LogAncestor[] | null {
+  const ancestors: LogAncestor[] = [];
+  for (const entry of text === "" ? [] : text.split(";")) {
+    const [, id, ends] = /^([\w-]+)(?::(\d+(?:,\d+)*))?$/.exec(entry) ?? [];
+    if (id === undefined) return null;
+    ancestors.push({ id, ends: ends?.split(",").map(Number) ?? null });
+  }
+  return ancestors;
+}
+
+/**
+ * Returns the setting of a copy that parts from its parent at `ends`. It shares no more than that with the parent's
+ * own ancestors. The oldest ones are omitted if the text gets too long, and at last the parent's offsets.
+ */
+export function ancestorsText(parentId: string, ends: readonly number[], older: readonly LogAncestor[]): string {
+  let text = `${parentId}:${ends.join()}`;
+  if (text.length > ancestorsCharsMax) return parentId;
+  // After a fail-back the parent is also an older ancestor, with offsets that are outdated now.
+  for (const ancestor of older.filter(({ id }) => id !== parentId)) {
+    const shared = ends.map((end, partition) => Math.min(end, sharedEndOf(ancestor, partition)));
+    const longer = `${text};${ancestor.id}:${shared.join()}`;
+    if (longer.length > ancestorsCharsMax) break;
+    text = longer;
+  }
+  return text;
+}
+
+/** What a broker tells about a topic with these settings. A standby's topic has not parted from its source yet. */
+export function shownAncestors(settings: ReadonlyMap<string, string>): string {
+  const follows = settings.get(followsSetting) ?? "";
+  // A tool that has copied only this setting has not copied the offsets.
+  if (follows === "" && !settings.has(promotedEpochSetting)) return "";
+  const followedId = /^(?:cluster|promoting):.*:([^:]+)$/.exec(follows)?.[1];
+  return [followedId, settings.get(ancestorsSetting)].filter(Boolean).join(";");
+}
+
+/** The property `ancestors` for what a broker has told. A topic that is no copy does not have it. */
+export function ancestorsProperty(shown: string): { readonly ancestors?: readonly LogAncestor[] } {
+  const ancestors = shown ? parseAncestors(shown) : null;
+  return ancestors === null ? {} : { ancestors };
+}

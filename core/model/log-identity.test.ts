@@ -1,0 +1,62 @@
+// Tests where a stored position continues, and how copies store their ancestors.
+import { expect, test } from "vitest";
+import { uuidZero } from "../base/index.ts";
+import {
+  ancestorsCharsMax,
+  ancestorsProperty,
+  ancestorsText,
+  parseAncestors,
+  shownAncestors,
+} from "./log-ancestors.ts";
+import { commitMetadataOf, compareLog, continuedOffset, isAnotherLog, topicIdOfCommit } from "./log-identity.ts";
+
+const copy = { id: "c", ...ancestorsProperty("followed;b:20,5;a:10,5;c:1,1") };
+
+test.each([
+  ["c", 0, "same", 15],
+  ["", 0, "same", 15],
+  [uuidZero, 0, "same", 15],
+  ["followed", 7, "sameUpTo", 15],
+  ["b", 0, "sameUpTo", 15],
+  ["b", 1, "sameUpTo", 5],
+  ["b", 2, "sameUpTo", 0],
+  ["a", 0, "sameUpTo", 10],
+  ["x", 0, "another", null],
+])("offset 15 of %j, partition %i: %s, and continues at %s", (topicId, partition, kind, offset) => {
+  expect(compareLog({ topicId, partition }, copy).kind).toBe(kind);
+  expect(continuedOffset({ topicId, partition, offset: 15 }, copy)).toBe(offset);
+  expect(isAnotherLog(topicId, copy)).toBe(offset === null);
+});
+
+test("brokers without ids have only the name", () => {
+  expect(isAnotherLog("a", { id: uuidZero })).toBe(false);
+});
+
+test("a commit names its topic's id", () => {
+  expect(["a", uuidZero].map(commitMetadataOf)).toEqual(["topic-id=a", ""]);
+  expect(["topic-id=a", "something else", null].map(topicIdOfCommit)).toEqual(["a", "", ""]);
+});
+
+test("a copy shares no more with older ancestors than with its parent", () => {
+  expect(ancestorsText("b", [8, 9, 3], parseAncestors("b;a:10,5;b:1,1")!)).toBe("b:8,9,3;a:8,5,0");
+});
+
+test("a text that is too long loses the oldest ancestors, and then the offsets", () => {
+  const ends = Array<number>((ancestorsCharsMax - 2) / 2).fill(0);
+  expect(ancestorsText("bb", ends, [{ id: "a", ends }])).toBe(`bb:${ends}`);
+  expect(ancestorsText("bbb", ends, [])).toBe("bbb");
+});
+
+test.each(["", "a:", "a:1,", "a:-1", "a b", "a;"])("%j names no ancestors", (text) => {
+  expect(ancestorsProperty(text)).toStrictEqual({});
+});
+
+test.each([
+  [{}, ""],
+  [{ "blumfeld.promoted.leader.epoch": "100" }, "a:1"],
+  [{ "blumfeld.follows": "cluster:east:b" }, "b;a:1"],
+  [{ "blumfeld.follows": "promoting:east:b" }, "b;a:1"],
+  [{ "blumfeld.follows": "backup:a:1:2:3" }, "a:1"],
+])("a topic with %j shows %j", (settings, shown) => {
+  expect(shownAncestors(new Map(Object.entries({ "blumfeld.ancestors": "a:1", ...settings })))).toBe(shown);
+});
