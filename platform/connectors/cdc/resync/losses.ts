@@ -12,7 +12,7 @@ export interface Loss {
   readonly about: string;
   /** What repairs it. `rows`: the table's present rows. `truncate`: copies must also lose the rows that they have. */
   readonly needs: "rows" | "truncate";
-  readonly kind: "missing" | "doubtful";
+  readonly kind: "missing" | "repeated" | "doubtful";
   readonly text: string;
   /** Set if reading the table again does not help before the user has done what the text says. */
   readonly isBlocked?: boolean;
@@ -102,7 +102,8 @@ export function changeSkipped(id: TableId, reason: string): Loss {
   return staleRows(id, "skipped", `A change of ${tableText(id)} was skipped: ${reason}.`);
 }
 
-export function rowsRepeated(id: TableId): Loss {
-  const text = `${tableText(id)} has no key, and its reading began again because of a migration, so copies have some rows twice.`;
-  return staleRows(id, "repeated", text);
+/** The loss after the rows of a table without a key were sent again. `cause` is what has interrupted their reading. */
+export function rowsRepeated(id: TableId, cause: string): Loss {
+  const text = `${tableText(id)} has no key, and its reading began again because of ${cause}, so copies have the rows twice that were sent before.`;
+  return staleRows(id, "repeated", text, "repeated");
 }

@@ -103,6 +103,8 @@ export class Resyncs implements TableResyncs {
    * these changes are dropped meanwhile; see `#divert`.
    */
   #covering = new Map<string, PlannedReading>();
+  /** The id of the reading of which an earlier task may have sent rows. */
+  readonly #interruptedId: string | undefined;
 
   constructor(options: ResyncsOptions) {
     this.#options = options;
@@ -111,6 +113,9 @@ export class Resyncs implements TableResyncs {
     this.#placeholder = options.config["unavailable.value.placeholder"] ?? "__debezium_unavailable_value";
     this.#state = new CaptureState(options.from);
     this.#marks = new StateMarks(options.queue, this.#state.fields());
+    const [first] = this.#state.planned;
+    // Before a new table's first row is sent, the notice that it has joined gives way to one about its reading.
+    this.#interruptedId = first && !options.notices.has(joinedLoss(first.table)) ? first.id : undefined;
   }
 
   /** The tables as the connector last saw them. Null if it has never looked. */
@@ -144,7 +149,10 @@ export class Resyncs implements TableResyncs {
   }
 
   /** Call this when the connector stops following the log. A running reading is aborted, and stays planned. */
-  detach(): void {
+  detach(cause = "a lost connection"): void {
+    const active = this.#active;
+    if (active?.reading.lockHolder.isRepeatable() === false)
+      this.#options.notices.lose(rowsRepeated(active.planned.table, cause));
     this.#attached?.stop.abort();
     this.#attached = null;
     void this.#active?.reading.release();
@@ -381,8 +389,11 @@ export class Resyncs implements TableResyncs {
       isFirst: planned.cause === "joined",
       placeholder: this.#placeholder,
       signal: attached.stop.signal,
+      onKeylessRows: () => {
+        if (planned.id === this.#interruptedId) notices.lose(rowsRepeated(planned.table, "a restart"));
+      },
       onGiveWay: () => {
-        if (!reading.lockHolder.isRepeatable()) notices.lose(rowsRepeated(planned.table));
+        this.detach("a migration");
         this.attach(attached.source);
       },
       onHold: () => {

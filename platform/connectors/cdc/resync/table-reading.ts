@@ -39,6 +39,8 @@ export interface TableReadingOptions {
   readonly signal: AbortSignal;
   /** Called when the table's changes begin to be held. All earlier losses are repaired if the reading ends. */
   readonly onHold: () => void;
+  /** Called before the first row that has no key and follows no truncate record. */
+  readonly onKeylessRows?: () => void;
   /** Aborts `signal`, and starts another attempt. */
   readonly onGiveWay?: () => void;
   readonly heldBytesMax?: number;
@@ -154,7 +156,10 @@ export class TableReading {
     if (row.key === null && !isFirst)
       throw new Error(`${table} has no key, so without a truncate record its copies would get each row twice`);
     // Without a key and a truncate record, another attempt would give the copies this row twice.
-    if (row.key === null) this.#isRepeatable = false;
+    if (row.key === null && this.#isRepeatable) {
+      this.#isRepeatable = false;
+      this.#options.onKeylessRows?.();
+    }
     if (this.#changedKeys.size > changedKeysMax)
       throw new Error(`more than ${changedKeysMax} rows of ${table} have changed meanwhile; try it at a quieter time`);
     const isOutdated = this.#changedKeys.size > 0 && this.#changedKeys.has(textOf(row.key));

@@ -17,6 +17,7 @@ import { withoutState } from "../resync/capture-state.ts";
 import { Resyncs } from "../resync/resyncs.ts";
 import { Notices } from "./notices.ts";
 import { RecordQueue } from "./record-queue.ts";
+import { RepeatedSnapshot } from "./repeated-snapshot.ts";
 
 /** Reads the changes of a database. The connector for each database has its own implementation. */
 export interface ChangeReader {
@@ -79,6 +80,7 @@ class ChangeTask implements SourceTask {
   #polledCount = 0;
   #completeUpToMs: number | null = null;
   #from: Position | null;
+  readonly #repeatedSnapshot = new RepeatedSnapshot();
   #run: { readonly stop: AbortController; readonly done: Promise<void>; readonly connected: Promise<void> } | null =
     null;
   #failure: { readonly error: unknown } | null = null;
@@ -101,6 +103,7 @@ class ChangeTask implements SourceTask {
       bytesMax: number("max.queue.size.in.bytes", 0) || queueBytesMax,
     });
     this.#queue.lastOffset = this.#from;
+    this.#repeatedSnapshot.onRun(this.#from);
     const queue = this.#queue;
     const notices = this.#notices;
     this.resyncs = new Resyncs({ config, from, queue, notices, destinations, logger });
@@ -114,6 +117,7 @@ class ChangeTask implements SourceTask {
     const hasReadAll = this.#hasReadAll;
     this.#taken ??= await this.#queue.take(pollMsMax, signal);
     const taken = await this.resyncs.withoutRefusedTruncates(this.#taken);
+    for (const loss of this.#repeatedSnapshot.lossesIn(taken)) this.#notices.lose(loss);
     // No offset may pass a loss before its notice is stored.
     await this.#notices.store();
     this.#polledCount += this.#taken.length;
@@ -124,6 +128,7 @@ class ChangeTask implements SourceTask {
     if (this.#failure === null || this.#queue.recordCount > 0) return taken;
     const { error } = this.#failure;
     this.#from = this.#queue.lastOffset;
+    this.#repeatedSnapshot.onRun(this.#from);
     this.#failure = null;
     this.#run = null;
     throw error;
