@@ -26,7 +26,11 @@ let admin: Admin;
 
 beforeAll(async () => {
   const small = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": false, ...small });
+  broker = await startSubject({
+    "group.initial.rebalance.delay.ms": 0,
+    "auto.create.topics.enable": "false",
+    ...small,
+  });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
 }, startMsMax);
 afterAll(async () => {

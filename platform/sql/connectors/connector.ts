@@ -4,7 +4,7 @@
 import type { PositionGap } from "@blumfeld/client";
 import type { Config, SinkConnector, SinkWorker, SourceConnector } from "@blumfeld/connect";
 import type { Logger, Timers } from "@blumfeld/core/base";
-import type { NoticeBoard } from "@blumfeld/service/notices";
+import type { NoticeBoard, NoticeInit } from "@blumfeld/service/notices";
 import type { CatalogTable, ObjectPath } from "../catalog/table.ts";
 import { type RowInput, type RowKind, rowKinds, type Subtask } from "../operators/index.ts";
 import type { FieldUse } from "../types/field-use.ts";
@@ -18,6 +18,8 @@ import type { Alignment } from "./watermark-options.ts";
 
 /** A table as its connector sees it: without computed columns, and with the resolved SQL type of each other column. */
 export interface ConnectedTable {
+  /** Set if the query reads the `upsertOrigin` of each row, and so finds the last row of a key by itself. */
+  readonly readsOrigin?: true;
   readonly path: ObjectPath;
   readonly table: CatalogTable;
   readonly columns: readonly ConnectedColumn[];
@@ -127,8 +129,10 @@ export interface ConnectorHost {
   changed(reason: string, sample: string): void;
   /** Tells the user why nothing happens at the moment, for example that a server does not answer. */
   warn?(message: string): void;
-  /** Where a connector of Kafka Connect says that data of this table is missing or doubtful. */
+  /** Where a connector of Kafka Connect says that data of this table is missing, repeated or doubtful. */
   readonly notices?: NoticeBoard | undefined;
+  /** Raises a notice in a thread that has no `notices`. */
+  readonly onNotice?: ((notice: NoticeInit) => void) | undefined;
   /** Shows what a task of such a connector reports about itself. Null: it reports nothing any more. */
   readonly onReport?: ((task: number, notice: string | null) => void) | undefined;
   /** Raises the notice for a gap in a topic that the job reads. Resolves when it is stored. */

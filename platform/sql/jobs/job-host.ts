@@ -79,6 +79,7 @@ export class JobHost {
       isQuery: options.isQuery,
       gateway: options.gateway,
       onGap: options.onGap,
+      onNotice: options.onNotice,
       onStop: options.onStop,
       skips: options.skips,
       logger,

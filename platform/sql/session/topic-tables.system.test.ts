@@ -220,6 +220,19 @@ describe("a Kafka table", () => {
     await running.close();
   });
 
+  test("does not let an older upsert from another partition replace a key's row", async () => {
+    await fill("moved", [{ partition: 1, key: "a", value: "new", timestamp: 2000 }], 2);
+    const table = `CREATE TABLE t (k STRING, v STRING, PRIMARY KEY (k) NOT ENFORCED) WITH (${kafka("upsert-kafka")},
+      'topic' = 'moved', 'key.format' = 'raw', 'value.format' = 'raw', 'value.fields-include' = 'EXCEPT_KEY')`;
+    const running = await start({}, table, "SELECT k, v FROM t");
+    expect(await firstRows(running, 1)).toEqual([["a", "new"]]);
+    await producer.send(
+      ["a", "b"].map((key) => ({ topic: "moved", partition: 0, key, value: "old", timestamp: 1000 })),
+    );
+    expect(await firstRows(running, 1)).toEqual([["b", "old"]]);
+    await running.close();
+  });
+
   test("sends a watermark with each row if it says so, and reads all partitions when they are aligned", async () => {
     const records = [0, 1].flatMap((partition) =>
       [1, 2, 3].map((second) => ({ partition, value: `${partition}`, timestamp: partition * 60_000 + second * 1000 })),

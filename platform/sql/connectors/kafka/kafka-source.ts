@@ -256,7 +256,7 @@ export class KafkaSource implements Source {
       consumer.pause([{ topic, partition }]);
       consumer.seek({ topic, partition }, stop.offset);
     });
-    const storing = this.#reader.stored?.();
+    const storing = this.#reader.stored?.(topic);
     if (storing) await storing;
     if (notices.length > 0) await Promise.all(notices);
     const stop = this.#stopIn(batch);
@@ -286,6 +286,8 @@ export class KafkaSource implements Source {
       const split = splitName(place);
       const offset = await this.#gaps.resumeAt(consumer, place, positions.get(split) ?? start.get(split)!);
       this.#starts.set(split, offset);
+      const partitionCountOf = () => consumer.topicInfo(place.topic)?.partitions.length ?? 1;
+      this.#reader.onOpened?.(place, (positions.get(split) ?? 0) > 0, partitionCountOf);
       if (this.#read.has(split)) this.#read.set(split, { ...place, offset });
     }
     return partitions.map(({ partition, topic }) => ({

@@ -22,6 +22,7 @@ import { positionText } from "./failed-record.ts";
 import type { KafkaTableOptions } from "./kafka-options.ts";
 import { columnPlaces, formatTable, metadataCaster, type Place, type RecordMetadata } from "./record-columns.ts";
 import { splitName } from "./split-places.ts";
+import { UpsertOrder } from "./upsert-order.ts";
 
 type Part =
   | { readonly from: "key" | "value"; readonly at: number }
@@ -35,14 +36,16 @@ export interface PartitionStop extends TableStop {
 export interface BatchReader {
   /** Set if the records are the changes of a table whose rows the job keeps, so that the oldest ones count too. */
   readonly keepsRows?: boolean;
+  /** Called before a partition is read. `isResumed`: an earlier run has read some of it. */
+  onOpened?(place: TopicPartitionInput, isResumed: boolean, partitionCountOf: () => number): void;
   /** Fetches what is needed to decode the records before the offset `until`, such as schemas. Null: nothing is missing. */
   prepare(batch: MessageBatch, until: number): Promise<unknown> | null;
   /** Sends the rows of the records to `input`: those of all records whose offsets are at least `from` and less than `until`. */
   read(batch: MessageBatch, from: number, until: number, input: RowInput): void;
   /** Says at which record of this partition `read` has stopped, and why. Null: it has sent all records. */
   stopIn?(place: TopicPartitionInput): PartitionStop | null;
-  /** Settles when the notices that `read` has raised are stored. Null: there are none. */
-  stored?(): Promise<void> | null;
+  /** Settles when the notices that `read` has raised for a topic are stored. Null: there are none. */
+  stored?(topic: string): Promise<void> | null;
 }
 
 export class RecordReader implements BatchReader {
@@ -61,6 +64,8 @@ export class RecordReader implements BatchReader {
   readonly #appliedKey: readonly string[] | undefined;
   /** Null unless the job keeps the rows of one topic of Debezium's messages. */
   readonly #order: ChangeOrder | null;
+  /** By topic. Null unless the query applies upserts in the order in which it gets them. */
+  readonly #upsertOrders: Map<string, UpsertOrder> | null;
   readonly #path: TableStop["path"];
   readonly #host: ConnectorHost;
   /** What a truncate does that the job cannot follow. A table with an end fails, because its result would be final. */
@@ -108,6 +113,7 @@ export class RecordReader implements BatchReader {
     const ignoresErrors = options.value.options.get("ignore-parse-errors")?.trim().toLowerCase() === "true";
     const canStop = options.end === null && host.onStop !== undefined;
     this.#unfollowed = ignoresErrors ? "is dropped" : canStop ? "stops" : "fails";
+    this.#upsertOrders = options.isUpsert && table.readsOrigin !== true ? new Map() : null;
     this.#path = table.path;
     this.#host = host;
     this.#appliedKey = appliedKey;
@@ -131,6 +137,13 @@ export class RecordReader implements BatchReader {
       reader?.registry ? new HeaderIds(new RegistryClient(reader.registry)) : null;
     const hasOwnKey = this.#key?.registry !== undefined || this.#tombstones === null;
     this.#headerIds = { key: idsOf(hasOwnKey ? this.#key : this.#value), value: idsOf(this.#value) };
+  }
+
+  onOpened({ partition, topic }: TopicPartitionInput, isResumed: boolean, partitionCountOf: () => number): void {
+    if (this.#upsertOrders === null) return;
+    const order = this.#upsertOrders.get(topic) ?? new UpsertOrder(topic, partitionCountOf);
+    this.#upsertOrders.set(topic, order);
+    order.onOpened(partition, isResumed ? this.#host.now() : Number.NEGATIVE_INFINITY);
   }
 
   /** A record's key or value, with its schema's id in front if a header has that. A promise only before `prepare`. */
@@ -178,6 +191,7 @@ export class RecordReader implements BatchReader {
     const place = { topic, partition, leaderEpoch: batch.view.leaderEpoch };
     const cursor = batch.cursor();
     const { kept } = input;
+    const upsertOrder = this.#upsertOrders?.get(topic);
     const failures = this.#preparations.get(batch)?.failures;
     const take = (kind: RowKind, row: Row): void => input.onRow(kind, row);
     while (cursor.next()) {
@@ -187,6 +201,7 @@ export class RecordReader implements BatchReader {
       try {
         if (failures?.has(offset)) throw failures.get(offset);
         if (kept !== undefined && this.#order?.admits(cursor, partition, kept) === false) continue;
+        if (upsertOrder?.admits(cursor, partition) === false) continue;
         if (this.#isPlain) {
           const value = this.#prepared(cursor, "value");
           if (value !== null) this.#value.read(value, take);
@@ -205,7 +220,10 @@ export class RecordReader implements BatchReader {
     if (cursor.problem !== null) throw new Error(`${topic}-${partition}: ${cursor.problem.toString()}`);
   }
 
-  stored(): Promise<void> | null {
+  stored(topic: string): Promise<void> | null {
+    const { notices, onNotice } = this.#host;
+    const upsertOrder = this.#upsertOrders?.get(topic);
+    if (upsertOrder !== undefined) return upsertOrder.store(notices ?? { raise: async (notice) => onNotice?.(notice) });
     return this.#order?.takeStoring() ?? null;
   }
 

@@ -44,7 +44,11 @@ export function readTable(path: ObjectPath, table: CatalogTable, context: PlanCo
     type: abilities.metadata.get(metadata)!.type,
     metadata,
   }));
-  const read = { ...connected, columns: [...connected.columns, ...hidden] };
+  const read = {
+    ...connected,
+    columns: [...connected.columns, ...hidden],
+    ...(hidden.length > 0 && { readsOrigin: true as const }),
+  };
   const stored = read.columns.map(({ name, type }) => plainColumn(name, type));
   const scan: LogicalNode = { kind: "scan", table: read, reads: [...stored.keys()], columns: stored, at };
   const scope = tableScope(stored.slice(0, connected.columns.length), context);
