@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
+import { ancestorsSetting } from "../log-ancestors.ts";
 import { namesActedOn } from "./acted-on.ts";
 import { brokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
 import { demotionSetting } from "./demotion.ts";
@@ -56,6 +57,7 @@ test("what counts as acted on is read, and what is read counts", () => {
   const argumentsThere = new Set(Array.from(source.matchAll(/"([^"\s]+)"(?=\s*[,)])/g), ([, text]) => text));
   const isArgument = (name: string): boolean => argumentsThere.has(name);
   if (source.includes("get(demotionSetting)")) argumentsThere.add(demotionSetting);
+  if (source.includes("get(ancestorsSetting)")) argumentsThere.add(ancestorsSetting);
   const isRead = (name: string): boolean => isArgument(name) || brokerForms.has(name) || shape.has(name);
   expect([...acted].filter((name) => !isRead(name))).toEqual([]);
   const unlisted = Object.keys(all).filter((name) => !all[name]!.internal && isArgument(name) && !acted.has(name));
