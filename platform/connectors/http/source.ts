@@ -3,6 +3,7 @@
 //
 // An *entity* is one collection of the API, from `entity.names`. Each has its own offset and its own time for the next
 // request.
+
 import {
   defineSource,
   type SourceRecord,
@@ -14,9 +15,11 @@ import { plainFromJson } from "@blumfeld/connect/data";
 import { isOutageStatus, isUnavailable, mebibyte, sleep } from "@blumfeld/core/base";
 import { callHttp, HttpClient, type HttpResponse } from "@blumfeld/host/http";
 import { systemTimers } from "@blumfeld/host/process";
+import { earliestMs } from "../base/earliest.ts";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
 import { tlsFrom } from "../base/tls.ts";
 import { type Login, loginFor } from "./login.ts";
+import { type Page, PageMarks } from "./page-marks.ts";
 import { retryAfterMs } from "./sink.ts";
 import { sourceProblems, sourceSettings } from "./source-settings.ts";
 import { hasStatus, parseStatusCodes } from "./status-codes.ts";
@@ -26,6 +29,7 @@ type Context = SourceTaskContext<typeof sourceSettings>;
 /** One collection of the API. Each is a source partition, and is polled on its own schedule. */
 interface Entity {
   readonly entityName: string;
+  readonly marks: PageMarks;
   /** The offset for the next request, and how many records of its response are sent already. */
   at: { offset: string; sent: number };
   /** When the next request is due, by `performance.now`. */
@@ -59,6 +63,7 @@ export const httpSource = defineSource({
     const entities = partitions.map(({ entityName }, index) => ({
       entityName,
       at: { offset: String(stored[index]?.offset ?? initialOffset), sent: Number(stored[index]?.sent ?? 0) },
+      marks: new PageMarks(),
       dueMs: 0,
       failures: 0,
     }));
@@ -110,6 +115,15 @@ class HttpSourceTask implements SourceTask {
     this.#login = loginFor(settings, this.#client, signal);
   }
 
+  /** A page with new records may need another one after it to show that it was the last. */
+  get pollIntervalMs(): number {
+    return 2 * this.#context.settings.get("request.interval.ms");
+  }
+
+  completeUpToMs(): number | null {
+    return earliestMs(this.#entities.map(({ marks }) => marks.completeUpToMs));
+  }
+
   report(): TaskReport {
     return { notice: this.#problems.values().next().value ?? null, measures: [] };
   }
@@ -127,6 +141,7 @@ class HttpSourceTask implements SourceTask {
     if (waitMs > 0) await sleep(systemTimers, Math.min(waitMs, pollMsMax), signal);
     if (waitMs > pollMsMax) return [];
     this.#hasRequested = true;
+    const askedMs = Date.now();
     const response = await this.#request(entity).catch((error: Error) => error);
     if (signal.aborted) return [];
     if (response instanceof Error || response.status >= 300) {
@@ -136,7 +151,9 @@ class HttpSourceTask implements SourceTask {
     entity.failures = 0;
     this.#problems.delete(entity);
     entity.dueMs = performance.now() + settings.get("request.interval.ms");
-    return response.status === 204 ? [] : this.#records(entity, plainFromJson(response.text()));
+    if (response.status !== 204) return this.#records(entity, plainFromJson(response.text()), askedMs);
+    entity.marks.onPage({ askedMs, itemCount: 0, next: "none" });
+    return [];
   }
 
   /** A dry run sends only one POST, because a POST may take what it returns out of the other system. */
@@ -220,7 +237,7 @@ class HttpSourceTask implements SourceTask {
    * Returns the records of a response that were not sent yet, and moves the entity to its next offset. If the offset
    * stays the same, the page is requested again, and only the records that it has gained are sent.
    */
-  #records(entity: Entity, json: unknown): SourceRecord[] {
+  #records(entity: Entity, json: unknown, askedMs: number): SourceRecord[] {
     const { settings } = this.#context;
     const pointer = settings.get("http.response.data.json.pointer");
     const data = valueAt(json, pointer);
@@ -230,6 +247,7 @@ class HttpSourceTask implements SourceTask {
     const { offset, sent } = entity.at;
     const next = this.#nextOffset(offset, json, items);
     entity.at = next === offset ? { offset, sent: Math.max(sent, items.length) } : { offset: next, sent: 0 };
+    entity.marks.onPage({ askedMs, itemCount: items.length, next: next === offset ? "none" : this.#paging });
     const topic = fillTemplate(settings.get("topic.name.pattern"), entity);
     const sourcePartition = { entityName: entity.entityName };
     return items
@@ -265,6 +283,14 @@ class HttpSourceTask implements SourceTask {
     if (typeof last === "object")
       throw new Error(`a record has no string or number at ${pointer}; correct http.offset.json.pointer`);
     return String(last);
+  }
+
+  /** An API that is never told the offset returns all that it has in each response. */
+  get #paging(): Page["next"] {
+    const { settings } = this.#context;
+    const templates = ["url", "http.request.parameters", "http.request.body"] as const;
+    if (!templates.some((name) => /\$\{offset\}/.test(settings.get(name)))) return "none";
+    return /^cursor/i.test(settings.get("http.offset.mode")) ? "cursor" : "offset";
   }
 
   close(): void {

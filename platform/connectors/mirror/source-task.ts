@@ -12,8 +12,10 @@ import {
   type WrittenPlace,
 } from "@blumfeld/connect";
 import { housekeepingMs, sleep } from "@blumfeld/core/base";
+import { InputProgress } from "@blumfeld/core/freshness";
 import { systemTimers } from "@blumfeld/host/process";
 import { ConsumerWatch } from "@blumfeld/service/notices";
+import { startMarking } from "../base/marking.ts";
 import { partitionsIn } from "./assignment.ts";
 import { offsetSyncsPlace, policyFrom } from "./choice.ts";
 import { consumerOf, producerOf } from "./clients.ts";
@@ -50,6 +52,10 @@ export class MirrorSourceTask implements SourceTask {
   readonly #syncs: SyncWriter | null;
   readonly #origins = new Map<string, Origin[]>();
   readonly #watch: ConsumerWatch | null;
+  /** The worker sees the task's progress by its records, so only the marks are used. */
+  readonly #input = new InputProgress({ onProgress() {}, waitReason: null });
+  #completeUpToMs: number | null = null;
+  #stopMarking: (() => void) | null = null;
   #consumer: Consumer | null = null;
   /** Messages that wait until the notice of a gap before them is stored. */
   #held: readonly Message[] = [];
@@ -86,12 +92,18 @@ export class MirrorSourceTask implements SourceTask {
       }
       const records = this.#held.map((message) => this.#recordOf(message));
       this.#held = [];
+      const mark = this.#input.hasPending ? this.#input.passed(this.#consumer.positions()) : null;
+      if (mark !== null) this.#completeUpToMs = mark.timeMs;
       return records;
     } catch (error) {
       if (signal.aborted) return [];
       if (error instanceof KafkaError && error.retriable) throw new RetriableError(error.message, { cause: error });
       throw error;
     }
+  }
+
+  completeUpToMs(): number | null {
+    return this.#completeUpToMs;
   }
 
   committed({ sourceOffset, sourcePartition }: SourceRecord, place: WrittenPlace | null): void {
@@ -106,6 +118,7 @@ export class MirrorSourceTask implements SourceTask {
   }
 
   async close(): Promise<void> {
+    this.#stopMarking?.();
     this.#markProgress(true);
     await Promise.all([this.#consumer?.close(), this.#syncs?.close()]);
   }
@@ -116,6 +129,9 @@ export class MirrorSourceTask implements SourceTask {
     const consumer = consumerOf(this.#context, "source", this.#watch);
     consumer.assign(partitions.map((each, at) => (stored[at] == null ? each : { ...each, startAt: stored[at] })));
     this.#watch?.onAssigned(partitions);
+    this.#stopMarking = startMarking(this.#context.logger, async (signal) =>
+      this.#input.onMark(await consumer.inputEnds({ signal }), consumer.positions()),
+    );
     return consumer;
   }
 

@@ -3,13 +3,13 @@
 import { utc } from "@blumfeld/core/java";
 import { parseSettings } from "@blumfeld/core/settings";
 import { silentLogger } from "@blumfeld/testing/support/connect/connector-lab.ts";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { parseInstant, zoneOf } from "../base/instant.ts";
 import type { Column, Session, SqlValue } from "../dialect/dialect.ts";
 import { dialectFor } from "../dialect/dialects.ts";
 import { RowReader } from "./rows.ts";
 import { sourceSettings } from "./settings.ts";
-import { TableReader } from "./table-reader.ts";
+import { rowLimitOf, TableReader } from "./table-reader.ts";
 
 test("a query with two columns of one name is refused, because one of them would be lost", () => {
   const column = { name: "id", kind: "int64", typeName: "bigint" } as Column;
@@ -79,4 +79,55 @@ test("if the connection is lost at the end of a result, its last rows are read a
   await expect(reader.read(session)).rejects.toThrow("the connection is lost");
   reader.forget();
   expect((await reader.read(session)).map(({ value }) => value)).toEqual([{ id: 6n }, { id: 7n }]);
+});
+
+test.each([
+  [{}, 9000],
+  [{ "query.suffix": "LIMIT 4" }, 9000],
+  [{ "query.suffix": "LIMIT 3" }, null],
+  [{ "query.suffix": "LIMIT 3", mode: "bulk" }, 9000],
+  [{ mode: "timestamp", "timestamp.column.name": "at", "timestamp.delay.interval.ms": "500" }, 7500],
+])("with %j, a result that is read to its end proves the time %s", async (more, expected) => {
+  const now = vi.spyOn(Date, "now").mockReturnValue(9000);
+  onTestFinished(() => now.mockRestore());
+  const config = { "connection.url": "jdbc:postgresql://127.0.0.1/shop", query: "SELECT * FROM orders" };
+  const reading = {
+    "topic.prefix": "t",
+    mode: "incrementing",
+    "incrementing.column.name": "id",
+    "batch.max.rows": "2",
+  };
+  const outcome = parseSettings(sourceSettings, { ...config, ...reading, ...more });
+  if (!outcome.ok) throw new Error(outcome.problems[0]!.message);
+  const columns = [
+    { name: "id", kind: "int64", typeName: "bigint" },
+    { name: "at", kind: "timestamp", typeName: "timestamp", precision: 0 },
+  ] as Column[];
+  const session = {
+    now: async () => parseInstant("2024-01-01 00:00:05", utc)!,
+    async open() {
+      const rows = ["1", "2", "3"].map((id) => [id, `2024-01-01 00:00:0${id}`]);
+      return { columns, next: async (count: number) => rows.splice(0, count), close: async () => {} };
+    },
+  } as Partial<Session> as Session;
+  const reader = new TableReader({
+    dialect: dialectFor(config),
+    settings: outcome.settings,
+    zone: utc,
+    quoteNames: "never",
+    table: null,
+    partition: {},
+    progress: null,
+    logger: silentLogger,
+  });
+  await reader.read(session);
+  expect(reader.completeUpToMs).toBeNull();
+  now.mockReturnValue(20_000);
+  await reader.read(session);
+  expect(reader.completeUpToMs).toBe(expected);
+});
+
+test("the limit of a query's suffix is found in each dialect", () => {
+  const suffixes = ["FETCH FIRST 20 ROWS ONLY", "limit 0, 30", "LIMIT (SELECT 5)", "FOR SHARE"];
+  expect(suffixes.map(rowLimitOf)).toEqual([20, 30, 1, Number.POSITIVE_INFINITY]);
 });

@@ -33,11 +33,17 @@ interface OpenResult {
   /** The position of the incrementing column in a row; -1 if there is none. Its values, and those of the timestamp columns, tell which rows are new. */
   readonly incrementingIndex: number;
   readonly timestampIndexes: readonly number[];
+  /** The result has all new rows that were committed before this time, unless it has `rowsMax` rows or more. */
+  readonly timeMs: number;
+  readonly rowsMax: number;
+  rowCount: number;
   /** The row after those that were returned last; null at the end of the result. It is read ahead, because the offset of a row depends on the next row. */
   ahead: readonly SqlValue[] | null;
 }
 
 export class TableReader {
+  /** `read` has returned all rows that were committed before this time of our clock. */
+  completeUpToMs: number | null = null;
   readonly #options: ReaderOptions;
   #progress: Progress;
   #isNew: boolean;
@@ -73,7 +79,10 @@ export class TableReader {
       await result.cursor.close();
     }
     // Making the records marks their rows as read, so it comes last. If closing the cursor fails, the next query finds the same rows again.
-    return this.#records(result, rows);
+    const records = this.#records(result, rows);
+    result.rowCount += rows.length;
+    if (result.ahead === null && result.rowCount < result.rowsMax) this.completeUpToMs = result.timeMs;
+    return records;
   }
 
   /** After an error, forgets the query whose result was being read. The next `read` asks for the rows after the last record. */
@@ -92,6 +101,7 @@ export class TableReader {
     const { dialect, settings, table, zone } = this.#options;
     this.#plan ??= await this.#makePlan(session);
     const plan = this.#plan;
+    const timeMs = Date.now() - readDelayMs(settings);
     let until = instantOf(0);
     if (plan.timestamps.length > 0) {
       const now = await session.now();
@@ -119,6 +129,9 @@ export class TableReader {
       rows: new RowReader(this.#loosened(cursor.columns), options, table?.name),
       incrementingIndex: this.#incrementing === null ? -1 : indexOf(this.#incrementing),
       timestampIndexes: this.#timestamps.map(indexOf),
+      timeMs,
+      rowsMax: settings.get("mode") === "bulk" ? Number.POSITIVE_INFINITY : rowLimitOf(plan.suffix),
+      rowCount: 0,
       ahead: null,
     };
   }
@@ -267,6 +280,17 @@ function timestampColumn(
   const found = timestamps.flatMap((name) => columnNamed(name, columns, quoteNames) ?? []);
   const [first] = found;
   return first === undefined ? null : { ...first, precision: Math.min(...found.map(({ precision }) => precision)) };
+}
+
+/** How long a row waits for a query that takes it: the user's delay, and up to a second until its timestamp is past. */
+export function readDelayMs(settings: SourceSettings): number {
+  return settings.get("mode").startsWith("timestamp") ? settings.get("timestamp.delay.interval.ms") + 1000 : 0;
+}
+
+/** With how many rows a result may have been cut off by `query.suffix`. A limit that is no plain number counts as 1. */
+export function rowLimitOf(suffix: string): number {
+  const limit = /\b(?:limit|fetch\s+(?:first|next))\b\s*(?:\d+\s*,\s*)?(\d*)/i.exec(suffix);
+  return limit === null ? Number.POSITIVE_INFINITY : Number(limit[1] || 1);
 }
 
 function names(columns: readonly Column[]): string {

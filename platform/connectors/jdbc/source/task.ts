@@ -10,6 +10,7 @@ import {
 import { isUnavailable, sleep } from "@blumfeld/core/base";
 import { utc } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
+import { earliestMs } from "../../base/earliest.ts";
 import { zoneOf } from "../base/instant.ts";
 import { parseTables, type TableName } from "../base/table-name.ts";
 import { DatabaseError, type Dialect, type Session } from "../dialect/dialect.ts";
@@ -17,7 +18,7 @@ import { dialectFor } from "../dialect/dialects.ts";
 import { quoteNamesOf } from "../settings.ts";
 import { queryPartition, readOffset, tablePartitions } from "./offsets.ts";
 import { queryOf, type sourceSettings } from "./settings.ts";
-import { TableReader } from "./table-reader.ts";
+import { readDelayMs, TableReader } from "./table-reader.ts";
 import { tablesSetting } from "./tables.ts";
 
 type Context = SourceTaskContext<typeof sourceSettings>;
@@ -84,6 +85,15 @@ class JdbcSourceTask implements SourceTask {
       this.#turns.push(...this.#turns.splice(this.#turns.indexOf(next!), 1));
     }
     return records;
+  }
+
+  get pollIntervalMs(): number {
+    const { settings } = this.#context;
+    return settings.get("poll.interval.ms") + readDelayMs(settings);
+  }
+
+  completeUpToMs(): number | null {
+    return earliestMs(this.#turns.map(({ reader }) => reader.completeUpToMs));
   }
 
   async #read(reader: TableReader): Promise<SourceRecord[]> {

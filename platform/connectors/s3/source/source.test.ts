@@ -57,8 +57,11 @@ test("a source goes on after its last record, and finds new objects", async () =
     const records = await source.read(5);
     expect(valuesOf(records)).toEqual(["other five", "web one", "web two", "web ", "web four"]);
     stored = records[2]!;
+    const nowMs = Date.now();
     bucket.objects.set("logs/web/2.txt", Buffer.from("six"));
     expect(valuesOf(await source.read(1, 100))).toEqual(["web six"]);
+    expect(source.task.completeUpToMs!()).toBeGreaterThanOrEqual(nowMs);
+    expect(source.task.pollIntervalMs).toBe(1);
   }
   const offsets = [{ partition: stored.sourcePartition, offset: stored.sourceOffset }];
   await using source = await startSource(s3Source, config, offsets);

@@ -53,6 +53,7 @@ export class S3SourceTask implements SourceTask {
   /** The pass through the bucket that is in progress. Null between two passes. */
   #records: AsyncIterator<SourceRecord | null> | null = null;
   #nextListingMs = 0;
+  #completeUpToMs: number | null = null;
 
   constructor(plan: SourcePlan, objects: S3Objects, context: Pick<SourceTaskContext, "offsets" | "signal">) {
     this.#plan = plan;
@@ -92,6 +93,14 @@ export class S3SourceTask implements SourceTask {
     return records;
   }
 
+  get pollIntervalMs(): number {
+    return this.#plan.listIntervalMs;
+  }
+
+  completeUpToMs(): number | null {
+    return this.#completeUpToMs;
+  }
+
   async close(): Promise<void> {
     this.#objects.close();
   }
@@ -101,10 +110,12 @@ export class S3SourceTask implements SourceTask {
    * between, while it looks for more objects.
    */
   async *#newRecords(): AsyncGenerator<SourceRecord | null> {
+    const beganMs = Date.now();
     for await (const objects of objectsInOrder((after) => this.#newObjects(after))) {
       for (const object of objects) yield* this.#recordsOf(object);
       yield null;
     }
+    this.#completeUpToMs = beganMs;
   }
 
   /** Lists one page of keys, and returns the objects on it that belong to this task and have unread records. */
