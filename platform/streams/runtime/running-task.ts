@@ -123,6 +123,10 @@ export class RunningTask {
     return [...this.#inputs.values()];
   }
 
+  get committedOffsets(): readonly CommittedOffset[] {
+    return [...this.#committed.values()];
+  }
+
   /** Called when the stores are restored: from now on the task processes records. */
   begin(inputs: readonly TaskInput[]): void {
     for (const { store, topic } of this.loggedStores) this.#changelogOffsets.set(topic, store.changelogOffset() ?? 0);

@@ -48,6 +48,7 @@ test("threads share the tasks, answer queries, and are replaced after an error",
   const keys = Array.from({ length: 20 }, (_, index) => `key ${index}`);
   await using producer = new Producer({ bootstrapServers: world.bootstrapServers });
   await producer.send(keys.map((key) => ({ topic: "work", key, value: key })));
+  await expect.poll(async () => (await app.completeUpToMs()) ?? 0, { timeout }).toBeGreaterThan(Date.now());
   const done = await world.recordsOf("done", keys.length);
   const threads = new Set(done.map((record) => record.replace(/.* in /, "")));
   expect([done.length, threads.size]).toEqual([keys.length, 2]);

@@ -2,13 +2,14 @@
 import type { StreamsEndpoint } from "@blumfeld/client";
 import { type Logger, randomUuid, sleep, timedOut, within } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
-import { systemRandom, systemTimers, temporaryDirectory } from "@blumfeld/host/process";
+import { systemClock, systemRandom, systemTimers, temporaryDirectory } from "@blumfeld/host/process";
 import { StreamsError } from "../../errors.ts";
 import type { ReadOnlyKeyValueStore, StateStore, ValueAndTimestamp } from "../../stores/api.ts";
 import type { DroppedRecords } from "../../task/dropped-records.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { alert, alertLogger, UnnoticedFailure } from "../alerts.ts";
 import { type ClientInstanceIds, clientInstanceIds } from "../client-instance-ids.ts";
+import { provenMs, type StreamsEvidence, stageCountOf } from "../evidence.ts";
 import { metricsOf, type StreamsMetric } from "../metrics.ts";
 import {
   type KafkaStreamsOptions,
@@ -218,6 +219,24 @@ export class KafkaStreams implements AsyncDisposable {
   async allLocalStorePartitionLags(): Promise<StoreLag[]> {
     const positions = await Promise.all(this.#threads.all.map((thread) => thread.storePositions()));
     return this.#runningQueries().lags(positions.flat(), this.#stop.signal);
+  }
+
+  /**
+   * Returns a time, in milliseconds since 1970, such that the results of all records that the input topics had then are
+   * committed. Null if nothing is proven yet. The application begins to collect proofs at the first call. If it has
+   * several instances, pass what `evidence` returns in the others.
+   */
+  async completeUpToMs(others: readonly StreamsEvidence[] = []): Promise<number | null> {
+    return provenMs([await this.evidence(), ...others], (this.#options.ports?.clock ?? systemClock).wallMs());
+  }
+
+  /** What this instance has proven about its partitions, and what each thread waits for. See `completeUpToMs`. */
+  async evidence(): Promise<StreamsEvidence> {
+    const threads = await Promise.all(this.#threads.all.map((thread) => thread.evidence()));
+    return {
+      threads: threads.filter((thread) => thread !== null),
+      stageCount: this.#topology === null ? 1 : stageCountOf(this.#topology.definition),
+    };
   }
 
   /** What this instance has measured, with the names and groups of Kafka Streams' metrics. */

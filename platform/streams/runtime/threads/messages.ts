@@ -38,7 +38,7 @@ export type ToWorker =
   /** The main thread's answer to the message "failed": whether the thread has to ask all members of the group to stop. */
   | { readonly type: "decided"; readonly endsApplication: boolean }
   /** Asks the thread to call its method of this name, and to send back what the method returns. */
-  | { readonly type: "call"; readonly id: number; readonly method: "metrics" | "storePositions" }
+  | { readonly type: "call"; readonly id: number; readonly method: "evidence" | "metrics" | "storePositions" }
   | { readonly type: "instanceIds"; readonly id: number; readonly timeoutMs: number }
   /** `question` is a text from `toPackedJson`: JSON that can also contain bytes and bigints. */
   | { readonly type: "question"; readonly id: number; readonly store: string; readonly question: string };

@@ -1,6 +1,7 @@
 // A thread of an application: a member of the group, and the loop that runs its tasks.
 import { KafkaError, retainFailedRecords, type StreamsStatus } from "@blumfeld/client";
 import { type Clock, type Logger, settledOrAborted, sleep } from "@blumfeld/core/base";
+import { keepMarking } from "@blumfeld/core/freshness";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { StreamsError, TopologyError } from "../../errors.ts";
 import type { StateStore } from "../../stores/api.ts";
@@ -9,6 +10,7 @@ import type { DroppedRecords } from "../../task/dropped-records.ts";
 import { missingSchemaOf } from "../../task/fetching-serdes.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { instanceIdsOf, type NamedId } from "../client-instance-ids.ts";
+import type { ThreadEvidence } from "../evidence.ts";
 import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
@@ -28,6 +30,7 @@ import {
 } from "./application-thread.ts";
 import { configureGroup } from "./thread-group.ts";
 import { type ThreadParts, type ThreadPlace, threadParts } from "./thread-parts.ts";
+import { ThreadProofs } from "./thread-proofs.ts";
 
 /** How long a fetch waits for records. Meanwhile the thread runs no timers and starts no new tasks, so these are delayed by up to this time. */
 const pollMs = 100;
@@ -57,6 +60,7 @@ export class StreamThread implements ApplicationThread {
   readonly #meter: ThreadMeter;
   readonly #damagedFiles = new DamagedFiles();
   #state: StreamsState = "created";
+  #proofs: ThreadProofs | null = null;
   #isPaused = false;
   #rest = new AbortController();
   #nextCommitMs = 0;
@@ -180,6 +184,23 @@ export class StreamThread implements ApplicationThread {
     );
     const stores = [...running.tasks, ...this.#parts.standbys.tasks].flatMap((task) => storeMetrics(task, this.name));
     return [...own, ...tasks, ...stores];
+  }
+
+  async evidence(): Promise<ThreadEvidence | null> {
+    if (this.#running === null || this.#stop.signal.aborted) return null;
+    this.#proofs ??= this.#startProofs();
+    return this.#proofs.report();
+  }
+
+  #startProofs(): ThreadProofs {
+    const { signal } = this.#stop;
+    const proofs = new ThreadProofs(this.#parts, this, this.#clock);
+    const takeMark = async (): Promise<void> => {
+      // Transaction markers do not end a rest, but the offsets behind them have to be committed.
+      if (await proofs.takeMark(signal)) this.#rest.abort(woken);
+    };
+    void keepMarking({ clock: this.#clock, timers: systemTimers, signal }, takeMark, (error) => proofs.onError(error));
+    return proofs;
   }
 
   async storePositions(): Promise<StorePosition[]> {
@@ -307,6 +328,7 @@ export class StreamThread implements ApplicationThread {
         // The thread no longer counts as failing if it has committed something, or if no records are left to process.
         const commitMs = meter.now();
         const hasCommitted = await running.commit();
+        this.#proofs?.onCommitted();
         if (hasCommitted) meter.committed(commitMs);
         this.#hasRetriedTimes &&= !hasCommitted;
         if (hasCommitted || (this.#state === "running" && running.isCaughtUp)) {
@@ -425,6 +447,7 @@ export class StreamThread implements ApplicationThread {
     const { group, tasks } = this.#parts;
     if (tasks.hasNewAssignment) this.#setState("rebalancing");
     const isComplete = await tasks.update();
+    this.#proofs?.onTasks();
     if (!isComplete || tasks.hasNewAssignment || this.#state === "running") return;
     if (!this.isIdle) return this.#setState("running");
     if (this.#clock.monotonicMs() < this.#nextSettledMs) return;

@@ -5,6 +5,7 @@ import { ModuleThread } from "@blumfeld/host/process";
 import { StreamsError } from "../../errors.ts";
 import type { DroppedRecords } from "../../task/dropped-records.ts";
 import type { NamedId } from "../client-instance-ids.ts";
+import type { ThreadEvidence } from "../evidence.ts";
 import type { StreamsMetric } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
 import { fromPackedJson, toPackedJson } from "../packed-json.ts";
@@ -128,6 +129,10 @@ export class WorkerThread implements ApplicationThread {
 
   async metrics(): Promise<readonly StreamsMetric[]> {
     return (await this.#ask<StreamsMetric[]>((id) => ({ type: "call", id, method: "metrics" }))) ?? [];
+  }
+
+  evidence(): Promise<ThreadEvidence | null> {
+    return this.#ask((id) => ({ type: "call", id, method: "evidence" }));
   }
 
   async storePositions(): Promise<readonly StorePosition[]> {

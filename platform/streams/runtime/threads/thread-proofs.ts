@@ -1,0 +1,127 @@
+// Proves up to when a thread has committed the results of its partitions.
+import type { CommittedOffset, Consumer } from "@blumfeld/client";
+import { type Clock, groupBy, sum } from "@blumfeld/core/base";
+import { Evidence, InputProgress } from "@blumfeld/core/freshness";
+import type { DroppedReason } from "../../task/dropped-records.ts";
+import type { Task } from "../../task/task.ts";
+import type { ThreadEvidence } from "../evidence.ts";
+import { inputTopics } from "../group-topology.ts";
+import { placeOf } from "../restore.ts";
+import type { RunningTask } from "../running-task.ts";
+import type { TaskParts } from "../task-parts.ts";
+import type { ApplicationThread } from "./application-thread.ts";
+
+export interface ProvingTask extends Pick<RunningTask, "committedOffsets" | "inputs" | "part"> {
+  readonly task: Pick<Task, "droppedRecords" | "processedCount">;
+}
+
+export interface ProofParts {
+  readonly consumer: Pick<Consumer, "inputEnds" | "positions">;
+  readonly parts: Pick<TaskParts, "list" | "update">;
+  readonly running: { readonly tasks: readonly ProvingTask[]; readonly closedCount: number };
+  readonly options: { readonly commitIntervalMs: number };
+}
+
+/** Such records are dropped before a task counts them as processed. */
+const unprocessedReasons: readonly DroppedReason[] = ["unreadable", "negativeTime", "future"];
+/** The other reasons, such as a tombstone in a stream, are part of what an operator means. */
+const faultReasons: readonly DroppedReason[] = [
+  ...unprocessedReasons,
+  "late",
+  "failed",
+  "nullKey",
+  "nullKeyToRepartition",
+];
+
+const processedBy = (tasks: readonly ProvingTask[]): number => sum(tasks, ({ task }) => task.processedCount);
+
+export class ThreadProofs {
+  readonly #parts: ProofParts;
+  readonly #thread: Pick<ApplicationThread, "isIdle" | "state">;
+  readonly #clock: Pick<Clock, "wallMs">;
+  readonly #evidence: Evidence;
+  readonly #input: InputProgress;
+  /** Each subtopology counts its drops by itself, since the one before it has kept the same records. */
+  readonly #drops = new Map<string, Evidence>();
+  #closedCount = 0;
+
+  constructor(parts: ProofParts, thread: Pick<ApplicationThread, "isIdle" | "state">, clock: Pick<Clock, "wallMs">) {
+    this.#parts = parts;
+    this.#thread = thread;
+    this.#clock = clock;
+    this.#evidence = new Evidence(clock);
+    this.#evidence.intervalMs = parts.options.commitIntervalMs;
+    this.#input = new InputProgress(this.#evidence);
+  }
+
+  report(): ThreadEvidence {
+    this.onTasks();
+    const { tasks } = this.#parts.running;
+    return {
+      ...this.#evidence.report(),
+      droppedInRow: Math.max(0, ...tasks.map(({ part }) => this.#drops.get(part.id)?.report().droppedInRow ?? 0)),
+      partitionCount: this.#thread.state === "running" ? sum(tasks, ({ inputs }) => inputs.length) : null,
+      processedCount: processedBy(tasks.filter(({ part }) => part.sources.size > 0)),
+    };
+  }
+
+  /** Returns whether a mark waits for a commit. */
+  async takeMark(signal: AbortSignal): Promise<boolean> {
+    const { consumer, parts } = this.#parts;
+    if (this.#thread.state !== "running") {
+      const { isIdle } = this.#thread;
+      this.#evidence.waitReason = isIdle ? "It waits for its group or its topics." : "It is restoring its tasks.";
+      if (!isIdle) this.#evidence.onProgress();
+      return false;
+    }
+    // The time comes first, because a pattern may match a further topic right after the lookup.
+    const timeMs = this.#clock.wallMs();
+    await parts.update(signal);
+    const ends = await consumer.inputEnds({ topics: parts.list.flatMap(inputTopics), signal });
+    this.#input.onMark({ ...ends, timeMs }, this.#committed());
+    this.#countDrops();
+    this.onCommitted();
+    return this.#input.hasPending;
+  }
+
+  onError(error: unknown): void {
+    this.#input.onError(error);
+  }
+
+  onCommitted(): void {
+    this.onTasks();
+    const mark = this.#input.hasPending ? this.#input.passed(this.#committed()) : null;
+    if (mark !== null) this.#evidence.prove(mark);
+  }
+
+  /**
+   * Call this when tasks may have been closed. Proofs only count their partitions. So the last one is withdrawn, or a
+   * partition that has moved would count twice, in the place of one that is behind.
+   */
+  onTasks(): void {
+    const { closedCount } = this.#parts.running;
+    if (closedCount === this.#closedCount) return;
+    this.#closedCount = closedCount;
+    const all = this.#evidence.report().proofs.at(-1)?.partitions?.all;
+    if (all !== undefined) this.#evidence.prove({ timeMs: this.#clock.wallMs(), partitions: { own: 0, all } });
+  }
+
+  /** After a truncation of the log, the consumer reads again below the committed offset. */
+  #committed(): CommittedOffset[] {
+    const { consumer, running } = this.#parts;
+    const positions = new Map(consumer.positions().map((position) => [placeOf(position), position.offset]));
+    return running.tasks
+      .flatMap((task) => task.committedOffsets)
+      .map((place) => ({ ...place, offset: Math.min(place.offset, positions.get(placeOf(place)) ?? 0) }));
+  }
+
+  #countDrops(): void {
+    for (const [id, tasks] of groupBy(this.#parts.running.tasks, ({ part }) => part.id)) {
+      const dropped = tasks.flatMap(({ task }) => task.droppedRecords());
+      const countOf = (reasons: readonly DroppedReason[]): number =>
+        sum(dropped, ({ count, reason }) => (reasons.includes(reason) ? count : 0));
+      if (!this.#drops.has(id)) this.#drops.set(id, new Evidence(this.#clock));
+      this.#drops.get(id)!.onTotals(processedBy(tasks) + countOf(unprocessedReasons), countOf(faultReasons));
+    }
+  }
+}
