@@ -14,7 +14,6 @@ import type { CommandLog } from "./commands/command-log.ts";
 import { Cleaner } from "./queries/cleaner.ts";
 import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
-import { Peers } from "./reads/peers.ts";
 import { PullQueries } from "./reads/pull-queries.ts";
 import { PushQueries } from "./reads/push-queries.ts";
 import { Rebuilds } from "./rebuilds/rebuilds.ts";
@@ -26,21 +25,20 @@ export type CloseOnStop = (part: { close(): Promise<void> }) => void;
 
 /** Starts the parts of a server that takes statements, and declares its routes. `base.log` has been read already. */
 export async function serveStatements(
-  base: Pick<BackendParts, "parts" | "log" | "queries" | "own">,
+  base: Pick<BackendParts, "parts" | "log" | "queries" | "own" | "peers">,
   closing: CloseOnStop,
 ): Promise<Pick<StartedService, "stopping">> {
-  const { log, own, parts, queries } = base;
+  const { log, own, parts, peers, queries } = base;
   const { context } = parts;
   const { history } = log;
   const cleaner = new Cleaner(parts, log);
-  const peers = new Peers(parts);
   const pushes = new PushQueries(parts, history, cleaner);
   const pulls = new PullQueries(parts, history, queries, peers);
   const producers = new Producers(context, streamsOptionsOf(own.streams).clients?.producer);
   const changes = new Changes(parts, log, queries, cleaner);
   const clusterId = (await context.admin.describeCluster()).clusterId ?? "";
   const rebuilds = new Rebuilds(parts, log, queries, peers);
-  const server = { ...base, clusterId, cleaner, peers, pushes, pulls, producers, changes, rebuilds };
+  const server = { ...base, clusterId, cleaner, pushes, pulls, producers, changes, rebuilds };
   const backend = new ClusterBackend(server);
   for (const part of [cleaner, { close: () => closePushes(pushes, cleaner) }, peers, producers, rebuilds])
     closing(part);

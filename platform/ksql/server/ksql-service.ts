@@ -10,6 +10,7 @@ import { type Context, olderNames, type ServerSettings, serverSettings } from ".
 import { serverPropertiesOf, streamsPrefixes } from "./base/streams-settings.ts";
 import { commandReplicasDefault, ensureCommandTopic } from "./command-topic.ts";
 import { CommandLog } from "./commands/command-log.ts";
+import { QueryFreshness } from "./freshness.ts";
 import { headlessCatalog } from "./headless.ts";
 import { type CloseOnStop, serveStatements } from "./interactive.ts";
 import { declareMetrics, visibleMetrics } from "./metrics.ts";
@@ -20,6 +21,7 @@ import { PersistentQueries } from "./queries/persistent-queries.ts";
 import { ProcessingLog } from "./queries/processing-log.ts";
 import { QueryNotices } from "./queries/query-notices.ts";
 import { StateFolder } from "./queries/state-folder.ts";
+import { Peers } from "./reads/peers.ts";
 import { functionsIn } from "./user-modules.ts";
 import { Permissions } from "./users/permissions.ts";
 import { ServiceClients } from "./users/service-clients.ts";
@@ -124,14 +126,20 @@ async function start(context: Context, closing: CloseOnStop): Promise<Omit<Start
   closing(queries);
   declareMetrics(parts, queries);
   declareNoticeRoutes(parts, queries);
+  const peers = new Peers(parts);
+  const freshness = new QueryFreshness(parts, queries, log.history, peers);
+  closing(freshness);
+  freshness.start();
   const common: Omit<StartedService, "close"> = {
     trouble: () => (log.failure === null ? null : errorText(log.failure)),
     metricsFor: (user, text) => visibleMetrics(parts, queries, user, text),
   };
   // A headless server takes no statements, and only runs the queries of its script.
-  if (!isHeadless) return { ...common, ...(await serveStatements({ parts, log, queries, own }, closing)) };
+  if (!isHeadless) return { ...common, ...(await serveStatements({ parts, log, queries, own, peers }, closing)) };
   const wanted = { catalog: await headlessCatalog(parts, log, own.defaults), createdAt: new Map() };
   await queries.removeOldState(wanted);
   queries.follow(wanted);
+  closing(peers);
+  peers.startWhenNeeded([...wanted.catalog.queries.keys()]);
   return common;
 }

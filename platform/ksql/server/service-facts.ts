@@ -9,7 +9,7 @@ import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
 import { totalsOf } from "./queries/query-report.ts";
 import type { LocalFacts } from "./queries/query-runner.ts";
-import { hostOf, type PeerRoute, type Peers, peerPath } from "./reads/peers.ts";
+import { hostOf, type Peers } from "./reads/peers.ts";
 import type { PullQueries } from "./reads/pull-queries.ts";
 import type { PushQueries } from "./reads/push-queries.ts";
 import type { SentRead } from "./reads/table-partitions.ts";
@@ -149,19 +149,10 @@ export async function clusterStatus(server: Server, user: User): Promise<object>
  * give a user nothing that a statement would not.
  */
 export function declarePeerRoutes(server: Server): void {
-  const { context, serviceId } = server.parts;
-  const declare = (
-    route: PeerRoute,
-    handle: (user: User, body: Readonly<Record<string, unknown>>) => Promise<object>,
-  ) =>
-    context.http.route("POST", `${peerPath}/${route}`, { isChange: false }, ({ body, user }) => {
-      const given = (body ?? {}) as Readonly<Record<string, unknown>>;
-      if (given.serviceId === serviceId) return handle(user, given);
-      throw new HttpError(400, "Only the servers of this service use this route.", { code: 40005 });
-    });
-  declare("facts", (user, { ids }) => ownFacts(server, user, Array.isArray(ids) ? ids.map(String) : []));
-  declare("close-push", async (user, { id }) => ({ isClosed: await server.pushes.closeFor(user, String(id)) }));
-  declare("rows", async (user, { columnCount, queryId, read }) => {
+  const { peers } = server;
+  peers.declare("facts", (user, { ids }) => ownFacts(server, user, Array.isArray(ids) ? ids.map(String) : []));
+  peers.declare("close-push", async (user, { id }) => ({ isClosed: await server.pushes.closeFor(user, String(id)) }));
+  peers.declare("rows", async (user, { columnCount, queryId, read }) => {
     if (!Number.isInteger((read as SentRead | undefined)?.partition))
       throw new HttpError(400, "The body needs read.partition.", { code: 40000 });
     return { page: await server.pulls.readFor(user, String(queryId), Number(columnCount), read as SentRead) };

@@ -3,11 +3,11 @@ import { ClassicGroupMember } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
 import { callHttp, type HttpResponse } from "@blumfeld/host/http";
 import { authorizationOf, HttpError, removePredecessors, type User } from "@blumfeld/service";
-import { serversGroupOf } from "../base/names.ts";
+import { applicationIdOf, serversGroupOf } from "../base/names.ts";
 import type { ServerParts } from "../queries/parts.ts";
 
 export const peerPath = "/blumfeld/v1";
-export type PeerRoute = "facts" | "rows" | "close-push";
+export type PeerRoute = "facts" | "rows" | "close-push" | "freshness";
 
 const rejoinMs = 5000;
 
@@ -32,6 +32,21 @@ export class Peers {
   /** Joins in the background: a first rebalance takes seconds, and a server alone needs no group. */
   start(): void {
     this.#running = this.#run();
+  }
+
+  /** For a headless server: joins only when another server turns out to run one of these queries too. */
+  startWhenNeeded(queryIds: readonly string[]): void {
+    this.#running = this.#untilShared(queryIds).then(() => this.#run());
+  }
+
+  /** Declares a route that the other servers call. */
+  declare(route: PeerRoute, handle: (user: User, body: Readonly<Record<string, unknown>>) => Promise<object>): void {
+    const { context, serviceId } = this.#parts;
+    context.http.route("POST", `${peerPath}/${route}`, { isChange: false }, ({ body, user }) => {
+      const given = (body ?? {}) as Readonly<Record<string, unknown>>;
+      if (given.serviceId === serviceId) return handle(user, given);
+      throw new HttpError(400, "Only the servers of this service use this route.", { code: 40005 });
+    });
   }
 
   /** Calls another server as the user. Rejects with its HttpError, or with an HttpFailure if it does not respond. */
@@ -67,6 +82,21 @@ export class Peers {
   async close(): Promise<void> {
     this.#stop.abort();
     await Promise.all([this.#member?.close(), this.#running]);
+  }
+
+  async #untilShared(queryIds: readonly string[]): Promise<void> {
+    const { context, serviceId } = this.#parts;
+    const { signal } = this.#stop;
+    const groupIds = queryIds.map((id) => applicationIdOf(serviceId, id));
+    while (!signal.aborted) {
+      try {
+        const groups = await context.admin.describeGroups(groupIds, { signal });
+        if (groups.some(({ members }) => members.length > 1)) return;
+      } catch (err) {
+        context.logger.debug({ err }, "whether other servers run the queries is not known at the moment");
+      }
+      await sleep(context.timers, rejoinMs, signal);
+    }
   }
 
   /** Keeps this server in the group of the servers: it joins again, after a delay, whenever its membership ends. */

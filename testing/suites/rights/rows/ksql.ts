@@ -67,6 +67,8 @@ function routeRows(
     // The pattern is invalid, so that the server goes on.
     "POST /ksql/terminate": { may: administrators, yes: 400, body: { deleteTopicList: ["("] } },
     "POST /blumfeld/v1/plan": { may: users, body: { ksql: "CREATE TYPE planned AS INT;" } },
+    "GET /blumfeld/v1/freshness": { may: users },
+    "POST /blumfeld/v1/freshness": { may: users, body: { serviceId } },
     "GET /blumfeld/v1/notices": { may: users },
     "DELETE /blumfeld/v1/notices/:query": { may: operators, values: { query: copyId } },
     "POST /blumfeld/v1/facts": async () => {
