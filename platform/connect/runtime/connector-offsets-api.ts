@@ -1,6 +1,6 @@
 // The offsets of connectors that users read, change and remove. A source's are in the offsets topic, a sink's are those of its consumer group.
 
-import { Admin, type NewGroupOffset } from "@blumfeld/client";
+import { Admin, type NewGroupOffset, type PartitionOffset } from "@blumfeld/client";
 import { errorMessage, type Logger } from "@blumfeld/core/base";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { HttpError, httpErrorOf, type Owner } from "@blumfeld/service";
@@ -11,12 +11,13 @@ import type { Position } from "../api/record.ts";
 import { actingAs, connectorOf, taskClient, type WorkerParts } from "./base/worker-parts.ts";
 import { adminOptions, sinkGroupId } from "./clients/client-settings.ts";
 import { type OffsetPart, OffsetsRefused } from "./runtime.ts";
+import { copiedOffsets } from "./sink/copied-offsets.ts";
 import { type ConnectorOffsets, openConnectorOffsets } from "./source/connector-offsets.ts";
 import { dividedOffset } from "./source/position-text.ts";
 
 export type OffsetsParts = Pick<
   WorkerParts,
-  "worker" | "settings" | "offsets" | "plugins" | "cluster" | "connectorRights"
+  "worker" | "settings" | "offsets" | "plugins" | "cluster" | "connectorRights" | "notices" | "clock"
 >;
 
 export class ConnectorOffsetsApi {
@@ -39,7 +40,7 @@ export class ConnectorOffsetsApi {
         }));
       },
       sink: async (admin, groupId) =>
-        (await committedOffsets(admin, groupId)).map(({ offset, partition, topic }) => ({
+        (await this.#sinkOffsets(name, admin, groupId)).map(({ offset, partition, topic }) => ({
           partition: { kafka_topic: topic, kafka_partition: partition },
           offset: { kafka_offset: offset },
         })),
@@ -62,7 +63,7 @@ export class ConnectorOffsetsApi {
         if (changes.length > 0) await offsets.write(changes);
       },
       sink: async (admin, groupId, connector, config) => {
-        const changes = wanted?.map(sinkOffset) ?? (await committedOffsets(admin, groupId)).map(removed);
+        const changes = wanted?.map(sinkOffset) ?? (await this.#sinkOffsets(name, admin, groupId)).map(removed);
         await refusedAs(`Failed to modify offsets for sink connector ${name}`, async () => {
           if (changes.some(({ offset }) => offset !== null && offset < 0))
             throw new RangeError("an offset is negative");
@@ -73,6 +74,12 @@ export class ConnectorOffsetsApi {
         else await refusedAs(failure, () => alterGroup(admin, groupId, changes));
       },
     });
+  }
+
+  async #sinkOffsets(name: string, admin: Admin, groupId: string): Promise<PartitionOffset[]> {
+    const { clock, notices } = this.#parts;
+    const committed = await committedOffsets(admin, groupId);
+    return [...committed, ...(await copiedOffsets({ admin, clock, store: await notices() }, name, committed))];
   }
 
   async #use<Result>(

@@ -102,6 +102,10 @@ export class NoticeStore {
     };
   }
 
+  markNamesOf(owner: string): string[] {
+    return [...(this.#marks.get(owner)?.keys() ?? [])];
+  }
+
   /** Removes the notice with this subject or, with null, all of them. Resolves with those that were removed. */
   dismiss(owner: string, subject: string | null): Promise<Notice[]> {
     return this.#changes.run(owner, async () => {
