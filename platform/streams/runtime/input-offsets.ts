@@ -56,7 +56,7 @@ export class InputOffsets {
       if (inherited !== null || committed[index] != null) continue;
       const given = startOffsets.filter(({ topic }) => topic === input.topic);
       const start = given.find((each) => each.partition === partition);
-      const restored = await copies.restored(input);
+      const restored = await copies.restored(input, given.length === 0 && reset === "latest");
       if (restored !== null) starts.set(input.topic, restored);
       else if (start !== undefined) starts.set(input.topic, { ...input, offset: start.offset });
       else if (given.length === 0 && reset !== "earliest")

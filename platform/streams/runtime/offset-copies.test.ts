@@ -113,3 +113,18 @@ test("an application that is ahead of its input's copy fails, unless its handler
   expect(await (await run(0, { lostInputHandler })).inherited(input, null)).toEqual({ ...committed, offset: 5 });
   expect(lostInputHandler.mock.calls).toEqual([[{ ...input, reason: "diverged", offset: 7, nextOffset: 5 }]]);
 });
+
+test.each([
+  [["state"], false, 0, committed, "the state already has"],
+  [["state"], true, 0, null, "were deleted, so the tasks begin"],
+  [[], false, 0, null, "were deleted, so the tasks begin"],
+  [[], true, halfWeekMs, committed, "have expired"],
+])(
+  "by default, with the changelogs %j, from the end (%s), after %i ms",
+  async (changelogs, isEnd, ms, wanted, text) => {
+    const warn = vi.fn();
+    const copies = await run(ms, { restores: undefined, changelogs, logger: { ...silentLogger, warn } });
+    expect(await copies.restored(input, isEnd)).toEqual(wanted);
+    expect(warn.mock.calls).toMatchObject([[{ isAlert: true }, expect.stringContaining(text)]]);
+  },
+);

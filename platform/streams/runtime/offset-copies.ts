@@ -31,7 +31,8 @@ type RestoreOffsets = "always" | "expired" | "never";
 export interface OffsetCopiesOptions {
   readonly applicationId: string;
   readonly lostInputHandler?: StreamsOptions["lostInputHandler"];
-  readonly restores: RestoreOffsets;
+  /** Undefined: a deletion of the offsets counts, unless input would be added to the state twice. */
+  readonly restores: RestoreOffsets | undefined;
   /** The changelog topics of the application's stores. */
   readonly changelogs: readonly string[];
   readonly replicationFactor: number | undefined;
@@ -106,16 +107,26 @@ export class OffsetCopies {
     return { ...input, offset: log.offset, metadata };
   }
 
-  /** Returns the offset at which to continue in a partition for which the group has none. Null: begin anew. */
-  async restored(input: TopicPartitionInput): Promise<CommittedOffset | null> {
-    const { admin, clock, logger, restores } = this.#options;
+  /**
+   * Returns the offset at which to continue in a partition for which the group has none. Null: begin anew.
+   * `beginsAtEnd`: whether that would be at the partition's end, so that no input is added to the state twice.
+   */
+  async restored(input: TopicPartitionInput, beginsAtEnd = false): Promise<CommittedOffset | null> {
+    const { admin, changelogs, clock, logger, restores } = this.#options;
     const copy = this.#copies.get(placeOf(input));
     if (copy === undefined || !this.#fits(input, copy)) return null;
-    if (restores === "expired" && !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin))) return null;
     const { metadata, offset } = copy;
+    const fields = { ...alert, ...input, offset };
+    const isDeleted = !mayHaveExpired(copy, clock.wallMs(), await offsetsRetentionMs(admin));
+    const mayBeginAnew = restores === undefined ? changelogs.length === 0 || beginsAtEnd : restores === "expired";
+    if (isDeleted && mayBeginAnew) {
+      logger.warn(fields, "the group's offsets were deleted, so the tasks begin where their offset reset policy says");
+      return null;
+    }
+    const cause = isDeleted ? "were deleted, but the state already has that input" : "have expired or were deleted";
     logger.warn(
-      { ...input, offset },
-      `the group has lost its offset, so the task continues at the copy in ${this.#topic}`,
+      fields,
+      `the group's offsets ${cause}, so the tasks continue at the copies in ${this.#topic}; to begin again, use blum streams reset, or set the group's offsets`,
     );
     return { ...input, offset, metadata };
   }

@@ -100,7 +100,7 @@ export class Applications {
       applicationId,
       clientId,
       startOffsets,
-      restoreOffsets: kind === "persistent" ? "always" : "never",
+      restoreOffsets: kind === "persistent" ? undefined : "never",
       stateDirectory: stateFolder.pathOf(options.folder),
       memory: this.#memory[kind],
       logger: context.logger.child({ application: applicationId }),

@@ -297,7 +297,7 @@ function offsetCopiesOf(
     ...shared,
     applicationId: streams.applicationId,
     lostInputHandler: streams.lostInputHandler,
-    restores: streams.restoreOffsets ?? (changelogs.length > 0 ? "always" : "expired"),
+    restores: streams.restoreOffsets,
     changelogs,
     replicationFactor: streams.replicationFactor,
     topicSettings: streams.topicSettings,
