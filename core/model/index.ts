@@ -38,6 +38,6 @@ export * from "./record-cursor.ts";
 export * from "./record-problem.ts";
 export * from "./record-validation.ts";
 export { varlongBytes, writeVarint, writeVarlong } from "./record-writer.ts";
-export { TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
+export { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
 export * from "./topic-name.ts";
 export * from "./topic-partition.ts";

@@ -81,3 +81,7 @@ export class TimestampLimits {
     return limit;
   }
 }
+
+/** The notice for the warning of `TimestampLimits`. */
+export const replacedTimesNotice = (warning: string) =>
+  ({ subject: "replaced-times", kind: "doubtful", text: `Times were replaced: ${warning}.` }) as const;

@@ -1,4 +1,5 @@
-// Copies records from partitions of the source to the same partitions of the mirrored topics. Key, value, headers and timestamp stay as they are.
+// Copies records from partitions of the source to the same partitions of the mirrored topics. Key, value and headers
+// stay as they are, and so does a timestamp that the target accepts.
 
 import { type Consumer, KafkaError, type Message } from "@blumfeld/client";
 import {
@@ -13,12 +14,14 @@ import {
 } from "@blumfeld/connect";
 import { housekeepingMs, sleep } from "@blumfeld/core/base";
 import { InputProgress } from "@blumfeld/core/freshness";
-import { systemTimers } from "@blumfeld/host/process";
+import { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "@blumfeld/core/model";
+import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { ConsumerWatch } from "@blumfeld/service/notices";
 import { startMarking } from "../base/marking.ts";
 import { partitionsIn } from "./assignment.ts";
 import { offsetSyncsPlace, policyFrom } from "./choice.ts";
-import { consumerOf, producerOf } from "./clients.ts";
+import { adminOf, consumerOf, producerOf } from "./clients.ts";
+import { withAcceptedTimes } from "./copied-times.ts";
 import type { ReplicationPolicy } from "./policy.ts";
 import type { sourceSettings } from "./settings.ts";
 import { nextOffset, sourcePosition } from "./source-offsets.ts";
@@ -49,6 +52,7 @@ export class MirrorSourceTask implements SourceTask {
   readonly #policy: ReplicationPolicy;
   readonly #alias: string;
   readonly #pollMs: number;
+  readonly #times: TimestampLimits;
   readonly #syncs: SyncWriter | null;
   readonly #origins = new Map<string, Origin[]>();
   readonly #watch: ConsumerWatch | null;
@@ -65,6 +69,14 @@ export class MirrorSourceTask implements SourceTask {
     const { inputMarks, notices, settings } = context;
     this.#context = context;
     this.#watch = notices && inputMarks ? new ConsumerWatch(notices, inputMarks, () => performance.now()) : null;
+    this.#times = new TimestampLimits({
+      async aheadMsMaxOf(topic) {
+        await using admin = adminOf(context, "target");
+        return await topicAheadMsMax(admin, topic);
+      },
+      wallMs: () => systemClock.wallMs(),
+      warn: (message) => notices?.raise(replacedTimesNotice(message)),
+    });
     this.#policy = policyFrom(settings);
     this.#alias = settings.get("source.cluster.alias");
     this.#pollMs = Math.min(pollMsMax, settings.get("consumer.poll.timeout.ms"));
@@ -90,7 +102,10 @@ export class MirrorSourceTask implements SourceTask {
         await sleep(systemTimers, pollMsMax, signal);
         return [];
       }
-      const records = this.#held.map((message) => this.#recordOf(message));
+      const records = await withAcceptedTimes(
+        this.#held.map((message) => this.#recordOf(message)),
+        this.#times,
+      );
       this.#held = [];
       const mark = this.#input.hasPending ? this.#input.passed(this.#consumer.positions()) : null;
       if (mark !== null) this.#completeUpToMs = mark.timeMs;

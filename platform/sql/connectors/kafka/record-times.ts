@@ -2,7 +2,7 @@
 // otherwise fail at the same row until that time has come.
 import { Admin, type Bytes, originalTimestampHeader, type ProducerRecord } from "@blumfeld/client";
 import { OneAtATime } from "@blumfeld/core/base";
-import { TimestampLimits, topicAheadMsMax } from "@blumfeld/core/model";
+import { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "@blumfeld/core/model";
 import type { ConnectorHost } from "../connector.ts";
 import { adminOptionsOf } from "./cluster-login.ts";
 
@@ -18,8 +18,7 @@ export class RecordTimes {
         return await topicAheadMsMax(admin, topic);
       },
       wallMs: () => host.now(),
-      warn: (message) =>
-        host.notices?.raise({ subject: "replaced-times", kind: "doubtful", text: `Times were replaced: ${message}.` }),
+      warn: (message) => host.notices?.raise(replacedTimesNotice(message)),
     });
   }
 
