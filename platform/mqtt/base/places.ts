@@ -1,16 +1,22 @@
 // Numbers the partitions of all Kafka topics that have messages. Positions are an array with one offset for each of these numbers: every record of the
 // partition below that offset was handled. If an older array has no entry for a partition, the partition was created later, so its position is 0.
+import { continuedOffset, type LogIdentity } from "@blumfeld/core/model";
 
 export interface Place {
   readonly topic: string;
   readonly partition: number;
 }
 
-/** Positions as they are stored: the offsets of each topic's partitions. */
+/**
+ * Positions as they are stored: the offsets of each topic's partitions. A further key `TOPIC/TOPIC_ID` without offsets
+ * names the topic's id. Gateways of release 0.4 skip that as a topic which they do not read.
+ */
 export type StoredPositions = Readonly<Record<string, readonly number[]>>;
 
 export class Places {
   readonly all: Place[] = [];
+  /** Returns what the gateway knows of a topic. The feed sets this. */
+  logOf: (topic: string) => LogIdentity | null = () => null;
   readonly #byTopic = new Map<string, number[]>();
 
   /**
@@ -32,16 +38,29 @@ export class Places {
 
   stored(positions: Float64Array): StoredPositions {
     const stored: Record<string, number[]> = {};
-    for (const [topic, numbers] of this.#byTopic)
+    for (const [topic, numbers] of this.#byTopic) {
       stored[topic] = Array.from(numbers, (number) => positions[number] ?? 0);
+      const log = this.logOf(topic);
+      if (log !== null) stored[`${topic}/${log.id}`] = [];
+    }
     return stored;
   }
 
+  /** A topic that was created again continues at its beginning, and a copy at most where the histories part. */
   positionsOf(stored: StoredPositions): Float64Array {
+    const topicIds = new Map(
+      Object.keys(stored)
+        .filter((key) => key.includes("/"))
+        .map((key) => key.split("/") as [string, string]),
+    );
+    const continued = (topic: string, partition: number, offset: number): number =>
+      continuedOffset({ topicId: topicIds.get(topic) ?? "", partition, offset }, this.logOf(topic) ?? { id: "" }) ?? 0;
     // A Kafka topic to which the gateway's rules no longer map any MQTT topic is not read. But a partition that this gateway has not found yet will be read.
     const known = Object.entries(stored)
       .filter(([topic]) => this.#byTopic.has(topic))
-      .flatMap(([topic, offsets]) => offsets.map((offset, partition) => [this.numberOf(topic, partition), offset]));
+      .flatMap(([topic, offsets]) =>
+        offsets.map((offset, partition) => [this.numberOf(topic, partition), continued(topic, partition, offset)]),
+      );
     const positions = new Float64Array(this.all.length);
     for (const [number, offset] of known) positions[number!] = offset!;
     return positions;

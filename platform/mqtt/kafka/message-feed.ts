@@ -49,6 +49,7 @@ export class MessageFeed {
     const partitions = await this.#partitions();
     const ends = await this.#consumer.endOffsets(partitions);
     const { places } = this.#options;
+    places.logOf = (topic) => this.#consumer.topicInfo(topic);
     for (const { partition, topic } of partitions) places.numberOf(topic, partition);
     const start = new Float64Array(places.all.length);
     for (const { offset, partition, topic } of ends) start[places.numberOf(topic, partition)] = offset;
