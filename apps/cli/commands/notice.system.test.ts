@@ -43,6 +43,7 @@ async function startServices() {
   const common = { bootstrapServers: broker.bootstrap, port: 0 };
   const ofWorker = {
     "value.converter": "StringConverter",
+    "offset.flush.interval.ms": 50,
     "offset.storage.partitions": 1,
     "scheduled.rebalance.max.delay.ms": 0,
   };
@@ -216,14 +217,13 @@ test("a recreated topic is noticed and read from its beginning, whether the serv
 
 /** Backs up the topic, and returns a function that replaces the topic by that backup. */
 async function backUp(name: string): Promise<() => Promise<void>> {
-  const run = async (...args: string[]) => {
-    const { code, error, out } = await runBlumWith({}, ...args, "--topics", "events", "-b", broker.bootstrap);
-    expect(code, out + error).toBe(0);
-  };
-  await run("backup", "start", join(folder, name), "--once");
+  const run = (...args: string[]) => runBlumWith({}, ...args, "--topics", "events", "-b", broker.bootstrap);
+  expect(await run("backup", "start", join(folder, name), "--once")).toMatchObject({ code: 0 });
   return async () => {
     await admin.deleteTopic("events");
-    await run("restore", join(folder, name), "--yes");
+    // The exit code is 1 if a group has members, because it then does not get its offsets.
+    const { error, out } = await run("restore", join(folder, name), "--yes");
+    expect(out + error).toContain("Restored 1 topic");
     process.exitCode = undefined;
   };
 }
@@ -239,7 +239,12 @@ test.each([
     await meanwhile?.();
     services = await startServices();
   };
-  const during = (work: () => Promise<void>) => (state === "run" ? work() : restarted(work));
+  const during = async (work: () => Promise<void>) => {
+    if (state !== "run") return restarted(work);
+    await work();
+    // A query stops if it happens to see that its topic is missing.
+    await services.blum("ksql", "PAUSE ALL; RESUME ALL;");
+  };
   const notices = async () => (await services.notices()).filter(({ of }) => of !== "restore");
   const dismissAll = async (): Promise<void> => {
     for (const { name, subject } of await notices()) await services.blum("notice", "dismiss", name!, subject!);

@@ -108,3 +108,36 @@ test("a restore of many files has every byte of every record at its offset", slo
     for (const { offset, partition, value } of batch) restored.push(`${partition} ${offset} ${digestOf(value)}`);
   expect(restored.sort()).toEqual(sent.sort());
 });
+
+test(
+  "a topic knows its ancestors after a switch, a fail-back and a restore, but not under a new name",
+  slow,
+  async () => {
+    const [east, west, north] = await Promise.all([shop(), newCluster(), newCluster()]);
+    const topicIn = async (bootstrapServers: string, name = "orders") => {
+      await using admin = new Admin({ bootstrapServers });
+      return (await admin.describeTopics([name]))[0]!;
+    };
+    const switchOver = async (from: string, to: string): Promise<void> => {
+      const standby = await startStandby(from, to);
+      await expect.poll(() => blum("standby", "drill", "-b", to), patient).toContain("A switch would work");
+      await blum("standby", "promote", "-b", to, "--yes");
+      await standby.close();
+      await sendOne(to);
+    };
+    await switchOver(east, west);
+    const [inEast, inWest] = await Promise.all([topicIn(east), topicIn(west)]);
+    expect([inEast.ancestors, inWest.ancestors]).toEqual([undefined, [{ id: inEast.id, ends: [5] }]]);
+    await blum("standby", "reverse", "--from", west, "-b", east, "--yes");
+    await switchOver(west, east);
+    const folder = newFolder();
+    await blum("backup", "start", folder, "--once", "-b", east);
+    await blum("restore", folder, "--yes", "-b", north);
+    expect((await topicIn(north)).ancestors).toEqual([
+      { id: inEast.id, ends: [7] },
+      { id: inWest.id, ends: [6] },
+    ]);
+    await blum("restore", folder, "--topics", "orders", "--as", "other", "--yes", "-b", north);
+    expect(await topicIn(north, "other")).not.toHaveProperty("ancestors");
+  },
+);
