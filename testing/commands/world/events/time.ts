@@ -6,7 +6,8 @@ import type { World } from "../world.ts";
 import { durationsBetween, durationText } from "./durations.ts";
 import { fixedEvent, type WorldEvent } from "./event.ts";
 
-const monthCount = 12;
+/** A quarter is shorter than what is left of a certificate when its renewal is due. */
+const quarterCount = 4;
 const outageMs = 3 * minuteMs;
 
 function lasting(
@@ -30,9 +31,9 @@ const days = durationsBetween(dayMs, yearMs);
 export const timeEvents: readonly WorldEvent[] = [
   lasting("minutes", "time passes by", durationsBetween(minuteMs, dayMs), pass),
   lasting("days", "time passes by", days, pass),
-  fixedEvent("year", "a year passes, with orders in each month", async (world) => {
-    for (let month = 0; month < monthCount && world.faults.size === 0; month++) {
-      await pass(world, Math.round(yearMs / monthCount));
+  fixedEvent("year", "a year passes, with orders in each quarter", async (world) => {
+    for (let quarter = 0; quarter < quarterCount && world.faults.size === 0; quarter++) {
+      await pass(world, Math.round(yearMs / quarterCount));
       await housekeeping();
       await world.placeOrders();
       await world.judgeOutputs();
