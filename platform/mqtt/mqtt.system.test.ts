@@ -330,6 +330,15 @@ test("health and metrics are on the same port", async () => {
   );
 });
 
+test("a metric says up to when the gateway has read its topics", async () => {
+  const nowMs = Date.now();
+  const completeUpToMs = async (): Promise<number> => {
+    const page = await (await fetch(`${one.url.replace("mqtt:", "http:")}/metrics`)).text();
+    return Number(/^blumfeld_mqtt_complete_up_to_seconds (.+)$/m.exec(page)?.[1]) * 1000;
+  };
+  await expect.poll(completeUpToMs, { timeout: 20_000, interval: 250 }).toBeGreaterThan(nowMs);
+});
+
 test("another gateway continues the sessions of one that is gone, and publishes its wills", async () => {
   const third = await start();
   const reader = await subscribed({ "orphans/#": 1 });

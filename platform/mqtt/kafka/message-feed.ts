@@ -1,7 +1,9 @@
 // Reads the Kafka topics with messages, from their present ends on, for all clients of the gateway together. It reads only committed records, because messages
 // of QoS 2 are written in transactions.
+
 import { type ClientOptions, Consumer, type MessageBatch } from "@blumfeld/client";
 import { type Clock, housekeepingMs, type Logger, mebibyte, type TimerHandle, type Timers } from "@blumfeld/core/base";
+import { keepMarking } from "@blumfeld/core/freshness";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Places } from "../base/places.ts";
 import type { RecordBatch } from "../gateway/ports.ts";
@@ -24,10 +26,12 @@ export const partitionCheckMsOf = ({
 const fetchBytesMax = 8 * mebibyte;
 
 export class MessageFeed {
+  /** The feed has passed on all messages that its partitions had at this time. Null: nothing is proven yet. */
+  completeUpToMs: number | null = null;
   readonly #options: MessageFeedOptions;
   readonly #consumer: Consumer;
   #pace: FeedPace | null = null;
-  #isClosed = false;
+  readonly #stop = new AbortController();
   #timer: TimerHandle | null = null;
 
   constructor(options: MessageFeedOptions) {
@@ -62,13 +66,14 @@ export class MessageFeed {
     const { clock, timers } = this.#options;
     this.#pace = new FeedPace({ clock, timers, consumer: this.#consumer, hasSubscribers });
     this.#watchPartitions();
+    this.#keepProving();
     this.#run(onBatch).catch((error: unknown) => {
-      if (!this.#isClosed) this.#options.fail(error);
+      if (!this.#stop.signal.aborted) this.#options.fail(error);
     });
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#stop.abort();
     this.#timer?.cancel();
     this.#pace?.close();
     await this.#consumer.close();
@@ -80,6 +85,18 @@ export class MessageFeed {
       onBatch(recordBatch(batch, places));
       this.#pace?.onBatch(batch.records.length);
     }
+  }
+
+  #keepProving(): void {
+    const { clock, logger, timers } = this.#options;
+    const { signal } = this.#stop;
+    void keepMarking(
+      { clock, timers, signal },
+      async () => {
+        this.completeUpToMs = (await this.#consumer.completeUpToMs({ signal })) ?? this.completeUpToMs;
+      },
+      (error) => logger.warn({ err: error }, "could not look up the ends of the topics"),
+    );
   }
 
   async #partitions(): Promise<{ topic: string; partition: number }[]> {
@@ -94,7 +111,7 @@ export class MessageFeed {
       this.#addPartitions()
         .catch((error: unknown) => this.#options.logger.warn({ err: error }, "could not look for new partitions"))
         .finally(() => {
-          if (!this.#isClosed) this.#watchPartitions();
+          if (!this.#stop.signal.aborted) this.#watchPartitions();
         });
     });
   }
@@ -102,7 +119,7 @@ export class MessageFeed {
   async #addPartitions(): Promise<void> {
     const partitions = await this.#partitions();
     const known = this.#consumer.assignment();
-    if (this.#isClosed || partitions.length <= known.length) return;
+    if (this.#stop.signal.aborted || partitions.length <= known.length) return;
     const isNew = (one: { topic: string; partition: number }): boolean =>
       !known.some(({ partition, topic }) => topic === one.topic && partition === one.partition);
     // Partitions that were known before keep their positions. New ones are read from their beginning, so that none of their records is missed.

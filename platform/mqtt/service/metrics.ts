@@ -1,18 +1,21 @@
 // The gateway's metrics.
+
 import type { Meter } from "@blumfeld/core/base";
 import type { Gateway } from "../gateway/gateway.ts";
 import type { GatewayGroup } from "../kafka/gateway-group.ts";
 import type { HistoryReader } from "../kafka/history-reader.ts";
+import type { MessageFeed } from "../kafka/message-feed.ts";
 import type { MessageWriter } from "../kafka/message-writer.ts";
 
 export interface Measured {
   readonly gateway: Gateway;
+  readonly feed: MessageFeed;
   readonly log: MessageWriter;
   readonly history: HistoryReader;
   readonly members: GatewayGroup;
 }
 
-export function measureGateway(meter: Meter, { gateway, history, log, members }: Measured): void {
+export function measureGateway(meter: Meter, { feed, gateway, history, log, members }: Measured): void {
   const { counts, distributor, index, retained, sending, sessions, shares } = gateway;
   meter.gauge("blumfeld_mqtt_connections", "Connected MQTT clients.", () => gateway.clients.size);
   meter.gauge(
@@ -41,6 +44,11 @@ export function measureGateway(meter: Meter, { gateway, history, log, members }:
     () => history.waitingCount,
   );
   meter.collect((reading) => {
+    const completeUpTo = reading.gauge(
+      "blumfeld_mqtt_complete_up_to_seconds",
+      "Time up to which the gateway has read the messages for its subscribers, in seconds since 1970.",
+    );
+    if (feed.completeUpToMs !== null) completeUpTo(feed.completeUpToMs / 1000, {});
     const received = reading.counter("blumfeld_mqtt_received_messages_total", "Messages from clients.");
     const sent = reading.counter("blumfeld_mqtt_sent_messages_total", "Messages to clients.");
     for (const qos of [0, 1, 2]) {

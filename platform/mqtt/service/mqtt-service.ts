@@ -145,7 +145,7 @@ async function start(context: Context): Promise<StartedService> {
       const waitMs = ledger.isOpen ? settings.get("shutdown.graceful.ms") : 0;
       await within(timers, waitMs, new Promise<void>((resolve) => gateway.close(resolve)));
     });
-    measureGateway(context.meter, { gateway, log, history, members });
+    measureGateway(context.meter, { gateway, feed, log, history, members });
     await context.serve({
       firstByte: packetType.connect << 4,
       webSocketProtocol: "mqtt",
