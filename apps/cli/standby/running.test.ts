@@ -21,6 +21,8 @@ test("a copy is live from its start, and healthy only while it is current and wh
   };
   expect(await healthWith({ completeMs: null })).toBe("503 the first copy is not complete yet");
   expect(await healthWith({ completeMs: 0 })).toMatch(/^503 the copy is \d+ s behind, which is more than 660 s/);
+  await healthWith({ completeMs: 5000, behindCount: 0 });
+  expect(await ask("/metrics")).toContain('blumfeld_copy_complete_up_to_seconds{copy="standby"} 5\n');
   expect(await healthWith({ problems: [{ kind: "missing" }] })).toMatch(/^503 the copy lacks data/);
   expect(await healthWith({ problems: [{ kind: "doubtful" }] })).toBe("200 ok");
 });

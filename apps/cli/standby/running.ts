@@ -46,6 +46,11 @@ export function measure(registry: MetricRegistry, kind: "standby" | "backup", co
       lagMs / 1000,
       labels,
     );
+    const completeUpTo = reading.gauge(
+      "blumfeld_copy_complete_up_to_seconds",
+      "Time up to which a standby or a backup has its source's records, in seconds since 1970.",
+    );
+    if (completeMs !== null) completeUpTo(completeMs / 1000, labels);
     reading.gauge("blumfeld_copy_interval_seconds", "The time between a backup's checkpoints, or a standby's reports.")(
       intervalMs / 1000,
       labels,

@@ -56,7 +56,9 @@ export const problemsText = (summary: CopySummary): string =>
 
 export function headText({ isRunning, status, title }: CopySummary): string {
   const state = status === null ? "" : isRunning ? " is running" : ` has not run since ${timeText(status.updatedMs)}`;
-  return `${colors.bold(plainText(title.replace(/^./, (first) => first.toUpperCase())))}${state}.\n`;
+  const completeMs = status?.completeMs ?? null;
+  const complete = completeMs === null ? "" : ` It is complete up to ${timeText(completeMs)}.`;
+  return `${colors.bold(plainText(title.replace(/^./, (first) => first.toUpperCase())))}${state}.${complete}\n`;
 }
 
 export function exitIfProblems(problems: readonly Problem[]): void {

@@ -1,7 +1,9 @@
 // Checks the standbys and backups that report to this cluster.
+
 import type { Admin } from "@blumfeld/client";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
-import { type CopySummary, dismissCommand, lagSecondsMax, readState, summariesOf } from "@blumfeld/standby/state";
+import { timeText } from "@blumfeld/standby/base";
+import { type CopySummary, dismissCommand, readState, summariesOf } from "@blumfeld/standby/state";
 import { durationText } from "../base/duration-text.ts";
 
 const shownMax = 5;
@@ -25,9 +27,8 @@ export function findingsOf(summary: CopySummary): Finding[] {
   if (sorted.length > shownMax)
     findings.push(warning(kind, `${title} has ${sorted.length - shownMax} more notices`, statusCommand));
   if (status === null || !isRunning || status.topicCount === 0) return findings;
-  if (lagSeconds === null)
+  if (lagSeconds === null || status.completeMs === null)
     return [...findings, warning(kind, `${title} has not finished its first copy`, statusCommand)];
-  const text = `${title} is ${durationText(lagSeconds * 1000)} behind`;
-  if (lagSeconds > lagSecondsMax(status)) return [...findings, warning(kind, text, statusCommand)];
+  const text = `${title} is ${durationText(lagSeconds * 1000)} behind, and complete up to ${timeText(status.completeMs)}`;
   return findings.length > 0 ? findings : [ok(kind, text)];
 }

@@ -1,6 +1,8 @@
 // How far one partition is copied.
+
 import type { KafkaError } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
+import { type Mark, PendingMarks } from "@blumfeld/core/freshness";
 import type { Fingerprint, TopicPartition } from "../base/index.ts";
 
 export class Cursor implements TopicPartition {
@@ -34,8 +36,8 @@ export class Cursor implements TopicPartition {
   failure: { readonly error: KafkaError; readonly sinceMs: number } | null = null;
   /** True once the source is known to have other records than the copy. Nothing is copied any more. */
   hasDiverged = false;
-  /** An earlier end of the source. A copy that is always somewhat behind still reaches these in turn. */
-  #pendingEnd: { readonly offset: number; readonly atMs: number } | null = null;
+  /** Earlier ends of the source. A copy that is always somewhat behind still reaches these in turn. */
+  readonly #marks = new PendingMarks<Mark & { readonly offset: number }>();
 
   constructor(topic: string, topicId: Uuid, partition: number) {
     this.topic = topic;
@@ -61,18 +63,12 @@ export class Cursor implements TopicPartition {
 
   /**
    * Call this after an attempt to copy. Unless the copy may differ from the source, this clears the failure and
-   * advances `completeMs`, the time up to which the copy has everything. A copy of a busy partition may never reach the
-   * latest end. So an earlier end is kept in `#pendingEnd`, and its time counts once the copy has passed it.
+   * advances `completeMs`, the time up to which the copy has everything.
    */
   noteProgress(): void {
     if (this.agreedEpoch === null || this.hasDiverged || this.shorterSinceMs !== null) return;
     this.failure = null;
-    if (this.endOffset >= this.sourceEnd) {
-      this.completeMs = this.sourceEndMs;
-      this.#pendingEnd = null;
-    } else if (this.#pendingEnd === null || this.endOffset >= this.#pendingEnd.offset) {
-      this.completeMs = this.#pendingEnd?.atMs ?? this.completeMs;
-      this.#pendingEnd = { offset: this.sourceEnd, atMs: this.sourceEndMs };
-    }
+    this.#marks.add({ timeMs: this.sourceEndMs, offset: this.sourceEnd });
+    this.completeMs = this.#marks.take(({ offset }) => offset <= this.endOffset)?.timeMs ?? this.completeMs;
   }
 }

@@ -40,9 +40,10 @@ export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
     };
     // A standby whose topics were all promoted has nothing left to copy, so its end is no problem.
     const ifNotRunning = status.topicCount === 0 ? [] : [notRunning, ...status.problems];
-    const current = runs ? status.problems : ifNotRunning;
-    // While the process runs, the lag is measured at its last report, so that the time since then does not count.
-    const asOfMs = runs ? status.updatedMs : nowMs;
+    const late = lateProblems(status, nowMs);
+    const current = runs ? [...status.problems, ...late] : ifNotRunning;
+    // While the copy keeps up, the lag is measured at its last report, so that the time since then does not count.
+    const asOfMs = runs && late.length === 0 ? status.updatedMs : nowMs;
     const lagSeconds = status.completeMs === null ? null : Math.max(0, asOfMs - status.completeMs) / 1000;
     const problems = [...current.map((problem) => ({ ...problem, sinceMs: null })), ...state.noticesOf(owner)];
     return { kind, owner, title, isRunning: runs, status, lagSeconds, problems };
@@ -63,6 +64,25 @@ export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
 
 /** A copy that is further behind than this needs attention. */
 export const lagSecondsMax = ({ intervalMs }: CopyStatus): number => 60 + intervalMs / 1000;
+
+/** A process that hangs may still report, and a dead one counts as running until it has missed several reports. */
+function lateProblems(status: CopyStatus, nowMs: number): Problem[] {
+  const { completeMs, topicCount } = status;
+  const limit = lagSecondsMax(status);
+  if (completeMs === null || topicCount === 0 || Math.abs(nowMs - completeMs) <= limit * 1000) return [];
+  const text =
+    completeMs < nowMs
+      ? `The copy is complete only up to ${timeText(completeMs)}, which is more than ${limit} s behind.`
+      : `The copy's last report has the future time ${timeText(completeMs)}, so it proves nothing.`;
+  return [
+    {
+      subject: "behind",
+      kind: "doubtful",
+      text,
+      repair: "check the log and the clock of its process, and restart it if it hangs",
+    },
+  ];
+}
 
 export const dismissCommand = ({ kind }: CopySummary, { subject }: Problem): string =>
   `blum ${kind === "standby" ? kind : "backup"} dismiss ${subject}`;
