@@ -222,13 +222,18 @@ export class OffsetCopies {
     const until = await ends.endOffsets([place], { signal });
     const end = until[0]!.offset;
     if (end <= this.#readOffset) return;
-    await using reader = newReader();
-    reader.assign([{ ...place, startAt: this.#readOffset }]);
-    for await (const batch of reader.batches({ until, signal })) {
-      // Another call may be ahead, and its newer copies must stay.
-      if (batch.nextOffset <= this.#readOffset) continue;
-      for (const message of batch) this.#apply(message.keyText() ?? "", message.valueText());
-      this.#readOffset = batch.nextOffset;
+    // Bundlers may leave `await using` in an application as it is, and Node 20 cannot parse it.
+    const reader = newReader();
+    try {
+      reader.assign([{ ...place, startAt: this.#readOffset }]);
+      for await (const batch of reader.batches({ until, signal })) {
+        // Another call may be ahead, and its newer copies must stay.
+        if (batch.nextOffset <= this.#readOffset) continue;
+        for (const message of batch) this.#apply(message.keyText() ?? "", message.valueText());
+        this.#readOffset = batch.nextOffset;
+      }
+    } finally {
+      await reader.close();
     }
     this.#readOffset = Math.max(this.#readOffset, end);
   }
