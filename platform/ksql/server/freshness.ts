@@ -16,6 +16,7 @@ import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
 import { joinedStep, obstacleOf, ownShareOf } from "./queries/pipeline-steps.ts";
 import type { QueryRunner } from "./queries/query-runner.ts";
+import { SharedEnds } from "./queries/shared-ends.ts";
 import { hostOf, type Peers } from "./reads/peers.ts";
 import { topicsOf } from "./users/permissions.ts";
 
@@ -31,6 +32,7 @@ export class QueryFreshness {
   readonly #queries: PersistentQueries;
   readonly #history: History;
   readonly #peers: Peers;
+  readonly #ends: SharedEnds;
   readonly #stop = new AbortController();
   /** Counts the rows that a query skips because an expression fails. To Streams, these look filtered. */
   readonly #skips = new WeakMap<QueryRunner, Evidence>();
@@ -40,6 +42,7 @@ export class QueryFreshness {
     this.#queries = queries;
     this.#history = history;
     this.#peers = peers;
+    this.#ends = new SharedEnds(parts.context);
   }
 
   start(): void {
@@ -86,7 +89,7 @@ export class QueryFreshness {
 
   async #stepOf(runner: QueryRunner): Promise<LocalStep> {
     const { folder, query, running, state } = runner;
-    const { stageCount = 1, threads = [] } = (await running?.application.evidence()) ?? {};
+    const { stageCount = 1, threads = [] } = (await running?.application.evidence(this.#ends.versionOf)) ?? {};
     const rebuild = this.#history.catalog.rebuilds.get(query.id);
     const isRebuilding = rebuild !== undefined;
     const skippedCount = this.#skippedInRow(runner, threads);

@@ -2,6 +2,7 @@
 import { processedMs, type TaskEvidence } from "@blumfeld/core/freshness";
 import { matchesTopic, type TopologyDefinition } from "../topology/definition.ts";
 
+/** What one thread has proven, and what it waits for. */
 export interface ThreadEvidence extends TaskEvidence {
   /** How many partitions the thread reads. Null while it rebalances or restores state. */
   readonly partitionCount: number | null;
@@ -15,6 +16,19 @@ export interface StreamsEvidence {
   /** How often a record passes the application's tasks at most. */
   readonly stageCount: number;
 }
+
+/** The state of some topics at one time. */
+export interface InputVersion {
+  /** The time just before the brokers were asked. */
+  readonly timeMs: number;
+  /** Any string that changes when one of the topics gets a record or a partition, or is created again. */
+  readonly version: string;
+  /** How many partitions the topics have in all. */
+  readonly partitionCount: number;
+}
+
+/** Lets many applications share a lookup of their topics. Null: the application has to ask the brokers itself. */
+export type InputVersionOf = (topics: readonly string[]) => Promise<InputVersion | null>;
 
 /** A record passes the tasks once more for each topic that the application both writes and reads. */
 export function stageCountOf({ nodes }: TopologyDefinition): number {

@@ -3,7 +3,7 @@
 import type { StreamsEndpoint, TopicPartitionInput } from "@blumfeld/client";
 import type { DroppedRecords } from "../../task/dropped-records.ts";
 import type { NamedId } from "../client-instance-ids.ts";
-import type { ThreadEvidence } from "../evidence.ts";
+import type { InputVersionOf, ThreadEvidence } from "../evidence.ts";
 import type { StreamsMetric } from "../metrics.ts";
 import type { StoreAnswer, StoreQuestion } from "../query-server.ts";
 
@@ -63,7 +63,7 @@ export interface ApplicationThread {
   droppedRecords(): DroppedRecords[];
   metrics(): Promise<readonly StreamsMetric[]>;
   /** What the thread has proven. It takes marks from the first call on. Null if it does not run. */
-  evidence(): Promise<ThreadEvidence | null>;
+  evidence(versionOf?: InputVersionOf): Promise<ThreadEvidence | null>;
   /** The stores of the thread's tasks, standby tasks included. */
   storePositions(): Promise<readonly StorePosition[]>;
   /** The ids of the thread's clients. Rejects if a broker has not assigned them within this time. */

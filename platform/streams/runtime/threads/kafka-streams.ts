@@ -9,7 +9,7 @@ import type { DroppedRecords } from "../../task/dropped-records.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { alert, alertLogger, UnnoticedFailure } from "../alerts.ts";
 import { type ClientInstanceIds, clientInstanceIds } from "../client-instance-ids.ts";
-import { provenMs, type StreamsEvidence, stageCountOf } from "../evidence.ts";
+import { type InputVersionOf, provenMs, type StreamsEvidence, stageCountOf } from "../evidence.ts";
 import { metricsOf, type StreamsMetric } from "../metrics.ts";
 import {
   type KafkaStreamsOptions,
@@ -230,9 +230,12 @@ export class KafkaStreams implements AsyncDisposable {
     return provenMs([await this.evidence(), ...others], (this.#options.ports?.clock ?? systemClock).wallMs());
   }
 
-  /** What this instance has proven about its partitions, and what each thread waits for. See `completeUpToMs`. */
-  async evidence(): Promise<StreamsEvidence> {
-    const threads = await Promise.all(this.#threads.all.map((thread) => thread.evidence()));
+  /**
+   * What this instance has proven about its partitions, and what each thread waits for. See `completeUpToMs`. If the
+   * first call has `versionOf`, an application without worker threads sends no requests for this while it is idle.
+   */
+  async evidence(versionOf?: InputVersionOf): Promise<StreamsEvidence> {
+    const threads = await Promise.all(this.#threads.all.map((thread) => thread.evidence(versionOf)));
     return {
       threads: threads.filter((thread) => thread !== null),
       stageCount: this.#topology === null ? 1 : stageCountOf(this.#topology.definition),

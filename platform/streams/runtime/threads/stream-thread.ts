@@ -10,7 +10,7 @@ import type { DroppedRecords } from "../../task/dropped-records.ts";
 import { missingSchemaOf } from "../../task/fetching-serdes.ts";
 import type { Topology } from "../../topology/topology.ts";
 import { instanceIdsOf, type NamedId } from "../client-instance-ids.ts";
-import type { ThreadEvidence } from "../evidence.ts";
+import type { InputVersionOf, ThreadEvidence } from "../evidence.ts";
 import { inputTopics } from "../group-topology.ts";
 import { droppedTotal, metricsOf, type StreamsMetric, ThreadMeter } from "../metrics.ts";
 import type { KafkaStreamsOptions } from "../options.ts";
@@ -186,18 +186,18 @@ export class StreamThread implements ApplicationThread {
     return [...own, ...tasks, ...stores];
   }
 
-  async evidence(): Promise<ThreadEvidence | null> {
+  async evidence(versionOf?: InputVersionOf): Promise<ThreadEvidence | null> {
     if (this.#running === null || this.#stop.signal.aborted) return null;
-    this.#proofs ??= this.#startProofs();
+    this.#proofs ??= this.#startProofs(versionOf);
     return this.#proofs.report();
   }
 
-  #startProofs(): ThreadProofs {
+  #startProofs(versionOf: InputVersionOf | undefined): ThreadProofs {
     const { signal } = this.#stop;
     const proofs = new ThreadProofs(this.#parts, this, this.#clock);
     const takeMark = async (): Promise<void> => {
       // Transaction markers do not end a rest, but the offsets behind them have to be committed.
-      if (await proofs.takeMark(signal)) this.#rest.abort(woken);
+      if (await proofs.takeMark(signal, versionOf)) this.#rest.abort(woken);
     };
     void keepMarking({ clock: this.#clock, timers: systemTimers, signal }, takeMark, (error) => proofs.onError(error));
     return proofs;

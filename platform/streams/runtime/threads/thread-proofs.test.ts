@@ -49,6 +49,22 @@ test("records count when they are committed, and not while they are read again",
   expect(proofs.report()).toMatchObject({ intervalMs: 7, partitionCount: 1 });
 });
 
+test("the brokers are asked only if the shared version or the assignment has changed", async () => {
+  const { proofs, state, task } = setUp();
+  const timeAfter = async (version: string, partitionCount = 1) => {
+    state.nowMs += 10;
+    await proofs.takeMark(new AbortController().signal, async () => ({
+      timeMs: state.nowMs - 1,
+      version,
+      partitionCount,
+    }));
+    return timeOf(proofs);
+  };
+  expect([await timeAfter("a"), await timeAfter("a"), await timeAfter("b")]).toEqual([10, 19, 30]);
+  task.inputs = [];
+  expect([await timeAfter("b"), await timeAfter("c", 2), await timeAfter("c", 2)]).toEqual([40, 50, 60]);
+});
+
 test("a partition that moves does not count twice", async () => {
   const [fast, slow] = [setUp(2), setUp(2)];
   await Promise.all([fast.markAt(100), slow.markAt(10)]);

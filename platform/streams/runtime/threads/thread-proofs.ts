@@ -1,10 +1,10 @@
 // Proves up to when a thread has committed the results of its partitions.
 import type { CommittedOffset, Consumer } from "@blumfeld/client";
 import { type Clock, groupBy, sum } from "@blumfeld/core/base";
-import { Evidence, InputProgress } from "@blumfeld/core/freshness";
+import { Evidence, type InputEnds, InputProgress } from "@blumfeld/core/freshness";
 import type { DroppedReason } from "../../task/dropped-records.ts";
 import type { Task } from "../../task/task.ts";
-import type { ThreadEvidence } from "../evidence.ts";
+import type { InputVersionOf, ThreadEvidence } from "../evidence.ts";
 import { inputTopics } from "../group-topology.ts";
 import { placeOf } from "../restore.ts";
 import type { RunningTask } from "../running-task.ts";
@@ -44,6 +44,8 @@ export class ThreadProofs {
   /** Each subtopology counts its drops by itself, since the one before it has kept the same records. */
   readonly #drops = new Map<string, Evidence>();
   #closedCount = 0;
+  /** The last ends, with the version of the topics and the assignment from just before their lookup. */
+  #last: { readonly key: string; readonly ends: InputEnds } | null = null;
 
   constructor(parts: ProofParts, thread: Pick<ApplicationThread, "isIdle" | "state">, clock: Pick<Clock, "wallMs">) {
     this.#parts = parts;
@@ -66,19 +68,14 @@ export class ThreadProofs {
   }
 
   /** Returns whether a mark waits for a commit. */
-  async takeMark(signal: AbortSignal): Promise<boolean> {
-    const { consumer, parts } = this.#parts;
+  async takeMark(signal: AbortSignal, versionOf?: InputVersionOf): Promise<boolean> {
     if (this.#thread.state !== "running") {
       const { isIdle } = this.#thread;
       this.#evidence.waitReason = isIdle ? "It waits for its group or its topics." : "It is restoring its tasks.";
       if (!isIdle) this.#evidence.onProgress();
       return false;
     }
-    // The time comes first, because a pattern may match a further topic right after the lookup.
-    const timeMs = this.#clock.wallMs();
-    await parts.update(signal);
-    const ends = await consumer.inputEnds({ topics: parts.list.flatMap(inputTopics), signal });
-    this.#input.onMark({ ...ends, timeMs }, this.#committed());
+    this.#input.onMark(await this.#ends(signal, versionOf), this.#committed());
     this.#countDrops();
     this.onCommitted();
     return this.#input.hasPending;
@@ -95,8 +92,8 @@ export class ThreadProofs {
   }
 
   /**
-   * Call this when tasks may have been closed. Proofs only count their partitions. So the last one is withdrawn, or a
-   * partition that has moved would count twice, in the place of one that is behind.
+   * Call this when tasks may have been closed. The last proof is withdrawn, so that nobody takes it for one about
+   * the partitions that the thread gets next.
    */
   onTasks(): void {
     const { closedCount } = this.#parts.running;
@@ -104,6 +101,21 @@ export class ThreadProofs {
     this.#closedCount = closedCount;
     const all = this.#evidence.report().proofs.at(-1)?.partitions?.all;
     if (all !== undefined) this.#evidence.prove({ timeMs: this.#clock.wallMs(), partitions: { own: 0, all } });
+  }
+
+  async #ends(signal: AbortSignal, versionOf: InputVersionOf | undefined): Promise<InputEnds> {
+    const { consumer, parts, running } = this.#parts;
+    // The time comes first, because a pattern may match a further topic right after the lookup.
+    const timeMs = this.#clock.wallMs();
+    await parts.update(signal);
+    const topics = parts.list.flatMap(inputTopics);
+    const shared = this.#input.hasPending ? null : await versionOf?.(topics);
+    const key = `${shared?.version} ${running.tasks.flatMap(({ inputs }) => inputs.map(placeOf))}`;
+    if (shared && key === this.#last?.key) return { ...this.#last.ends, timeMs: Math.min(timeMs, shared.timeMs) };
+    const ends = await consumer.inputEnds({ topics, signal });
+    // Partitions that a broker with older metadata has left out would otherwise stay hidden until the next record.
+    this.#last = shared && shared.partitionCount === ends.partitions?.all ? { key, ends } : null;
+    return { ...ends, timeMs };
   }
 
   /** After a truncation of the log, the consumer reads again below the committed offset. */
