@@ -131,7 +131,8 @@ test("a generator is current, unless the job takes no checkpoints", async () => 
 });
 
 test("rows in a file count only when that file is visible", async () => {
-  const [from, to] = [mkdtempSync(join(folder, "from")), mkdtempSync(join(folder, "to"))];
+  const from = mkdtempSync(join(folder, "from"));
+  const to = mkdtempSync(join(folder, "to"));
   writeFileSync(join(from, "a.csv"), "1\n");
   const files = "(n INT) WITH ('connector' = 'filesystem', 'format' = 'csv'";
   const id = await start(

@@ -66,7 +66,8 @@ test("the brokers are asked only if the shared version or the assignment has cha
 });
 
 test("a partition that moves does not count twice", async () => {
-  const [fast, slow] = [setUp(2), setUp(2)];
+  const fast = setUp(2);
+  const slow = setUp(2);
   await Promise.all([fast.markAt(100), slow.markAt(10)]);
   fast.state.nowMs = 101;
   fast.running.closedCount++;
