@@ -40,7 +40,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "platform/service/login/recent-answer.ts recheckMs": "it is a login's age; the timer in rights.ts follows the pace",
   "platform/sql/connectors/kafka/cluster-watch.ts patienceMs": once,
   "platform/streams/runtime/metrics.ts periodMs": metric,
-  "platform/streams/runtime/result-times.ts warningIntervalMs": logLines,
+  "core/model/timestamp-limits.ts warningIntervalMs": logLines,
 };
 
 export const otherSettings: readonly (readonly [name: RegExp, reason: string])[] = [
