@@ -91,7 +91,8 @@ export class MirrorCheckpointTask implements SourceTask {
   }
 
   get pollIntervalMs(): number {
-    return Math.max(0, this.#context.settings.get("emit.checkpoints.interval.seconds")) * 1000;
+    const seconds = housekeepingInterval(systemTimers, this.#context.settings, "emit.checkpoints.interval.seconds");
+    return Math.max(0, seconds) * 1000;
   }
 
   completeUpToMs(): number | null {
