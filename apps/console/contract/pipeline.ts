@@ -1,5 +1,4 @@
 // GET api/pipeline: who writes and reads which topic. The list of topics, a topic's page and the overview name the same users.
-import type { Freshness } from "@blumfeld/core/freshness";
 import type { Failure, Thing } from "./common.ts";
 
 /** A user of topics is a program that writes or reads them. `query` is ksqlDB's, and `job` is Flink SQL's. */
@@ -64,6 +63,14 @@ export interface PipelineNode extends Omit<UserName, "about"> {
   /** Up to when the output of a connector, job or query is complete. */
   readonly freshness?: Freshness;
   readonly fault: Fault | null;
+}
+
+/** What the page shows of core's `Freshness`, whose module needs Node's types. */
+export interface Freshness {
+  readonly state: string;
+  readonly isCurrent: boolean;
+  readonly completeUpToMs: number | null;
+  readonly heldBackBy?: { readonly reason: string };
 }
 
 /** How far a reader is behind. A CDC connector knows the bytes of the database's log, or the time, but no records. */
