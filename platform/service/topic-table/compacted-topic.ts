@@ -61,6 +61,14 @@ export async function ensureCompactedTopic(
   return count;
 }
 
+/** Gives small segments to a topic that somebody else creates, and that each start reads from its beginning. */
+export async function keepSegmentsSmall(admin: Admin, topic: string, logger: Logger): Promise<void> {
+  const keys = ["segment.bytes", "max.message.bytes"];
+  const { entries, error } = (await admin.describeConfigs([{ type: "topic", name: topic }], { keys }))[0]!;
+  if (error === null) await sizeSegments(admin, topic, entries, logger);
+  else logger.info({ topic, error: error.message }, "the size of the topic's segments is unknown, and stays");
+}
+
 async function existingPartitions(admin: Admin, topic: string): Promise<number | null> {
   const [described] = await admin.describeTopics([topic]);
   const { error, partitions } = described!;

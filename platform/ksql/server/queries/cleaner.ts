@@ -3,6 +3,7 @@
 import { backoffMs, housekeepingMs, OneAtATime, sleep } from "@blumfeld/core/base";
 import { applicationIdOf, isInternalOf, pushApplicationIn } from "../base/names.ts";
 import type { CommandLog } from "../commands/command-log.ts";
+import { ChangelogSegments } from "./changelog-segments.ts";
 import type { ServerParts } from "./parts.ts";
 
 const firstRetryMs = 500;
@@ -13,6 +14,7 @@ export class Cleaner {
   readonly runningPushIds = new Set<string>();
   readonly #parts: ServerParts;
   readonly #log: CommandLog;
+  readonly #segments: ChangelogSegments;
   #interrupt = new AbortController();
   readonly #sweeps = new OneAtATime();
   #running: Promise<void> | null = null;
@@ -21,6 +23,7 @@ export class Cleaner {
   constructor(parts: ServerParts, log: CommandLog) {
     this.#parts = parts;
     this.#log = log;
+    this.#segments = new ChangelogSegments(parts.context);
   }
 
   start(): void {
@@ -80,6 +83,7 @@ export class Cleaner {
     const { catalog, terminated } = this.#log.history;
     const idsOf = (ids: Iterable<string>) => [...ids].map((id) => applicationIdOf(serviceId, id));
     const activeIds = idsOf(catalog.queries.keys());
+    await this.#segments.follow(topics, activeIds);
     const terminatedIds = new Set(idsOf(terminated));
     /** Returns the id of the ended application to which a group, a topic or a subject belongs, or null. */
     const endedApplicationOf = (name: string): string | null => {
