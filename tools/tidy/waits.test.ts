@@ -13,6 +13,9 @@ test.each([
   ["await new Promise((wake) => setTimeout(wake, 5));", "sleep"],
   ["await new Promise<void>((resolve) => {\n  this.timers.after(0, resolve);\n});", "sleep"],
   ['import { setTimeout } from "node:timers/promises";', "sleep"],
+  ["this.#last = this.#last.then(work);", "OneAtATime"],
+  ["last = (last ?? Promise.resolve()).then(work);", "OneAtATime"],
+  ["const done = last.then(work);\nlast = done.catch(() => {});", "OneAtATime"],
   ['setFlagsFromString("--no-opt");', "decision record"],
   ["const { fd } = socket._handle;", "decision record"],
 ])("%s is refused in the product, but not in a test or a comment", (text, advice) => {

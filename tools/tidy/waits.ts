@@ -1,4 +1,5 @@
-// Lint rules that keep one HTTP client, one backoff, one sleep, and one place for V8's flags and Node's private parts.
+// Lint rules that keep one HTTP client, one backoff, one sleep, one chain of promises, and one place for
+// V8's flags and Node's private parts.
 import { type Finding, isGenerated, isTest, isTypeScript, lineAt, type SourceFile } from "./finding.ts";
 
 interface Rule {
@@ -35,6 +36,16 @@ export const waitRules: readonly Rule[] = [
       "core/base/waiting.ts": "it is the sleep",
       "platform/kafkajs/": "it is built on the client alone, without host's timers",
       "apps/cli/connect/plug-in/": "these are templates of a user's own project",
+    },
+  },
+  {
+    pattern:
+      /(?<=\s)([\w.#]+) = \(?\1(?: \?\? Promise\.resolve\(\)\))?\s*\.then\(|const (\w+) = ([\w.#]+)\.then\([^;]*;\s*\3 = \2\b/g,
+    message: "run work in turn with OneAtATime of core/base instead of chaining promises",
+    exceptions: {
+      ...page,
+      "core/base/one-at-a-time.ts": "it is the chain",
+      "core/quorum/snapshot-download.ts": "a download continues the chain of the one before it",
     },
   },
   {

@@ -1,5 +1,7 @@
 // Takes messages from queues without using up their deliveries. A quorum queue counts how often a message was handed
 // out and came back, and drops it at its delivery limit, which is 20 unless the queue has another.
+
+import { OneAtATime } from "@blumfeld/core/base";
 import type { Channel, Message } from "amqplib";
 
 export type QueueChannel = Pick<Channel, "cancel" | "checkQueue" | "consume" | "prefetch">;
@@ -32,10 +34,12 @@ export async function subscribe(
   // A prefetch count applies to all consumers that begin after it is set. So the changes of the count run one after
   // another, and begin only when every queue has its first consumer.
   let onAllSubscribed = (): void => {};
-  let prefetchChanges = new Promise<void>((resolve) => {
+  const prefetchChanges = new OneAtATime();
+  const allSubscribed = new Promise<void>((resolve) => {
     onAllSubscribed = resolve;
   });
   const raisePrefetch = async (queue: string, consumerTag: string): Promise<void> => {
+    await allSubscribed;
     await channel.cancel(consumerTag);
     await channel.prefetch(subscription.prefetch);
     await channel.consume(queue, (message) => subscription.onMessage(queue, message));
@@ -48,9 +52,7 @@ export async function subscribe(
       if (!isAccepted || message === null) return;
       if (!isOneAtATime || returnCountOf(message) > returnsHarmlessMax) return;
       isOneAtATime = false;
-      prefetchChanges = prefetchChanges
-        .then(() => raisePrefetch(queue, message.fields.consumerTag!))
-        .catch(subscription.onError);
+      prefetchChanges.run(() => raisePrefetch(queue, message.fields.consumerTag!)).catch(subscription.onError);
     });
   }
   onAllSubscribed();

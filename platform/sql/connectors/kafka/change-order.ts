@@ -15,6 +15,7 @@ import {
   sourceTableOf,
   truncateText,
 } from "@blumfeld/connectors/changes";
+import { OneAtATimeUntilFailure } from "@blumfeld/core/base";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import type { KeptTable } from "../../operators/index.ts";
 import type { ConnectorHost } from "../connector.ts";
@@ -42,7 +43,7 @@ export class ChangeOrder {
   #last: { readonly text: string; readonly truncate: LastTruncate | null } = { text: "", truncate: null };
   /** The table in the database; null before it is known, and if the records are not Debezium's. */
   #table: string | null = null;
-  #storing: Promise<void> | null = null;
+  #storing: OneAtATimeUntilFailure | null = null;
   #isStoreDue = false;
   #openedCount = 0;
   readonly #beganMs: number;
@@ -62,7 +63,7 @@ export class ChangeOrder {
   takeStoring(): Promise<void> | null {
     const storing = this.#storing;
     this.#storing = null;
-    return storing;
+    return storing?.succeeded() ?? null;
   }
 
   /** Whether the record at the cursor is to be read. */
@@ -153,8 +154,8 @@ export class ChangeOrder {
   }
 
   #afterStored(work: () => Promise<void>): void {
-    this.#storing = (this.#storing ?? Promise.resolve()).then(work);
+    this.#storing ??= new OneAtATimeUntilFailure();
     // The caller of `takeStoring` gets the error.
-    this.#storing.catch(() => {});
+    this.#storing.run(work).catch(() => {});
   }
 }
