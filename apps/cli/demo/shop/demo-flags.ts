@@ -21,6 +21,7 @@ const settings = [
   // Only closed segments are deleted or compacted. By default, the internal topics would grow for a week.
   "log.roll.ms=600000",
   "metadata.log.segment.ms=600000",
+  "metadata.log.max.snapshot.interval.ms=600000",
   "metadata.max.retention.ms=3600000",
 ];
 
