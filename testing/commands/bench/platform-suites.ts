@@ -1,6 +1,7 @@
 // The table of the measures of the services and libraries around the broker, with their sizes.
 
 import { consumerMemoryFigures, measureConsumerMemory } from "./age/consumer-memory.ts";
+import { demoFigures, measureDemo } from "./age/demo-age.ts";
 import { historySuite } from "./age/start-history.ts";
 import { bucketSuite } from "./bucket/bucket-suite.ts";
 import { connectMeasureNames, connectRows } from "./connect/connect-measures.ts";
@@ -65,6 +66,7 @@ export function platformSuites(options: Options): Suite[] {
     standbySuite(options),
     historySuite(rounds),
     ownSuite("consumer-memory", consumerMemoryFigures, rounds, measureConsumerMemory),
+    ownSuite("demo", demoFigures, rounds, measureDemo),
     ownSuite("mqtt", mqttFigures, rounds, () => measureMqtt(isQuick)),
     ownSuite("rest", restFigures, rounds, () => measureRest(isQuick ? 50_000 : 500_000)),
     ownSuite("rights", rightsFigures, rounds, () => measureRights(isQuick ? 2 : 10)),

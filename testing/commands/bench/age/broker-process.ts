@@ -9,9 +9,10 @@ import type { ClientOptions } from "@blumfeld/client";
 import { blum } from "../service-process.ts";
 
 /** Runs `blum` with `--json`, and resolves with its first line. */
-export async function startBlum(words: readonly string[], cwd: string) {
+export async function startBlum(words: readonly string[], cwd: string, variables: Record<string, string> = {}) {
   const child = spawn(process.execPath, [blum, ...words, "--json", "--log-level", "error"], {
     cwd,
+    env: { ...process.env, ...variables },
     stdio: ["ignore", "pipe", "inherit"],
   });
   const exited = once(child, "exit");
