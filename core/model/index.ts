@@ -23,6 +23,7 @@ export * from "./log-identity.ts";
 export * from "./log-place.ts";
 export {
   mayHaveExpired,
+  needsNewDate,
   type OffsetCopy,
   offsetCopiesTopic,
   offsetCopyAgeMsMax,

@@ -12,6 +12,11 @@ export interface OffsetCopy {
 /** Running work writes an unchanged copy again after this time, so that its age tells how long the work has rested. */
 export const offsetCopyAgeMsMax = 6 * 3_600_000;
 
+/** Whether running work has to date its copy anew. A date from a clock that was ahead would hide a later rest. */
+export function needsNewDate({ committedMs }: { readonly committedMs?: number | undefined }, nowMs: number): boolean {
+  return committedMs === undefined || Math.abs(nowMs - committedMs) >= offsetCopyAgeMsMax;
+}
+
 /** The topic of a Streams application's copies. It is named as a changelog, so that permissions and tools cover it. */
 export const offsetCopiesTopic = (applicationId: string): string => `${applicationId}-blumfeld-offsets-changelog`;
 

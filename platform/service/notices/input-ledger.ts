@@ -8,8 +8,8 @@ import {
   continuedOffset,
   isAnotherLog,
   type LogIdentity,
+  needsNewDate,
   type OffsetCopy,
-  offsetCopyAgeMsMax,
   topicPartitionKey,
 } from "@blumfeld/core/model";
 import { type GapReader, raiseGap, recreatedSubject } from "./gap-notices.ts";
@@ -275,8 +275,7 @@ export class InputLedger {
   #dated(mark: InputMark): InputMark {
     if (this.#wallMs === undefined) return mark;
     const nowMs = Math.round(this.#wallMs());
-    const isRecent = mark.committedMs !== undefined && nowMs - mark.committedMs < offsetCopyAgeMsMax;
-    return isRecent ? mark : { ...mark, committedMs: nowMs };
+    return needsNewDate(mark, nowMs) ? { ...mark, committedMs: nowMs } : mark;
   }
 
   #markOf(input: TopicPartitionInput): InputMark | null {

@@ -14,9 +14,9 @@ import {
   isAnotherLog,
   type LogIdentity,
   mayHaveExpired,
+  needsNewDate,
   type OffsetCopy,
   offsetCopiesTopic,
-  offsetCopyAgeMsMax,
   offsetsRetentionMs,
 } from "@blumfeld/core/model";
 import { AclOperation } from "@blumfeld/core/security";
@@ -137,7 +137,7 @@ export class OffsetCopies {
     const copy = this.#copies.get(placeOf(committed));
     if (copy?.offset !== committed.offset || copy.topicId !== this.#readIdOf(committed) || !this.#isOfState(copy))
       return true;
-    return this.#options.clock.wallMs() - copy.committedMs >= offsetCopyAgeMsMax;
+    return needsNewDate(copy, this.#options.clock.wallMs());
   }
 
   /** The records to write in the commit of these offsets. */
