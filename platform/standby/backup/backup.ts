@@ -76,6 +76,7 @@ export class Backup {
   /** The texts of the notices that earlier processes have recorded. */
   #inherited = new Set<string>();
   #isOnce = false;
+  #checkpointDurationMs = 0;
   /** What this process has copied into generations that it no longer writes. */
   #retiredBytes = 0;
   #filesCheckedMs = Number.NEGATIVE_INFINITY;
@@ -137,6 +138,7 @@ export class Backup {
     return {
       updatedMs: clock.wallMs(),
       intervalMs: this.#options.intervalMs,
+      checkpointDurationMs: this.#checkpointDurationMs,
       isStopped: false,
       completeMs: writer?.completeMs ?? null,
       oldestMs: [...this.#firstCheckpoints.values()].find((ms) => ms !== null) ?? null,
@@ -153,10 +155,16 @@ export class Backup {
     const { signal } = this.#stopping;
     const reporting = this.#reportOften();
     try {
+      let checkpointBeganMs: number | null = null;
       while (!signal.aborted) {
         const beganMs = clock.monotonicMs();
+        checkpointBeganMs ??= beganMs;
         const bytesBefore = this.copiedBytes;
         const isComplete = await this.#round();
+        if (isComplete) {
+          this.#checkpointDurationMs = Math.round(clock.monotonicMs() - checkpointBeganMs);
+          checkpointBeganMs = null;
+        }
         // An incomplete round is continued at once, unless it has made no progress.
         const continueMs = this.copiedBytes > bytesBefore ? 0 : retryMs;
         await sleep(timers, isComplete ? beganMs + intervalMs - clock.monotonicMs() : continueMs, signal);

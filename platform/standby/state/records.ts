@@ -8,6 +8,8 @@ export interface CopyStatus {
   readonly updatedMs: number;
   /** How often the process reports. */
   readonly intervalMs: number;
+  /** How long a backup took for its last checkpoint. */
+  readonly checkpointDurationMs?: number;
   /** True if the process has ended on request. */
   readonly isStopped: boolean;
   /** The copy has all that the source had at this time. Null until the first copy is complete. */

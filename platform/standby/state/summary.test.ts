@@ -13,6 +13,9 @@ test("a copy whose time stands still has a problem, although its process counts 
   expect(summaryAt(661_000)).toMatchObject({ isRunning: true, lagSeconds: 661, problems: [{ subject: "behind" }] });
   expect(summaryAt(661_000, { updatedMs: 661_000 }).problems[0]!.text).toContain("complete only up to 1970");
   expect(summaryAt(0, { completeMs: 661_000 }).problems[0]!.text).toContain("future time");
+  const isLate = (nowMs: number, checkpointDurationMs: number) =>
+    summaryAt(nowMs, { checkpointDurationMs }).problems.length > 0;
+  expect([isLate(750_000, 90_000), isLate(751_000, 90_000), isLate(1_261_000, 900_000)]).toEqual([false, true, true]);
   for (const more of [{ topicCount: 0 }, { completeMs: null }]) expect(summaryAt(661_000, more).problems).toEqual([]);
 });
 

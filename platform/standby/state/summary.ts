@@ -62,8 +62,12 @@ export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
   ];
 }
 
-/** A copy that is further behind than this needs attention. */
-export const lagSecondsMax = ({ intervalMs }: CopyStatus): number => 60 + intervalMs / 1000;
+/**
+ * A copy that is further behind than this needs attention. The minute includes the time between two reports. A checkpoint
+ * has the time of its beginning, so its duration counts too, but only as far as it fits the schedule.
+ */
+export const lagSecondsMax = ({ checkpointDurationMs = 0, intervalMs }: CopyStatus): number =>
+  60 + intervalMs / 1000 + Math.floor(Math.min(checkpointDurationMs, intervalMs) / 1000);
 
 /** A process that hangs may still report, and a dead one counts as running until it has missed several reports. */
 function lateProblems(status: CopyStatus, nowMs: number): Problem[] {
