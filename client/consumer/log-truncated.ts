@@ -9,6 +9,8 @@ export interface LogTruncation {
   readonly position: number;
   /** The first offset where the log may differ from what was read; null if the leader does not know. */
   readonly divergentOffset: number | null;
+  /** Set if a copy has aborted transactions that were read between this offset and `divergentOffset`. */
+  readonly abortedFrom?: number | undefined;
   /** The leader epoch of the record before `divergentOffset`. */
   readonly leaderEpoch: number;
 }
@@ -24,11 +26,11 @@ export class LogTruncatedError extends KafkaError {
 
   constructor(truncations: readonly LogTruncation[], lostIn: "election" | "copy" = "election") {
     const event = lostIn === "election" ? "a leader election" : "a forced switch or a restore";
-    const places = truncations.map(({ divergentOffset, partition, position, topic }) => {
+    const places = truncations.map(({ abortedFrom, divergentOffset, partition, position, topic }) => {
       const from =
         divergentOffset === null
           ? "at an offset that the partition's leader does not know"
-          : `from offset ${divergentOffset}`;
+          : `from offset ${abortedFrom ?? divergentOffset}`;
       return `the log of ${topic}-${partition} differs ${from} on; the position of this consumer was ${position}`;
     });
     super({

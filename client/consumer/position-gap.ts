@@ -13,6 +13,8 @@ export interface PositionGap extends TopicPartitionInput {
   readonly offset: number;
   /** Where it goes on. */
   readonly nextOffset: number;
+  /** With `diverged`: the copy has aborted transactions that were read from this offset on. The position may be unchanged. */
+  readonly abortedFrom?: number | undefined;
 }
 
 /** A partition in which a consumer has moved on from a topic to its copy. */

@@ -46,3 +46,15 @@ test("without a reset, it waits until the program has sought", () => {
   assigned.seek(20);
   expect([isPendingOn(copy), assigned.position]).toEqual([false, 20]);
 });
+
+test("one that has read what the copy has aborted is told, and stays where it is", () => {
+  const aborting = { id: "b", ancestors: [{ id: "a", ends: [10], stableEnds: [6] }] };
+  const { assigned, isPendingOn, onGap } = consumerAt(9);
+  expect([isPendingOn(aborting), assigned.position]).toEqual([false, 9]);
+  expect(onGap.mock.calls).toMatchObject([[{ reason: "diverged", offset: 9, nextOffset: 9, abortedFrom: 6 }]]);
+  const strict = consumerAt(9, null);
+  expect(strict.isPendingOn(aborting)).toBe(true);
+  expect(strict.fail.mock.calls[0]![0].message).toContain("differs from offset 6");
+  strict.assigned.seek(9);
+  expect(strict.isPendingOn(aborting)).toBe(false);
+});

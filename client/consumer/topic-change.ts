@@ -1,7 +1,7 @@
 // Decides where a consumer continues when a topic's name has come to stand for another id. A topic that was created
 // again is read from its beginning. A standby's or a restored copy is the same log up to where the histories part.
 import { uuidZero } from "@blumfeld/core/base";
-import { continuedOffset } from "@blumfeld/core/model";
+import { continuedOffset, type Divergence, divergenceOf } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
@@ -35,7 +35,8 @@ export class TopicChange {
     }
     // The program first gets the records that were fetched from the former topic.
     if (assigned.hasData) return true;
-    if (continued !== null && continued < offset && !this.#moveBack(assigned, continued)) return true;
+    const divergence = topicId === null ? null : divergenceOf({ topicId, partition, offset }, present);
+    if (divergence !== null && !this.#moveBack(assigned, divergence)) return true;
     assigned.deletedTopicId = topicId;
     assigned.topicId = present.id;
     assigned.divergedGeneration = null;
@@ -48,17 +49,18 @@ export class TopicChange {
   }
 
   /** For a position that is ahead of the copy. Returns false until the program has sought, if it has to decide. */
-  #moveBack(assigned: AssignedPartition, nextOffset: number): boolean {
+  #moveBack(assigned: AssignedPartition, divergence: Divergence): boolean {
+    const { abortedFrom, nextOffset } = divergence;
     const { generation, key, partition, position, topic } = assigned;
     if (this.#host.resetTarget(topic) === null) {
       // The error is raised only once, because a second one would still be due after the program has sought.
       if (assigned.divergedGeneration !== null) return assigned.divergedGeneration !== generation;
       assigned.divergedGeneration = generation;
-      const truncation = { topic, partition, position, divergentOffset: nextOffset, leaderEpoch: -1 };
+      const truncation = { topic, partition, position, divergentOffset: nextOffset, abortedFrom, leaderEpoch: -1 };
       this.#host.fail(new LogTruncatedError([truncation], "copy"));
       return false;
     }
-    const gap = { topic, partition, reason: "diverged", offset: position, nextOffset } as const;
+    const gap = { topic, partition, reason: "diverged", ...divergence } as const;
     this.#cluster.context.logger.warn(gap, `${key} was replaced by a copy that lacks the last records that were read`);
     this.#host.freed(assigned.truncate(nextOffset, -1));
     this.#tell("onGap", () => this.#listeners.onGap?.(gap));

@@ -1,5 +1,6 @@
 // How a copy stores its ancestors: in a topic setting such as `PARENT_ID:120,80;GRANDPARENT_ID:100,80`, whose numbers
-// are the offsets at which the histories of the partitions part.
+// are the offsets at which the histories of the partitions part. In `120/110`, the copy has aborted transactions
+// from offset 110 on.
 import { followsSetting, promotedEpochSetting } from "./copied-log.ts";
 import { type LogAncestor, sharedEndOf } from "./log-identity.ts";
 
@@ -12,24 +13,35 @@ export const ancestorsCharsMax = 32_700;
 export function parseAncestors(text: string): LogAncestor[] | null {
   const ancestors: LogAncestor[] = [];
   for (const entry of text === "" ? [] : text.split(";")) {
-    const [, id, ends] = /^([\w-]+)(?::(\d+(?:,\d+)*))?$/.exec(entry) ?? [];
+    const [, id, offsets] = /^([\w-]+)(?::(\d+(?:\/\d+)?(?:,\d+(?:\/\d+)?)*))?$/.exec(entry) ?? [];
     if (id === undefined) return null;
-    ancestors.push({ id, ends: ends?.split(",").map(Number) ?? null });
+    const pairs = offsets?.split(",").map((pair) => pair.split("/").map(Number));
+    const stableEnds = pairs?.some((pair) => pair.length > 1) && pairs.map((pair) => pair.at(-1)!);
+    ancestors.push({ id, ends: pairs?.map(([end]) => end!) ?? null, ...(stableEnds && { stableEnds }) });
   }
   return ancestors;
 }
+
+const offsetsText = (ends: readonly number[], stableEnds: readonly number[]): string =>
+  ends.map((end, partition) => (stableEnds[partition]! < end ? `${end}/${stableEnds[partition]}` : end)).join();
 
 /**
  * Returns the setting of a copy that parts from its parent at `ends`. It shares no more than that with the parent's
  * own ancestors. The oldest ones are omitted if the text gets too long, and at last the parent's offsets.
  */
-export function ancestorsText(parentId: string, ends: readonly number[], older: readonly LogAncestor[]): string {
-  let text = `${parentId}:${ends.join()}`;
+export function ancestorsText(
+  parentId: string,
+  ends: readonly number[],
+  older: readonly LogAncestor[],
+  stableEnds: readonly number[] = ends,
+): string {
+  let text = `${parentId}:${offsetsText(ends, stableEnds)}`;
   if (text.length > ancestorsCharsMax) return parentId;
   // After a fail-back the parent is also an older ancestor, with offsets that are outdated now.
   for (const ancestor of older.filter(({ id }) => id !== parentId)) {
     const shared = ends.map((end, partition) => Math.min(end, sharedEndOf(ancestor, partition)));
-    const longer = `${text};${ancestor.id}:${shared.join()}`;
+    const stable = stableEnds.map((end, partition) => Math.min(end, ancestor.stableEnds?.[partition] ?? end));
+    const longer = `${text};${ancestor.id}:${offsetsText(shared, stable)}`;
     if (longer.length > ancestorsCharsMax) break;
     text = longer;
   }

@@ -8,7 +8,14 @@ import {
   parseAncestors,
   shownAncestors,
 } from "./log-ancestors.ts";
-import { commitMetadataOf, compareLog, continuedOffset, isAnotherLog, topicIdOfCommit } from "./log-identity.ts";
+import {
+  commitMetadataOf,
+  compareLog,
+  continuedOffset,
+  divergenceOf,
+  isAnotherLog,
+  topicIdOfCommit,
+} from "./log-identity.ts";
 
 const copy = { id: "c", ...ancestorsProperty("followed;b:20,5;a:10,5;c:1,1") };
 
@@ -59,4 +66,23 @@ test.each([
   [{ "blumfeld.follows": "backup:a:1:2:3" }, "a:1"],
 ])("a topic with %j shows %j", (settings, shown) => {
   expect(shownAncestors(new Map(Object.entries({ "blumfeld.ancestors": "a:1", ...settings })))).toBe(shown);
+});
+
+test.each([
+  ["a", 0, 6, null],
+  ["a", 0, 7, { nextOffset: 7, abortedFrom: 6 }],
+  ["a", 0, 11, { nextOffset: 10, abortedFrom: 6 }],
+  ["a", 1, 5, null],
+  ["a", 1, 6, { nextOffset: 5 }],
+  ["a", 2, 1, { nextOffset: 0 }],
+  ["b", 0, 7, null],
+  ["x", 0, 7, null],
+])("a reader of %s, partition %i, at offset %i has the divergence %j", (topicId, partition, offset, wanted) => {
+  const topic = { id: "b", ...ancestorsProperty("a:10/6,5;b:1,1") };
+  expect(divergenceOf({ topicId, partition, offset }, topic)).toEqual(wanted && { offset, ...wanted });
+});
+
+test("aborted transactions count for older ancestors too", () => {
+  const older = parseAncestors("a:20/10,20/15,20")!;
+  expect(ancestorsText("b", [30, 30, 30], older, [30, 12, 25])).toBe("b:30,30/12,30/25;a:20/10,20/12,20");
 });

@@ -7,6 +7,8 @@ export interface LogAncestor {
   readonly id: string;
   /** For each partition, the offset at which the two histories part. Null: they are not known to have parted. */
   readonly ends: readonly number[] | null;
+  /** For each partition, where the first transaction begins that the copy has aborted, or else its end. Absent if there is none. */
+  readonly stableEnds?: readonly number[];
 }
 
 export interface LogIdentity {
@@ -53,6 +55,26 @@ export function continuedOffset(position: StoredLog & { readonly offset: number 
   return comparison.kind === "same" ? position.offset : null;
 }
 
+/** Says that a reader has got records which a copy lacks, or has only as aborted ones. */
+export interface Divergence {
+  readonly offset: number;
+  /** Where the reader continues. Aborted records do not move it back, because those between them are still valid. */
+  readonly nextOffset: number;
+  /** Set if the copy has aborted transactions between this offset and `nextOffset`. */
+  readonly abortedFrom?: number | undefined;
+}
+
+/** Returns null if the topic has all that was read up to a position in its ancestor, or has no such ancestor. */
+export function divergenceOf(position: StoredLog & { readonly offset: number }, topic: LogIdentity): Divergence | null {
+  const { offset, partition, topicId } = position;
+  const ancestor = topic.ancestors?.find(({ id }) => id === topicId);
+  if (ancestor === undefined || topicId === topic.id) return null;
+  const nextOffset = Math.min(offset, sharedEndOf(ancestor, partition));
+  const abortedFrom = ancestor.stableEnds?.[partition] ?? nextOffset;
+  if (abortedFrom < nextOffset) return { offset, nextOffset, abortedFrom };
+  return nextOffset < offset ? { offset, nextOffset } : null;
+}
+
 const commitPrefix = "topic-id=";
 
 /** The metadata with which a committed offset names its topic's id. */
@@ -61,3 +83,11 @@ export const commitMetadataOf = (topicId: string): string => (isUnknown(topicId)
 /** The reverse of `commitMetadataOf`. Returns an empty string for any other metadata. */
 export const topicIdOfCommit = (metadata: string | null | undefined): string =>
   metadata?.startsWith(commitPrefix) ? metadata.slice(commitPrefix.length) : "";
+
+/** What has become of a partition, as a clause for messages. */
+export function divergenceText({ abortedFrom, nextOffset, offset }: Divergence): string {
+  const aborted = `aborted transactions between offset ${abortedFrom} and offset ${nextOffset}`;
+  const kept = `kept it only up to offset ${nextOffset}`;
+  const ifAborted = nextOffset < offset ? `${aborted}, and has ${kept}` : aborted;
+  return `a forced switch or a restore has ${abortedFrom === undefined ? kept : ifAborted}`;
+}

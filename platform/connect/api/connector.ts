@@ -224,10 +224,17 @@ export interface SinkWorker {
   /** A topic that was deleted and created again has another id. A topic that does not exist is missing. */
   describeTopics(names: readonly string[]): Promise<ReadonlyMap<string, LogIdentity & { partitionCount: number }>>;
   /**
-   * Says that the sink has the records before `offset`, but the topic is a copy that has them only up to `nextOffset`.
+   * Says that the sink has the records before `offset`, but the topic is a copy that has them only up to `nextOffset`,
+   * or has aborted transactions from `abortedFrom` on.
    * The worker raises a notice, and passes no more records on until it is dismissed. The task itself seeks.
    */
-  onDiverged?(gap: TopicPartition & { readonly offset: number; readonly nextOffset: number }): void;
+  onDiverged?(
+    gap: TopicPartition & {
+      readonly offset: number;
+      readonly nextOffset: number;
+      readonly abortedFrom?: number | undefined;
+    },
+  ): void;
   /** The offsets of the connector's consumer group, in the order of the partitions; null where it has none. */
   committed(partitions: readonly TopicPartition[]): Promise<readonly (number | null)[]>;
   /** For each partition, whether it has records that `put` has not got. A sink that merges them waits for these. */

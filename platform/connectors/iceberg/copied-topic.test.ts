@@ -3,11 +3,17 @@ import { parseAncestors } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
 import { SinkLab } from "./test-support/sink-lab.ts";
 
-async function runOn(lab: SinkLab, topicId: string, ancestors: string, ids: readonly number[]): Promise<void> {
+async function runOn(
+  lab: SinkLab,
+  topicId: string,
+  ancestors: string,
+  ids: readonly number[],
+  config = {},
+): Promise<void> {
   lab.topicId = topicId;
   lab.ancestors = parseAncestors(ancestors)!;
   lab.produceIds(ids);
-  const worker = await lab.start();
+  const worker = await lab.start(config);
   await worker.catchUp();
   await worker.stop();
 }
@@ -34,4 +40,29 @@ test("a table that is ahead of the copy says so, and skips none of the copy's ow
   await runOn(lab, "b", "a:1", [5]);
   expect(await lab.ids()).toEqual([1, 2, 3, 4, 5]);
   expect(lab.divergences).toMatchObject([{ partition: 0, offset: 3, nextOffset: 1 }]);
+});
+
+test("a table that has records which the copy has aborted says so, and takes none twice", async () => {
+  const lab = new SinkLab();
+  await runOn(lab, "a", "", [1, 2, 3]);
+  await runOn(lab, "b", "a:3/1", [4]);
+  await runOn(lab, "b", "a:3/1", []);
+  expect(await lab.ids()).toEqual([1, 2, 3, 4]);
+  expect(lab.divergences).toMatchObject([{ offset: 3, nextOffset: 3, abortedFrom: 1 }]);
+});
+
+test("a table that gets none of the copy's records does not report its divergence again", async () => {
+  const lab = new SinkLab();
+  const routed = {
+    "iceberg.tables": "a.x,a.y",
+    "iceberg.tables.route-field": "id",
+    "iceberg.table.a.x.route-regex": "1|3",
+    "iceberg.table.a.y.route-regex": "2",
+  };
+  await runOn(lab, "a", "", [1, 2], routed);
+  lab.records.length = 1;
+  await runOn(lab, "b", "a:1", [3], routed);
+  expect(lab.divergences.splice(0)).toHaveLength(2);
+  await runOn(lab, "b", "a:1", [], routed);
+  expect(lab.divergences).toEqual([]);
 });

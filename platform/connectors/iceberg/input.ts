@@ -1,7 +1,6 @@
 // The partitions that a task of the sink reads, and how their offsets move.
 
-import { assert } from "@blumfeld/core/base";
-import { continuedOffset, isAnotherLog, type LogIdentity, type StoredLog } from "@blumfeld/core/model";
+import { type Divergence, divergenceOf, isAnotherLog, type LogIdentity, type StoredLog } from "@blumfeld/core/model";
 import type { Offsets } from "@blumfeld/iceberg";
 
 /** A partition that the task reads. */
@@ -74,6 +73,7 @@ export function isOfRecreatedTopic(
 export interface TablePosition {
   readonly offset: number;
   readonly nextOffset: number;
+  readonly divergence: Divergence | null;
 }
 
 /** A table's positions in an input and in its ancestors. The furthest comes first: after a fail-back, that is not its own. */
@@ -82,9 +82,8 @@ export function positionsIn(offsets: Offsets, { ancestors = [], name }: NamedInp
   const positions = [{ id }, ...ancestors].flatMap(({ id: topicId }) => {
     const offset = offsets.get(inputName(topic, topicId, partition));
     if (offset === undefined) return [];
-    const nextOffset = continuedOffset({ topicId, partition, offset }, { id, ancestors });
-    assert(nextOffset !== null, "a topic is the same log as its ancestors");
-    return { offset, nextOffset };
+    const divergence = divergenceOf({ topicId, partition, offset }, { id, ancestors });
+    return { offset, nextOffset: divergence?.nextOffset ?? offset, divergence };
   });
   return positions.sort((one, other) => other.nextOffset - one.nextOffset || other.offset - one.offset);
 }

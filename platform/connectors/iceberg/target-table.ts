@@ -63,8 +63,7 @@ export class TargetTable {
     let offset = this.#nextOffsets.get(name);
     if (offset !== undefined) return offset;
     const [position] = positionsIn(this.offsets, input);
-    if (position !== undefined && position.offset > position.nextOffset)
-      this.#context.worker?.onDiverged?.({ topic, partition, ...position });
+    if (position?.divergence) this.#context.worker?.onDiverged?.({ topic, partition, ...position.divergence });
     offset = position?.nextOffset ?? null;
     this.#nextOffsets.set(name, offset);
     return offset;
@@ -151,7 +150,13 @@ export class TargetTable {
     // An input is omitted if the table has no offset for it yet and nothing was read from it.
     const ranges = this.#offsetRanges(inputs).filter(({ end, expected, start }) => expected !== null || end > start);
     const isAhead = ranges.some(({ end, input }) => end !== this.#nextOffsets.get(input));
-    const isDue = isAhead && (this.isTouched || isOnlyTable || nowMs - this.#committedMs >= hourMs);
+    // Until the table has an offset of the copy, each restart would report its divergence and stop the sink again.
+    const leavesDivergence = (input: Input): boolean => {
+      const divergence = positionsIn(this.offsets, input)[0]?.divergence ?? null;
+      return divergence !== null && (input.position ?? 0) > divergence.nextOffset;
+    };
+    const isOld = nowMs - this.#committedMs >= hourMs;
+    const isDue = isAhead && (this.isTouched || isOnlyTable || isOld || inputs.some(leavesDivergence));
     await this.announce();
     if (this.sink.writer !== null && !this.sink.isHalted && (isDue || isForced)) {
       const marks = Object.fromEntries([...this.#followed].map(([topic, followed]) => [topic, followed.marks]));

@@ -6,7 +6,10 @@ import { ConsumerWatch } from "./consumer-watch.ts";
 import { NoticeStore } from "./notice-store.ts";
 
 const place = { topic: "events", partition: 0 };
-const ancestors = [{ id: "original", ends: [10] }];
+const ancestors = [
+  { id: "original", ends: [10] },
+  { id: "forced", ends: [10], stableEnds: [6] },
+];
 const consumerOf = (id: string) =>
   ({
     assignment: () => [place],
@@ -70,4 +73,16 @@ test("a sink with offsets of its own gets the notice once, also beyond the limit
     expect(await settle(watch, "copy", 10)).toMatchObject({ isStopped, rewinds: [] });
     await store.dismiss("out", null);
   }
+});
+
+test("a reader that has read what the copy has aborted waits once, and does not move back", async () => {
+  const { settle, start, store } = reader();
+  await start("forced", 9);
+  expect(await start("copy", 9)).toMatchObject({ isStopped: true, rewinds: [] });
+  const text = expect.stringContaining("has aborted transactions between offset 6 and offset 9. ");
+  expect(await store.dismiss("out", null)).toMatchObject([{ text, offsets: { ranges: [[6, 8]] } }]);
+  const { watch } = await start("copy", 9);
+  watch.onDiverged({ ...place, offset: 8, nextOffset: 8, abortedFrom: 6 });
+  await settle(watch, "copy", 9);
+  expect(await start("copy", 9)).toMatchObject({ isStopped: false, rewinds: [] });
 });

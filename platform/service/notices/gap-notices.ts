@@ -1,7 +1,7 @@
 // The notices about gaps in the input of a sink, a mirror, a SQL job or a query. Each partition has its own, so that
 // tasks on different workers never overwrite each other's.
 import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
-import { gapRangesText, withGapRange } from "@blumfeld/core/model";
+import { divergenceText, gapRangesText, withGapRange } from "@blumfeld/core/model";
 import type { Notice, NoticeBoard, NoticeInit } from "./notice.ts";
 
 const nextStep = "Write them to the topic again if their source still has them, and then dismiss this notice.";
@@ -64,9 +64,9 @@ function divergedNotice(gap: PositionGap, reader: GapReader): NoticeInit {
   const { continuation = "Reading has stopped, and continues there when you dismiss this notice." } = reader;
   const text =
     `The results have records that their input has lost: ${placeText(gap)} ${readText(gap, reader)}, ` +
-    `but a forced switch or a restore has kept it only up to offset ${nextOffset}. ${continuation} ` +
+    `but ${divergenceText(gap)}. ${continuation} ` +
     "If the lost records are written again, the results have them twice.";
-  const offsets = { topic, partition, ranges: [[nextOffset, offset - 1] as const], hasMore: false };
+  const offsets = { topic, partition, ranges: [[gap.abortedFrom ?? nextOffset, offset - 1] as const], hasMore: false };
   return { subject: divergedSubject(gap), kind: "missing", text, offsets };
 }
 

@@ -6,6 +6,7 @@ import type { PositionGap, TopicPartitionInput } from "@blumfeld/client";
 import {
   compareLog,
   continuedOffset,
+  divergenceOf,
   isAnotherLog,
   type LogIdentity,
   needsNewDate,
@@ -245,29 +246,29 @@ export class InputLedger {
 
   /** Returns the mark for a copy that has the marked topic's records up to `sharedEnd`. */
   async #inherited(mark: InputMark, input: OpenedInput, sharedEnd: number): Promise<InputMark> {
-    const { partition, topic } = input;
+    const { ancestors, partition, topic, topicId: id } = input;
     // A reader whose marks lag may have moved to the copy while it ran, and then has an offset of the copy.
     const own = this.#reader.isPositionOld ? null : input.offset;
     const offset = Math.max(mark.offset, rewound(mark, own ?? 0));
     // The copy may have records where its ancestor had none.
     const kept = mark.empty !== null && mark.empty[1] > sharedEnd ? { ...mark, empty: null } : mark;
-    if (offset <= sharedEnd) return kept;
-    return this.#diverged(
-      { ...kept, lost: undefined },
-      { topic, partition, reason: "diverged", offset, nextOffset: sharedEnd },
-    );
+    const divergence = divergenceOf({ topicId: mark.topicId, partition, offset }, { id, ancestors });
+    if (divergence === null) return kept;
+    return this.#diverged({ ...kept, lost: undefined }, { topic, partition, reason: "diverged", ...divergence });
   }
 
   /** Raises the notice unless the mark shows that this was done, so that a dismissed one does not return. */
   async #diverged(mark: InputMark, gap: PositionGap): Promise<InputMark> {
-    const { nextOffset, offset } = gap;
-    const known = mark.lost?.[0] === nextOffset ? mark.lost : null;
+    const { abortedFrom, nextOffset, offset } = gap;
+    const { lost } = mark;
+    // A reader's mark and its tables may stand at different offsets among the same aborted records.
+    const known = lost !== undefined && (lost[0] === nextOffset || lost[0] > (abortedFrom ?? Infinity)) ? lost : null;
     if (known === null) await raiseGap(this.#board, gap, this.#reader);
     return {
       ...mark,
       start: Math.min(mark.start, nextOffset),
       offset: Math.min(mark.offset, nextOffset),
-      lost: [nextOffset, Math.max(offset, known?.[1] ?? 0)],
+      lost: [Math.max(nextOffset, known?.[0] ?? 0), Math.max(offset, known?.[1] ?? 0)],
     };
   }
 

@@ -106,6 +106,7 @@ export class MomentScan {
       producerId,
       epoch,
       partition: name,
+      firstOffset: batch.baseOffset,
       firstCheckpoint: checkpointIndex,
       firstMs: maxTimestamp,
       lastMs: maxTimestamp,

@@ -30,6 +30,8 @@ import { cutTransactions, type TransactionPart } from "./transaction-cut.ts";
 export interface PlannedPartition {
   readonly startOffset: number;
   readonly endOffset: number;
+  /** Where the first transaction begins that the restore aborts, or else `endOffset`. */
+  readonly stableEnd: number;
   /** The offsets of commit markers that become abort markers. */
   readonly abortedOffsets: ReadonlySet<number>;
 }
@@ -97,8 +99,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const isSteady = (producerId: number, first: number, last: number): boolean =>
     checkpoints.slice(first, last + 1).some(({ steadyProducers }) => steadyProducers.includes(producerId));
   const cut = cutTransactions(scan.parts, isSteady);
-  const committedButLeftOut = cut.leftOut.filter(({ commit }) => commit !== null);
-  const aborted = groupBy(committedButLeftOut, ({ partition }) => partition);
+  const aborted = groupBy(cut.leftOut, ({ partition }) => partition);
   const topics = candidates.flatMap((topic) => plannedTopic(topic, before, after, scan, aborted, checkpointIndex < 0));
   requireTopics(request.topics, topics, atMs);
   // A transaction that is left out may have committed offsets too, so the groups come from a checkpoint before it.
@@ -238,7 +239,7 @@ async function scanMoment(
 /**
  * Returns a list of one topic, with the range of offsets to restore in each partition. The list is empty if the topic
  * is not known to have existed at the moment. `scan` tells where each partition ends between the two checkpoints (-1 if
- * it got nothing there), and `aborted` has, by partition, the parts whose commit markers become abort markers.
+ * it got nothing there), and `aborted` has, by partition, the parts that are restored as aborted.
  */
 function plannedTopic(
   topic: BackupTopic,
@@ -256,10 +257,12 @@ function plannedTopic(
       const atLastCheckpoint = before.partitions.get(key);
       const startOffset = (atLastCheckpoint ?? after.partitions.get(key))?.startOffset ?? 0;
       const endOffset = Math.max(atLastCheckpoint?.endOffset ?? startOffset, scan.endOf(key));
+      const parts = aborted.get(key) ?? [];
       return {
         startOffset,
         endOffset,
-        abortedOffsets: new Set(aborted.get(key)?.map(({ commit }) => commit?.offset ?? -1)),
+        stableEnd: parts.reduce((lowest, { firstOffset }) => Math.min(lowest, firstOffset), endOffset),
+        abortedOffsets: new Set(parts.flatMap(({ commit }) => commit?.offset ?? [])),
       };
     },
   );

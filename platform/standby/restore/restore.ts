@@ -172,7 +172,8 @@ async function hasAncestorsSetting({ admin }: Cluster, { topics }: RestorePlan):
 
 function ancestorsOf({ ancestors = [], partitions, topicId }: PlannedTopic): string {
   const ends = partitions.map(({ endOffset }) => endOffset);
-  return ancestorsText(topicId, ends, ancestors);
+  const stableEnds = partitions.map(({ stableEnd }) => stableEnd);
+  return ancestorsText(topicId, ends, ancestors, stableEnds);
 }
 
 /**

@@ -16,7 +16,7 @@ function part(partition: string, firstMs: number, markerMs: number | null, marke
           isDue: markerMs <= momentMs,
           isSettled: false,
         };
-  return { producerId: 1, epoch: 0, partition, firstCheckpoint: 0, firstMs, lastMs: firstMs, commit };
+  return { producerId: 1, epoch: 0, partition, firstOffset: 0, firstCheckpoint: 0, firstMs, lastMs: firstMs, commit };
 }
 
 const takenOf = (parts: readonly TransactionPart[], isSteady = false): (number | undefined)[] =>

@@ -11,6 +11,7 @@ export interface TransactionPart {
   /** The producer epoch of its records. */
   readonly epoch: number;
   readonly partition: string;
+  readonly firstOffset: number;
   /** The index of the first checkpoint that has its first batch. */
   readonly firstCheckpoint: number;
   /** The latest timestamps of its first and its last batch, by the producer's clock. */

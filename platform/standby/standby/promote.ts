@@ -241,9 +241,9 @@ async function finishPromotion(
 /** The values of `blumfeld.ancestors` for promoted topics. Brokers that show no ancestors do not have the setting. */
 function ancestorsAfter(target: Cluster, promotions: ReadonlyMap<string, Promotion>): Map<string, string> {
   const texts = new Map<string, string>();
-  for (const [name, { ends, sourceTopicId }] of promotions) {
+  for (const [name, { ends, sourceTopicId, stableEnds }] of promotions) {
     const older = target.topics.get(name)?.ancestors;
-    if (older !== undefined) texts.set(name, ancestorsText(sourceTopicId, ends, older));
+    if (older !== undefined) texts.set(name, ancestorsText(sourceTopicId, ends, older, stableEnds));
   }
   return texts;
 }

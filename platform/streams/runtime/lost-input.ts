@@ -39,14 +39,15 @@ export class LostInput {
   async skip(error: unknown, signal: AbortSignal): Promise<void> {
     const { applicationId, consumer, onGap } = this.#options;
     if (error instanceof LogTruncatedError) {
-      for (const { divergentOffset, position, ...input } of error.truncations) {
+      for (const { abortedFrom, divergentOffset, position, ...input } of error.truncations) {
         const gap = {
           topic: input.topic,
           partition: input.partition,
           offset: position,
           nextOffset: divergentOffset ?? 0,
         };
-        if (error.lostIn === "copy") await acceptDivergence({ applicationId, lostInputHandler: onGap }, gap);
+        if (error.lostIn === "copy")
+          await acceptDivergence({ applicationId, lostInputHandler: onGap }, { ...gap, abortedFrom });
         else {
           this.#report(input, `the log of ${placeOf(input)} has lost records before offset ${position} in an election`);
           await onGap?.({ ...gap, reason: "beyondEnd" });

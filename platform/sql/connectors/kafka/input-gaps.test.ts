@@ -14,7 +14,16 @@ const deleted = (offset: number, nextOffset: number): PositionGap => ({
 
 const consumerAt = (offset: number, id = "one") =>
   ({
-    topicInfo: () => ({ id, ancestors: id === "copy" ? [{ id: "one", ends: [10] }] : [] }),
+    topicInfo: () => ({
+      id,
+      ancestors:
+        id === "copy"
+          ? [
+              { id: "one", ends: [10] },
+              { id: "forced", ends: [10], stableEnds: [6] },
+            ]
+          : [],
+    }),
     positions: () => [{ ...place, offset }],
     beginningOffsets: async () => [{ ...place, offset: 3 }],
   }) as unknown as Consumer;
@@ -83,4 +92,10 @@ test("a running job takes the id of the copy to which its consumer has moved", a
   gaps.onCopy({ ...place, topicId: "copy" });
   await gaps.settled();
   expect([await gaps.resumeAt(consumerAt(0, "copy"), place, 20), events]).toEqual([20, []]);
+});
+
+test("a job that has read what the copy has aborted gets the notice", async () => {
+  const { events, gaps } = watched();
+  await gaps.resumeAt(consumerAt(0, "forced"), place, 0);
+  expect([await gaps.resumeAt(consumerAt(0, "copy"), place, 9), events]).toEqual([9, ["diverged 9 to 9", "at 9"]]);
 });

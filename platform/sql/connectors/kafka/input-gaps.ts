@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { Consumer, CopiedPartition, PositionGap, TopicPartitionInput } from "@blumfeld/client";
 import { OneAtATimeUntilFailure, unlessAborted, uuidZero } from "@blumfeld/core/base";
-import { continuedOffset, type LogIdentity } from "@blumfeld/core/model";
+import { divergenceOf, isAnotherLog, type LogIdentity } from "@blumfeld/core/model";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { splitName } from "./split-places.ts";
 
@@ -67,14 +67,14 @@ export class InputGaps {
     const topic = consumer.topicInfo(place.topic);
     if (topic === null || topic.id === uuidZero) return offset;
     const stored = { topicId: idWithHash(notes?.get(`topic/${split}`) ?? null, topic), partition: place.partition };
-    const nextOffset = continuedOffset({ ...stored, offset }, topic);
-    if (nextOffset === offset) {
+    const divergence = divergenceOf({ ...stored, offset }, topic);
+    if (divergence !== null) {
+      await this.#pass(consumer, { ...place, reason: "diverged", ...divergence });
+      return divergence.nextOffset;
+    }
+    if (!isAnotherLog(stored.topicId, topic)) {
       notes?.set(`topic/${split}`, hashOf(topic.id));
       return offset;
-    }
-    if (nextOffset !== null) {
-      await this.#pass(consumer, { ...place, reason: "diverged", offset, nextOffset });
-      return nextOffset;
     }
     const [first] = await consumer.beginningOffsets([place]);
     await this.#pass(consumer, { ...place, reason: "recreated", offset, nextOffset: first!.offset });
