@@ -128,3 +128,9 @@ test.each([
     expect(warn.mock.calls).toMatchObject([[{ isAlert: true }, expect.stringContaining(text)]]);
   },
 );
+
+test("an application that has processed what the copy has aborted fails too, or stays at its offset", async () => {
+  await replaceByCopy(cluster.admin(), "in", "9/4");
+  await expect((await run(0)).inherited(input, null)).rejects.toThrow("aborted transactions between offset 4 and");
+  expect(await (await run(0, { lostInputHandler() {} })).inherited(input, null)).toEqual(committed);
+});

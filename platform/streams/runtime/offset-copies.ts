@@ -11,6 +11,7 @@ import type {
 import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
 import {
   compareLog,
+  divergenceOf,
   isAnotherLog,
   type LogIdentity,
   mayHaveExpired,
@@ -102,9 +103,10 @@ export class OffsetCopies {
     const { metadata, offset, topicId } = copy;
     const log = compareLog({ topicId, partition: input.partition }, this.#logOf(input.topic));
     if (log.kind !== "sameUpTo") return null;
-    if (offset <= log.offset) return offset > (committed?.offset ?? -1) ? { ...input, offset, metadata } : null;
-    await acceptDivergence(this.#options, { ...input, offset, nextOffset: log.offset });
-    return { ...input, offset: log.offset, metadata };
+    const divergence = divergenceOf({ topicId, partition: input.partition, offset }, this.#logOf(input.topic));
+    if (divergence === null) return offset > (committed?.offset ?? -1) ? { ...input, offset, metadata } : null;
+    await acceptDivergence(this.#options, { ...input, ...divergence });
+    return { ...input, offset: divergence.nextOffset, metadata };
   }
 
   /**
