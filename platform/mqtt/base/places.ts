@@ -17,6 +17,8 @@ export class Places {
   readonly all: Place[] = [];
   /** Returns what the gateway knows of a topic. The feed sets this. */
   logOf: (topic: string) => LogIdentity | null = () => null;
+  /** For each partition, the id of the topic that its positions belong to. The metadata may already name a newer one. */
+  readonly readIds: string[] = [];
   readonly #byTopic = new Map<string, number[]>();
 
   /**
@@ -33,13 +35,22 @@ export class Places {
     if (known !== undefined) return known;
     numbers[partition] = this.all.length;
     this.all.push({ topic, partition });
+    this.readIds.push(this.logOf(topic)?.id ?? "");
     return numbers[partition]!;
+  }
+
+  /** Where a position of the topic that the feed reads continues in the topic that has its name now. */
+  continued(place: number, offset: number, topicId: string = this.readIds[place]!): number {
+    const { partition, topic } = this.all[place]!;
+    return continuedOffset({ topicId, partition, offset }, this.logOf(topic) ?? { id: "" }) ?? 0;
   }
 
   stored(positions: Float64Array): StoredPositions {
     const stored: Record<string, number[]> = {};
     for (const [topic, numbers] of this.#byTopic) {
-      stored[topic] = Array.from(numbers, (number) => positions[number] ?? 0);
+      stored[topic] = Array.from(numbers, (number) =>
+        number === undefined ? 0 : this.continued(number, positions[number] ?? 0),
+      );
       const log = this.logOf(topic);
       if (log !== null) stored[`${topic}/${log.id}`] = [];
     }
@@ -53,13 +64,14 @@ export class Places {
         .filter((key) => key.includes("/"))
         .map((key) => key.split("/") as [string, string]),
     );
-    const continued = (topic: string, partition: number, offset: number): number =>
-      continuedOffset({ topicId: topicIds.get(topic) ?? "", partition, offset }, this.logOf(topic) ?? { id: "" }) ?? 0;
     // A Kafka topic to which the gateway's rules no longer map any MQTT topic is not read. But a partition that this gateway has not found yet will be read.
     const known = Object.entries(stored)
       .filter(([topic]) => this.#byTopic.has(topic))
       .flatMap(([topic, offsets]) =>
-        offsets.map((offset, partition) => [this.numberOf(topic, partition), continued(topic, partition, offset)]),
+        offsets.map((offset, partition) => {
+          const place = this.numberOf(topic, partition);
+          return [place, this.continued(place, offset, topicIds.get(topic) ?? "")];
+        }),
       );
     const positions = new Float64Array(this.all.length);
     for (const [number, offset] of known) positions[number!] = offset!;

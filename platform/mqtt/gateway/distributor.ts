@@ -73,7 +73,7 @@ export class Distributor {
       this.head = copyOf(this.head, this.#parts.places.all.length);
       this.#recent.grow(this.head.length);
     }
-    if (batch.nextOffset <= this.head[place]!) this.#rewind(batch);
+    if (batch.nextOffset <= this.head[place]!) this.#rewindTo(batch);
     // No client has a subscription, so the records need neither be decoded nor kept.
     if (this.#parts.index.size === 0) {
       this.#recent.skip(batch);
@@ -162,14 +162,22 @@ export class Distributor {
     return name;
   }
 
-  /** Called with a batch whose offsets this gateway has read before: the topic was created again, or the partition was truncated. Its records are new ones. */
-  #rewind(batch: RecordBatch): void {
-    const { place } = batch;
+  /** Called with a batch whose offsets this gateway has read before: an election has truncated the partition. Its records are new ones. */
+  #rewindTo(batch: RecordBatch): void {
     const cursor = batch.cursor();
-    const offset = cursor.next() ? cursor.offset : batch.nextOffset;
-    this.#parts.logger.warn({ ...this.#parts.places.all[place], offset }, "a partition continues at an earlier offset");
-    this.head[place] = offset;
-    this.#recent.rewind(place, offset);
+    this.rewind(batch.place, cursor.next() ? cursor.offset : batch.nextOffset);
+  }
+
+  /** Called when a partition has other records than before from this offset on. */
+  rewind(place: number, offset: number): void {
+    if (offset < (this.head[place] ?? 0)) {
+      this.#parts.logger.warn(
+        { ...this.#parts.places.all[place], offset },
+        "a partition continues at an earlier offset",
+      );
+      this.head[place] = offset;
+      this.#recent.rewind(place, offset);
+    }
     this.#parts.onRewound(place, offset);
   }
 

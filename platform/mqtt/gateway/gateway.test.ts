@@ -262,3 +262,14 @@ test("a shared subscription delivers messages that are older than its member", (
   worker.exchange(ack(packetType.puback, packets[0]!.packetId));
   expect(isSettled).toBe(true);
 });
+
+test("after a rewind, records below the former head are delivered, and the head never moves forward", () => {
+  const cluster = started(1);
+  const [client] = PacketClient.open(cluster, "one", { clientId: "reader" });
+  client.exchange(subscribe(5, 1, { "a/#": 1 }));
+  const { distributor } = cluster.running.get("one")!.gateway;
+  distributor.head.fill(5);
+  for (const place of distributor.head.keys()) for (const offset of [0, 9]) distributor.rewind(place, offset);
+  expect(Math.max(...distributor.head)).toBe(0);
+  expect(payloads(client.exchange(publish(5, { topic: "a/b", payload: "x", qos: 1, packetId: 1 })))).toEqual(["x"]);
+});

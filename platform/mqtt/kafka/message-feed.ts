@@ -8,6 +8,7 @@ import { systemTimers } from "@blumfeld/host/process";
 import type { Places } from "../base/places.ts";
 import type { RecordBatch } from "../gateway/ports.ts";
 import { FeedPace } from "./feed-pace.ts";
+import { feedRewinds, type Rewind } from "./feed-rewinds.ts";
 
 export interface MessageFeedOptions {
   readonly client: ClientOptions;
@@ -31,6 +32,9 @@ export class MessageFeed {
   readonly #options: MessageFeedOptions;
   readonly #consumer: Consumer;
   #pace: FeedPace | null = null;
+  /** The rewinds that have come before `read` was called. */
+  readonly #earlyRewinds: Parameters<Rewind>[] = [];
+  #onRewind: Rewind = (...rewind) => void this.#earlyRewinds.push(rewind);
   readonly #stop = new AbortController();
   #timer: TimerHandle | null = null;
 
@@ -45,6 +49,7 @@ export class MessageFeed {
       isolationLevel: "read_committed",
       fetchBytesMax,
       bufferBytes: 2 * fetchBytesMax,
+      ...feedRewinds(options.places, (place, offset) => this.#onRewind(place, offset)),
     });
   }
 
@@ -62,7 +67,9 @@ export class MessageFeed {
   }
 
   /** Calls back with each batch until the feed is closed. While `hasSubscribers` returns false, batches may come a little later. */
-  read(onBatch: (batch: RecordBatch) => void, hasSubscribers: () => boolean): void {
+  read(onBatch: (batch: RecordBatch) => void, hasSubscribers: () => boolean, onRewind: Rewind): void {
+    this.#onRewind = onRewind;
+    for (const rewind of this.#earlyRewinds.splice(0)) onRewind(...rewind);
     const { clock, timers } = this.#options;
     this.#pace = new FeedPace({ clock, timers, consumer: this.#consumer, hasSubscribers });
     this.#watchPartitions();

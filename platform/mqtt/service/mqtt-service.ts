@@ -131,6 +131,7 @@ async function start(context: Context): Promise<StartedService> {
     feed.read(
       (batch) => gateway.distributor.onBatch(batch),
       () => gateway.index.size > 0,
+      (place, offset) => gateway.distributor.rewind(place, offset),
     );
     let isOpen = true;
     const tick = (): void => {
