@@ -25,7 +25,7 @@ test.each([
   [[ahead], null, 7],
   [[], null, Infinity],
   [[ahead, { name: "message.timestamp.type", value: "LogAppendTime" }], null, Infinity],
-  [[], { code: "TOPIC_AUTHORIZATION_FAILED", retriable: false }, 3_600_000],
+  [[], { code: "TOPIC_AUTHORIZATION_FAILED", retriable: false }, Infinity],
   [[], { code: "UNKNOWN_TOPIC_OR_PARTITION", retriable: true }, 3_600_000],
   [[], timeout, timeout],
 ])("the settings %j with the error %j give %j", async (entries, error, wanted) => {

@@ -3,7 +3,7 @@
 
 const aheadSetting = "message.timestamp.after.max.ms";
 const typeSetting = "message.timestamp.type";
-/** The default of Kafka 4, for a topic that does not exist yet or whose settings the user may not read. */
+/** The default of Kafka 4, for a topic that does not exist yet. */
 const aheadMsDefault = 3_600_000;
 /** Clocks that differ by less than this cost no request. */
 const skewMsMax = 1000;
@@ -27,8 +27,10 @@ export interface TopicSettingsAdmin {
 export async function topicAheadMsMax(admin: TopicSettingsAdmin, topic: string): Promise<number> {
   const keys = [aheadSetting, typeSetting];
   const { entries, error } = (await admin.describeConfigs([{ type: "topic", name: topic }], { keys }))[0]!;
-  if (error?.retriable && error.code !== "UNKNOWN_TOPIC_OR_PARTITION") throw error;
-  if (error !== null) return aheadMsDefault;
+  if (error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return aheadMsDefault;
+  if (error?.retriable) throw error;
+  // A guess could replace valid times. If the user may not read the limit, the brokers accept or refuse the record.
+  if (error !== null) return Infinity;
   const settingOf = (setting: string) => entries.find(({ name }) => name === setting)?.value;
   return settingOf(typeSetting) === "LogAppendTime" ? Infinity : Number(settingOf(aheadSetting) ?? Infinity);
 }
