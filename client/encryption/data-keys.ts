@@ -10,6 +10,8 @@ import type { KeyProvider } from "./key-provider.ts";
 
 /** How many unwrapped data keys are kept for reading. Beyond this, the one that was not used for the longest time is dropped. */
 const dataKeysReadMax = 1024;
+/** After this many probes in a row have worked, a failure is not put down to chance. */
+const probesMin = 3;
 
 /** What a record's headers say about its encryption: the id of the provider's key, and the data key wrapped with that key. */
 export interface KeyReference {
@@ -52,8 +54,10 @@ export class DataKeys {
   /** Unwrapped keys in the order of their last use; null: the provider does not have the key. */
   readonly #reading = new Map<string, Buffer | null>();
   #rotation = 0;
-  /** The data keys for which the provider has thrown. */
-  readonly #failed = new Set<string>();
+  /** The data keys for which the provider has thrown, with the number of probes in a row that have worked since. */
+  readonly #failed = new Map<string, number>();
+  /** A valid wrapped data key for each key of the provider. */
+  readonly #lastValid = new Map<string, Buffer>();
 
   constructor(provider: KeyProvider, ageMsMax: number, clock: Clock, random: Random) {
     this.#provider = provider;
@@ -98,33 +102,44 @@ export class DataKeys {
 
   /**
    * A key service throws in an outage, but also for a damaged data key, for which a reader must not wait forever. So a
-   * repeated failure is the record's if the provider answers for another key.
+   * failure is the record's if the same key of the provider has worked for another data key after several in a row.
    */
   async find(reference: KeyReference): Promise<void> {
-    const name = nameOf(reference);
-    const failureClass = this.#failed.has(name) && (await this.#isAnswering()) ? "record" : "unavailable";
-    try {
-      const key = await this.#asked(() => this.#provider.unwrap(reference.keyId, reference.wrapped), failureClass);
-      this.#failed.delete(name);
-      this.#remember(reference, key !== null && key.length === keyBytes ? key : null);
-    } catch (error) {
-      if (this.#failed.size >= dataKeysReadMax) this.#failed.clear();
-      this.#failed.add(name);
-      throw error;
-    }
+    const key = await this.#asked(
+      () => this.#provider.unwrap(reference.keyId, reference.wrapped),
+      () => this.#classOfFailure(reference),
+    );
+    this.#failed.delete(nameOf(reference));
+    this.#remember(reference, key !== null && key.length === keyBytes ? key : null);
   }
 
-  /** Tries a new data key, because a provider may have the known ones in a cache. */
-  async #isAnswering(): Promise<boolean> {
-    const provider = this.#provider;
+  /** The probe follows the failure, because before it, it could use up the quota of a provider that throttles. */
+  async #classOfFailure(reference: KeyReference): Promise<FailureClass> {
+    const name = nameOf(reference);
+    const before = this.#failed.get(name);
+    const count = before !== undefined && (await this.#isAnswering(reference.keyId)) ? before + 1 : 0;
+    if (this.#failed.size >= dataKeysReadMax) this.#failed.clear();
+    this.#failed.set(name, count);
+    return count >= probesMin ? "record" : "unavailable";
+  }
+
+  async #isAnswering(keyId: string): Promise<boolean> {
     try {
-      const keyId = await provider.currentKeyId();
-      const wrapped = await provider.wrap(keyId, this.#random.bytes(keyBytes));
-      await provider.unwrap(keyId, wrapped);
-      return true;
+      return (await this.#provider.unwrap(keyId, await this.#probeFor(keyId))) !== null;
     } catch {
       // The caller's own request reports the outage.
       return false;
+    }
+  }
+
+  /** Wraps a new data key, because a provider may have the known ones in a cache. One of those serves if it refuses. */
+  async #probeFor(keyId: string): Promise<Buffer> {
+    try {
+      return await this.#provider.wrap(keyId, this.#random.bytes(keyBytes));
+    } catch (error) {
+      const known = this.#lastValid.get(keyId);
+      if (known === undefined || failureClassOf(error) !== "configuration") throw error;
+      return known;
     }
   }
 
@@ -151,18 +166,21 @@ export class DataKeys {
   }
 
   #remember(reference: KeyReference, key: Buffer | null): void {
+    if (this.#lastValid.size >= dataKeysReadMax) this.#lastValid.clear();
+    // A view of the record's header would keep its whole batch in memory.
+    if (key !== null) this.#lastValid.set(reference.keyId, Buffer.from(reference.wrapped));
     this.#reading.set(nameOf(reference), key);
     if (this.#reading.size > dataKeysReadMax) this.#reading.delete(this.#reading.keys().next().value!);
   }
 
-  async #asked<Answer>(ask: () => Promise<Answer> | Answer, otherwise: FailureClass = "unavailable"): Promise<Answer> {
+  async #asked<Answer>(ask: () => Promise<Answer> | Answer, otherwise?: () => Promise<FailureClass>): Promise<Answer> {
     try {
       return await ask();
     } catch (error) {
       if (error instanceof KafkaError) throw error;
       const reason = thrownMessage(error);
       const failure = clientError("CLIENT_SERDE_FAILED", `the key provider failed: ${reason}`, error);
-      throw withFailureClass(failure, failureClassOf(error, otherwise));
+      throw withFailureClass(failure, failureClassOf(error, (await otherwise?.()) ?? "unavailable"));
     }
   }
 }
