@@ -63,6 +63,8 @@ export type DropReason =
 /** Runs the operators. It decides what happens when one of them fails, and counts the records that they drop. */
 export interface OperatorHost {
   onDropped(operator: Operator, reason: DropReason): void;
+  /** A record is dropped once for each closed window. This many of those drops do not stand for a lost record. */
+  onSurplusDrops?(count: number): void;
   /**
    * Called when `operator` threw for this record. If `onFailure` returns, `operator` skips the record and everything else continues. To stop the program,
    * `onFailure` throws.

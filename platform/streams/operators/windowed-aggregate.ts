@@ -53,6 +53,9 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
   readonly #takesNull: boolean;
   readonly #keptTime: KeptTime;
   #streamTime = -1;
+  /** For how many windows the present record was late, and whether another one has taken it. */
+  #lateCount = 0;
+  #isTaken = false;
   readonly #final: FinalResults | null;
   readonly #idleClock: IdleClock | null;
   /**
@@ -99,8 +102,11 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
     const closeTime = time - this.#closesAfterMs;
     if (this.isFinal) this.#closeBefore(closeTime, headers);
     else if (closeTime > this.closeTime) this.closeTime = closeTime;
+    this.#lateCount = 0;
+    this.#isTaken = false;
     if (this.#effects === null) this.aggregate(key, value, time, headers);
     else this.#aggregateWhole(this.#effects, key, value, time, headers);
+    if (this.#lateCount > 0) this.host.onSurplusDrops?.(this.#isTaken ? this.#lateCount : this.#lateCount - 1);
     if (this.#final !== null && !this.isFinal) this.#sendClosed(this.#final, headers);
   }
 
@@ -122,6 +128,7 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
 
   /** Counts the record as late for one of its windows. */
   protected dropLate(): void {
+    this.#lateCount++;
     if (this.#effects === null) this.drop("late");
     else this.#effects.push(() => this.drop("late"));
   }
@@ -155,6 +162,7 @@ export abstract class WindowedAggregate<State extends TableState> extends Aggreg
     time: number,
     headers: Headers,
   ): void {
+    this.#isTaken = true;
     if (aggregate === null) {
       const first = this.add(key.key, value, this.initialize());
 

@@ -2,7 +2,7 @@ import { int64Number, string } from "@blumfeld/client";
 import { DiskError } from "@blumfeld/core/base";
 import { MemoryStore, StateWriteError } from "@blumfeld/state";
 import { expect, test } from "vitest";
-import { type KeyValueStore, type Processor, Stores, StreamsBuilder } from "../index.ts";
+import { type KeyValueStore, type Processor, Stores, StreamsBuilder, TimeWindows } from "../index.ts";
 import { type Headers, noHeaders, type Operator, PassThrough } from "../operators/index.ts";
 import { RecordCache } from "../stores/record-cache.ts";
 import type { NodeDefinition, TopologyDefinition } from "../topology/definition.ts";
@@ -174,4 +174,20 @@ test("a record waits for earlier ones that the broker has of another input", () 
   task.add("other", [record("other", 0, "early", Buffer.from("x"), 3)]);
   while (task.isReady(0)) task.processNext();
   expect(sent.map(({ key }) => key)).toEqual(["early", "late"]);
+});
+
+test.each([
+  [100, 0, 0],
+  [85, 15, 15],
+  [0, 1, 0],
+  [30, 31, 30],
+])("a record of the time %i is late for %i windows, of which %i are surplus", (lateTime, lateCount, surplus) => {
+  const builder = new StreamsBuilder();
+  builder.stream("in", text).groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(60).advanceBy(1)).count();
+  const topology = builder.build().definition;
+  const task = taskOf(topology, subtopologiesOf(topology)[0]!);
+  const records = [100, lateTime, 100].map((time, offset) => record("in", offset, "k", Buffer.from("x"), time));
+  task.add("in", records);
+  while (task.isReady(0)) task.processNext();
+  expect([task.droppedRecords()[0]?.count ?? 0, task.surplusDropCount]).toEqual([lateCount, surplus]);
 });

@@ -68,6 +68,7 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
   readonly #ownWrites: (() => Promise<void> | null)[] = [];
   /** How many records the task has processed so far. */
   processedCount = 0;
+  surplusDropCount = 0;
   #hasBegun = false;
   #isCommitRequested = false;
   #wallClockTime = 0;
@@ -406,6 +407,10 @@ export class Task implements TaskContext, OperatorHost, QueueHost, StoreContext 
 
   onDropped({ name }: Operator, reason: DropReason): void {
     this.#leftOut.add(name, reason, this.record(), this.#record.input);
+  }
+
+  onSurplusDrops(count: number): void {
+    this.surplusDropCount += count;
   }
 
   onFailure(operator: Operator, thrown: unknown, key: unknown, value: unknown): void {

@@ -13,7 +13,7 @@ function setUp(all = 1) {
   builder.stream("t").to("u");
   const list = taskParts(builder.build().definition, "app");
   const state = { nowMs: 0, position: 5, dropped: [] as DroppedRecords[] };
-  const counts = { processedCount: 0, droppedRecords: () => state.dropped };
+  const counts = { processedCount: 0, surplusDropCount: 0, droppedRecords: () => state.dropped };
   const task = { part: list[0]!, inputs: at(0), committedOffsets: at(5), task: counts };
   const running = { tasks: [task], closedCount: 0 };
   const thread = { state: "running" as StreamsState, isIdle: false };
@@ -106,4 +106,12 @@ test("each topic that an application writes and reads is a further stage", () =>
   builder.stream("a").repartition().to("b");
   builder.stream(/b/).to("c");
   expect(stageCountOf(builder.build().definition)).toBe(3);
+});
+
+test("a record that is late for many windows does not count for the others", async () => {
+  const { markAt, proofs, state, task } = setUp();
+  state.dropped = [{ processor: "p", reason: "late", count: 15, last: null, sample: null }];
+  Object.assign(task.task, { processedCount: 10, surplusDropCount: 14 });
+  await markAt(10);
+  expect(proofs.report().droppedInRow).toBe(0);
 });

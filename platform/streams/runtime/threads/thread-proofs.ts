@@ -12,7 +12,7 @@ import type { TaskParts } from "../task-parts.ts";
 import type { ApplicationThread } from "./application-thread.ts";
 
 export interface ProvingTask extends Pick<RunningTask, "committedOffsets" | "inputs" | "part"> {
-  readonly task: Pick<Task, "droppedRecords" | "processedCount">;
+  readonly task: Pick<Task, "droppedRecords" | "processedCount" | "surplusDropCount">;
 }
 
 export interface ProofParts {
@@ -132,8 +132,9 @@ export class ThreadProofs {
       const dropped = tasks.flatMap(({ task }) => task.droppedRecords());
       const countOf = (reasons: readonly DroppedReason[]): number =>
         sum(dropped, ({ count, reason }) => (reasons.includes(reason) ? count : 0));
+      const lostCount = countOf(faultReasons) - sum(tasks, ({ task }) => task.surplusDropCount);
       if (!this.#drops.has(id)) this.#drops.set(id, new Evidence(this.#clock));
-      this.#drops.get(id)!.onTotals(processedBy(tasks) + countOf(unprocessedReasons), countOf(faultReasons));
+      this.#drops.get(id)!.onTotals(processedBy(tasks) + countOf(unprocessedReasons), lostCount);
     }
   }
 }
