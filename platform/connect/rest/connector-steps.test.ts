@@ -58,6 +58,7 @@ test("a notice about missing data is a loss of its table's topic, or else of all
 test("the evidence of several workers counts only if no task is missing", () => {
   const others = [step(), step({ name: "other" })];
   expect(joinedStep(step(), others, 2)).toMatchObject({ tasks: [{}, {}], obstacle: null });
+  expect(joinedStep(step(), others, 3, "older")).toMatchObject({ tasks: [], obstacle: { state: "unknown" } });
   expect(joinedStep(step(), others, 3)).toMatchObject({ tasks: [], obstacle: { state: "behind" } });
   expect(joinedStep(step(), [step({ canProve: false })], 2).obstacle?.state).toBe("unknown");
 });

@@ -61,12 +61,18 @@ function obstacleOf({ canProve, hide, statuses, target }: ConnectorFacts): Obsta
   return canProve ? null : { state: "unknown", reason: "Its plug-in does not say how far it has read its system." };
 }
 
-/** Joins what several workers know of one connector. `taskCount` is the number of tasks that it should have. */
-export function joinedStep(own: Step, others: readonly Step[], taskCount: number): Step {
+/**
+ * Joins what several workers know of one connector. `taskCount` is the number of tasks that it should have.
+ * `olderUrl` names one of its workers that lacks the route, as those of release 0.4 and of Apache Kafka do.
+ */
+export function joinedStep(own: Step, others: readonly Step[], taskCount: number, olderUrl?: string): Step {
   const parts = [own, ...others.filter(({ name }) => name === own.name)];
   const tasks = parts.flatMap((part) => part.tasks);
   const isWhole = tasks.length === taskCount;
-  const missing: Obstacle = { state: "behind", reason: `It has ${taskCount} tasks, of which ${tasks.length} run.` };
+  const missing: Obstacle =
+    olderUrl !== undefined
+      ? { state: "unknown", reason: `The worker at ${olderUrl} does not say how far its tasks are.` }
+      : { state: "behind", reason: `It has ${taskCount} tasks, of which ${tasks.length} run.` };
   const obstacle = parts.find((part) => part.obstacle !== null)?.obstacle ?? (isWhole ? null : missing);
   return { ...own, tasks: isWhole ? tasks : [], obstacle };
 }

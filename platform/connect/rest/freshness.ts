@@ -62,14 +62,17 @@ async function clusterSteps(parts: RestParts, request: RestRequest): Promise<Ste
       .flatMap((id) => worker.placeOf(taskItem(id)) ?? [])
       .filter((place) => place !== "here");
   const failures = new Map<string, string>();
-  const asking = [...new Set(entries.flatMap(urlsOf))].map((url) =>
+  const urls = [...new Set(entries.flatMap(urlsOf))];
+  const asking = urls.map((url) =>
     fetchSteps(clock, async () => forwarding?.read(url, `${freshnessPath}?local=true`, request)).catch(
       (error: unknown) => void failures.set(url, errorMessage(error)),
     ),
   );
-  const others = (await Promise.all(asking)).flatMap((found) => found ?? []);
+  const responses = await Promise.all(asking);
+  const others = responses.flatMap((found) => found ?? []);
   return entries.map((entry, at) => {
-    const step = joinedStep(steps[at]!, others, entry.taskConfigs.length);
+    const olderUrl = urlsOf(entry).find((url) => responses[urls.indexOf(url)] === null);
+    const step = joinedStep(steps[at]!, others, entry.taskConfigs.length, olderUrl);
     const [reason] = urlsOf(entry).flatMap((url) => failures.get(url) ?? []);
     return reason === undefined ? step : { ...step, obstacle: { state: "stalled", reason } };
   });

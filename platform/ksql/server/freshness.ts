@@ -14,7 +14,7 @@ import type { ThreadEvidence } from "@blumfeld/streams";
 import type { History } from "./commands/history.ts";
 import type { ServerParts } from "./queries/parts.ts";
 import type { PersistentQueries } from "./queries/persistent-queries.ts";
-import { joinedStep, obstacleOf, ownShareOf } from "./queries/pipeline-steps.ts";
+import { joinedStep, obstacleOf, ownShareOf, stepsAfterFailure } from "./queries/pipeline-steps.ts";
 import type { QueryRunner } from "./queries/query-runner.ts";
 import { SharedEnds } from "./queries/shared-ends.ts";
 import { hostOf, type Peers } from "./reads/peers.ts";
@@ -69,7 +69,7 @@ export class QueryFreshness {
       const ask = () => this.#peers.call(url, "freshness", user, {}, AbortSignal.timeout(peerMsMax));
       const steps = await fetchSteps(clock, ask).catch((err: unknown) => {
         logger.debug({ err, url }, "another server does not respond");
-        return null;
+        return stepsAfterFailure(err);
       });
       return [hostOf(url), steps] as const;
     });

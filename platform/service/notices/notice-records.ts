@@ -16,9 +16,13 @@ export type NoticeEntry = { readonly owner: string; readonly name: string } & (
   | { readonly kind: "input"; readonly value: InputMark | null }
 );
 
+/** Release 0.4 refuses the kind `repeated`, and reads these records during a rolling upgrade. */
+const storedForm = (value: Notice | InputMark): object =>
+  "kind" in value && value.kind === "repeated" ? { ...value, kind: "doubtful", isRepeated: true } : value;
+
 export const encodeEntry = ({ kind, name, owner, value }: NoticeEntry): NoticeRecord => ({
   key: `blumfeld-${kind}-${JSON.stringify([owner, name])}`,
-  value: value === null ? null : JSON.stringify(value),
+  value: value === null ? null : JSON.stringify(storedForm(value)),
 });
 
 /** Decodes a stored notice or mark. Returns null for a record of another kind, and throws if the record is damaged. */
@@ -32,9 +36,10 @@ export function decodeEntry({ key, value }: NoticeRecord): NoticeEntry | null {
 }
 
 function parseNotice(subject: string, value: string): Notice {
-  const stored = JSON.parse(value) as Notice;
+  const stored = JSON.parse(value) as Notice & { readonly isRepeated?: true };
   if (!Number.isSafeInteger(stored.sinceMs)) throw new TypeError(`the notice ${subject} has no time`);
-  return { ...boundedNotice({ ...stored, subject }), sinceMs: stored.sinceMs };
+  const kind = stored.isRepeated ? "repeated" : stored.kind;
+  return { ...boundedNotice({ ...stored, kind, subject }), sinceMs: stored.sinceMs };
 }
 
 function parseMark(name: string, value: string): InputMark {

@@ -1,6 +1,7 @@
 import type { Step } from "@blumfeld/core/freshness";
+import { HttpError } from "@blumfeld/service";
 import { expect, test } from "vitest";
-import { joinedStep, obstacleOf, ownShareOf } from "./pipeline-steps.ts";
+import { joinedStep, obstacleOf, ownShareOf, stepsAfterFailure } from "./pipeline-steps.ts";
 
 const task = { proofs: [], startedMs: 0, movedMs: 0, intervalMs: 0, waitReason: null, droppedInRow: 0 };
 const step: Step = {
@@ -43,4 +44,15 @@ test("a thread's own share has only the proofs since it got its present partitio
   const thread = { ...task, proofs, processedCount: 0 };
   expect(ownShareOf({ ...thread, partitionCount: 1 }).proofs).toEqual([{ timeMs: 2, provenMs: 2 }]);
   expect(ownShareOf({ ...thread, partitionCount: null }).proofs).toEqual([]);
+});
+
+test.each([
+  [new HttpError(404, "no such route"), "RUNNING", "unknown"],
+  [new HttpError(404, "no such route"), "ERROR", "stalled"],
+  [new HttpError(500, "broken"), "RUNNING", "stalled"],
+  [new Error("timeout"), "RUNNING", "stalled"],
+] as const)("after %s from another server, a query in the state %s is %s", (error, state, wanted) => {
+  const own = { ...step, obstacle: obstacleOf({ ...healthy, state }) };
+  const others = new Map([["b:1", stepsAfterFailure(error)]]);
+  expect(joinedStep(own, others)).toMatchObject({ tasks: [], obstacle: { state: wanted } });
 });

@@ -1,5 +1,6 @@
 // Persistent queries as steps of pipelines: what is in their way, and how the steps of several servers join.
 import type { Obstacle, Step, TaskEvidence } from "@blumfeld/core/freshness";
+import { HttpError } from "@blumfeld/service";
 import type { ThreadEvidence } from "@blumfeld/streams";
 import type { QueryState } from "../../api/index.ts";
 
@@ -17,16 +18,27 @@ export function obstacleOf({ hasThreads, isRebuilding, state }: QueryCondition):
   return hasThreads ? null : { state: "starting", reason: "It is starting." };
 }
 
-/** `others` has the steps of each other server by its address, or null if it does not respond. */
-export function joinedStep(own: Step, others: ReadonlyMap<string, readonly Step[] | null>): Step {
+/** The steps of another server. Null: it does not respond. `refused`: it runs, but does not tell, as in release 0.4. */
+export type PeerSteps = readonly Step[] | "refused" | null;
+
+export const stepsAfterFailure = (error: unknown): PeerSteps =>
+  error instanceof HttpError && error.status < 500 ? "refused" : null;
+
+/** `others` has the steps of each other server by its address. */
+export function joinedStep(own: Step, others: ReadonlyMap<string, PeerSteps>): Step {
   const [silent] = [...others].find(([, steps]) => steps === null) ?? [];
   if (silent !== undefined)
     return { ...own, tasks: [], obstacle: { state: "stalled", reason: `The server ${silent} does not respond.` } };
-  const parts = [own, ...[...others.values()].flatMap((steps) => steps!.filter(({ name }) => name === own.name))];
+  const parts = [own];
+  for (const [address, steps] of others) {
+    const reason = `The server ${address} does not say how far it is. It may have an older release.`;
+    if (steps === "refused") parts.push({ ...own, obstacle: { state: "unknown", reason } });
+    else parts.push(...steps!.filter(({ name }) => name === own.name));
+  }
   const obstacles = parts.flatMap(({ obstacle }) => obstacle ?? []);
   return {
     ...own,
-    tasks: parts.flatMap(({ tasks }) => tasks),
+    tasks: [...others.values()].includes("refused") ? [] : parts.flatMap(({ tasks }) => tasks),
     stageCount: Math.max(...parts.map(({ stageCount }) => stageCount)),
     obstacle: obstacles.find(({ state }) => state === "stalled") ?? obstacles[0] ?? null,
   };
