@@ -99,6 +99,7 @@ async function start(context: Context, closing: CloseOnStop): Promise<Omit<Start
   await log.start().catch((error: unknown) => {
     if (log.failure === null || isHeadless) throw error;
   });
+  log.keepSnapshots();
   const { error, id } = (await admin.describeTopics([topic]))[0]!;
   if (error !== null) throw error;
   const stateFolder = new StateFolder(

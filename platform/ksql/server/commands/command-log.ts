@@ -4,6 +4,7 @@
 //   reading → failed: an error that cannot be retried, or a history that cannot be read; `failure` has the reason
 //
 // A log that has failed keeps the history that it has read, but rejects all waits and appends.
+
 import { type ClientOptions, Consumer, KafkaError, type Message, Producer } from "@blumfeld/client";
 import { type Logger, sleep, unlessAborted } from "@blumfeld/core/base";
 import { systemRandom, systemTimers } from "@blumfeld/host/process";
@@ -11,9 +12,12 @@ import { errorText, refusal } from "../../base/errors.ts";
 import type { Command } from "../../catalog/command.ts";
 import { unavailable } from "../base/failures.ts";
 import { History, type StoredCommand, storedCommandIn, versionOf } from "./history.ts";
+import { restoreSnapshot, snapshotOf } from "./history-snapshot.ts";
 
 const writeMsMax = 30_000;
 const retryMs = 500;
+/** A server writes a snapshot after this many commands, and looks for one among twice as many records. */
+const snapshotCommandCount = 250;
 /** The brokers have certainly not stored a record that failed with one of these. */
 const refusedCodes = /AUTHORIZATION_FAILED|TOO_LARGE|INVALID_RECORD|POLICY_VIOLATION/;
 
@@ -36,6 +40,8 @@ export class CommandLog {
   readonly #waiters = new Set<{ readonly offset: number; readonly resolve: () => void }>();
   #producer: Producer | null = null;
   #position = 0;
+  #keepsSnapshots = false;
+  #commandsSinceSnapshot = 0;
   #reading: Promise<void> | null = null;
 
   constructor(client: ClientOptions, topic: string) {
@@ -48,10 +54,17 @@ export class CommandLog {
   /** Resolves when all stored commands are applied. */
   async start(): Promise<void> {
     const [first] = await this.#consumer.beginningOffsets([this.#partition]);
-    this.#position = first!.offset;
-    this.#consumer.assign([{ ...this.#partition, startAt: first!.offset }]);
+    await this.#restore(first!.offset);
+    this.#position = Math.max(first!.offset, this.history.last + 1);
+    this.#consumer.assign([{ ...this.#partition, startAt: this.#position }]);
     this.#reading = this.#readLoop();
     await this.readToEnd();
+  }
+
+  /** From now on, writes a snapshot whenever one is due. Call it after `start`. */
+  keepSnapshots(): void {
+    this.#keepsSnapshots = true;
+    this.#snapshotIfDue();
   }
 
   /** Resolves when all commands that the topic has now are applied. */
@@ -113,6 +126,34 @@ export class CommandLog {
     await Promise.all([this.#consumer.close(), this.#producer?.close({ timeoutMs: 0 })]);
   }
 
+  /** Loads the newest snapshot, if the topic is long and has one near its end. */
+  async #restore(firstOffset: number): Promise<void> {
+    const { signal } = this.#stop;
+    const [end] = await this.#consumer.endOffsets([this.#partition], { signal });
+    const startAt = end!.offset - 2 * snapshotCommandCount;
+    if (startAt <= firstOffset) return;
+    this.#consumer.assign([{ ...this.#partition, startAt }]);
+    let snapshot: string | undefined;
+    for await (const message of this.#consumer.messages({ until: "end", signal })) {
+      const stored = storedCommandIn(message.valueText());
+      if (stored?.version === 1) snapshot = stored.snapshot ?? snapshot;
+    }
+    try {
+      if (snapshot !== undefined) restoreSnapshot(this.history, snapshot);
+    } catch (err) {
+      this.#logger?.warn({ ...this.#partition, err }, "the snapshot of the commands is damaged, so all are read");
+    }
+  }
+
+  #snapshotIfDue(): void {
+    if (!this.#keepsSnapshots || this.#commandsSinceSnapshot < snapshotCommandCount || this.#stop.signal.aborted)
+      return;
+    this.#commandsSinceSnapshot = 0;
+    this.#write(snapshotOf(this.history)).catch((err: unknown) => {
+      this.#logger?.warn({ ...this.#partition, err }, "no snapshot of the commands was stored, so a start reads all");
+    });
+  }
+
   /** Produces a record, and waits until this log has read it back. Only then is it known whether the record counts. */
   async #write(stored: StoredCommand): Promise<void> {
     const timeouts = { deliveryTimeoutMs: writeMsMax, requestTimeoutMs: writeMsMax / 2, blockMsMax: writeMsMax };
@@ -133,6 +174,7 @@ export class CommandLog {
         else if (!signal.aborted) this.#fail(error);
       }
       if (this.history.last !== last) this.onChange();
+      this.#snapshotIfDue();
       for (const { offset, resolve } of this.#waiters) if (offset < this.#position) resolve();
     }
   }
@@ -148,6 +190,8 @@ export class CommandLog {
       this.#logger?.warn({ ...this.#partition, offset }, "a record that is not a valid command is skipped");
     } else {
       const hasTakenEffect = this.history.add(offset, stored);
+      if (hasTakenEffect) this.#commandsSinceSnapshot++;
+      if (stored.snapshot !== undefined) this.#commandsSinceSnapshot = 0;
       if (hasTakenEffect && this.#offsetsByToken.has(stored.token)) this.#offsetsByToken.set(stored.token, offset);
     }
     this.#position = offset + 1;

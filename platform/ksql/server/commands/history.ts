@@ -24,6 +24,8 @@ export interface StoredCommand {
   readonly command: Command | null;
   /** Random, so that a server recognizes its own record. */
   readonly token: string;
+  /** Set in a record that has no effect, and holds the history so far. */
+  readonly snapshot?: string;
 }
 
 export interface CommandStatus {
@@ -51,14 +53,15 @@ export class History {
   readonly terminated = new Set<string>();
   readonly sourceOwners = new Map<string, string | null>();
   readonly typeOwners = new Map<string, string | null>();
-  #highestNumber = -1;
+  /** The highest number in the id of any query. */
+  highestNumber = -1;
 
   /**
    * The number for the id of the next query, such as the 7 of `CTAS_TOTALS_7`. It follows the offset of the last
    * command, unless a query that was imported from ksqlDB has a higher number.
    */
   get queryNumber(): number {
-    return Math.max(this.last, this.#highestNumber) + 1;
+    return Math.max(this.last, this.highestNumber) + 1;
   }
 
   /**
@@ -92,7 +95,7 @@ export class History {
     if (query !== undefined && !this.createdAt.has(query.id)) {
       this.createdAt.set(query.id, offset);
       this.terminated.delete(query.id);
-      this.#highestNumber = Math.max(this.#highestNumber, numberInQueryId(query.id));
+      this.highestNumber = Math.max(this.highestNumber, numberInQueryId(query.id));
     }
     this.system = { ...this.system, ...command.system };
     if (command.endsService === true) this.endedAt = offset;

@@ -162,7 +162,7 @@ async function countInSql(url: string, bootstrap: string): Promise<void> {
   await session.close();
 }
 
-/** ksqlDB's commands are never compacted. The history is 10,000 statements that replace 50 streams. */
+/** The history is 10,000 statements that replace 50 streams. A server sees them, as it does all real statements. */
 async function measureCommands(): Promise<number[]> {
   await using broker = await startBrokerProcess();
   {
@@ -173,7 +173,11 @@ async function measureCommands(): Promise<number[]> {
   }
   return await compareStarts(
     () => costOf(startService(broker, "ksql")),
-    () => repeatCommands(broker.client, 10_000),
+    async () => {
+      await repeatCommands(broker.client, 10_000);
+      await using server = await startService(broker, "ksql");
+      await runKsql(server.ready.url, "DROP STREAM s0;");
+    },
   );
 }
 
