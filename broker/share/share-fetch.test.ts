@@ -72,6 +72,7 @@ test.each(cases)("a share fetch ends with the error that occurs when $what", asy
     isBusy: false,
     isClosed: false,
     waiting: new Set(),
+    followLogStart() {},
     timeLocks: () => how.timeLocks?.(),
   };
   const parts = {

@@ -45,7 +45,8 @@ test("the configuration lists the endpoints in the specification's form", async 
 test("the topic's writer and the election share the group's name, and others get this instance's address", async () => {
   const lab = await CatalogLab.start({ "group.id": "lake", "storage.topic": "names" });
   expect(lab.topicOptions).toMatchObject({ topic: "names", transactionalId: "lake", replicationFactor: 3 });
-  expect(lab.topicOptions.configs).toEqual({ "segment.bytes": "16777216" });
+  // The topic gets the small segments of all tables only if the catalog sets no size.
+  expect(lab.topicOptions.configs).toBeUndefined();
   const address = { scheme: "https", host: "127.0.0.1", port: 8181 };
   expect(lab.electionOptions).toMatchObject({ groupId: "lake", address });
   expect((await CatalogLab.start({ "host.name": "localhost" })).electionOptions.address.host).toBe("localhost");
