@@ -27,7 +27,8 @@ const offsetsText = (ends: readonly number[], stableEnds: readonly number[]): st
 
 /**
  * Returns the setting of a copy that parts from its parent at `ends`. It shares no more than that with the parent's
- * own ancestors. The oldest ones are omitted if the text gets too long, and at last the parent's offsets.
+ * own ancestors. The oldest ones are omitted if the text gets too long, and at last the parent's last partitions.
+ * Those then share nothing, so their readers stop instead of missing a divergence.
  */
 export function ancestorsText(
   parentId: string,
@@ -36,7 +37,7 @@ export function ancestorsText(
   stableEnds: readonly number[] = ends,
 ): string {
   let text = `${parentId}:${offsetsText(ends, stableEnds)}`;
-  if (text.length > ancestorsCharsMax) return parentId;
+  if (text.length > ancestorsCharsMax) return text.slice(0, text.lastIndexOf(",", ancestorsCharsMax));
   // After a fail-back the parent is also an older ancestor, with offsets that are outdated now.
   for (const ancestor of older.filter(({ id }) => id !== parentId)) {
     const shared = ends.map((end, partition) => Math.min(end, sharedEndOf(ancestor, partition)));

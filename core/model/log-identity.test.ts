@@ -51,7 +51,9 @@ test("a copy shares no more with older ancestors than with its parent", () => {
 test("a text that is too long loses the oldest ancestors, and then the offsets", () => {
   const ends = Array<number>((ancestorsCharsMax - 2) / 2).fill(0);
   expect(ancestorsText("bb", ends, [{ id: "a", ends }])).toBe(`bb:${ends}`);
-  expect(ancestorsText("bbb", ends, [])).toBe("bbb");
+  expect(ancestorsText("bbb", ends, [])).toBe(`bbb:${ends.slice(0, -1)}`);
+  const copy = { id: "c", ancestors: parseAncestors(ancestorsText("bbb", ends, []))! };
+  expect(compareLog({ topicId: "bbb", partition: ends.length - 1 }, copy)).toEqual({ kind: "sameUpTo", offset: 0 });
 });
 
 test.each(["", "a:", "a:1,", "a:-1", "a b", "a;"])("%j names no ancestors", (text) => {
