@@ -23,6 +23,7 @@ import type { TopicInfo } from "../connection/metadata.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
+import { WorkerOffsets } from "../retry/worker-offsets.ts";
 import { ClientMetrics } from "../telemetry/client-metrics.ts";
 import { type TelemetryPush, telemetryOf } from "../telemetry/telemetry-push.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
@@ -85,6 +86,8 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   readonly #reading: Reading;
   readonly #telemetry: TelemetryPush | null;
   #runner: Runner | null = null;
+  /** Set by the first run with `retry`. It outlasts the run, because `close` makes the last commit. */
+  #copies: WorkerOffsets | null = null;
   #freshness: { readonly assignment: string; readonly evidence: Evidence; readonly input: InputProgress } | null = null;
   #closing: Promise<void> | null = null;
   #isClosedByCallback = false;
@@ -112,7 +115,10 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
             partitions: set,
             isRunning,
             settle: async (partitions, isLost) => this.#runner?.settle(partitions, isLost),
-            onCommitted: (offsets) => interceptors.onCommit(offsets),
+            onCommitted: (offsets) => {
+              this.#copies?.onStored(offsets);
+              interceptors.onCommit(offsets);
+            },
           });
     this.#reading = new Reading({
       cluster: this.#cluster,
@@ -518,12 +524,26 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   #retries(options: RunMessages): RunRetries {
     const group = this.#needGroup("run with retry");
-    const { clock } = this.#cluster.context;
+    const { clock, deadlines, programLogger } = this.#cluster.context;
+    const clientOptions = clientOptionsOf(this.#given);
+    const { groupId } = group.committer.metadata;
+    this.#copies ??= new WorkerOffsets({
+      options: clientOptions,
+      groupId,
+      logger: programLogger,
+      wallMs: () => clock.wallMs(),
+      newReader: () => new Consumer({ ...clientOptions, autoOffsetReset: "earliest", allowAutoTopicCreation: false }),
+      topicIdOf: (topic) => this.topicInfo(topic)?.id,
+      owns: (place) => group.isSubscribed && this.#set.find(place) !== undefined,
+      matches: (topic) => group.matches(topic),
+    });
+    group.starts.copies = this.#copies;
     const topics = (): readonly string[] | null =>
       group.isSubscribed ? group.topicNames : [...new Set(this.assignment().map(({ topic }) => topic))];
     return new RunRetries(options, {
-      failed: (retry) =>
-        new FailedMessages(clientOptionsOf(this.#given), retry, group.committer.metadata.groupId, () => clock.wallMs()),
+      failed: (retry) => new FailedMessages(clientOptions, retry, groupId, () => clock.wallMs()),
+      copies: this.#copies,
+      after: (delayMs, callback) => deadlines.after(delayMs, callback),
       topics,
       addTopics: (names) => group.addTopics(names),
       isClosing: () => this.#closing !== null,
@@ -558,8 +578,10 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#set.wake();
+    this.#copies?.stop();
     await this.#runner?.drained();
     await this.#group?.close();
+    await this.#copies?.close();
     await this.#set.close();
     await this.#telemetry?.close();
     this.#cluster.close();

@@ -1,12 +1,19 @@
 // Connects `run` with its option `retry`: failed messages are retried, then sent to a retry or dead-letter topic by the rules of client/retry.
+
+import type { TimerHandle } from "@blumfeld/core/base";
 import { clientError } from "../base/errors.ts";
 import type { FailureDecision } from "../handlers/handler-run.ts";
 import type { FailedMessages } from "../retry/failed-messages.ts";
 import { type ResolvedRetry, resolveRetry } from "../retry/options.ts";
+import type { WorkerOffsets } from "../retry/worker-offsets.ts";
 import type { Message } from "./message.ts";
 import type { RunMessages } from "./run-options.ts";
 
+const renewalDelayMs = 1000;
+
 export interface RetriesContext {
+  readonly copies: WorkerOffsets;
+  after(delayMs: number, callback: () => void): TimerHandle;
   failed(retry: ResolvedRetry): FailedMessages;
   /** The topics whose messages the consumer reads; null if a pattern selects them. */
   topics(): readonly string[] | null;
@@ -21,6 +28,7 @@ export class RunRetries {
   readonly #retry: ResolvedRetry;
   readonly #host: RetriesContext;
   readonly #failed: FailedMessages;
+  #renewal: TimerHandle | null = null;
   #removeTopics: (() => void) | null = null;
 
   constructor(options: RunMessages, host: RetriesContext) {
@@ -45,7 +53,10 @@ export class RunRetries {
         "CLIENT_INVALID_OPTION",
         "retry.topics needs a subscription by topic names: with a pattern the names of the retry topics are not known",
       );
-    const retryTopics = await this.#failed.open(topics ?? []);
+    const hasCopies = await this.#host.copies.open(this.options.signal);
+    if (this.#host.isClosing()) return;
+    this.#armRenewal();
+    const retryTopics = await this.#failed.open(topics ?? [], hasCopies);
     if (retryTopics.length > 0) this.#removeTopics = this.#host.addTopics(retryTopics);
   }
 
@@ -54,8 +65,17 @@ export class RunRetries {
   }
 
   async close(): Promise<void> {
+    this.#renewal?.cancel();
+    this.#renewal = null;
     if (!this.#host.isClosing()) this.#removeTopics?.();
     await this.#failed.close();
+  }
+
+  #armRenewal(): void {
+    this.#renewal = this.#host.after(renewalDelayMs, async () => {
+      await this.#host.copies.renew();
+      if (this.#renewal !== null) this.#armRenewal();
+    });
   }
 
   async #decide(options: RunMessages, error: unknown, message: Message, attempts: number): Promise<FailureDecision> {

@@ -62,7 +62,7 @@ export class FailedMessages {
    * Creates the missing retry and dead-letter topics. A retry topic gets as many partitions as the topic whose failed messages it receives, the dead-letter
    * topic as many as the first of `topics`. Returns the retry topics.
    */
-  async open(topics: readonly string[]): Promise<string[]> {
+  async open(topics: readonly string[], hasOffsetCopies = false): Promise<string[]> {
     const { deadLetter, hasTopics } = this.#retry;
     if (hasTopics)
       for (const topic of topics)
@@ -84,10 +84,11 @@ export class FailedMessages {
           error ? [] : [name],
         ),
       );
-      await this.#warnOfLostOffsets(
-        admin,
-        retryTopics.filter((name) => known.has(name)),
-      );
+      if (!hasOffsetCopies)
+        await this.#warnOfLostOffsets(
+          admin,
+          retryTopics.filter((name) => known.has(name)),
+        );
       const missing = wanted.filter(({ name }) => !known.has(name));
       const created = missing.length === 0 ? [] : await admin.createTopics(missing);
       for (const { error } of created) if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") throw error;

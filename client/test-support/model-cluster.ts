@@ -184,6 +184,11 @@ export class ModelCluster {
           answer: { results: resources.map((each) => ({ ...each, errorCode: 0, errorMessage: null, configs: [] })) },
         };
       }
+      case ApiKey.CreateTopics: {
+        const { topics } = request.body as { readonly topics: readonly { name: string; numPartitions: number }[] };
+        for (const { name, numPartitions } of topics) if (!this.topics.has(name)) this.createTopic(name, numPartitions);
+        return { answer: { topics: topics.map(({ name }) => ({ name, errorCode: 0, errorMessage: null })) } };
+      }
       case ApiKey.InitProducerId:
         return {
           answer: { errorCode: 0, producerId: this.#producerIdNext++, producerEpoch: 0 } satisfies ResponseInitOf<22>,

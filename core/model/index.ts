@@ -29,6 +29,7 @@ export {
   offsetCopyAgeMsMax,
   offsetsRetentionMs,
 } from "./offset-copy.ts";
+export { type OffsetCopyClients, OffsetCopyTopic } from "./offset-copy-topic.ts";
 export * from "./old-message.ts";
 export * from "./record.ts";
 export * from "./record-batch.ts";

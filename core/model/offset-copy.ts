@@ -17,7 +17,7 @@ export function needsNewDate({ committedMs }: { readonly committedMs?: number | 
   return committedMs === undefined || Math.abs(nowMs - committedMs) >= offsetCopyAgeMsMax;
 }
 
-/** The topic of a Streams application's copies. It is named as a changelog, so that permissions and tools cover it. */
+/** The topic of a group's copies. It is named as a changelog, so that Streams' permissions and tools cover it. */
 export const offsetCopiesTopic = (applicationId: string): string => `${applicationId}-blumfeld-offsets-changelog`;
 
 /**

@@ -13,6 +13,6 @@ export async function offsetCopyWarnings(
     .filter(({ error }) => error === null)
     .map(
       ({ name }) =>
-        `Warning: the topic ${name} has copies of the offsets. An application with state, or one that has rested for days, may continue at them. To make it begin again, use blum streams reset, or set the offsets instead of deleting them.\n`,
+        `Warning: the topic ${name} has copies of the offsets. An application with state, or one that has rested for days, may continue at them. To make it begin again, set the offsets instead of deleting them, or use blum streams reset for a Streams application.\n`,
     );
 }

@@ -12,7 +12,7 @@ import { OffsetCommitter } from "./offset-committer.ts";
 import type { ResolvedGroupOptions } from "./options.ts";
 import { type RebalanceListener, Rebalancer } from "./rebalancer.ts";
 import { StartOffsets } from "./start-offsets.ts";
-import { isBrokerPattern, isNames, matchingTopics, type Subscription } from "./subscription.ts";
+import { isBrokerPattern, isNames, matcherOf, matchingTopics, type Subscription } from "./subscription.ts";
 
 /** What the consumer provides to its group session. */
 export interface GroupSessionContext {
@@ -134,6 +134,12 @@ export class GroupSession {
   /** The subscribed topics; null if a pattern selects them. */
   get topicNames(): readonly string[] | null {
     return this.#subscription === null || !isNames(this.#subscription) ? null : this.#subscription.map(topicNameOf);
+  }
+
+  /** Whether the subscription is a pattern that matches this topic. */
+  matches(topic: string): boolean {
+    const subscription = this.#subscription;
+    return subscription !== null && !isNames(subscription) && matcherOf(subscription)(topic);
   }
 
   /** Subscribes to more topics. The returned function removes them, unless `subscribe` was called in the meantime. */

@@ -4,9 +4,16 @@ import { KafkaError } from "../../base/errors.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
-import { fetchCommitted } from "./group-offsets.ts";
+import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
+
+/** Copies of the group's offsets, which outlast their expiry. */
+interface StartCopies {
+  restored(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<AssignedPartition, number>>;
+  onStored(offsets: readonly CommittedOffset[]): void;
+}
 
 export class StartOffsets {
+  copies: StartCopies | null = null;
   readonly #cluster: ClusterClient;
   readonly #groupId: string;
   readonly #partitions: PartitionSet;
@@ -43,9 +50,16 @@ export class StartOffsets {
   async #tryToStart(partitions: readonly AssignedPartition[]): Promise<void> {
     const generations = partitions.map(({ generation }) => generation);
     const found = await fetchCommitted(this.#cluster, this.#groupId, partitions);
+    // Without members, an offset expires by the time of its commit, so reading it must not renew its copy.
+    if (this.#isSubscribed()) this.copies?.onStored(found.filter((offset) => offset !== null));
+    const restored = this.copies && (await this.copies.restored(partitions.filter((_, index) => found[index] == null)));
     for (const [index, partition] of partitions.entries()) {
       // The position stays if the program has called `seek` while the committed offsets were being fetched.
-      if (partition.generation === generations[index]) this.#partitions.startCommitted(partition, found[index] ?? null);
+      if (partition.generation !== generations[index]) continue;
+      const copied = restored?.get(partition);
+      // A copied offset does not count as stored, so the next commit gives it back to the group.
+      if (copied !== undefined) partition.tracker.startOffset = copied;
+      this.#partitions.startCommitted(partition, found[index] ?? null);
     }
   }
 

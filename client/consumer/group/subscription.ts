@@ -25,7 +25,7 @@ export function isBrokerPattern(subscription: Subscription | null): subscription
 
 /** The topics whose whole name matches the pattern, without internal topics. */
 export async function matchingTopics(cluster: ClusterClient, wanted: RegExp | BrokerPattern): Promise<string[]> {
-  const matches = wanted instanceof RegExp ? wholeMatcher(wanted) : re2Matcher(wanted.pattern);
+  const matches = matcherOf(wanted);
   const answer = await cluster.requestAny(ApiKey.Metadata, { topics: null, allowAutoTopicCreation: false });
   return answer.topics
     .filter((topic) => topic.errorCode === 0 && topic.name !== null && !topic.isInternal)
@@ -34,7 +34,8 @@ export async function matchingTopics(cluster: ClusterClient, wanted: RegExp | Br
     .sort();
 }
 
-function re2Matcher(pattern: string): (name: string) => boolean {
-  const regex = new LinearRegex(pattern);
+export function matcherOf(wanted: RegExp | BrokerPattern): (name: string) => boolean {
+  if (wanted instanceof RegExp) return wholeMatcher(wanted);
+  const regex = new LinearRegex(wanted.pattern);
   return (name) => regex.matches(name);
 }

@@ -134,3 +134,12 @@ test("an application that has processed what the copy has aborted fails too, or 
   await expect((await run(0)).inherited(input, null)).rejects.toThrow("aborted transactions between offset 4 and");
   expect(await (await run(0, { lostInputHandler() {} })).inherited(input, null)).toEqual(committed);
 });
+
+test("after a switch, a reset by a tool counts for an application without state", async () => {
+  await replaceByCopy(cluster.admin(), "in", 7);
+  const reset = { ...input, offset: 3, metadata: "" };
+  const stateless = await run(0, { changelogs: [] });
+  expect(await stateless.inherited(input, reset)).toBeNull();
+  expect(await stateless.inherited(input, { ...committed, offset: 3 })).toEqual(committed);
+  expect(await (await run(0)).inherited(input, reset)).toEqual(committed);
+});

@@ -8,7 +8,7 @@ import type {
   ProducerRecord,
   TopicPartitionInput,
 } from "@blumfeld/client";
-import { type Clock, type Logger, mebibyte } from "@blumfeld/core/base";
+import type { Clock, Logger } from "@blumfeld/core/base";
 import {
   compareLog,
   divergenceOf,
@@ -17,10 +17,9 @@ import {
   mayHaveExpired,
   needsNewDate,
   type OffsetCopy,
-  offsetCopiesTopic,
+  OffsetCopyTopic,
   offsetsRetentionMs,
 } from "@blumfeld/core/model";
-import { AclOperation } from "@blumfeld/core/security";
 import { StreamsError } from "../errors.ts";
 import type { StreamsOptions } from "../options.ts";
 import { alert } from "./alerts.ts";
@@ -54,24 +53,23 @@ interface StoredCopy extends OffsetCopy {
   readonly state: { readonly topic: string; readonly topicId: string } | null;
 }
 
-const readAndWrite = (1 << AclOperation.Read) | (1 << AclOperation.Write);
-const smallSegments = { "segment.bytes": String(4 * mebibyte) };
-
 export class OffsetCopies {
   readonly #options: OffsetCopiesOptions;
-  readonly #topic: string;
-  readonly #copies = new Map<string, StoredCopy>();
+  readonly #topic: OffsetCopyTopic<StoredCopy>;
   /** The inputs and the changelogs as they were when a task was last opened. */
   readonly #logs = new Map<string, LogIdentity>();
   /** For each input partition, the id of the topic that its task is reading. */
   readonly #readIds = new Map<string, string>();
-  #readOffset = 0;
   /** Whether copies are kept. Null until the first task is opened. */
   #isKept: boolean | null;
 
   constructor(options: OffsetCopiesOptions) {
     this.#options = options;
-    this.#topic = offsetCopiesTopic(options.applicationId);
+    this.#topic = new OffsetCopyTopic(
+      options.applicationId,
+      (problem, cause) =>
+        new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause }),
+    );
     this.#isKept = options.restores === "never" ? false : null;
   }
 
@@ -85,7 +83,7 @@ export class OffsetCopies {
     for (const { ancestors, id, name } of await admin.describeTopics(names, { signal }))
       this.#logs.set(name, { id, ancestors });
     for (const input of inputs) this.#readIds.set(placeOf(input), this.#logOf(input.topic).id);
-    await this.#readToEnd(signal);
+    await this.#topic.readToEnd(this.#options, signal);
   }
 
   /** For the consumer's option `onCopy`. */
@@ -98,13 +96,13 @@ export class OffsetCopies {
    * than the state, which was committed together with the copy. Null: the group's offset counts.
    */
   async inherited(input: TopicPartitionInput, committed: CommittedOffset | null): Promise<CommittedOffset | null> {
-    const copy = this.#copies.get(placeOf(input));
+    const copy = this.#topic.get(input);
     if (copy === undefined || !this.#fits(input, copy)) return null;
     const { metadata, offset, topicId } = copy;
     const log = compareLog({ topicId, partition: input.partition }, this.#logOf(input.topic));
     if (log.kind !== "sameUpTo") return null;
     const divergence = divergenceOf({ topicId, partition: input.partition, offset }, this.#logOf(input.topic));
-    if (divergence === null) return offset > (committed?.offset ?? -1) ? { ...input, offset, metadata } : null;
+    if (divergence === null) return this.#overrides(copy, committed) ? { ...input, offset, metadata } : null;
     await acceptDivergence(this.#options, { ...input, ...divergence });
     return { ...input, offset: divergence.nextOffset, metadata };
   }
@@ -115,7 +113,7 @@ export class OffsetCopies {
    */
   async restored(input: TopicPartitionInput, beginsAtEnd = false): Promise<CommittedOffset | null> {
     const { admin, changelogs, clock, logger, restores } = this.#options;
-    const copy = this.#copies.get(placeOf(input));
+    const copy = this.#topic.get(input);
     if (copy === undefined || !this.#fits(input, copy)) return null;
     const { metadata, offset } = copy;
     const fields = { ...alert, ...input, offset };
@@ -128,7 +126,7 @@ export class OffsetCopies {
     const cause = isDeleted ? "were deleted, but the state already has that input" : "have expired or were deleted";
     logger.warn(
       fields,
-      `the group's offsets ${cause}, so the tasks continue at the copies in ${this.#topic}; to begin again, use blum streams reset, or set the group's offsets`,
+      `the group's offsets ${cause}, so the tasks continue at the copies in ${this.#topic.name}; to begin again, use blum streams reset, or set the group's offsets`,
     );
     return { ...input, offset, metadata };
   }
@@ -136,7 +134,7 @@ export class OffsetCopies {
   /** Whether an unchanged offset has to be committed again, because its copy is missing, different or old. */
   isDue(committed: CommittedOffset): boolean {
     if (!this.#isKept) return false;
-    const copy = this.#copies.get(placeOf(committed));
+    const copy = this.#topic.get(committed);
     if (copy?.offset !== committed.offset || copy.topicId !== this.#readIdOf(committed) || !this.#isOfState(copy))
       return true;
     return needsNewDate(copy, this.#options.clock.wallMs());
@@ -145,16 +143,28 @@ export class OffsetCopies {
   /** The records to write in the commit of these offsets. */
   recordsOf(offsets: readonly CommittedOffset[]): ProducerRecord[] {
     if (!this.#isKept) return [];
-    return offsets.map((offset) => ({
-      topic: this.#topic,
-      partition: 0,
-      key: placeOf(offset),
-      value: JSON.stringify(this.#copyOf(offset)),
-    }));
+    return offsets.map((offset) => this.#topic.recordOf(offset, this.#copyOf(offset)));
   }
 
   onCommitted(offsets: readonly CommittedOffset[]): void {
-    if (this.#isKept) for (const offset of offsets) this.#copies.set(placeOf(offset), this.#copyOf(offset));
+    if (this.#isKept) for (const offset of offsets) this.#topic.onWritten(offset, this.#copyOf(offset));
+  }
+
+  /** Whether an inherited copy counts instead of the group's offset. */
+  #overrides(copy: StoredCopy, committed: CommittedOffset | null): boolean {
+    if (committed === null) return true;
+    if (copy.offset <= committed.offset) return false;
+    const { changelogs, logger } = this.#options;
+    // A task commits its times as metadata, and a tool that moves offsets does not.
+    const isReset = Boolean(copy.metadata) && !committed.metadata;
+    const isReplayed = isReset && changelogs.length === 0;
+    logger.warn(
+      { ...alert, ...committed, copiedOffset: copy.offset },
+      isReplayed
+        ? "the group's offsets were moved back after a switch or a restore, so input is processed again"
+        : `the group's offsets are older than the results after a switch or a restore, so the tasks continue at the copies in ${this.#topic.name}; if you have moved them back on purpose, stop the application and do that again`,
+    );
+    return !isReplayed;
   }
 
   #copyOf(committed: CommittedOffset): StoredCopy {
@@ -184,71 +194,13 @@ export class OffsetCopies {
 
   /** Creates the topic if it is missing. Resolves with false if the cluster does not let the application use it. */
   async #prepareTopic(signal: AbortSignal): Promise<boolean> {
-    const { admin, replicationFactor, topicSettings } = this.#options;
-    const name = this.#topic;
-    const describe = async () => (await admin.describeTopics([name], { signal }))[0]!;
-    const createWith = async (defaults: Readonly<Record<string, string>>) => {
-      const configs = { ...defaults, ...topicSettings, "cleanup.policy": "compact" };
-      return (await admin.createTopics([{ name, partitions: 1, replicationFactor, configs }], { signal }))[0]!.error;
-    };
-    let described = await describe();
-    if (described.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") {
-      let error = await createWith(smallSegments);
-      // Hosted clusters may demand larger segments, or refuse the setting.
-      if (error?.code === "POLICY_VIOLATION" || error?.code === "INVALID_CONFIG") error = await createWith({});
-      if (error?.retriable) throw error;
-      if (error !== null && error.code !== "TOPIC_ALREADY_EXISTS") return this.#doWithout(error.message);
-      // This waits until the brokers know the new topic.
-      await this.#options.ends.endOffsets([{ topic: name, partition: 0 }], { signal });
-      described = await describe();
-    }
-    const { authorizedOperations: allowed, error } = described;
-    if (error?.retriable) throw error;
-    if (error !== null) return this.#doWithout(error.message);
-    const isAllowed = allowed === null || (allowed & readAndWrite) === readAndWrite;
-    return isAllowed || this.#doWithout("a permission is missing");
-  }
-
-  #doWithout(reason: string): false {
+    const reason = await this.#topic.prepare(this.#options, signal);
+    if (reason === null) return true;
     this.#options.logger.warn(
-      { ...alert, topic: this.#topic, reason },
+      { ...alert, topic: this.#topic.name, reason },
       "the offsets have no copy, so input is processed again after a rest of more than offsets.retention.minutes: " +
-        `let the application create, read and write the topic ${this.#topic}, or set restoreOffsets to "never"`,
+        `let the application create, read and write the topic ${this.#topic.name}, or set restoreOffsets to "never"`,
     );
     return false;
-  }
-
-  async #readToEnd(signal: AbortSignal): Promise<void> {
-    const { ends, newReader } = this.#options;
-    const place = { topic: this.#topic, partition: 0 };
-    const until = await ends.endOffsets([place], { signal });
-    const end = until[0]!.offset;
-    if (end <= this.#readOffset) return;
-    // Bundlers may leave `await using` in an application as it is, and Node 20 cannot parse it.
-    const reader = newReader();
-    try {
-      reader.assign([{ ...place, startAt: this.#readOffset }]);
-      for await (const batch of reader.batches({ until, signal })) {
-        // Another call may be ahead, and its newer copies must stay.
-        if (batch.nextOffset <= this.#readOffset) continue;
-        for (const message of batch) this.#apply(message.keyText() ?? "", message.valueText());
-        this.#readOffset = batch.nextOffset;
-      }
-    } finally {
-      await reader.close();
-    }
-    this.#readOffset = Math.max(this.#readOffset, end);
-  }
-
-  #apply(place: string, value: string | null): void {
-    if (value === null) return void this.#copies.delete(place);
-    try {
-      const copy = JSON.parse(value) as StoredCopy;
-      if (!Number.isSafeInteger(copy.offset)) throw new TypeError("the offset is not an integer");
-      this.#copies.set(place, copy);
-    } catch (cause) {
-      const problem = `the record with the key "${place}" in ${this.#topic} is not a valid copy of an offset`;
-      throw new StreamsError(`${problem}: delete that topic, or set restoreOffsets to "never"`, { cause });
-    }
   }
 }

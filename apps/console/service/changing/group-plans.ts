@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { sum } from "@blumfeld/core/base";
 import type { LogPlace } from "@blumfeld/core/model";
+import { offsetCopyWarnings } from "@blumfeld/operations/groups/offset-copies";
 import {
   type OffsetGoal as CliGoal,
   type OffsetMove as CliMove,
@@ -234,9 +235,13 @@ export const planRemoveMembers: Planner<"group.removeMembers"> = async ({ view }
 export const planDeleteGroups: Planner<"group.delete"> = async ({ view }, { groups }) => {
   if (!Array.isArray(groups) || groups.length === 0) throw badRequest("no group is named");
   const waitsFor = (await Promise.all(groups.map((group) => membersOf(view, group)))).flat();
+  const warnings = await offsetCopyWarnings(view.admin, groups);
   return {
     sheet: sheet(`Delete ${groups.join(", ")}`, {
-      effects: [loss("The committed offsets are lost. A consumer that joins again begins where its own settings say.")],
+      effects: [
+        loss("The committed offsets are lost. A consumer that joins again begins where its own settings say."),
+        ...warnings.map((line) => warning(line.trim())),
+      ],
       commands: [blum("group", "delete", ...groups)],
       delayMs: regretMs,
       refused:

@@ -303,3 +303,9 @@ describe.concurrent("while a change waits", () => {
     await expect(second.commit()).rejects.toThrow();
   });
 });
+
+test("the preview of a group's deletion warns of copies of its offsets", async () => {
+  const { name } = await topicWith("copied-blumfeld-offsets-changelog");
+  await commit("copied", name, 0);
+  expect(JSON.stringify(await planOf({ kind: "group.delete", groups: ["copied"] }))).toContain(`${name} has copies`);
+});

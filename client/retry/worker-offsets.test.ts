@@ -1,0 +1,104 @@
+import { offsetCopiesTopic, offsetCopyAgeMsMax } from "@blumfeld/core/model";
+import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
+import { startCluster, type TestCluster } from "@blumfeld/testing/support/test-cluster.ts";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { Admin } from "../admin/admin.ts";
+import { KafkaError } from "../base/errors.ts";
+import type { Subscription } from "../consumer/group/subscription.ts";
+import { WorkerOffsets } from "./worker-offsets.ts";
+
+const orders = { topic: "orders", partition: 0 };
+const topic = offsetCopiesTopic("mail");
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  cluster = await startCluster();
+  await cluster.admin().createTopic({ name: "orders" });
+  await cluster.producer().send(["a", "b", "c"].map((value) => ({ ...orders, value })));
+});
+afterEach(async () => {
+  vi.restoreAllMocks();
+  await cluster.close();
+});
+
+/** Runs a worker for one message. */
+async function work({ hasRetry = true, topics = ["orders"] as Subscription } = {}) {
+  const logger = lineLogger();
+  const consumer = cluster.consumer({ groupId: "mail", autoOffsetReset: "earliest", logger });
+  const stop = new AbortController();
+  let offset = -1;
+  consumer.subscribe(topics);
+  await consumer.run({
+    ...(hasRetry && { retry: {} }),
+    signal: stop.signal,
+    eachMessage(message) {
+      offset = message.offset;
+      stop.abort();
+    },
+  });
+  await consumer.close();
+  return { offset, log: logger.lines.join() };
+}
+
+async function copies(): Promise<object[]> {
+  const reader = cluster.consumer();
+  const until = await reader.endOffsets(await reader.assignTopics([topic], "beginning"));
+  const found: object[] = [];
+  for await (const message of reader.messages({ until })) found.push(JSON.parse(message.valueText()!));
+  return found;
+}
+
+async function changeCopy(change: object): Promise<void> {
+  const value = JSON.stringify({ ...(await copies()).at(-1), ...change });
+  await cluster.producer().send({ topic, key: "orders-0", value });
+}
+
+test.each([
+  ["continues after an expiry", { committedMs: 0 }, true, 1],
+  ["begins again after a deletion", {}, true, 0],
+  ["begins again in another log", { committedMs: 0, topicId: "other" }, true, 0],
+  ["ignores the copies without retry", { committedMs: 0 }, false, 0],
+])("a worker %s", async (_, change, hasRetry, offset) => {
+  await work();
+  await changeCopy(change);
+  await cluster.admin().deleteGroups(["mail"]);
+  expect(await work({ hasRetry })).toMatchObject({ offset });
+});
+
+test("a reset wins over the copy, and is copied", async () => {
+  await work();
+  await changeCopy({ committedMs: 0 });
+  await cluster.admin().alterGroupOffsets("mail", [{ ...orders, offset: 0 }]);
+  expect(await work()).toMatchObject({ offset: 0 });
+  expect((await copies()).slice(-2)).toMatchObject([{ offset: 0 }, { offset: 1 }]);
+});
+
+test("a worker that may not create the topic runs with a warning", async () => {
+  const error = new KafkaError({ code: "TOPIC_AUTHORIZATION_FAILED", message: "no", retriable: false });
+  vi.spyOn(Admin.prototype, "createTopics").mockResolvedValue([{ error }] as never);
+  expect(await work()).toEqual({ offset: 0, log: expect.stringContaining("have no copy") });
+});
+
+test("a worker never reads its own copies as messages", async () => {
+  expect(await work({ topics: /orders|mail.*/ })).toEqual({ offset: 0, log: expect.stringContaining("have no copy") });
+});
+
+test("an old copy is renewed while the worker owns its partition", async () => {
+  let nowMs = 0;
+  const offsets = new WorkerOffsets({
+    options: cluster.clientOptions,
+    groupId: "mail",
+    logger: lineLogger(),
+    wallMs: () => nowMs,
+    newReader: () => cluster.consumer(),
+    topicIdOf: () => "id",
+    owns: () => nowMs <= offsetCopyAgeMsMax,
+    matches: () => false,
+  });
+  offsets.onStored([{ ...orders, offset: 2 }]);
+  for (nowMs of [0, offsetCopyAgeMsMax - 1, offsetCopyAgeMsMax, 2 * offsetCopyAgeMsMax]) await offsets.renew();
+  await offsets.close();
+  expect(await copies()).toEqual(
+    [0, offsetCopyAgeMsMax].map((committedMs) => ({ topicId: "id", offset: 2, committedMs })),
+  );
+});

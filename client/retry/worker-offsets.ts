@@ -1,0 +1,183 @@
+// Keeps copies of the offsets of a consumer that runs with `retry`, so that it continues where it was after the group's
+// offsets have expired. A copy is written after its commit, so a crash can only leave it behind, and repeat messages.
+import { type Logger, OneAtATime } from "@blumfeld/core/base";
+import {
+  continuedOffset,
+  mayHaveExpired,
+  type OffsetCopy,
+  type OffsetCopyClients,
+  OffsetCopyTopic,
+  offsetCopyAgeMsMax,
+  offsetsRetentionMs,
+  topicPartitionKey,
+} from "@blumfeld/core/model";
+import { Admin } from "../admin/admin.ts";
+import { clientError, KafkaError } from "../base/errors.ts";
+import type { TopicPartitionInput } from "../base/records.ts";
+import { thrownMessage } from "../base/thrown.ts";
+import type { ClientOptions } from "../connection/options.ts";
+import { Producer } from "../producer/producer.ts";
+
+type Offset = TopicPartitionInput & { readonly offset: number };
+
+export interface WorkerOffsetsContext {
+  readonly options: ClientOptions;
+  readonly groupId: string;
+  readonly logger: Logger;
+  wallMs(): number;
+  newReader(): ReturnType<OffsetCopyClients["newReader"]> & OffsetCopyClients["ends"];
+  /** Undefined until the consumer has the topic's metadata. */
+  topicIdOf(topic: string): string | undefined;
+  /** Whether the consumer has the partition as a member of its group, which keeps the offset from expiring. */
+  owns(place: TopicPartitionInput): boolean;
+  /** Whether the consumer's pattern matches this topic. */
+  matches(topic: string): boolean;
+}
+
+/** Kafka's default. It is assumed if the cluster does not tell, so that a deletion counts for users with few rights too. */
+const retentionMsDefault = 7 * 86_400_000;
+const closeMsMax = 5000;
+
+export class WorkerOffsets {
+  readonly #context: WorkerOffsetsContext;
+  readonly #topic: OffsetCopyTopic<OffsetCopy>;
+  /** The group's offsets as this consumer last saw them. `copiedMs` is null while the copy has to be written. */
+  readonly #stored = new Map<string, Offset & { topicId: string | undefined; copiedMs: number | null }>();
+  readonly #reads = new OneAtATime();
+  readonly #closed = new AbortController();
+  /** Whether copies are kept. Null until the cluster has responded. */
+  #isKept: boolean | null = null;
+  #producer: Producer | null = null;
+
+  constructor(context: WorkerOffsetsContext) {
+    this.#context = context;
+    this.#topic = new OffsetCopyTopic(context.groupId, (problem, cause) =>
+      clientError("CLIENT_INVALID_ARGUMENT", `${problem}: delete that topic`, cause),
+    );
+  }
+
+  /** Resolves with whether the group has copies. A failure is only logged, because it matters only to `restored`. */
+  async open(signal: AbortSignal | undefined): Promise<boolean> {
+    try {
+      await this.#read(async () => {}, signal);
+    } catch (error) {
+      if (!this.#closed.signal.aborted && !signal?.aborted) this.#warnOfFailure(error);
+    }
+    return !this.#topic.isEmpty;
+  }
+
+  /** Returns where to continue in partitions for which the group has no offset. Those that are missing begin anew. */
+  async restored<Place extends TopicPartitionInput>(places: readonly Place[]): Promise<Map<Place, number>> {
+    const { groupId, logger, wallMs } = this.#context;
+    const offsets = new Map<Place, number>();
+    if (places.length === 0) return offsets;
+    for (const { partition, topic } of places) this.#stored.delete(topicPartitionKey(topic, partition));
+    await this.#read(async (admin) => {
+      const copied = places.filter((place) => this.#topic.get(place) !== undefined);
+      if (copied.length === 0) return;
+      const retentionMs = (await offsetsRetentionMs(admin)) ?? retentionMsDefault;
+      const logs = await admin.describeTopics([...new Set(copied.map(({ topic }) => topic))]);
+      for (const place of copied) {
+        const { partition, topic } = place;
+        const copy = this.#topic.get(place)!;
+        const log = logs.find(({ name }) => name === topic)!;
+        if (log.error?.retriable) throw log.error;
+        const offset = continuedOffset({ ...copy, partition }, log);
+        const fields = { groupId, topic, partition, offset };
+        if (offset === null || !mayHaveExpired(copy, wallMs(), retentionMs)) {
+          logger.warn(fields, "the group's offsets were deleted, so the worker begins where autoOffsetReset says");
+          continue;
+        }
+        logger.warn(
+          fields,
+          `the group's offsets have expired or were deleted, so the worker continues at the copies in ${this.#topic.name}; to begin again, set the group's offsets`,
+        );
+        offsets.set(place, offset);
+      }
+    });
+    return offsets;
+  }
+
+  /** Call this with offsets that the group has. */
+  onStored(offsets: readonly Offset[]): void {
+    for (const { offset, partition, topic } of offsets) {
+      const topicId = this.#context.topicIdOf(topic);
+      this.#stored.set(topicPartitionKey(topic, partition), { topic, partition, offset, topicId, copiedMs: null });
+    }
+    this.#write();
+  }
+
+  /** Call this regularly. It writes old copies again, so that their age tells how long the worker has rested. */
+  async renew(): Promise<void> {
+    const { owns, wallMs } = this.#context;
+    if (this.#isKept === null) await this.open(undefined);
+    for (const [key, stored] of this.#stored) {
+      if (!owns(stored)) this.#stored.delete(key);
+      else if (Math.abs(wallMs() - (stored.copiedMs ?? 0)) >= offsetCopyAgeMsMax) stored.copiedMs = null;
+    }
+    this.#write();
+  }
+
+  /** Ends the reads. The last commit's copies can still be written. */
+  stop(): void {
+    this.#closed.abort();
+  }
+
+  async close(): Promise<void> {
+    this.#isKept = false;
+    await this.#producer?.close({ timeoutMs: closeMsMax });
+  }
+
+  #write(): void {
+    if (!this.#isKept) return;
+    const { options, topicIdOf, wallMs } = this.#context;
+    const committedMs = Math.round(wallMs());
+    for (const stored of this.#stored.values()) {
+      stored.topicId ??= topicIdOf(stored.topic);
+      const { copiedMs, offset, topicId } = stored;
+      if (copiedMs !== null || topicId === undefined) continue;
+      stored.copiedMs = committedMs;
+      // A topic that the brokers create by themselves would not be compacted.
+      this.#producer ??= new Producer({ ...options, allowAutoTopicCreation: false });
+      this.#producer.send(this.#topic.recordOf(stored, { topicId, offset, committedMs })).catch((error: unknown) => {
+        stored.copiedMs = null;
+        this.#warnOfFailure(error);
+      });
+    }
+  }
+
+  /** Reads the copies, and then calls `use`, unless the worker has to do without them. */
+  #read(use: (admin: Admin) => Promise<void>, runSignal?: AbortSignal): Promise<void> {
+    const { matches, newReader, options } = this.#context;
+    const signal = AbortSignal.any([this.#closed.signal, ...(runSignal ? [runSignal] : [])]);
+    return this.#reads.run(async () => {
+      if (this.#isKept === false) return;
+      if (matches(this.#topic.name)) return this.#doWithout("the subscription's pattern must not match that topic");
+      const clients = { admin: new Admin(options), ends: newReader(), newReader };
+      try {
+        const refusal = await this.#topic.prepare(clients, signal);
+        if (refusal !== null) return this.#doWithout(refusal);
+        this.#isKept ??= true;
+        await this.#topic.readToEnd(clients, signal);
+        await use(clients.admin);
+      } catch (error) {
+        if (!(error instanceof KafkaError) || error.retriable || signal.aborted) throw error;
+        this.#doWithout(error.message);
+      } finally {
+        await Promise.all([clients.admin.close(), clients.ends.close()]);
+      }
+    });
+  }
+
+  #doWithout(reason: string): void {
+    this.#isKept = false;
+    this.#context.logger.warn(
+      { groupId: this.#context.groupId, reason },
+      `the offsets have no copy, so messages are repeated or skipped after a rest of more than offsets.retention.minutes: let the worker create, read and write the topic ${this.#topic.name}`,
+    );
+  }
+
+  #warnOfFailure(error: unknown): void {
+    this.#context.logger.warn({ error: thrownMessage(error) }, `the offsets were not copied to ${this.#topic.name}`);
+  }
+}
