@@ -58,6 +58,12 @@ export class Evidence {
     this.#droppedInRow = droppedCount < readCount ? 0 : this.#droppedInRow + readCount;
   }
 
+  /** Whether the newest proof is as young as that of a task which proves regularly. */
+  get isRecent(): boolean {
+    const last = this.#proofs.at(-1);
+    return last !== undefined && this.#nowMs() - last.timeMs <= this.intervalMs + 3 * markIntervalMs;
+  }
+
   report(): TaskEvidence {
     const nowMs = this.#nowMs();
     // Otherwise a task would count as new, or as moving, until a clock that has stepped back reaches these times again.

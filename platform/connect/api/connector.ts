@@ -144,6 +144,8 @@ export interface SourceTaskContext<S extends PluginSettings = PluginSettings> ex
   readonly transaction?: { commit(): void; abort(): void };
   /** Missing if the records go to no topics, as in a SQL job. */
   readonly destinations?: SourceDestinations;
+  /** For a task that waits by itself: the user's limit for an outage, from the connector or the worker. -1: none. */
+  readonly outageMsMax?: number | undefined;
   /** True if the task runs only to show a few records. It must then create and change nothing. It finds no stored offsets, and `commit` is never called. */
   readonly isDryRun?: boolean;
 }
@@ -174,6 +176,8 @@ export interface SourceTask {
    * null if there is none yet. It is called after each poll. Without it, the connector is never shown as current.
    */
   completeUpToMs?(): number | null;
+  /** True while the other system works, but does not tell where its data ends. A lack of proofs is no fault then. */
+  readonly isEndHidden?: boolean;
   /** How long the task waits between two looks at its system, if that is more than a few seconds. */
   readonly pollIntervalMs?: number;
   /** Set if the task can read single tables again (`blum resync`). */

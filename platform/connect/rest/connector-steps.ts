@@ -58,7 +58,7 @@ function obstacleOf({ canProve, hide, statuses, target }: ConnectorFacts): Obsta
     return { state: "stalled", reason: `It has failed: ${hide(failed.trace ?? "").split("\n")[0]}` };
   const waitReason = waitReasonOf(statuses);
   if (waitReason !== null) return { state: "stalled", reason: hide(waitReason) };
-  return canProve ? null : { state: "unknown", reason: "Its plug-in does not say how far it has read its system." };
+  return canProve ? null : { state: "unknown", reason: "Its plug-in or its system does not say where the data ends." };
 }
 
 /**

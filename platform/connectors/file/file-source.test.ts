@@ -34,3 +34,12 @@ test("the time follows the lines of a growing file, and waits for a file that ha
   expect(await pollAt(7000)).toEqual([null, 6000]);
   expect(await pollAt(8000)).toEqual([null, 6000]);
 });
+
+test.each([
+  ["/dev/null", true],
+  ["package.json", false],
+])("%s hides its end: %s", async (file, expected) => {
+  await using source = await startSource(fileStreamSource, { file, topic: "lines" });
+  await source.task.poll();
+  expect(source.task.isEndHidden).toBe(expected);
+});

@@ -75,6 +75,8 @@ class FileSourceTask implements SourceTask {
   /** All bytes that the file had at this time are read, but some of their lines may still wait for a poll. */
   #endReadMs: number | null = null;
   #completeUpToMs: number | null = null;
+  /** A read of a quiet pipe or terminal waits, instead of finding an end. */
+  isEndHidden = false;
 
   constructor(context: SourceTaskContext<typeof settings>) {
     const file = context.settings.get("file") ?? "";
@@ -218,7 +220,9 @@ class FileSourceTask implements SourceTask {
         throw new Error(
           `${file ?? "standard input"} is not a regular file, so a dry run would use up its lines; try the configuration with a file`,
         );
-      return await open(file ?? `/dev/fd/${standardInput}`);
+      const path = file ?? `/dev/fd/${standardInput}`;
+      this.isEndHidden = !(await stat(path)).isFile();
+      return await open(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
       logger.debug({ connector, file }, "the file does not exist yet");

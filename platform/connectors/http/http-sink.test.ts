@@ -290,18 +290,24 @@ test("a batch that is too large is sent in smaller ones", async () => {
   expect(server.seen.map(({ body }) => body)).toEqual(["a,b,c,d", "a,b", "c,d"]);
 });
 
-test.each<[Reply, number]>([
-  [{ status: 503 }, 16],
-  ["hang up", 16],
-  [{ status: 500 }, 11],
-])("without max.retries, a server that responds with %o gets %i requests", async (reply, wanted) => {
-  await using server = await startServer((_, count) => (count <= 15 ? reply : {}));
-  await using sink = await startSink(httpSink, {
-    "http.api.url": server.url,
-    "retry.backoff.ms": "1",
-    "retry.backoff.policy": "CONSTANT_VALUE",
-    "behavior.on.error": "ignore",
-  });
-  await sink.put([recordMaker("t")("a")]);
-  expect(server.seen).toHaveLength(wanted);
-});
+test.each<[Reply, string, number]>([
+  [{ status: 503 }, "ignore", 16],
+  [{ status: 429 }, "ignore", 16],
+  ["hang up", "fail", 16],
+  ["hang up", "ignore", 11],
+  [{ status: 504 }, "log", 11],
+  [{ status: 500 }, "ignore", 11],
+])(
+  "without max.retries, a server that responds with %o gets, with %s, %i requests",
+  async (reply, behavior, wanted) => {
+    await using server = await startServer((_, count) => (count <= 15 ? reply : {}));
+    await using sink = await startSink(httpSink, {
+      "http.api.url": server.url,
+      "retry.backoff.ms": "1",
+      "retry.backoff.policy": "CONSTANT_VALUE",
+      "behavior.on.error": behavior,
+    });
+    await sink.put([recordMaker("t")("a")]);
+    expect(server.seen).toHaveLength(wanted);
+  },
+);

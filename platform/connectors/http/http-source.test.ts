@@ -59,3 +59,17 @@ test("without max.retries, the task outlasts an outage, and says what it waits f
   await source.task.poll();
   expect(source.task.report!().notice).toBeNull();
 });
+
+test.each([
+  [0, "responded with 503"],
+  [1, "gave up after"],
+])("the worker's limit of %i ms ends the wait in an outage", async (outageMsMax, message) => {
+  await using server = await startHttpServer((_request, response) => void response.writeHead(503).end());
+  const limited: typeof httpSource = {
+    ...httpSource,
+    startTask: (context) => httpSource.startTask({ ...context, outageMsMax }),
+  };
+  const pace = { "retry.backoff.ms": "1", "retry.backoff.policy": "CONSTANT_VALUE" };
+  await using source = await startSource(limited, { url: server.url, "topic.name.pattern": "api", ...pace });
+  await expect(source.read(1, 15)).rejects.toThrow(message);
+});

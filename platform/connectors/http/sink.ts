@@ -73,12 +73,15 @@ interface Failure {
   readonly mayRetry: boolean;
   /** Whether the server takes no requests now. */
   readonly isAway: boolean;
+  /** Whether the server has not begun to handle the request, so that its records cannot be the cause. */
+  readonly isUnhandled: boolean;
   /** The status of the response. Null if there was no response. */
   readonly status: number | null;
 }
 
 /** These are about the login, and say nothing about the records. */
 const loginStatuses: readonly number[] = [401, 407];
+const failedConnect = /ECONNREFUSED|ENOTFOUND|EAI_AGAIN|E(HOST|NET)(UNREACH|DOWN)|connect E|no connection within/;
 /** These are about the URL, and so about a record only if the URL is made from it. */
 const urlStatuses: readonly number[] = [301, 302, 303, 307, 308, 403, 404, 405];
 
@@ -165,8 +168,10 @@ class HttpSinkTask implements SinkTask {
     // If the task has to end, its request is aborted. This does not mean that the server refuses the records, so the
     // next task must send them.
     if (failure.mayRetry && signal.aborted) throw new RetriableError(failure.message);
+    // A record that crashes or slows the server looks like an outage, and must not block a sink that may skip it.
+    const isOutage = settings.get("behavior.on.error").toLowerCase() === "fail" ? failure.isAway : failure.isUnhandled;
     // An outage uses up no retries, unless the user has set their number.
-    if (failure.isAway && failure.mayRetry && !Object.hasOwn(this.#context.config, "max.retries")) {
+    if (isOutage && failure.mayRetry && !Object.hasOwn(this.#context.config, "max.retries")) {
       // The worker adds its own exponential backoff.
       await sleep(systemTimers, this.#waitMs(failure.askedMs, 1), signal);
       throw new RetriableError(failure.message);
@@ -210,6 +215,7 @@ class HttpSinkTask implements SinkTask {
         askedMs: retryAfterMs(headers.get("retry-after")),
         mayRetry: hasStatus(this.#retryOn, status),
         isAway: isOutageStatus(status),
+        isUnhandled: status === 429 || status === 503,
         status,
       };
     } catch (error) {
@@ -219,6 +225,7 @@ class HttpSinkTask implements SinkTask {
         askedMs: null,
         mayRetry: true,
         isAway: isUnavailable(error),
+        isUnhandled: failedConnect.test(`${code} ${message}`),
         status: null,
       };
     }

@@ -19,7 +19,6 @@ import { earliestMs } from "../base/earliest.ts";
 import { retryWaitMs, waitMsMax } from "../base/retry-wait.ts";
 import { tlsFrom } from "../base/tls.ts";
 import { type Login, loginFor } from "./login.ts";
-import { type Page, PageMarks } from "./page-marks.ts";
 import { retryAfterMs } from "./sink.ts";
 import { sourceProblems, sourceSettings } from "./source-settings.ts";
 import { hasStatus, parseStatusCodes } from "./status-codes.ts";
@@ -29,13 +28,17 @@ type Context = SourceTaskContext<typeof sourceSettings>;
 /** One collection of the API. Each is a source partition, and is polled on its own schedule. */
 interface Entity {
   readonly entityName: string;
-  readonly marks: PageMarks;
+  /** When a page was requested that had no next one. A short or empty page may have one, so it proves nothing. */
+  completeUpToMs: number | null;
+  hasNextPage: boolean;
   /** The offset for the next request, and how many records of its response are sent already. */
   at: { offset: string; sent: number };
   /** When the next request is due, by `performance.now`. */
   dueMs: number;
   /** How many requests in a row have failed. */
   failures: number;
+  /** When the first of them failed, by `performance.now`. */
+  failedMs: number;
 }
 /** A poll waits no longer than this, so that the worker can stop or pause the task. */
 const pollMsMax = 1000;
@@ -63,9 +66,11 @@ export const httpSource = defineSource({
     const entities = partitions.map(({ entityName }, index) => ({
       entityName,
       at: { offset: String(stored[index]?.offset ?? initialOffset), sent: Number(stored[index]?.sent ?? 0) },
-      marks: new PageMarks(),
+      completeUpToMs: null,
+      hasNextPage: false,
       dueMs: 0,
       failures: 0,
+      failedMs: 0,
     }));
     return new HttpSourceTask(context, entities);
   },
@@ -121,7 +126,12 @@ class HttpSourceTask implements SourceTask {
   }
 
   completeUpToMs(): number | null {
-    return earliestMs(this.#entities.map(({ marks }) => marks.completeUpToMs));
+    return earliestMs(this.#entities.map(({ completeUpToMs }) => completeUpToMs));
+  }
+
+  /** A backlog looks the same as an API that always has a next page. */
+  get isEndHidden(): boolean {
+    return this.#problems.size === 0 && this.#entities.some(({ hasNextPage }) => hasNextPage);
   }
 
   report(): TaskReport {
@@ -152,7 +162,8 @@ class HttpSourceTask implements SourceTask {
     this.#problems.delete(entity);
     entity.dueMs = performance.now() + settings.get("request.interval.ms");
     if (response.status !== 204) return this.#records(entity, plainFromJson(response.text()), askedMs);
-    entity.marks.onPage({ askedMs, itemCount: 0, next: "none" });
+    entity.hasNextPage = false;
+    entity.completeUpToMs = askedMs;
     return [];
   }
 
@@ -167,7 +178,7 @@ class HttpSourceTask implements SourceTask {
    * outage has no limit unless the user has set one.
    */
   #scheduleRetry(entity: Entity, failure: HttpResponse | Error): void {
-    const { config, isDryRun, logger, settings } = this.#context;
+    const { config, isDryRun, logger, outageMsMax = -1, settings } = this.#context;
     const isUnreachable = failure instanceof Error;
     const problem = isUnreachable
       ? `failed: ${failure.message}`
@@ -179,8 +190,10 @@ class HttpSourceTask implements SourceTask {
     if (this.#isLimitedToOneRequest || !mayRetry) throw new Error(error);
     const askedMs = isUnreachable ? null : retryAfterMs(failure.headers.get("retry-after"));
     const isAway = isUnreachable ? isUnavailable(failure) : isOutageStatus(failure.status);
-    const limitNames = ["max.retries", "blumfeld.task.retry.timeout.ms", "blumfeld.task.restarts.max"];
-    const isWaitedFor = isAway && !isDryRun && !limitNames.some((name) => Object.hasOwn(config, name));
+    if (entity.failures === 0) entity.failedMs = performance.now();
+    if (outageMsMax > 0 && performance.now() - entity.failedMs >= outageMsMax)
+      throw new Error(`gave up after blumfeld.task.retry.timeout.ms=${outageMsMax}: ${error}`);
+    const isWaitedFor = isAway && !isDryRun && outageMsMax !== 0 && !Object.hasOwn(config, "max.retries");
     entity.failures++;
     const isExhausted = entity.failures > settings.get("max.retries");
     if (isExhausted && !isWaitedFor) throw new Error(error);
@@ -247,7 +260,8 @@ class HttpSourceTask implements SourceTask {
     const { offset, sent } = entity.at;
     const next = this.#nextOffset(offset, json, items);
     entity.at = next === offset ? { offset, sent: Math.max(sent, items.length) } : { offset: next, sent: 0 };
-    entity.marks.onPage({ askedMs, itemCount: items.length, next: next === offset ? "none" : this.#paging });
+    entity.hasNextPage = next !== offset && this.#isPaged;
+    if (!entity.hasNextPage) entity.completeUpToMs = askedMs;
     const topic = fillTemplate(settings.get("topic.name.pattern"), entity);
     const sourcePartition = { entityName: entity.entityName };
     return items
@@ -286,11 +300,10 @@ class HttpSourceTask implements SourceTask {
   }
 
   /** An API that is never told the offset returns all that it has in each response. */
-  get #paging(): Page["next"] {
+  get #isPaged(): boolean {
     const { settings } = this.#context;
     const templates = ["url", "http.request.parameters", "http.request.body"] as const;
-    if (!templates.some((name) => /\$\{offset\}/.test(settings.get(name)))) return "none";
-    return /^cursor/i.test(settings.get("http.offset.mode")) ? "cursor" : "offset";
+    return templates.some((name) => /\$\{offset\}/.test(settings.get(name)));
   }
 
   close(): void {

@@ -15,3 +15,15 @@ test("a time is proven when each queue's delivered and ready messages of then ar
     expect(marks.completeUpToMs()).toBe(expected);
   }
 });
+
+test.each([true, false])(
+  "a queue hides its end until it delivers, and then if it is a stream: %s",
+  async (isStream) => {
+    const marks = new QueueMarks(["events", "quiet"]);
+    const checkQueue = async (queue: string) => ({ queue, consumerCount: 1, messageCount: queue === "events" ? 5 : 0 });
+    await marks.take({ checkQueue }, { wallMs: () => 100 });
+    expect(marks.isEndHidden).toBe(true);
+    marks.onDelivered("events", isStream);
+    expect(marks.isEndHidden).toBe(isStream);
+  },
+);

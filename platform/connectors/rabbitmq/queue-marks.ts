@@ -8,6 +8,8 @@ class QueueProgress {
   readonly pending = new PendingMarks<Mark & { readonly count: number }>();
   deliveredCount = 0;
   polledCount = 0;
+  readyCount = 0;
+  isStream = false;
   completeUpToMs: number | null = null;
 }
 
@@ -25,12 +27,24 @@ export class QueueMarks {
     for (const [name, queue] of this.#queues) {
       const timeMs = clock.wallMs();
       const { messageCount } = await channel.checkQueue(name);
+      queue.readyCount = messageCount;
       queue.pending.add({ timeMs, count: queue.deliveredCount + messageCount });
     }
   }
 
-  onDelivered(name: string): void {
+  /**
+   * A stream also counts the messages that were read, or that lie before the consumer's start. Until it delivers one, it
+   * can only be recognized by keeping its messages, as a queue with another active consumer does.
+   */
+  get isEndHidden(): boolean {
+    return [...this.#queues.values()].some(
+      ({ deliveredCount, isStream, readyCount }) => isStream || (deliveredCount === 0 && readyCount > 0),
+    );
+  }
+
+  onDelivered(name: string, isStream = false): void {
     const queue = this.#queues.get(name)!;
+    queue.isStream = isStream;
     queue.deliveredCount++;
     this.#waiting.push(queue);
   }

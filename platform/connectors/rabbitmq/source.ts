@@ -82,7 +82,7 @@ async function startReading({ config, logger, notices, settings, signal }: Conte
       failure = `RabbitMQ has cancelled the consumer of ${queue}; check that the queue exists`;
       return false;
     }
-    marks.onDelivered(queue);
+    marks.onDelivered(queue, message.properties.headers?.["x-stream-offset"] !== undefined);
     if (returnCountOf(message) >= returnsNoticedMin)
       limitNotices.set(message.fields.deliveryTag, limitNotice(queue, message));
     failure ??= problemOf(queue, message, settings);
@@ -119,6 +119,9 @@ async function startReading({ config, logger, notices, settings, signal }: Conte
       return records;
     },
     completeUpToMs: () => marks.completeUpToMs(),
+    get isEndHidden() {
+      return marks.isEndHidden;
+    },
     /** Called when Kafka has a record. Acknowledges its message, and lets the next poll withdraw its notice, if any. */
     committed({ sourceOffset }) {
       // On a lost channel the message cannot be acknowledged. RabbitMQ will deliver it again.

@@ -52,8 +52,13 @@ export class TaskCounts {
   #batchMsMax = 0;
   #batchSizeMax = 0;
   readonly evidence: Evidence;
-  /** False for a source whose plug-in does not say how far it has read. */
-  canProve = true;
+  /** True for a source that cannot say how far it has read. */
+  isEndHidden = (): boolean => false;
+
+  /** False if it says nothing about the task's health that it has no recent proof. */
+  get canProve(): boolean {
+    return !this.isEndHidden() || this.evidence.isRecent;
+  }
 
   constructor(clock: Clock) {
     this.evidence = new Evidence(clock);

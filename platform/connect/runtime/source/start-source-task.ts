@@ -12,6 +12,7 @@ import {
   isExactlyOnce,
   readSettings,
   recordErrorSettings,
+  restartLimits,
   taskClient,
   type WorkerParts,
 } from "../base/worker-parts.ts";
@@ -76,6 +77,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       signal: control.signal,
       ...(await taskNotices(parts.notices, control)),
       offsets: (partitions) => offsets.newest(partitions, control.signal),
+      outageMsMax: restartLimits(config, parts.worker).outageMsMax,
       destinations: {
         topicOf: (record) => (pipeline.topicOf === undefined ? record.topic : pipeline.topicOf(record)),
         isCompacted: (topic) => topics.isCompacted(topic),
@@ -99,7 +101,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     const retrier = new TaskRetrier(control, settings.get("blumfeld.task.retry.timeout.ms"));
     closers.add(() => retrier.close());
     control.started();
-    counts.canProve = task.completeUpToMs !== undefined;
+    counts.isEndHidden = () => task.completeUpToMs === undefined || task.isEndHidden === true;
     counts.evidence.intervalMs = (task.pollIntervalMs ?? 0) + transactionMsOf(settings, parts);
     await new SourceTaskRun({ control, task, pipeline, errors, delivery, topics, retrier, counts }).run();
   } finally {

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { httpSource } from "./index.ts";
 
 test.each([
-  ["SIMPLE_INCREMENTING", `from=\${offset}`, [null, null, 2, 2, 4, 5]],
+  ["SIMPLE_INCREMENTING", `from=\${offset}`, [null, null, null, null, 4, 5]],
   ["CURSOR_PAGINATION", `from=\${offset}`, [null, null, null, null, null, 5]],
   ["SIMPLE_INCREMENTING", "", [0, 1, 2, 2, 4, 5]],
 ])("%s with the parameters %j", async (mode, parameters, expected) => {
@@ -31,6 +31,7 @@ test.each([
   for (const timeMs of expected) {
     await source.task.poll();
     expect(source.task.completeUpToMs!()).toBe(timeMs);
+    expect(source.task.isEndHidden).toBe(responses[next - 1] !== 503 && timeMs !== next - 1);
   }
   expect(source.task.pollIntervalMs).toBe(2);
 });
