@@ -1,9 +1,11 @@
 // What S3's API allows a server to do: empty pages in a listing, and uploads that need a checksum.
 import { createHash } from "node:crypto";
+import { failureClassOf } from "@blumfeld/core/base";
 import { bytesSource } from "@blumfeld/core/tiering";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, onTestFinished, test } from "vitest";
-import { isInvalidRequest, S3Objects, S3Storage } from "./index.ts";
+import { S3Objects, S3Storage } from "./index.ts";
+import { s3FailureClass } from "./s3-connection.ts";
 
 async function bucket(respond: Parameters<typeof startHttpServer>[0], sendsChecksums = false) {
   const server = await startHttpServer(respond);
@@ -59,12 +61,20 @@ test.each([true, false])("every writer sends a checksum: from the start %s, or e
 });
 
 test.each([
-  [400, "InvalidArgument", true],
-  [400, "ExpiredToken", false],
-  [403, "AccessDenied", false],
-])("status %i with %s is an invalid request: %s", async (status, code, expected) => {
+  [400, "InvalidArgument", "configuration"],
+  [400, "ExpiredToken", "unavailable"],
+  [403, "AccessDenied", "configuration"],
+  [501, "NotImplemented", "configuration"],
+])("status %i with %s has the class %s", async (status, code, expected) => {
   const { objects } = await bucket(
     (_, response) => void response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`),
   );
-  expect(await objects.put("a", Buffer.of(1)).catch(isInvalidRequest)).toBe(expected);
+  expect(await objects.put("a", Buffer.of(1)).catch(failureClassOf)).toBe(expected);
+});
+
+test.each([
+  ["CERT_HAS_EXPIRED", "configuration"],
+  ["ECONNREFUSED", "unavailable"],
+])("a connection that fails with %s has the class %s", (code, expected) => {
+  expect(s3FailureClass(Object.assign(new Error("no"), { code }))).toBe(expected);
 });

@@ -3,7 +3,7 @@
 
 import { createHash } from "node:crypto";
 import type { S3Client } from "@aws-sdk/client-s3";
-import { type FailureClass, isOutageStatus, withFailureClass } from "@blumfeld/core/base";
+import { connectionFailureClass, type FailureClass, isOutageStatus, withFailureClass } from "@blumfeld/core/base";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 
 export interface S3Place {
@@ -188,19 +188,19 @@ export class S3Connection {
 /** An error of the S3 library, with the HTTP status if there was an answer. */
 export type AnsweredError = Error & { $metadata?: { httpStatusCode?: number } };
 
-/** The codes with the status 400 whose cause may go away: a broken transfer, old credentials, too many requests. */
-const passingCodes = /Timeout|IncompleteBody|BadDigest|Token|Expired|Throttl|SlowDown|^KMS\./i;
+/** The codes with a status below 500 whose cause may go away: a broken transfer, old credentials, too many requests. */
+const passingCodes =
+  /Timeout|IncompleteBody|BadDigest|TokenRefresh|Expired|Throttl|SlowDown|OperationAborted|^KMS\..*Internal/i;
 
 /** The class of an error of the S3 library. */
 export function s3FailureClass(error: unknown): FailureClass {
   const { $metadata: answer, name } = error as AnsweredError;
   const status = answer?.httpStatusCode;
-  if (status === undefined) return name === "CredentialsProviderError" ? "configuration" : "unavailable";
-  return status >= 500 || isOutageStatus(status) || name === "RequestTimeout" ? "unavailable" : "configuration";
-}
-
-/** Whether the server has called a request invalid, so that the same request will never succeed. */
-export function isInvalidRequest(error: unknown): boolean {
-  const cause = error instanceof RemoteStorageError ? (error.cause as AnsweredError | undefined) : undefined;
-  return cause?.$metadata?.httpStatusCode === 400 && !passingCodes.test(cause.name);
+  if (status === undefined) {
+    const isAway = connectionFailureClass((error as NodeJS.ErrnoException).code) === "unavailable";
+    return isAway && name !== "CredentialsProviderError" ? "unavailable" : "configuration";
+  }
+  // 501 says that the server lacks a feature. An error with 200 has occurred after the response had begun.
+  const isServersFault = (status >= 500 && status !== 501) || status === 200;
+  return isServersFault || isOutageStatus(status) || passingCodes.test(name) ? "unavailable" : "configuration";
 }

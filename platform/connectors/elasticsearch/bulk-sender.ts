@@ -1,6 +1,6 @@
 // Sends operations to Elasticsearch in bulk requests until the cluster has written or refused each of them. Requests that fail for a temporary reason are
 // repeated without limit. `onAway` is called if that takes long, and the caller decides how long to wait.
-import type { Logger } from "@blumfeld/core/base";
+import { failureClassOf, type Logger } from "@blumfeld/core/base";
 import { Change } from "../base/change.ts";
 import { retryWaitMs } from "../base/retry-wait.ts";
 import { explanation, fateOfRequest, type ItemAnswer, isOfCluster, type Outcome, outcomeOf } from "./answer.ts";
@@ -135,7 +135,15 @@ export class BulkSender {
       status = answered;
       answer = parsed(text);
     } catch (error) {
-      return { retry: operations, refused: [], failed: [], retryReason: (error as Error).message };
+      const reason = (error as Error).message;
+      if (failureClassOf(error) !== "configuration")
+        return { retry: operations, refused: [], failed: [], retryReason: reason };
+      return {
+        retry: [],
+        refused: [],
+        failed: operations.map((operation) => ({ operation, reason })),
+        retryReason: "",
+      };
     }
     if (status === 200 && Array.isArray(answer.items)) {
       if (answer.errors === false) return { retry: [], refused: [], failed: [], retryReason: "" };

@@ -314,3 +314,16 @@ test("later documents wait for a request that has failed as a whole", async () =
   await lab.put([make({}, { key: "b" })]);
   expect(double.requests).toEqual([["a"], ["b"]]);
 });
+
+test("a task fails if TLS works with none of its nodes", async () => {
+  await using server = await startHttpServer((_, response) => void response.end());
+  const url = server.url.replace("http:", "https:");
+  const config = {
+    "connection.url": `${url}/a,${url}/b`,
+    "key.ignore": "true",
+    "schema.ignore": "true",
+    "retry.backoff.ms": "1",
+  };
+  await using sink = await startSink(elasticsearchSink, config);
+  await expect(sink.put([recordMaker("t")({ a: 1n })]).then(() => sink.task.flush!())).rejects.toThrow(/SSL|EPROTO/);
+});

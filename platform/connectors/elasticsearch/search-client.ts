@@ -1,6 +1,7 @@
 // Sends requests to the nodes of an Elasticsearch or OpenSearch cluster. If a node cannot be reached, the next request goes to the next node.
 
 import { gzipSync } from "node:zlib";
+import { failureClassOf, withFailureClass } from "@blumfeld/core/base";
 import { callHttp, HttpClient } from "@blumfeld/host/http";
 import type { ConnectionOptions } from "./options.ts";
 
@@ -12,6 +13,8 @@ export interface SearchAnswer {
 export class SearchClient {
   readonly #options: ConnectionOptions;
   readonly #client: HttpClient;
+  /** The nodes whose last request has failed for the configuration, such as a certificate. */
+  readonly #misconfigured = new Set<URL>();
   #node = 0;
 
   constructor(options: ConnectionOptions) {
@@ -41,10 +44,14 @@ export class SearchClient {
         body: isZipped ? gzipSync(text, { level: 1 }) : (text ?? null),
         timeoutMs: null,
       });
+      this.#misconfigured.clear();
       return { status, text: received() };
     } catch (error) {
       this.changeNode();
-      throw new Error(`${node.origin} does not respond: ${(error as Error).message}`, { cause: error });
+      if (failureClassOf(error) === "configuration") this.#misconfigured.add(node);
+      else this.#misconfigured.delete(node);
+      const failure = new Error(`${node.origin} does not respond: ${(error as Error).message}`, { cause: error });
+      throw withFailureClass(failure, this.#misconfigured.size === urls.length ? "configuration" : "unavailable");
     }
   }
 

@@ -5,7 +5,7 @@
 // *append* is a Produce request that keeps the batches' offsets. It must name the same value, or is refused with
 // FENCED_STATE_EPOCH. An append without batches only asks for the log's end. A *promotion* makes the topic writable.
 import { type ConfigChange, KafkaError } from "@blumfeld/client";
-import { groupByTopic, sleep } from "@blumfeld/core/base";
+import { type FailureClass, groupByTopic, sleep } from "@blumfeld/core/base";
 import {
   ancestorsSetting,
   copyAcks,
@@ -51,11 +51,9 @@ const producerIdStep = 1_000_000;
 const retryMs = 100;
 const groupsAtOnce = 32;
 
-/**
- * Whether an append may succeed later. FENCED_STATE_EPOCH counts too: right after a change of `blumfeld.follows`, a
- * leader may not know its new value yet.
- */
-export const isTransient = (error: KafkaError): boolean => error.retriable || error.code === "FENCED_STATE_EPOCH";
+/** The class of an error of the target. A copy skips no record, and a broker's outdated view of a topic passes. */
+export const targetFailureClass = ({ code, retriable }: KafkaError): FailureClass =>
+  retriable || code === "FENCED_STATE_EPOCH" ? "unavailable" : "configuration";
 
 /** Returns an empty append for each partition of these topics. */
 export const appendsOf = (topics: readonly FollowingTopic[]): Append[] =>
@@ -93,7 +91,11 @@ export function appendCopies<Item extends Append>(
 
 /** Like `appendCopies`, but repeats the appends with transient errors, and throws any other error. */
 export function appendAll<Item extends Append>(target: Cluster, appends: readonly Item[]): Promise<Map<Item, number>> {
-  return target.retryUntilDone(appends, (left) => appendCopies(target, left), isTransient);
+  return target.retryUntilDone(
+    appends,
+    (left) => appendCopies(target, left),
+    (error) => targetFailureClass(error) === "unavailable",
+  );
 }
 
 /**
@@ -171,7 +173,7 @@ export async function commitGroups(
       const group = queue.pop()!;
       const error = await commitGroup(target, group, followsOf);
       if (error === null) continue;
-      if (isTransient(error) && target.clock.monotonicMs() < untilMs) {
+      if (targetFailureClass(error) === "unavailable" && target.clock.monotonicMs() < untilMs) {
         await sleep(target.timers, retryMs);
         queue.push(group);
       } else failures.set(group.id, error);

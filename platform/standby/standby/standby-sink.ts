@@ -7,7 +7,14 @@
 import { KafkaError } from "@blumfeld/client";
 import { mebibyte, rareBranch, uuidZero } from "@blumfeld/core/base";
 import { type Cluster, type Fingerprint, fillerBatch, fingerprintOf, type TopicPartition } from "../base/index.ts";
-import { appendCopies, type CopySink, type Cursor, isTransient, type Slice, wholeBatches } from "../copy/index.ts";
+import {
+  appendCopies,
+  type CopySink,
+  type Cursor,
+  type Slice,
+  targetFailureClass,
+  wholeBatches,
+} from "../copy/index.ts";
 
 const lastBatchBytesMax = 16 * 1024;
 const partitionsPerFetch = 250;
@@ -120,7 +127,7 @@ export class StandbySink implements CopySink {
     const error = new KafkaError({
       code: endOrError.code,
       message: `In the standby, ${endOrError.message}`,
-      retriable: isTransient(endOrError),
+      retriable: targetFailureClass(endOrError) === "unavailable",
     });
     cursor.fail(error, this.#target.clock.monotonicMs());
   }

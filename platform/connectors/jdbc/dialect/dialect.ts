@@ -160,17 +160,21 @@ export interface Cursor {
  */
 export type Refusal = "away" | "data" | "statement";
 
+const refusalClasses = { away: "unavailable", data: "record", statement: "configuration" } as const;
+
 export class DatabaseError extends Error {
   override name = "DatabaseError";
   readonly refusal: Refusal;
+  /** Whether the statement itself may be what makes the database seem away, so that waiting needs a limit. */
+  mayRecur = false;
 
   constructor(refusal: Refusal, message: string, cause: unknown) {
     super(message, { cause });
     this.refusal = refusal;
   }
 
-  get failureClass(): FailureClass | null {
-    return this.refusal === "away" ? "unavailable" : null;
+  get failureClass(): FailureClass {
+    return refusalClasses[this.refusal];
   }
 }
 

@@ -141,5 +141,12 @@ export function refused(error: unknown, { address }: DatabaseUrl): DatabaseError
   const refusal: Refusal = awayStates.test(state) || isLost ? "away" : isData ? "data" : "statement";
   const detail = (error as { detail?: string }).detail;
   const text = detail === undefined ? messageOf(error) : `${messageOf(error)}. ${detail}`;
-  return new DatabaseError(refusal, `${address}: ${text}${/^\w{5}$/.test(state) ? ` (SQLSTATE ${state})` : ""}`, error);
+  const failure = new DatabaseError(
+    refusal,
+    `${address}: ${text}${/^\w{5}$/.test(state) ? ` (SQLSTATE ${state})` : ""}`,
+    error,
+  );
+  // These are a statement's timeout and a violation of the protocol. PgBouncer reports outages as the latter, but names no routine.
+  failure.mayRecur = state === "57014" || (state === "08P01" && (error as { routine?: string }).routine !== undefined);
+  return failure;
 }

@@ -77,8 +77,8 @@ export class JdbcSinkTask implements SinkTask {
    */
   async #waitFor(error: DatabaseError): Promise<never> {
     const { retriesMax, retryWaitMs, words } = this.#plan;
-    this.#failures++;
-    const hasLimit = Object.hasOwn(this.#context.config, words.retries);
+    const hasLimit = error.mayRecur || Object.hasOwn(this.#context.config, words.retries);
+    if (hasLimit) this.#failures++;
     if (hasLimit && this.#failures > retriesMax) {
       const message = `the database is still unavailable after ${words.retries}=${retriesMax}: ${error.message}`;
       throw withFailureClass(new Error(message, { cause: error }), "configuration");

@@ -13,9 +13,9 @@ import type { SourceRecord, SourceTask } from "@blumfeld/connect";
 import { assert, type Logger, sleep } from "@blumfeld/core/base";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { type Document, Long, type MongoClient, MongoServerError, type Timestamp } from "mongodb";
+import { mongoFailureClass } from "./failure-class.ts";
 import { batchesPerMark, OplogMarks } from "./oplog-marks.ts";
 import { RawBson, rawOf } from "./raw-document.ts";
-import { isTransient } from "./transient.ts";
 
 export interface Namespace {
   readonly db: string;
@@ -178,8 +178,8 @@ export class ChangeStreamFollower implements SourceTask {
             "MongoDB's oplog no longer has the connector's position, so changes are missing; enlarge the oplog, and reset the connector's offsets to start again",
             { cause: error },
           );
-        if (!isTransient(error)) throw error;
-        this.#statusText = `MongoDB is unavailable (${error.message}); the task keeps trying`;
+        if (mongoFailureClass(error) !== "unavailable") throw error;
+        this.#statusText = `MongoDB is unavailable (${(error as Error).message}); the task keeps trying`;
         this.#logger.warn({}, this.#statusText);
         await sleep(systemTimers, retryWaitMs);
       }

@@ -10,7 +10,7 @@ import { systemTimers } from "@blumfeld/host/process";
 import { type MongoClient, MongoServerError, type Timestamp } from "mongodb";
 import type { TableReading } from "../../cdc/resync/table-reading.ts";
 import type { ChangeStreamFollower, Namespace } from "../base/change-stream-follower.ts";
-import { isTransient } from "../base/transient.ts";
+import { mongoFailureClass } from "../base/failure-class.ts";
 import { type DocumentRecords, offsetOf } from "./records.ts";
 
 export interface ResyncParts {
@@ -35,7 +35,7 @@ export async function readAgain(parts: ResyncParts, namespace: Namespace, readin
     await read(parts, namespace, reading);
   } catch (error) {
     const isGone = error instanceof MongoServerError && goneCodes.has(Number(error.code));
-    if (!isGone && !isTransient(error)) throw error;
+    if (!isGone && mongoFailureClass(error) !== "unavailable") throw error;
     const { coll, db } = namespace;
     throw new RetriableError(`the reading of ${db}.${coll} begins again: ${(error as Error).message}`, {
       cause: error,

@@ -5,8 +5,8 @@ import { mebibyte, RecentMap } from "@blumfeld/core/base";
 import { BSON, MongoClient, MongoServerError } from "mongodb";
 import { refuse } from "../../base/records.ts";
 import type { Doc } from "../base/documents.ts";
+import { mongoFailureClass } from "../base/failure-class.ts";
 import { defaultUri } from "../base/settings.ts";
-import { isTransient } from "../base/transient.ts";
 import { settingsOfTopic, type sinkSettings } from "./settings.ts";
 import { type Write, writePlanner } from "./writes.ts";
 
@@ -56,7 +56,9 @@ export class MongoSinkTask implements SinkTask {
     try {
       for (const batch of batches) await this.#write(batch);
     } catch (cause) {
-      throw isTransient(cause) ? new RetriableError(`MongoDB is unavailable: ${cause.message}`, { cause }) : cause;
+      throw mongoFailureClass(cause) === "unavailable"
+        ? new RetriableError(`MongoDB is unavailable: ${(cause as Error).message}`, { cause })
+        : cause;
     }
     this.#unwritten.delete(records);
   }
@@ -138,7 +140,7 @@ export class MongoSinkTask implements SinkTask {
       const [failure] = reply.writeErrors ?? [];
       if (failure !== undefined) {
         const error = new MongoServerError(failure);
-        if (isTransient(error)) throw error;
+        if (mongoFailureClass(error) !== "record") throw error;
         const { record, statement } = items[failure.index]!;
         // A duplicate key is no failure if an earlier attempt, whose response was lost, has inserted the document.
         const mayBeOwnInsert = isRepeatedInsert && failure.code === duplicateKeyCode;

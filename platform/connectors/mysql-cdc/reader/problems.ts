@@ -1,5 +1,6 @@
 // Tells errors that may pass by themselves from those that somebody has to correct, and says how to correct the latter.
 import { RetriableError } from "@blumfeld/connect";
+import { isUnavailable, withFailureClass } from "@blumfeld/core/base";
 import type { LogStart } from "../position/log-position.ts";
 import { ConnectionLost, ServerError } from "../protocol/errors.ts";
 
@@ -24,7 +25,8 @@ export class LogRemoved extends Error {
 export function explained(error: unknown, start: LogStart | null): unknown {
   if (error instanceof ConnectionLost) return new RetriableError(error.message, { cause: error });
   if (!(error instanceof ServerError)) return error;
-  if (passingNumbers.has(error.number)) return new RetriableError(error.message, { cause: error });
+  withFailureClass(error, passingNumbers.has(error.number) ? "unavailable" : "configuration");
+  if (isUnavailable(error)) return new RetriableError(error.message, { cause: error });
   if (error.number === loginRefusedNumber)
     return new Error(
       `${error.message}. Check database.user and database.password, and from which hosts the user may connect`,

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { type Config, RetriableError } from "@blumfeld/connect";
-import { OneAtATime } from "@blumfeld/core/base";
+import { type FailureClass, OneAtATime } from "@blumfeld/core/base";
 import type { Client } from "pg";
 import type { DatabaseUrl } from "../../jdbc/base/url.ts";
 import { DatabaseError } from "../../jdbc/dialect/dialect.ts";
@@ -133,7 +133,7 @@ export class Database {
     const state = sqlState(error);
     const nextStep = nextSteps.find(({ states, text }) => states.test(state) && text.test(known.message));
     const message = nextStep === undefined ? known.message : `${known.message}. ${nextStep.nextStep}`;
-    const isAway = nextStep?.isRetriable ?? known.refusal === "away";
+    const isAway = (nextStep?.failureClass ?? known.failureClass) === "unavailable";
     return isAway
       ? new RetriableError(`the database does not respond as it should: ${message}`, { cause: error })
       : new Error(message, { cause: error });
@@ -204,7 +204,7 @@ interface NextStep {
   readonly states: RegExp;
   readonly text: RegExp;
   readonly nextStep: string;
-  readonly isRetriable?: boolean;
+  readonly failureClass?: FailureClass;
 }
 
 const nextSteps: readonly NextStep[] = [
@@ -220,7 +220,7 @@ const nextSteps: readonly NextStep[] = [
     text: /is active/,
     nextStep:
       "Another connector reads from this slot, or an earlier run has not ended yet. Each connector needs its own slot.name",
-    isRetriable: true,
+    failureClass: "unavailable",
   },
   { states: /^55000/, text: /wal_level/, nextStep: "Run ALTER SYSTEM SET wal_level = logical; and restart the server" },
   {
@@ -228,7 +228,7 @@ const nextSteps: readonly NextStep[] = [
     text: /replication slots/,
     nextStep:
       "Raise max_replication_slots and restart the server, or drop a slot that nobody uses (see pg_replication_slots)",
-    isRetriable: false,
+    failureClass: "configuration",
   },
   { states: /^53300/, text: /wal_senders|max_wal_senders/, nextStep: "Raise max_wal_senders and restart the server" },
   {

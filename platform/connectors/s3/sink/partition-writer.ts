@@ -4,7 +4,8 @@
 // After an error of the bucket, the worker hands over the same records again. Those that are already in an object are skipped, so nothing is written twice. To
 // find them, the writer counts the records and does not compare offsets, because the offsets of a topic that was deleted and made again start over.
 import { RetriableError, type SinkRecord } from "@blumfeld/connect";
-import { isInvalidRequest, partBytesMin, type S3Objects } from "@blumfeld/host/remote";
+import { failureClassOf } from "@blumfeld/core/base";
+import { partBytesMin, type S3Objects } from "@blumfeld/host/remote";
 import { UnfitValue } from "../formats/format.ts";
 import { ObjectNames } from "./object-names.ts";
 import { OpenObject } from "./open-object.ts";
@@ -212,7 +213,7 @@ async function retriable(work: Promise<void>): Promise<void> {
   try {
     await work;
   } catch (error) {
-    if (isInvalidRequest(error)) throw error;
+    if (failureClassOf(error) === "configuration") throw error;
     throw new RetriableError((error as Error).message, { cause: error });
   }
 }

@@ -10,6 +10,7 @@ import {
   type SourceTask,
   type SourceTaskContext,
 } from "@blumfeld/connect";
+import { failureClassOf } from "@blumfeld/core/base";
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { Change } from "../../base/change.ts";
@@ -85,8 +86,10 @@ export class S3SourceTask implements SourceTask {
     } catch (error) {
       this.#records = null;
       if (this.#context.signal.aborted) return [];
-      if (records.length === 0)
-        throw error instanceof RemoteStorageError ? new RetriableError(error.message, { cause: error }) : error;
+      // An object that was deleted since the listing is not in the next one.
+      const mayPass =
+        error instanceof RemoteStorageError && (error.isMissing || failureClassOf(error) !== "configuration");
+      if (records.length === 0) throw mayPass ? new RetriableError(error.message, { cause: error }) : error;
       // Some records were read before the error. Return these first; the next call meets the same error again and
       // throws it.
     }
