@@ -578,7 +578,6 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#set.wake();
-    this.#copies?.stop();
     await this.#runner?.drained();
     await this.#group?.close();
     await this.#copies?.close();

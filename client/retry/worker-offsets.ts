@@ -1,6 +1,6 @@
 // Keeps copies of the offsets of a consumer that runs with `retry`, so that it continues where it was after the group's
 // offsets have expired. A copy is written after its commit, so a crash can only leave it behind, and repeat messages.
-import { type Logger, OneAtATime } from "@blumfeld/core/base";
+import { type Logger, OneAtATime, unlessAborted } from "@blumfeld/core/base";
 import {
   continuedOffset,
   mayHaveExpired,
@@ -118,13 +118,10 @@ export class WorkerOffsets {
     this.#write();
   }
 
-  /** Ends the reads. The last commit's copies can still be written. */
-  stop(): void {
-    this.#closed.abort();
-  }
-
   async close(): Promise<void> {
     this.#isKept = false;
+    this.#closed.abort();
+    await this.#reads.settled();
     await this.#producer?.close({ timeoutMs: closeMsMax });
   }
 
@@ -159,7 +156,7 @@ export class WorkerOffsets {
         if (refusal !== null) return this.#doWithout(refusal);
         this.#isKept ??= true;
         await this.#topic.readToEnd(clients, signal);
-        await use(clients.admin);
+        await unlessAborted(use(clients.admin), signal);
       } catch (error) {
         if (!(error instanceof KafkaError) || error.retriable || signal.aborted) throw error;
         this.#doWithout(error.message);

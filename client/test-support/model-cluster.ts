@@ -184,6 +184,10 @@ export class ModelCluster {
           answer: { results: resources.map((each) => ({ ...each, errorCode: 0, errorMessage: null, configs: [] })) },
         };
       }
+      case ApiKey.DescribeCluster:
+        return {
+          answer: { ...this.#metadata({ topics: [] } as unknown as MetadataRequest), errorCode: 0, errorMessage: null },
+        };
       case ApiKey.CreateTopics: {
         const { topics } = request.body as { readonly topics: readonly { name: string; numPartitions: number }[] };
         for (const { name, numPartitions } of topics) if (!this.topics.has(name)) this.createTopic(name, numPartitions);
