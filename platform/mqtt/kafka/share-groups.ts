@@ -91,7 +91,9 @@ export class ShareGroups implements Groups {
     const anchored = this.#anchor(group, topics, false);
     const running = anchored.then(async () => {
       if (isClosing) return;
-      consumer.subscribe([...topics]);
+      consumer.subscribe([...topics], {
+        onAssigned: (assigned) => this.#options.offsets.restoreAssigned(group, consumer, assigned),
+      });
       await run();
     });
     running.catch((error: unknown) => {

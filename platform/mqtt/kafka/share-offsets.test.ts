@@ -35,3 +35,17 @@ test("a subscription continues at its copies, until it ends or its topic is crea
   expect(await afterRest(true)).toEqual([]);
   expect(offsets.apply("session:share:g", null)).toBe(false);
 });
+
+test("a member restores only its own partitions, and only those without an offset", async () => {
+  await using cluster = await startCluster();
+  const admin = cluster.admin();
+  const offsets: ShareOffsets = new ShareOffsets(admin, async (key, value) => void offsets.apply(key, value));
+  const places = [0, 1, 2].map((partition) => ({ topic: "mqtt", partition, offset: 5 }));
+  await admin.createTopic({ name: "mqtt", partitions: 3 });
+  await admin.alterGroupOffsets("g", places);
+  await offsets.save("g", ["mqtt"]);
+  await admin.deleteGroups(["g"]);
+  await admin.alterGroupOffsets("g", [{ ...places[0]!, offset: 0 }]);
+  await offsets.restoreAssigned("g", cluster.consumer({ groupId: "g" }), places.slice(0, 2));
+  expect(await admin.listGroupOffsets("g")).toMatchObject([{ partition: 0, offset: 0 }, places[1]]);
+});

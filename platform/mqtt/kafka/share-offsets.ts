@@ -1,11 +1,18 @@
 // The offsets of shared subscriptions. A group's offsets expire while no member is connected, but the members' sessions
 // last. So the topic of sessions has a copy of them.
-import type { Admin, PartitionOffset } from "@blumfeld/client";
-import { continuedOffset, type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
+import type { Admin, Consumer, PartitionOffset, TopicPartitionInput } from "@blumfeld/client";
+import { continuedOffset, type LogIdentity, type OffsetCopy, topicPartitionKey } from "@blumfeld/core/model";
 
 type Copies = Readonly<Record<string, OffsetCopy>>;
 /** Writes a record to the topic of sessions, and resolves when `apply` has got it. */
 type WriteRecord = (key: string, value: string | null) => Promise<void>;
+
+/** A partition with the group's offset, which is -1 if there is none. */
+interface GroupPartition extends PartitionOffset {
+  readonly name: string;
+  readonly topicId: string;
+  readonly ancestors: LogIdentity["ancestors"];
+}
 
 const keyPrefix = "share:";
 /** Errors of a commit from outside the group which mean that the group has members. Another gateway has then prepared it already. */
@@ -37,13 +44,8 @@ export class ShareOffsets {
    */
   async restore(group: string, topics: readonly string[], mayBeNew: boolean): Promise<void> {
     const missing = (await this.#partitionsOf(group, topics)).filter(({ offset }) => offset < 0);
-    const copies = this.#copies.get(group);
-    let starts: PartitionOffset[] = missing.flatMap(({ ancestors, name, partition, topic, topicId }) => {
-      const copy = copies?.[name];
-      const offset = copy === undefined ? null : continuedOffset({ ...copy, partition }, { id: topicId, ancestors });
-      return offset === null ? [] : { topic, partition, offset };
-    });
-    if (copies === undefined && mayBeNew && missing.length > 0) {
+    let starts = this.#copiesFor(group, missing);
+    if (!this.#copies.has(group) && mayBeNew && missing.length > 0) {
       const ends = await this.#admin.listOffsets(missing.map((place) => ({ ...place, spec: "latest" as const })));
       starts = ends.map(({ offset, partition, topic }) => ({ topic, partition, offset }));
     }
@@ -51,6 +53,17 @@ export class ShareOffsets {
     const altered = await this.#admin.alterGroupOffsets(group, starts);
     // Without its offset, a partition would be read from its beginning.
     for (const { error } of altered) if (error !== null && !hasMembers.has(error.code)) throw error;
+  }
+
+  /**
+   * Commits the copies for a member's new partitions in which the group has no offset. The offsets can expire while a
+   * running gateway is cut off or frozen, and once it has joined again, only the member itself may commit.
+   */
+  async restoreAssigned(group: string, member: Consumer, assigned: readonly TopicPartitionInput[]): Promise<void> {
+    const names = new Set(assigned.map(({ partition, topic }) => topicPartitionKey(topic, partition)));
+    const partitions = await this.#partitionsOf(group, [...new Set(assigned.map(({ topic }) => topic))]);
+    const missing = partitions.filter(({ name, offset }) => offset < 0 && names.has(name));
+    await member.commit(this.#copiesFor(group, missing));
   }
 
   /** Copies the group's offsets, if they have changed. */
@@ -67,8 +80,15 @@ export class ShareOffsets {
     return this.#write(keyPrefix + group, null);
   }
 
-  /** The partitions of the topics, each with the group's offset, which is -1 if there is none. */
-  async #partitionsOf(group: string, topics: readonly string[]) {
+  #copiesFor(group: string, partitions: readonly GroupPartition[]): PartitionOffset[] {
+    return partitions.flatMap(({ ancestors, name, partition, topic, topicId }) => {
+      const copy = this.#copies.get(group)?.[name];
+      const offset = copy === undefined ? null : continuedOffset({ ...copy, partition }, { id: topicId, ancestors });
+      return offset === null ? [] : { topic, partition, offset };
+    });
+  }
+
+  async #partitionsOf(group: string, topics: readonly string[]): Promise<GroupPartition[]> {
     const described = await this.#admin.describeTopics([...topics]);
     const known = await this.#admin.listGroupOffsets(group);
     const offsets = new Map(known.map(({ offset, partition, topic }) => [topicPartitionKey(topic, partition), offset]));
