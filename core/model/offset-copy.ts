@@ -26,6 +26,8 @@ export const offsetCopiesTopic = (applicationId: string): string => `${applicati
  */
 export function mayHaveExpired({ committedMs }: OffsetCopy, nowMs: number, retentionMs: number | null): boolean {
   if (committedMs === undefined || retentionMs === null) return true;
+  // Work that ended while its clock was ahead could not correct the date, so its rest may have any length.
+  if (committedMs - nowMs >= offsetCopyAgeMsMax) return true;
   return Math.abs(nowMs - committedMs) >= retentionMs / 2;
 }
 
