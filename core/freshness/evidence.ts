@@ -12,9 +12,11 @@ export interface TaskEvidence {
   readonly intervalMs: number;
   /** What the next proof waits for, as a sentence. */
   readonly waitReason: string | null;
-  /** How many records the task has dropped since it last kept one. */
+  /** How many records the task has dropped since it last kept more than a tenth of what it read. */
   readonly droppedInRow: number;
 }
+
+const droppedShareMin = 0.9;
 
 export class Evidence {
   intervalMs = 0;
@@ -55,7 +57,12 @@ export class Evidence {
     const readCount = read < before.read ? read : read - before.read;
     const droppedCount = dropped < before.dropped ? dropped : dropped - before.dropped;
     this.#totals = { read, dropped };
-    this.#droppedInRow = droppedCount < readCount ? 0 : this.#droppedInRow + readCount;
+    this.#droppedInRow =
+      droppedCount < droppedShareMin * readCount ? 0 : this.#droppedInRow + Math.min(droppedCount, readCount);
+  }
+
+  get droppedInRow(): number {
+    return this.#droppedInRow;
   }
 
   /** Whether the newest proof is as young as that of a task which proves regularly. */

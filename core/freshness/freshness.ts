@@ -17,7 +17,7 @@ export interface Freshness {
   /** The output has the results of everything that entered the pipeline before this time. Null: nothing is proven. */
   readonly completeUpToMs: number | null;
   /** The step that keeps the output from being current. It may be the output's own step. */
-  readonly heldBackBy?: { readonly kind: string; readonly name: string; readonly reason: string };
+  readonly heldBackBy?: Pick<Step, "kind" | "name" | "title"> & { readonly reason: string };
 }
 
 export class Pipelines {
@@ -57,7 +57,12 @@ export class Pipelines {
     const [worst] = causes.sort((one, other) => rankOf(other) - rankOf(one));
     if (worst === undefined) return { state: "current", isCurrent: true, completeUpToMs };
     const { reason, state, step } = worst;
-    return { state, isCurrent: false, completeUpToMs, heldBackBy: { kind: step.kind, name: step.name, reason } };
+    return {
+      state,
+      isCurrent: false,
+      completeUpToMs,
+      heldBackBy: { kind: step.kind, name: step.name, title: step.title, reason },
+    };
   }
 
   /** The step and all steps before it. Each comes before those whose output it reads, except in a cycle. */

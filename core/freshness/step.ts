@@ -24,6 +24,8 @@ export interface Step {
   readonly kind: string;
   /** The name of a connector, or the id of a job or query. */
   readonly name: string;
+  /** What people call it, if `name` is an id. */
+  readonly title?: string | undefined;
   /** The topics of this cluster that link it with other steps. */
   readonly reads: readonly string[];
   readonly writes: readonly string[];
@@ -52,7 +54,7 @@ export const absentStep = (kind: string, name: string, obstacle: Obstacle): Step
 const graceMs = 30_000;
 /** New partitions and topics are found within five minutes by default. */
 const uncoveredMsMax = 600_000;
-const droppedInRowMin = 10;
+export const droppedInRowMin = 10;
 
 /** How old the newest proof of a healthy step can be. */
 export function allowedLagMs({ stageCount, tasks }: Step): number {
@@ -72,7 +74,7 @@ export function processedMs({ stageCount, tasks }: Step, atMs: number): number |
 export function lossOf({ losses, tasks }: Step, topics: readonly string[] | null): Obstacle | null {
   const droppedCount = Math.max(0, ...tasks.map(({ droppedInRow }) => droppedInRow));
   if (droppedCount >= droppedInRowMin)
-    return { state: "incomplete", reason: `It has dropped each of its last ${droppedCount} records.` };
+    return { state: "incomplete", reason: `It drops all or nearly all its records, ${droppedCount} so far.` };
   const loss = losses.find((one) => topics === null || (one.topics?.some((topic) => topics.includes(topic)) ?? true));
   return loss === undefined ? null : { state: "incomplete", reason: loss.reason };
 }

@@ -1,8 +1,8 @@
 // The doctor's check that the services respond. The work of one that hangs has no status that could say so.
 import { withoutUrlSecrets } from "@blumfeld/core/base";
-import { type Finding, problem } from "@blumfeld/core/base/findings";
+import { type Finding, problem, warning } from "@blumfeld/core/base/findings";
 import { callHttp, HttpFailure } from "@blumfeld/host/http";
-import { calledServices, type ServiceAddress } from "@blumfeld/terminal/connection/service-address";
+import { calledServices, type ServiceAddress, type ServiceName } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { WorkerFlags } from "../connect/worker-flags.ts";
@@ -30,4 +30,17 @@ export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ServiceA
     if (error.code !== "ECONNREFUSED" || origin === "default") return null;
     return problem("services", `${subject} does not run`, `start it, or correct its address in the ${origin}`);
   }
+}
+
+/** For a service that the brokers expect. `triedUrl` is its default address, if that belongs to this cluster. */
+export function absenceOf(name: ServiceName, triedUrl: string | undefined): Finding {
+  const { flag, title, variable } = calledServices[name];
+  const naming = `name its address with --${flag} or in $${variable}`;
+  if (triedUrl === undefined)
+    return warning("services", `the cluster's ${title} was not found, so its work is not checked`, naming);
+  return problem(
+    "services",
+    `the cluster's ${title} does not respond at ${triedUrl}`,
+    `read the log of \`blum start\`, or ${naming}`,
+  );
 }

@@ -1,4 +1,5 @@
 // The doctor's checks of lasting work: that its services respond, its notices and failures, and that it is current.
+
 import type { Admin } from "@blumfeld/client";
 import { errorMessage } from "@blumfeld/core/base";
 import { type Finding, warning } from "@blumfeld/core/base/findings";
@@ -13,6 +14,7 @@ import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/se
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { workerLogin } from "../connect/worker-flags.ts";
+import { expectedServices } from "../freshness/expected-services.ts";
 import { noticeFindings, servicesIn } from "../notices/notice-findings.ts";
 import {
   type Holder,
@@ -23,7 +25,7 @@ import {
   survey,
 } from "../notices/notice-services.ts";
 import { certificatesOf } from "./service-certificates.ts";
-import { silenceOf } from "./service-findings.ts";
+import { absenceOf, silenceOf } from "./service-findings.ts";
 
 export interface WorkReport {
   readonly findings: readonly Finding[];
@@ -71,6 +73,15 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
     ),
     ...surveyed.failures.map(({ message, service }) => ({ title: titleOf(service), error: message })),
   ];
+  const heard = new Set([...surveyed.answered.map(titleOf), ...silent.map(({ title }) => title)]);
+  // The checks of the cluster report a broker that cannot be asked.
+  const expected = await expectedServices(admin).catch(() => new Set<string>());
+  for (const name of Object.values(serviceOfHolder)) {
+    const { title } = calledServices[name];
+    if (!expected.has(name) || heard.has(title)) continue;
+    findings.push(absenceOf(name, services.find((service) => titleOf(service) === title)?.url));
+    silent.push({ title, error: "it was not found" });
+  }
   const asking = surveyed.answered.map((service) =>
     stepsOf(io, flags, service).catch((error: unknown): Step[] => {
       const text = `the ${titleOf(service)} does not say up to when its outputs are complete: ${errorMessage(error)}`;
@@ -81,7 +92,12 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   );
   const steps = (await Promise.all(asking)).flat();
   const pipelines = pipelinesOf(steps, silent, systemClock.wallMs());
-  const outputs = steps.map((step) => ({ kind: step.kind, name: step.name, freshness: pipelines.of(step) }));
+  const outputs = steps.map((step) => ({
+    kind: step.kind,
+    name: step.name,
+    title: step.title,
+    freshness: pipelines.of(step),
+  }));
   findings.push(...noticeFindings(surveyed), ...freshnessFindings(outputs, reportedAmong(surveyed.holders)));
   return { findings, outputs };
 }

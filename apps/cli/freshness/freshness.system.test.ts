@@ -80,7 +80,7 @@ async function untilComplete(): Promise<void> {
 
 beforeAll(async () => {
   const small = { "offsets.topic.num.partitions": 1, "transaction.state.log.num.partitions": 1 };
-  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, ...small });
+  broker = await startSubject({ "group.initial.rebalance.delay.ms": 0, "blumfeld.services": "sql", ...small });
   admin = new Admin({ bootstrapServers: broker.bootstrap });
   await admin.createTopics(["orders", "by-job", "by-query"].map((name) => ({ name, partitions: 2 })));
   const common = { bootstrapServers: broker.bootstrap, port: 0 };
@@ -104,7 +104,7 @@ beforeAll(async () => {
   await put("archive", { "connector.class": "Archive", topics: "by-query", "tasks.max": "3" });
   const table = (topic: string): string =>
     `(n INT) WITH ('connector' = 'kafka', 'topic' = '${topic}', 'properties.bootstrap.servers' = '${broker.bootstrap}',
-      'scan.startup.mode' = 'earliest-offset', 'format' = 'json')`;
+      'scan.startup.mode' = 'earliest-offset', 'format' = 'json', 'json.ignore-parse-errors' = 'true')`;
   const job = `SET 'execution.checkpointing.interval' = '1 s'; CREATE TABLE a ${table("orders")};
     CREATE TABLE b ${table("by-job")}; INSERT INTO b SELECT n FROM a`;
   expect(await blum("sql", "--gateway", BLUM_GATEWAY, job)).toMatchObject({ code: 0 });
@@ -199,6 +199,30 @@ test("a consumer's time stays before a message whose handler still runs", async 
   await running;
 });
 
+test("each kind of work stores a notice if it drops nearly all its records", async () => {
+  const tolerant = { "connector.class": "Archive", topics: "orders", "errors.tolerance": "all" };
+  const json = { "value.converter": "JsonConverter", "value.converter.schemas.enable": "false" };
+  await new ConnectClient(services[0]!).call("PUT", "/connectors/tolerant/config", { ...tolerant, ...json });
+  await using producer = new Producer({ bootstrapServers: broker.bootstrap });
+  const values = [...Array.from({ length: 100 }, () => "{"), '{"n":4}'];
+  await producer.send(["orders", "by-job"].flatMap((topic) => values.map((value) => ({ topic, partition: 0, value }))));
+  const notices = async () => JSON.parse((await blum("notice", "list", "--json")).out) as { name: string }[];
+  await expect
+    .poll(notices, soon)
+    .toMatchObject(["connector", "job", "query"].map((of) => ({ of, subject: "dropped" })));
+  expect((await ofArchive()).state).toBe("incomplete");
+  await producer.send({ topic: "orders", value: '{"n":5}' });
+  for (const { name } of await notices()) await blum("notice", "dismiss", name, "dropped");
+  await untilComplete();
+});
+
+test("a job that was stopped with a savepoint holds back what follows it", async () => {
+  const [{ id }] = JSON.parse((await blum("sql", "jobs", "--json")).out) as [{ id: string }];
+  const stop = `SET 'execution.checkpointing.savepoint-dir' = '${folder}'; STOP JOB '${id}' WITH SAVEPOINT`;
+  expect(await blum("sql", "--gateway", environment.BLUM_GATEWAY!, stop)).toMatchObject({ code: 0 });
+  expect(await ofArchive()).toMatchObject({ state: "paused", heldBackBy: { name: id, title: "a → b" } });
+});
+
 test("a service that hangs or does not run is a problem, and nothing behind it is current", async () => {
   const hung = createServer((socket) => socket.resume());
   await new Promise<void>((resolve) => hung.listen(0, "127.0.0.1", resolve));
@@ -209,4 +233,7 @@ test("a service that hangs or does not run is a problem, and nothing behind it i
   expect(code).toBe(1);
   expect(out).toMatch(/the SQL gateway at \S+ does not run.*the Schema Registry at \S+ has not responded/s);
   expect(await ofArchive()).toMatchObject({ state: "unknown", heldBackBy: { name: "SQL gateway" } });
+  environment = { BLUM_BOOTSTRAP: broker.bootstrap };
+  const unnamed = (await blum("doctor")).out;
+  expect(unnamed).toMatch(/SQL gateway was not found.*holds back .*the connector archive/s);
 });

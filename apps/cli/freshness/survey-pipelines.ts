@@ -1,4 +1,5 @@
 // Asks a service, and the others of its cluster, for their steps. A pipeline can pass through all of them.
+
 import { errorMessage } from "@blumfeld/core/base";
 import type { Pipelines, Step } from "@blumfeld/core/freshness";
 import { systemClock } from "@blumfeld/host/process";
@@ -9,12 +10,14 @@ import {
   stepsAt,
   stepsMsMax,
 } from "@blumfeld/operations/freshness/service-steps";
+import { withAdmin } from "@blumfeld/terminal/connection/connection";
 import { clusterIdOf, loginHeaders, type ServiceAccess } from "@blumfeld/terminal/connection/same-cluster";
 import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { type WorkerFlags, workerLogin } from "../connect/worker-flags.ts";
+import { expectedServices } from "./expected-services.ts";
 
 const stepServices = ["connect", "sql", "ksql"] as const;
 type StepServiceName = (typeof stepServices)[number];
@@ -38,8 +41,14 @@ export async function surveyPipelines(
     .filter((other) => hasInputs && other !== name)
     .map((other) => accessTo(io, flags, other))
     .filter(({ origin }) => origin !== "default" || isUsual);
+  let expected: Promise<ReadonlySet<string>> | undefined;
+  const isExpected = async (other: ServiceAccess): Promise<boolean> => {
+    // These commands need no broker, so one that cannot be asked expects nothing.
+    expected ??= withAdmin(io, { ...flags, timeout: "2" }, expectedServices).catch(() => new Set<string>());
+    return (await expected).has(other.name);
+  };
   const asking = others.map((other) =>
-    stepsBeside(own, other).catch((error: unknown): Step[] => {
+    stepsBeside(own, other, isExpected).catch((error: unknown): Step[] => {
       silent.push({ title: calledServices[other.name].title, error });
       return [];
     }),
@@ -56,9 +65,13 @@ function accessTo(io: CliIo, flags: WorkerFlags, name: StepServiceName, url?: st
 }
 
 /** Another cluster may have topics of the same names, so its services do not count. */
-async function stepsBeside(own: ServiceAccess, other: ServiceAccess): Promise<Step[]> {
+async function stepsBeside(
+  own: ServiceAccess,
+  other: ServiceAccess,
+  isExpected: (other: ServiceAccess) => Promise<boolean>,
+): Promise<Step[]> {
   const theirs = await clusterIdOf(other, stepsMsMax);
-  if (!theirs && other.origin === "default") return [];
+  if (!theirs && other.origin === "default" && !(await isExpected(other))) return [];
   if (theirs && theirs !== (await clusterIdOf(own, stepsMsMax))) return [];
   return stepsAt(other, systemClock);
 }

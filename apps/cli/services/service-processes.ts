@@ -54,7 +54,10 @@ export class ServiceProcesses {
           },
         }),
     );
-    this.brokerSettings = flags.set.filter((text) => !rows.some(({ name }) => text.startsWith(`${name}.`)));
+    this.brokerSettings = [
+      `blumfeld.services=${rows.map(({ name }) => name).join()}`,
+      ...flags.set.filter((text) => !rows.some(({ name }) => text.startsWith(`${name}.`))),
+    ];
   }
 
   /**

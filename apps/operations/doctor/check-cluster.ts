@@ -1,7 +1,7 @@
 // Runs all checks of `blum doctor` that need nothing but the cluster itself. The web console shows them too.
 
 import type { Admin } from "@blumfeld/client";
-import { type Finding, problem } from "@blumfeld/core/base/findings";
+import { type Finding, problem, warning } from "@blumfeld/core/base/findings";
 import { systemClock } from "@blumfeld/host/process";
 import type { SampleOptions } from "../diagnosis/sampling.ts";
 import { checkDisks, checkListeners } from "./brokers.ts";
@@ -79,9 +79,11 @@ async function guarded<Result>(check: string, look: () => Promise<Result>): Prom
   try {
     return await look();
   } catch (error) {
-    const { message, nextStep } = error as Error & { readonly nextStep?: string };
+    const { code, message, nextStep } = error as Error & { readonly code?: unknown; readonly nextStep?: string };
+    // That a user may not look says nothing about the cluster's health.
+    const finding = code === "CLUSTER_AUTHORIZATION_FAILED" ? warning : problem;
     return [
-      problem(
+      finding(
         check,
         `could not be checked: ${message}`,
         nextStep ?? "try again; check whether this user is allowed to ask",

@@ -16,7 +16,7 @@ const nextSteps: Readonly<Record<Exclude<FreshnessState, "current">, string>> = 
   unknown: "compare its output with its input yourself",
   behind: "if it does not catch up, give it more tasks, or let it write more often",
   paused: "resume it, or delete it if it is no longer needed",
-  incomplete: "its notices and its log say which records are missing",
+  incomplete: "`blum notice list` says what is missing, and a sink's dead letter queue has the records that it refused",
   stalled: "remove that cause; work that waits for another system then continues by itself",
 };
 

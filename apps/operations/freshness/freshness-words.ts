@@ -4,10 +4,13 @@ import type { Freshness, FreshnessState } from "@blumfeld/core/freshness";
 export interface StepName {
   readonly kind: string;
   readonly name: string;
+  readonly title?: string | undefined;
 }
 
-export const stepText = ({ kind, name }: StepName): string =>
-  kind === "service" ? `the ${name}` : `the ${kind} ${name}`;
+export function stepText({ kind, name, title }: StepName): string {
+  if (kind === "service") return `the ${name}`;
+  return title === undefined ? `the ${kind} ${name}` : `the ${kind} "${title}" (${name})`;
+}
 
 export const isSameStep = (one: StepName, other: StepName): boolean =>
   one.kind === other.kind && one.name === other.name;
@@ -32,7 +35,7 @@ export const levelOfState = (state: FreshnessState): "problem" | "warning" =>
 export function heldBackText(output: StepName, { heldBackBy, state }: Freshness): string | null {
   if (heldBackBy === undefined) return null;
   const subject = isSameStep(output, heldBackBy)
-    ? stepText(output)
+    ? stepText(heldBackBy)
     : `${stepText(output)} is held back by ${stepText(heldBackBy)}, which`;
   return `${subject} ${stateWords[state]}. ${heldBackBy.reason}`;
 }

@@ -33,7 +33,7 @@ export async function stepsAt({ fetch, headers, url }: StepService, clock: Clock
 export function pipelinesOf(steps: readonly Step[], silent: readonly SilentService[], nowMs: number): Pipelines {
   const writes = [...new Set(steps.flatMap(({ reads }) => reads))];
   const unknown = silent.map(({ error, title }): Step => {
-    const reason = `It may run a step of this pipeline, and does not say: ${errorMessage(error)}`;
+    const reason = `It may run an earlier step, and could not be asked: ${errorMessage(error)}`;
     return { ...absentStep("service", title, { state: "unknown", reason }), writes };
   });
   return new Pipelines([...steps, ...unknown], nowMs);

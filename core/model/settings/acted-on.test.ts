@@ -14,7 +14,7 @@ import { topicSynonyms } from "./synonyms.ts";
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 /** Files that only list or validate settings. A setting that is read only in these files has no effect. */
 const tables =
-  /settings\/((.*-)?definitions|acted-on|update-modes|synonyms|node-(limit-)?rules|topic-rules|dynamic-changes|described-setting)\.ts$|apps\/(cli(?!\/cores)|operations|kafka-tools|terminal)\//;
+  /settings\/((.*-)?definitions|acted-on|update-modes|synonyms|node-(limit-)?rules|topic-rules|dynamic-changes|described-setting)\.ts$|apps\/(cli(?!\/(cores|freshness))|operations|kafka-tools|terminal)\//;
 
 function shippedSource(): string {
   let text = "";
@@ -58,6 +58,7 @@ test("what counts as acted on is read, and what is read counts", () => {
   const isArgument = (name: string): boolean => argumentsThere.has(name);
   if (source.includes("get(demotionSetting)")) argumentsThere.add(demotionSetting);
   if (source.includes("get(ancestorsSetting)")) argumentsThere.add(ancestorsSetting);
+  if (source.includes("keys: [servicesSetting]")) argumentsThere.add("blumfeld.services");
   const isRead = (name: string): boolean => isArgument(name) || brokerForms.has(name) || shape.has(name);
   expect([...acted].filter((name) => !isRead(name))).toEqual([]);
   const unlisted = Object.keys(all).filter((name) => !all[name]!.internal && isArgument(name) && !acted.has(name));

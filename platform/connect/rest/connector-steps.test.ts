@@ -40,6 +40,11 @@ test.each<[Partial<ConnectorFacts>, object | null]>([
     { statuses: [{ state: "RUNNING", trace: `${waitingText}: secret` }] },
     { state: "stalled", reason: `${waitingText}: …` },
   ],
+  [
+    { missingSource: "db", name: "lake-db" },
+    { state: "stalled", reason: expect.stringContaining("connector db") },
+  ],
+  [{ missingSource: "db" }, { state: "unknown", reason: expect.stringContaining("connector db") }],
   [{ canProve: false }, { state: "unknown", reason: expect.any(String) }],
 ])("the obstacle of %j", (more, obstacle) => expect(step(more).obstacle).toEqual(obstacle));
 

@@ -15,6 +15,8 @@ export interface ConnectorFacts extends Pick<ConnectorEntry, "name" | "config" |
   readonly notices: readonly Notice[];
   readonly tasks: readonly TaskEvidence[];
   readonly canProve: boolean;
+  /** The source connector that a sink's settings name, if there is no such connector. */
+  readonly missingSource?: string | undefined;
   /** Removes from a trace what its reader may not see. */
   hide(text: string): string;
 }
@@ -51,13 +53,18 @@ function writesOf({ config, isSink, usedTopics }: ConnectorFacts, readTopics: re
   return usedTopics.length > 0 ? usedTopics : [...new Set(named)];
 }
 
-function obstacleOf({ canProve, hide, statuses, target }: ConnectorFacts): Obstacle | null {
+function obstacleOf({ canProve, hide, missingSource, name, statuses, target }: ConnectorFacts): Obstacle | null {
   if (target !== "STARTED") return { state: "paused", reason: `It is ${target.toLowerCase()}.` };
   const failed = statuses.find(({ state }) => state === "FAILED");
   if (failed !== undefined)
     return { state: "stalled", reason: `It has failed: ${hide(failed.trace ?? "").split("\n")[0]}` };
   const waitReason = waitReasonOf(statuses);
   if (waitReason !== null) return { state: "stalled", reason: hide(waitReason) };
+  if (missingSource) {
+    // `blum lake add` puts both on the same workers. The source of any other sink may run elsewhere.
+    const state = name.startsWith("lake-") ? "stalled" : "unknown";
+    return { state, reason: `These workers do not have its source connector ${missingSource}.` };
+  }
   return canProve ? null : { state: "unknown", reason: "Its plug-in or its system does not say where the data ends." };
 }
 

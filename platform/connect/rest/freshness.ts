@@ -23,6 +23,7 @@ function factsOf(
   const items = [connectorItem(name), ...tasksOf(entry).map(taskItem)];
   const statuses = items.flatMap((item) => worker.statuses.of(item) ?? []);
   const running = tasksOf(entry).flatMap((id) => worker.runtime.evidenceOf?.(id) ?? []);
+  const source = config["iceberg.tables.source-connector"] ?? "";
   return {
     name,
     config,
@@ -31,6 +32,7 @@ function factsOf(
     statuses,
     hide,
     usedTopics: worker.statuses.topicsOf(name),
+    missingSource: worker.config.connectors.has(source) ? undefined : source,
     notices: worker.notices.of(name),
     tasks: running.map(({ evidence }) => evidence),
     canProve: running.every(({ canProve }) => canProve),

@@ -1,4 +1,5 @@
 // The routes and metrics that say up to when the results of persistent queries are complete. ksqlDB has none of them.
+
 import { sum } from "@blumfeld/core/base";
 import {
   Evidence,
@@ -10,6 +11,7 @@ import {
   type StepReport,
 } from "@blumfeld/core/freshness";
 import { freshnessGauges, lossesOf, type User } from "@blumfeld/service";
+import { DropNotice, type NoticeInit } from "@blumfeld/service/notices";
 import type { ThreadEvidence } from "@blumfeld/streams";
 import type { History } from "./commands/history.ts";
 import type { ServerParts } from "./queries/parts.ts";
@@ -36,6 +38,7 @@ export class QueryFreshness {
   readonly #stop = new AbortController();
   /** Counts the rows that a query skips because an expression fails. To Streams, these look filtered. */
   readonly #skips = new WeakMap<QueryRunner, Evidence>();
+  readonly #dropNotices = new WeakMap<QueryRunner, DropNotice>();
 
   constructor(parts: ServerParts, queries: PersistentQueries, history: History, peers: Peers) {
     this.#parts = parts;
@@ -54,13 +57,28 @@ export class QueryFreshness {
     // An application proves nothing until it is asked, and a user's first request should find proofs.
     void keepMarking(
       { clock, timers, signal: this.#stop.signal },
-      async () => void (await this.#allSteps()),
+      () => this.#noticeDrops(),
       (err) => logger.warn({ err }, "the freshness of the queries is not known"),
     );
   }
 
   async close(): Promise<void> {
     this.#stop.abort();
+  }
+
+  async #noticeDrops(): Promise<void> {
+    const { notices } = this.#parts;
+    const looking = Array.from(this.#queries.runners.values(), async (runner) => {
+      const board = {
+        list: () => notices.of(runner.folder),
+        raise: async (notice: NoticeInit) => (await notices.current()).boardOf(runner.folder).raise(notice),
+      };
+      const notice = this.#dropNotices.get(runner) ?? new DropNotice(board, "SHOW QUERIES has the reasons.");
+      this.#dropNotices.set(runner, notice);
+      const { tasks } = await this.#stepOf(runner);
+      await notice.update(Math.max(0, ...tasks.map(({ droppedInRow }) => droppedInRow)));
+    });
+    await Promise.all(looking);
   }
 
   async #serviceSteps(user: User): Promise<Step[]> {

@@ -11,12 +11,13 @@ const topicsOf = (job: RunningJob, use: JobTable["use"]): string[] =>
   tablesOf(job, use).flatMap(({ topics }) => topics ?? []);
 const outputsOf = (job: RunningJob): string[] => tablesOf(job, "write").flatMap(({ name, topics }) => topics ?? name);
 
-/** The jobs whose results should be current. A failed one counts until a later job has its name or its outputs. */
+/** The jobs whose results should be current. A failed or stopped one counts until a later job has its name or its outputs. */
 export function lastingJobs(jobs: Jobs): RunningJob[] {
   const all = jobs.all().filter(({ proofs }) => proofs !== undefined);
   return all.filter((job, at) => {
     if (job.isRunning) return true;
-    return job.status.state === "FAILED" && !all.slice(at + 1).some((later) => replaces(later, job));
+    const isUnfinished = job.isStopped || job.status.state === "FAILED";
+    return isUnfinished && !all.slice(at + 1).some((later) => replaces(later, job));
   });
 }
 
@@ -35,6 +36,7 @@ export function jobSteps(jobs: readonly RunningJob[], statuses: readonly JobStat
     return {
       kind: "job",
       name: job.id,
+      title: outlineOf(job)?.title,
       reads: [...new Set([...topicsOf(job, "read"), ...proofs.topics])],
       writes: [...new Set(topicsOf(job, "write"))],
       tasks: [{ ...evidence, waitReason: waitReason && job.withoutSecrets(waitReason) }],
@@ -46,7 +48,11 @@ export function jobSteps(jobs: readonly RunningJob[], statuses: readonly JobStat
   });
 }
 
-function obstacleOf({ definition, proofs }: RunningJob, { checkpoint, error, state }: JobStatus): Obstacle | null {
+function obstacleOf(
+  { definition, isStopped, proofs }: RunningJob,
+  { checkpoint, error, state }: JobStatus,
+): Obstacle | null {
+  if (isStopped) return { state: "paused", reason: "It was stopped with a savepoint, and no job has taken its place." };
   const cause = error?.split("\n")[0];
   if (state === "FAILED") return { state: "stalled", reason: `It has failed: ${cause}` };
   if (state === "RESTARTING") return { state: "stalled", reason: `It restarts after a failure: ${cause}` };

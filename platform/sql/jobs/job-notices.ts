@@ -3,6 +3,7 @@
 import type { PositionGap } from "@blumfeld/client";
 import type { Clock, Logger } from "@blumfeld/core/base";
 import {
+  DropNotice,
   divergedSubject,
   type NoticeBoard,
   type NoticeInit,
@@ -30,6 +31,7 @@ export interface JobNoticesOptions {
 const owner = "job";
 
 export class JobNotices {
+  readonly drops: DropNotice;
   readonly #options: JobNoticesOptions;
   readonly #reports = new Map<string, { readonly text: string; readonly sinceMs: number }>();
   #store: NoticeStore;
@@ -40,6 +42,7 @@ export class JobNotices {
   constructor(options: JobNoticesOptions) {
     this.#options = options;
     this.#store = this.#open(new Checkpoints(options.state()).notices);
+    this.drops = new DropNotice(this.#boardOf(""), "The job's page in the console and GET /jobs/ID have the reasons.");
   }
 
   get all(): ShownNotice[] {

@@ -2,6 +2,7 @@
 // last checkpoint, and the results are the same as without the failure.
 
 import { type Logger, OneAtATime, type TimerHandle, unlessAborted } from "@blumfeld/core/base";
+import type { DropNotice } from "@blumfeld/service/notices";
 import type { StateStore } from "@blumfeld/state";
 import type { Sink, SinkHost } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
@@ -38,6 +39,7 @@ export interface JobRunOptions extends SubtaskOptions {
   /** How the job's other subtasks are started. `plan` is then that of the first subtask. Missing: the job has only one. */
   readonly others?: OtherSubtasksOptions | undefined;
   readonly proofs?: JobProofs | undefined;
+  readonly dropNotice?: DropNotice;
 }
 
 export interface JobProgress {
@@ -337,6 +339,7 @@ export class JobRun {
       throw error;
     }
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
+    await this.#options.dropNotice?.update(this.#options.proofs?.report().droppedInRow ?? 0);
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
       own.memory.check();

@@ -31,6 +31,8 @@ export class RunningJob {
   readonly notices: JobNotices;
   /** Missing in batch mode, and if the rows go to a client. */
   readonly proofs: JobProofs | undefined;
+  /** Whether it was stopped with a savepoint, from which somebody means to continue. */
+  isStopped = false;
   readonly #options: JobsOptions;
   readonly #job: Omit<NewJob, "results">;
   readonly #startedMs: number;
@@ -203,6 +205,7 @@ export class RunningJob {
     await this.#endRun();
     // The savepoint has them, and so will the job that begins there.
     this.notices.end(false);
+    this.isStopped = true;
     await this.#end("FINISHED");
     return folder;
   }
@@ -497,6 +500,7 @@ export class RunningJob {
       budget: this.#job.guard?.budget,
       owner: this.owner,
       proofs: this.proofs,
+      dropNotice: this.notices.drops,
       provesFreshness: this.proofs !== undefined,
     });
     this.#run = run;

@@ -56,7 +56,7 @@ export function connectorUser(
   const system = systemOfConnector(config);
   const hasFailed = state === "FAILED" || failedTasks > 0;
   const waitReason = waitReasonOf(expanded.status?.tasks ?? []);
-  const wait = waitReason === null ? null : faultOf("warning", "waiting", `connector ${name} stands still`, waitReason);
+  const wait = waitReason === null ? null : faultOf("problem", "waiting", `connector ${name} stands still`, waitReason);
   const common = {
     id: `connector ${name}`,
     kind: "connector",

@@ -21,7 +21,7 @@ export function freshnessFault(user: User, freshness: Freshness | null): Fault |
   const isNoticed = state === "incomplete" && user.notices.some(({ kind }) => kind === "missing");
   const isShown = user.fault !== null || user.idle !== null || isNoticed;
   if (state === "starting" || state === "unknown" || (isOwn && isShown)) return null;
-  const text = heldBackText(stepNameOf(user), freshness)!;
+  const text = heldBackText({ ...stepNameOf(user), ...(user.kind === "job" && { title: user.name }) }, freshness)!;
   // The step that has the cause is the one problem, however many others wait for it.
   return isOwn ? { level: levelOfState(state), label: state, text } : { level: "warning", label: heldBackLabel, text };
 }

@@ -8,5 +8,5 @@ test("only a task that waits gives a running connector a fault", () => {
     return connectorUser("shop", { status } as never, [], []).fault;
   });
   const text = "connector shop stands still: Waits for the other system: refused";
-  expect(faults).toEqual([{ level: "warning", label: "waiting", text }, null]);
+  expect(faults).toEqual([{ level: "problem", label: "waiting", text }, null]);
 });

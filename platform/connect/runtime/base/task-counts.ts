@@ -2,6 +2,7 @@
 
 import type { Clock } from "@blumfeld/core/base";
 import { Evidence } from "@blumfeld/core/freshness";
+import type { DropNotice } from "@blumfeld/service/notices";
 import type { TaskMeasure } from "../../api/connector.ts";
 import type { TableResyncs } from "../../api/resync.ts";
 
@@ -52,6 +53,8 @@ export class TaskCounts {
   #batchMsMax = 0;
   #batchSizeMax = 0;
   readonly evidence: Evidence;
+  /** Null if a dead letter queue keeps the records that the task skips. */
+  dropNotice: DropNotice | null = null;
   /** True for a source that cannot say how far it has read. */
   isEndHidden = (): boolean => false;
 

@@ -1,7 +1,8 @@
 // The notices of a connector, as one of its tasks gets them.
+
 import { KafkaError } from "@blumfeld/client";
 import { unlessAborted } from "@blumfeld/core/base";
-import { type InputMarks, type NoticeBoard, type NoticeStore, withTexts } from "@blumfeld/service/notices";
+import { DropNotice, type InputMarks, type NoticeBoard, type NoticeStore, withTexts } from "@blumfeld/service/notices";
 import { RetriableError } from "../../api/connector.ts";
 import type { TaskControl } from "./task-control.ts";
 
@@ -34,3 +35,6 @@ export async function taskNotices(current: CurrentNotices, control: TaskControl)
     },
   };
 }
+
+export const dropNoticeOn = (notices: NoticeBoard): DropNotice =>
+  new DropNotice(notices, "Set errors.log.enable=true to see why, and give a sink a dead letter queue to keep them.");

@@ -123,7 +123,7 @@ export class SinkTaskRun {
   // --- the loop -----------------------------------------------------------------------------------
 
   async run(task: SinkTask): Promise<void> {
-    const { consumer, control, subscription } = this.#parts;
+    const { consumer, control, counts, subscription } = this.#parts;
     this.#task = task;
     consumer.subscribe(subscription, {
       onAssigned: (partitions) => this.#calls.run(() => this.#open(partitions)),
@@ -136,6 +136,7 @@ export class SinkTaskRun {
         await this.#iterate(task);
         if (this.#failure !== null) throw this.#failure.error;
         if (this.#batch === null && !this.#parts.watch.hasGaps) this.#proofs.onSettled();
+        await counts.dropNotice?.update(counts.evidence.droppedInRow);
         await nextTurn(control.timers);
       }
     } finally {

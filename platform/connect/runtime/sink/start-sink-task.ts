@@ -12,7 +12,7 @@ import { sinkConnectorSettings } from "../../settings/connector-settings.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
-import { taskNotices } from "../base/task-notices.ts";
+import { dropNoticeOn, taskNotices } from "../base/task-notices.ts";
 import { readSettings, recordErrorSettings, taskClient, type WorkerParts } from "../base/worker-parts.ts";
 import {
   adminOptions,
@@ -56,6 +56,7 @@ export async function runSinkTask(start: SinkTaskStart, control: TaskControl): P
     }
     const own = readSettings(connector.settings, config);
     const { inputMarks, notices } = await taskNotices(parts.notices, control);
+    counts.dropNotice = deadLetters === null ? dropNoticeOn(notices) : null;
     const watch = new ConsumerWatch(
       notices,
       inputMarks,

@@ -7,7 +7,7 @@ import { sourceConnectorSettings } from "../../settings/connector-settings.ts";
 import { Closers } from "../base/closers.ts";
 import type { TaskControl } from "../base/task-control.ts";
 import type { TaskCounts } from "../base/task-counts.ts";
-import { taskNotices } from "../base/task-notices.ts";
+import { dropNoticeOn, taskNotices } from "../base/task-notices.ts";
 import {
   isExactlyOnce,
   readSettings,
@@ -67,6 +67,8 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
     await delivery.open();
     counts.activeOf = () => delivery.activeCount;
     const topics = topicsOf(start, control, producer, closers);
+    const boards = await taskNotices(parts.notices, control);
+    counts.dropNotice = dropNoticeOn(boards.notices);
     const context: SourceTaskContext = {
       connector: id.connector,
       task: id.task,
@@ -75,7 +77,7 @@ export async function runSourceTask(start: SourceTaskStart, control: TaskControl
       logger: logger.child(id),
       ownerLogin: control.actor?.ownerLogin,
       signal: control.signal,
-      ...(await taskNotices(parts.notices, control)),
+      ...boards,
       offsets: (partitions) => offsets.newest(partitions, control.signal),
       outageMsMax: restartLimits(config, parts.worker).outageMsMax,
       destinations: {

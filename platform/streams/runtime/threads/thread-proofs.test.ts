@@ -87,7 +87,8 @@ test.each([
 
 test.each<[DroppedReason, number, number]>([
   ["unreadable", 0, 12],
-  ["unreadable", 1, 0],
+  ["unreadable", 1, 12],
+  ["unreadable", 2, 0],
   ["late", 12, 12],
   ["nullValue", 12, 0],
 ])(

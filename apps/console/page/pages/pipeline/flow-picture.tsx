@@ -122,15 +122,15 @@ export function FlowPicture({ columns, flow: { edges, ids }, layout, nodes, room
 const paceOf = (perSecond: number | null): string =>
   (perSecond ?? 0) >= 1000 ? "fast" : (perSecond ?? 0) >= 10 ? "brisk" : "slow";
 
-function CompleteUpTo({ completeUpToMs, heldBackBy, isCurrent, state }: NonNullable<PipelineNode["freshness"]>) {
+function CompleteUpTo({ completeUpToMs, heldBackBy, isCurrent }: NonNullable<PipelineNode["freshness"]>) {
   return (
     <span class="complete" title={heldBackBy?.reason ?? "The output has everything up to this time."}>
       <Mark level={isCurrent ? "ok" : "warn"} />{" "}
       {completeUpToMs === null ? (
-        state
+        "not proven"
       ) : (
         <>
-          <span class="hidden-text">complete </span>up to {ago(completeUpToMs, Date.now())}
+          <span class="hidden-text">complete </span>as of {ago(completeUpToMs, Date.now())}
         </>
       )}
     </span>
