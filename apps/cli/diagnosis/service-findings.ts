@@ -2,18 +2,31 @@
 import { withoutUrlSecrets } from "@blumfeld/core/base";
 import { type Finding, problem, warning } from "@blumfeld/core/base/findings";
 import { callHttp, HttpFailure } from "@blumfeld/host/http";
-import { calledServices, type ServiceAddress, type ServiceName } from "@blumfeld/terminal/connection/service-address";
+import { calledServices, type ServiceName } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import type { WorkerFlags } from "../connect/worker-flags.ts";
 
 const answerMsMax = 10_000;
 
-/** Null if the service responds, whatever it says. Nothing has to listen at a default address. */
-export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ServiceAddress): Promise<Finding | null> {
-  const { name, origin, url } = service;
+/** The services that no command calls, and whose address a user therefore cannot name. */
+export const uncalledServices = [
+  { name: "rest", title: "REST Proxy", url: "http://127.0.0.1:8082" },
+  { name: "mqtt", title: "MQTT gateway", url: "http://127.0.0.1:1883" },
+] as const;
+
+export interface ProbedService {
+  readonly title: string;
+  readonly url: string;
+  /** False if nothing has to listen at the address, as at a default one of a service that nobody expects. */
+  readonly mustRun: boolean;
+}
+
+/** Null if the service responds, whatever it says. */
+export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ProbedService): Promise<Finding | null> {
+  const { mustRun, title, url } = service;
   const first = url.split(",")[0]!.trim();
-  const subject = `the ${calledServices[name].title} at ${withoutUrlSecrets(first)}`;
+  const subject = `the ${title} at ${withoutUrlSecrets(first)}`;
   const address = `${(first.includes("://") ? first : `http://${first}`).replace(/\/+$/, "")}/live`;
   try {
     await callHttp(address, { fetch: serviceFetch(io, flags, url), timeoutMs: answerMsMax });
@@ -27,20 +40,14 @@ export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ServiceA
         "read its log, and restart it",
       );
     // A refused certificate, for example, says nothing about the service's health.
-    if (error.code !== "ECONNREFUSED" || origin === "default") return null;
-    return problem("services", `${subject} does not run`, `start it, or correct its address in the ${origin}`);
+    if (error.code !== "ECONNREFUSED" || !mustRun) return null;
+    return problem("services", `${subject} does not run`, "read its log and start it, or name its right address");
   }
 }
 
-/** For a service that the brokers expect. `triedUrl` is its default address, if that belongs to this cluster. */
-export function absenceOf(name: ServiceName, triedUrl: string | undefined): Finding {
+/** For a service that the brokers expect, and whose address is not known. */
+export function absenceOf(name: ServiceName): Finding {
   const { flag, title, variable } = calledServices[name];
-  const naming = `name its address with --${flag} or in $${variable}`;
-  if (triedUrl === undefined)
-    return warning("services", `the cluster's ${title} was not found, so its work is not checked`, naming);
-  return problem(
-    "services",
-    `the cluster's ${title} does not respond at ${triedUrl}`,
-    `read the log of \`blum start\`, or ${naming}`,
-  );
+  const text = `the cluster's ${title} was not found, so its work is not checked`;
+  return warning("services", text, `name its address with --${flag} or in $${variable}`);
 }

@@ -10,7 +10,7 @@ import { isSameStep, type StepName } from "@blumfeld/operations/freshness/freshn
 import { pipelinesOf, type SilentService, stepsAt } from "@blumfeld/operations/freshness/service-steps";
 import { bootstrapDefault, bootstrapOf } from "@blumfeld/terminal/connection/connection";
 import { loginHeaders } from "@blumfeld/terminal/connection/same-cluster";
-import { calledServices, serviceAddress } from "@blumfeld/terminal/connection/service-address";
+import { calledServices, type ServiceName, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { workerLogin } from "../connect/worker-flags.ts";
@@ -25,7 +25,7 @@ import {
   survey,
 } from "../notices/notice-services.ts";
 import { certificatesOf } from "./service-certificates.ts";
-import { absenceOf, silenceOf } from "./service-findings.ts";
+import { absenceOf, silenceOf, uncalledServices } from "./service-findings.ts";
 
 export interface WorkReport {
   readonly findings: readonly Finding[];
@@ -49,15 +49,20 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   const withoutWork = [serviceAddress(io, flags, "registry"), serviceAddress(io, flags, "catalog")].filter(
     ({ origin }) => isUsual || origin !== "default",
   );
+  // The checks of the cluster report a broker that cannot be asked.
+  const expected = await expectedServices(admin).catch(() => new Set<string>());
+  const probe = (name: ServiceName, { origin, url }: Pick<NoticeService, "origin" | "url">) => {
+    // The cluster may name a host that only its own machines reach, and then a timeout proves nothing.
+    if (origin === "found" && !(URL.canParse(url) && bootstrap.startsWith(`${new URL(url).hostname}:`))) return null;
+    const mustRun = expected.has(name) || (origin !== "default" && origin !== "found");
+    return silenceOf(io, flags, { title: calledServices[name].title, url, mustRun });
+  };
+  const uncalled = uncalledServices.filter(({ name }) => isUsual && expected.has(name));
   const silences = await Promise.all([
-    ...services.map(({ kind, origin, url }) => {
-      const name = serviceOfHolder[kind];
-      if (origin !== "found") return silenceOf(io, flags, { name, origin, url });
-      // The cluster may name a host that only its own machines reach, and then a timeout proves nothing.
-      const isReachable = URL.canParse(url) && bootstrap.startsWith(`${new URL(url).hostname}:`);
-      return isReachable ? silenceOf(io, flags, { name, origin: "default", url }) : null;
-    }),
-    ...withoutWork.map((one) => silenceOf(io, flags, one)),
+    ...services.map((service) => probe(serviceOfHolder[service.kind], service)),
+    ...withoutWork.map((service) => probe(service.name, service)),
+    // With TLS, the MQTT gateway has another port.
+    ...uncalled.map((service) => silenceOf(io, flags, { ...service, mustRun: false })),
   ]);
   findings.push(...silences.filter((finding) => finding !== null));
   const responding = [...services, ...withoutWork].filter((_, at) => silences[at] === null);
@@ -74,12 +79,10 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
     ...surveyed.failures.map(({ message, service }) => ({ title: titleOf(service), error: message })),
   ];
   const heard = new Set([...surveyed.answered.map(titleOf), ...silent.map(({ title }) => title)]);
-  // The checks of the cluster report a broker that cannot be asked.
-  const expected = await expectedServices(admin).catch(() => new Set<string>());
   for (const name of Object.values(serviceOfHolder)) {
     const { title } = calledServices[name];
     if (!expected.has(name) || heard.has(title)) continue;
-    findings.push(absenceOf(name, services.find((service) => titleOf(service) === title)?.url));
+    findings.push(absenceOf(name));
     silent.push({ title, error: "it was not found" });
   }
   const asking = surveyed.answered.map((service) =>

@@ -54,8 +54,12 @@ export class ServiceProcesses {
           },
         }),
     );
+    // Commands look for the expected services at their usual ports.
+    const isMoved = ({ name }: ServiceRow): boolean =>
+      flags.set.some((text) => text.startsWith(`${name}.`) && /\.(listeners|port)=/.test(text));
+    const expected = rows.filter((row) => !isMoved(row));
     this.brokerSettings = [
-      `blumfeld.services=${rows.map(({ name }) => name).join()}`,
+      `blumfeld.services=${expected.map(({ name }) => name).join()}`,
       ...flags.set.filter((text) => !rows.some(({ name }) => text.startsWith(`${name}.`))),
     ];
   }

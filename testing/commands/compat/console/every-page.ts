@@ -83,7 +83,7 @@ export async function fillAll(lab: ConsoleLab): Promise<readonly ShownPage[]> {
   return [
     ...clusterPages,
     // The filter leaves out the producers of `fillShop`, which are shown for ten minutes.
-    ["pipeline", "#/pipeline?q=archive", ".station.is-file"],
+    ["pipeline", "#/pipeline?q=archive", ".flow:has(.complete) .station.is-file"],
     ["schemas", "#/schemas", "td .opener"],
     ["schema", "#/schemas?subject=invoices-value", ".verdict"],
     ["connectors", "#/connectors", "td .opener"],

@@ -1,5 +1,5 @@
 // Compares a screenshot of a page with a stored one. Before that, the page is rid of what differs from run to run: its text is drawn as bars in a font of our
-// own, each number, time and id is replaced by one digit, and the lines of charts are hidden. What remains is the layout, the colours and the length of each
+// own, each number, time and id is replaced by one digit, and the lines of charts and the outputs' freshness are hidden. What remains is the layout, the colours and the length of each
 // word. The stored screenshots have a quarter of the page's width and height, so each takes a few kilobytes.
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
@@ -12,7 +12,7 @@ export const differingPixelsMax = 12;
 
 const styles = `
   * { font-family: bars !important; font-synthesis: none !important; caret-color: transparent !important; }
-  .chart *, figure .high, .spark, .strip svg, .meter i, .flow svg .dots { visibility: hidden !important; }`;
+  .chart *, figure .high, .spark, .strip svg, .meter i, .flow svg .dots, .station .complete { visibility: hidden !important; }`;
 
 /** What changes from run to run, in the order in which it is replaced: temporary folders, ids, days, ages, and numbers with their units. */
 const changing = [
