@@ -30,6 +30,17 @@ const settings = [
 const eagerGroupExpiry = "offsets.retention.check.interval.ms=1000";
 const commandMsMax = 120_000;
 
+/** Runs a command of blum on one of the clusters. */
+export type Blum = (...args: readonly string[]) => Promise<{ readonly output: string }>;
+
+/** The exit code is ignored, because a list that shows trouble ends with 1. */
+export async function jsonOf<Result>(blum: Blum, args: readonly string[]): Promise<Result> {
+  const { output } = await blum(...args, "--json");
+  const json = /^[[{].*[\]}]$/ms.exec(output);
+  if (json === null) throw new Error(`blum ${args.join(" ")} has failed: ${output}`);
+  return JSON.parse(json[0]);
+}
+
 export class Machine {
   /** What each process had read when the world's first start was over. */
   readonly firstStartBytes = new Map<ProcessName, number>();
@@ -210,12 +221,8 @@ export class Machine {
     return this.node([this.blumFile, ...args], env);
   }
 
-  /** The exit code is ignored, because a list that shows trouble ends with 1. */
-  async blumJson<Result>(...args: readonly string[]): Promise<Result> {
-    const { output } = await this.blum(...args, "--json");
-    const json = /^[[{].*[\]}]$/ms.exec(output);
-    if (json === null) throw new Error(`blum ${args.join(" ")} has failed: ${output}`);
-    return JSON.parse(json[0]);
+  blumJson<Result>(...args: readonly string[]): Promise<Result> {
+    return jsonOf((...words) => this.blum(...words), args);
   }
 
   #children(): number[] {

@@ -29,10 +29,15 @@ function startApplication({ folder, machine, users }: World, name: string, commi
   };
 }
 
-export const consumerGroups = ["consumer-group", "retry-worker"].map(
-  (name): Part => ({
+const groupGuarantees: Readonly<Record<string, Part["guarantee"]>> = {
+  "consumer-group": { delivery: "at least once", absenceMsMax: offsetsRetentionMs },
+  "retry-worker": { delivery: "at least once" },
+};
+
+export const consumerGroups = Object.entries(groupGuarantees).map(
+  ([name, guarantee]): Part => ({
     name,
-    guarantee: { delivery: "at least once", absenceMsMax: offsetsRetentionMs },
+    guarantee,
     holds: ["stopped"],
     start: async (world) => startApplication(world, name, commitRequests.offsetCommit),
   }),

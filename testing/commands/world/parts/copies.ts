@@ -24,6 +24,7 @@ function startCopy({ machine }: World, name: string, args: readonly string[]): P
 
 export const standby: Part = {
   name: "standby",
+  announcesGaps: true,
   guarantee: { delivery: "exactly once" },
   holds: ["stopped"],
   followsDeletions: true,
@@ -33,6 +34,8 @@ export const standby: Part = {
     const source = ["--from", machine.bootstrap, "--from-config", machine.secureFile("admin.properties")];
     const program = startCopy(world, "standby", [...source, "-b", spare]);
     return {
+      noticeCommand: (...args) =>
+        machine.node([machine.blumFile, ...args, "--of", "standby"], { BLUM_BOOTSTRAP: spare }),
       output: () => idsAt(world, spare, ordersTopic),
       status: () => program.status(),
       holds: { stopped: () => program.stop() },

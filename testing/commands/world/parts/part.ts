@@ -1,7 +1,7 @@
 // What a kind of lasting work must offer to take part in the world.
 import type { Producer } from "@blumfeld/client";
 import type { Guarantee } from "../judge.ts";
-import type { ServiceName } from "../machine/machine.ts";
+import type { Blum, ServiceName } from "../machine/machine.ts";
 import type { Program } from "../machine/program.ts";
 import type { World } from "../world.ts";
 
@@ -35,6 +35,8 @@ export interface Listing {
 export interface Work {
   /** Where the product says up to when the output is complete. */
   readonly listing?: () => Listing;
+  /** For `blum notice`, if the work keeps its notices in another cluster. */
+  readonly noticeCommand?: Blum;
   /** How to recognize the moment at which it commits. */
   readonly commit?: Commit;
   /** One for each that its part names. */
