@@ -1,6 +1,6 @@
 import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
 import { expect, test } from "vitest";
-import { ExpiryClock } from "./expiry-clock.ts";
+import { ExpiryClock, expiryNowMs } from "./expiry-clock.ts";
 
 const minuteMs = 60_000;
 
@@ -69,4 +69,9 @@ test.each<[string, number, [number, number, number][], number]>([
     expect(wallMs - clock.nowMs()).toBe(behind * minuteMs);
   }
   expect(logger.lines.filter((line) => line.startsWith("warn: the wall clock"))).toHaveLength(warningCount);
+});
+
+test("deletions go by the wall clock only if there is no clock for expiry", () => {
+  const clock = { wallMs: () => 9, monotonicMs: () => 0 };
+  expect([expiryNowMs(clock), expiryNowMs({ ...clock, expiryMs: () => 5 })]).toEqual([9, 5]);
 });

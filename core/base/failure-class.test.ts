@@ -5,6 +5,7 @@ import {
   failureClassOf,
   isOutageStatus,
   isRecordsFault,
+  isUnavailable,
   outageDelayMs,
   withFailureClass,
 } from "./failure-class.ts";
@@ -37,4 +38,10 @@ test.each([
 
 test("a status that one request may cause is no outage", () => {
   expect([400, 408, 429, 500, 502, 503, 504].filter(isOutageStatus)).toEqual([408, 429, 502, 503, 504]);
+});
+
+test("an error can be given another class", () => {
+  const error = withFailureClass(new Error("refused"), "unavailable");
+  expect(isUnavailable(error)).toBe(true);
+  expect(isUnavailable(withFailureClass(error, "configuration"))).toBe(false);
 });

@@ -45,3 +45,13 @@ test("only functions with the same key wait for each other", async () => {
   expect(events.slice(0, 3)).toEqual(["bad begins", "other begins", "bad ends"]);
   expect(events.at(-1)).toBe("next ends");
 });
+
+test("a key stays busy when the first of its functions has ended", async () => {
+  const { events, step } = journal();
+  const queue = new OneAtATimePerKey<string>();
+  const first = queue.run("key", step("a"));
+  const second = queue.run("key", step("b"));
+  await first;
+  await Promise.all([second, queue.run("key", step("c"))]);
+  expect(events.map((event) => event[0]).join("")).toBe("aabbcc");
+});

@@ -55,3 +55,19 @@ test("work that is far behind keeps 32 marks, spread over the whole time", () =>
   expect([kept[0], kept[31], kept[32]]).toEqual([0, 1000, undefined]);
   expect(Math.max(...kept.slice(1, 32).map((timeMs, index) => timeMs! - kept[index]!))).toBeLessThanOrEqual(64);
 });
+
+test("a partition without a position has not passed its first record", () => {
+  const { input } = reader();
+  input.onMark({ timeMs: 1, ends: at(1) }, []);
+  expect(input.passed([])).toBeNull();
+});
+
+test("a reader makes progress although its topic grows faster, and waits only for its oldest mark", () => {
+  const { evidence, input } = reader();
+  input.onMark({ timeMs: 1, ends: at(0, 5) }, at(0, 0));
+  input.onMark({ timeMs: 2, ends: at(50, 50) }, at(0, 1));
+  expect(evidence.onProgress).toHaveBeenCalledOnce();
+  expect(evidence.waitReason).toContain("49 offsets in partition 1");
+  input.onMark({ timeMs: 3, ends: at(50) }, at(0));
+  expect(evidence.waitReason).toContain("50 offsets in partition 0");
+});

@@ -13,6 +13,7 @@ import {
   compareLog,
   continuedOffset,
   divergenceOf,
+  divergenceText,
   isAnotherLog,
   topicIdOfCommit,
 } from "./log-identity.ts";
@@ -87,4 +88,13 @@ test.each([
 test("aborted transactions count for older ancestors too", () => {
   const older = parseAncestors("a:20/10,20/15,20")!;
   expect(ancestorsText("b", [30, 30, 30], older, [30, 12, 25])).toBe("b:30,30/12,30/25;a:20/10,20/12,20");
+});
+
+test.each([
+  ["a:10", 15, "kept it only up to offset 10"],
+  ["a:10/6", 10, "aborted transactions between offset 6 and offset 10"],
+  ["a:10/6", 15, "aborted transactions between offset 6 and offset 10, and has kept it only up to offset 10"],
+])("with the ancestor %s, a reader at %i is told that the switch has %s", (shown, offset, wanted) => {
+  const divergence = divergenceOf({ topicId: "a", partition: 0, offset }, { id: "b", ...ancestorsProperty(shown) });
+  expect(divergenceText(divergence!)).toBe(`a forced switch or a restore has ${wanted}`);
 });

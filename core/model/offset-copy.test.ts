@@ -1,6 +1,6 @@
 // When the copy of an offset gets a new date, and what its date proves.
-import { expect, test } from "vitest";
-import { mayHaveExpired, needsNewDate, offsetCopyAgeMsMax } from "./offset-copy.ts";
+import { expect, test, vi } from "vitest";
+import { mayHaveExpired, needsNewDate, offsetCopyAgeMsMax, offsetsRetentionMs } from "./offset-copy.ts";
 
 test("a copy is dated anew if its date is missing, old, or from a clock that was ahead", () => {
   const ages = [-offsetCopyAgeMsMax, 1 - offsetCopyAgeMsMax, offsetCopyAgeMsMax - 1, offsetCopyAgeMsMax];
@@ -14,4 +14,29 @@ test("a date from a clock that was ahead does not show that a rest was short", (
   const copy = { topicId: "a", offset: 1, committedMs: 1e12 };
   expect(ages.map((ageMs) => mayHaveExpired(copy, 1e12 + ageMs, weekMs))).toEqual([true, false, false, true]);
   expect(mayHaveExpired(copy, 1e12 - 30_000, 60_000)).toBe(true);
+});
+
+test("an offset may have expired after half the retention, or if its date or the retention is unknown", () => {
+  const undated = { topicId: "a", offset: 1 };
+  const copy = { ...undated, committedMs: 1000 };
+  expect([700, 701, 1299, 1300].map((nowMs) => mayHaveExpired(copy, nowMs, 600))).toEqual([true, false, false, true]);
+  expect([mayHaveExpired(undated, 1000, 600), mayHaveExpired(copy, 1000, null)]).toEqual([true, true]);
+});
+
+test.each([
+  ["2", 120_000],
+  [null, null],
+])("one broker is asked for the retention, and %s minutes give %s", async (value, wanted) => {
+  const name = "offsets.retention.minutes";
+  const describeConfigs = vi.fn(async () => [
+    {
+      entries: [
+        { name: "other", value: "9" },
+        { name, value },
+      ],
+    },
+  ]);
+  const describeCluster = async () => ({ nodes: [{ nodeId: 4 }, { nodeId: 5 }] });
+  expect(await offsetsRetentionMs({ describeCluster, describeConfigs })).toBe(wanted);
+  expect(describeConfigs).toHaveBeenCalledWith([{ type: "broker", name: "4" }], { keys: [name] });
 });

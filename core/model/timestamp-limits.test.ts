@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
+import { replacedTimesNotice, TimestampLimits, topicAheadMsMax } from "./timestamp-limits.ts";
 
 test("only a timestamp that the topic would refuse is replaced, with one warning in an hour", async () => {
   let nowMs = 900;
@@ -31,4 +31,20 @@ test.each([
 ])("the settings %j with the error %j give %j", async (entries, error, wanted) => {
   const admin = { describeConfigs: async () => [{ entries, error }] };
   expect(await topicAheadMsMax(admin, "out").catch((thrown) => thrown)).toBe(wanted);
+});
+
+test("a topic's limit is looked up once, and its notice names the time, the limit and the setting", async () => {
+  const nowMs = 9_000_000;
+  const describeConfigs = vi.fn(async () => [{ entries: [ahead], error: null }]);
+  const notices: unknown[] = [];
+  const limits = new TimestampLimits({
+    aheadMsMaxOf: (topic) => topicAheadMsMax({ describeConfigs }, topic),
+    wallMs: () => nowMs,
+    warn: (warning) => void notices.push(replacedTimesNotice(warning)),
+  });
+  for (let count = 0; count < 2; count++) expect(await limits.accepted("out", nowMs + 1001)).toBe(nowMs);
+  const keys = [ahead.name, "message.timestamp.type"];
+  expect(describeConfigs.mock.calls).toEqual([[[{ type: "topic", name: "out" }], { keys }]]);
+  const text = expect.stringMatching(/9001001 of a record for out is more than 7 ms .*after\.max\.ms\.$/);
+  expect(notices).toEqual([{ subject: "replaced-times", kind: "doubtful", text }]);
 });

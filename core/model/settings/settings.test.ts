@@ -4,6 +4,7 @@ import { dataDirs, goldenPath, missingDataDirs } from "@blumfeld/testing/golden"
 import { describe, expect, test } from "vitest";
 import { javaDoubleText } from "../../java/index.ts";
 import { nearestName, parseProperties, parseSettings } from "../../settings/index.ts";
+import { ancestorsCharsMax, ancestorsSetting } from "../log-ancestors.ts";
 import { actedOn, namesActedOn } from "./acted-on.ts";
 import { type BrokerSettings, parseBrokerSettings } from "./broker-settings.ts";
 import { dynamicBrokerDefinitions, groupDefinitions, topicDefinitions } from "./definitions.ts";
@@ -257,4 +258,12 @@ test("every name of the tables about names exists", () => {
   expect(actedOn("num.io.threads").kind).toBe("not-applicable");
   expect(updateModeOf("listener.name.external.plain.sasl.jaas.config")).toBe("per-broker");
   expect(updateModeOf("listener.name.external.max.connections")).toBe("cluster-wide");
+});
+
+test("a topic's ancestors must be well formed and fit into a response", () => {
+  const refused = (text: string) =>
+    checkTopicSettings(settingsOf(), new Map([[ancestorsSetting, text]])).map(({ name }) => name);
+  const longest = "a".repeat(ancestorsCharsMax);
+  expect(["", "a:1,2/1;b", longest].flatMap(refused)).toEqual([]);
+  expect(["a:x", `${longest}a`].flatMap(refused)).toEqual([ancestorsSetting, ancestorsSetting]);
 });
