@@ -67,3 +67,9 @@ test("the evidence of several workers counts only if no task is missing", () => 
   expect(joinedStep(step(), others, 3)).toMatchObject({ tasks: [], obstacle: { state: "behind" } });
   expect(joinedStep(step(), [step({ canProve: false })], 2).obstacle?.state).toBe("unknown");
 });
+
+test("a joined step has the evidence of each worker", () => {
+  const others = [new Evidence({ wallMs: () => 7 }).report()];
+  const joined = joinedStep(step({ config: { topic: "named" } }), [step({ tasks: others })], 2);
+  expect(joined).toMatchObject({ kind: "connector", stageCount: 1, writes: ["named"], tasks: [...tasks, ...others] });
+});

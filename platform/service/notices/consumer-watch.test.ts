@@ -86,3 +86,41 @@ test("a reader that has read what the copy has aborted waits once, and does not 
   await settle(watch, "copy", 9);
   expect(await start("copy", 9)).toMatchObject({ isStopped: false, rewinds: [] });
 });
+
+test("a seek drops the deleted ranges of its partition, but no change of the topic", async () => {
+  const { watch } = await reader().start("original", 3);
+  const gap = { ...place, offset: 3, nextOffset: 5 };
+  watch.onGap({ ...gap, reason: "deleted" });
+  watch.onSeek({ ...place, partition: 1 });
+  expect(watch.hasGaps).toBe(true);
+  watch.onSeek(place);
+  expect(watch.hasGaps).toBe(false);
+  watch.onGap({ ...gap, reason: "recreated" });
+  watch.onSeek(place);
+  expect([watch.hasGaps, watch.takeRewinds()]).toEqual([true, []]);
+});
+
+test("a reader that finds itself ahead while it runs moves back, and its other gaps there do not count", async () => {
+  const { start, store } = reader();
+  const { watch } = await start("copy", 3);
+  for (const partition of [0, 1]) watch.onGap({ ...place, partition, reason: "deleted", offset: 15, nextOffset: 20 });
+  watch.onGap({ ...place, reason: "diverged", offset: 15, nextOffset: 10 });
+  await watch.settle(consumerOf("copy"), async () => []);
+  expect(watch.takeRewinds()).toEqual([{ ...place, offset: 10 }]);
+  expect(
+    store
+      .of("out")
+      .map(({ subject }) => subject)
+      .sort(),
+  ).toEqual(["diverged:events-0", "gap:events-1"]);
+});
+
+test("a commit is of an earlier topic only if it names another one, and the reader has read one", async () => {
+  const { start, store } = reader();
+  const { watch } = await start("first", 3);
+  const isEarlier = (committedId: string, presentId: string) =>
+    watch.isOfEarlierTopic(consumerOf(presentId), { ...place, offset: 3, metadata: `topic-id=${committedId}` });
+  expect(isEarlier("first", "second")).toBe(true);
+  expect([isEarlier("second", "second"), isEarlier("mirrored", "first")]).toEqual([false, false]);
+  expect([watch.isOfEarlierTopic(consumerOf("second"), null), store.of("out")]).toEqual([false, []]);
+});

@@ -22,3 +22,19 @@ test("a gap is added to the ranges of a notice that has them only in its text", 
   const offsets = { topic: "a", partition: 0, ranges: [[1, 5]], hasMore: true };
   expect(board.list()).toMatchObject([{ offsets, text: expect.stringContaining("offsets 1 to 5 and others of") }]);
 });
+
+test("the notices of a changed topic say how far the reader was, and what it does next", async () => {
+  const board = new MemoryNoticeBoard();
+  const gap = { topic: "a", partition: 1, offset: 15, nextOffset: 10 };
+  await raiseGap(board, { ...gap, reason: "recreated" }, { isPositionOld: true, rebuild: "rebuild" });
+  await raiseGap(board, { ...gap, reason: "diverged" }, { continuation: "It goes on." });
+  await raiseGap(board, { ...gap, reason: "deleted", offset: 8 });
+  expect(board.list()).toMatchObject([
+    { kind: "missing", repair: "rebuild", text: expect.stringMatching(/had been read at least up to offset 15\. /) },
+    {
+      text: expect.stringMatching(/had been read up to offset 15, but .* 10\. It goes on\. /),
+      offsets: { topic: "a", partition: 1, ranges: [[10, 14]], hasMore: false },
+    },
+    { offsets: { ranges: [[8, 9]] } },
+  ]);
+});

@@ -104,3 +104,25 @@ test("each line of a task's report is a passing notice", () => {
     { subject: "task-0.2", kind: "doubtful", text: "two", sinceMs: 7, isPassing: true },
   ]);
 });
+
+test("offsets that a user has chosen replace the marks, and null removes one", async () => {
+  const { open, state } = stored();
+  const store = open();
+  await store.moveMarks("a", new Map());
+  expect([store.markNamesOf("a"), state.saves]).toEqual([[], 0]);
+  store.marksOf("a").set(new Map(["t-0", "t-1"].map((name) => [name, mark])));
+  await store.flush();
+  await store.moveMarks("a", new Map(Object.entries({ "t-0": 70, "t-1": null, "u-0": 70 })));
+  const moved = { topicId: "", start: 70, offset: 70, empty: null, committedMs: state.nowMs };
+  expect(open().markNamesOf("a").map(open().marksOf("a").get)).toEqual([
+    { ...moved, partitionCount: 1 },
+    { ...moved, partitionCount: Number.MAX_SAFE_INTEGER },
+  ]);
+});
+
+test("a flush waits for a notice that nobody has awaited", async () => {
+  const store = stored().open();
+  for (const subject of ["x", "y"]) void store.boardOf("a").raise(lost(subject));
+  await store.flush();
+  expect(store.of("a")).toHaveLength(2);
+});

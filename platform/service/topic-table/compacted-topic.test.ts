@@ -1,7 +1,8 @@
 // Tests the creation of a table's topic on a cluster that is small, partly down, or slow to learn of it.
 import type { Admin } from "@blumfeld/client";
+import { lineLogger } from "@blumfeld/testing/support/line-logger.ts";
 import { expect, test, vi } from "vitest";
-import { ensureCompactedTopic, replicasToReach } from "./compacted-topic.ts";
+import { ensureCompactedTopic, keepSegmentsSmall, replicasToReach } from "./compacted-topic.ts";
 
 test("a topic that was just created is asked for again if a broker does not know it yet", async () => {
   const unknown = { error: { code: "UNKNOWN_TOPIC_OR_PARTITION" }, entries: [], partitions: [] };
@@ -97,4 +98,46 @@ test.each([
   };
   await ensureCompactedTopic(admin as unknown as Admin, { topic: "table", ...wanted }, undefined);
   expect(createTopics.mock.calls).toMatchObject([[[{ configs: { "segment.bytes": mebibytes(10) } }]]]);
+});
+
+/** A cluster that tells only the settings that it is asked for, and responds to a change with `refusal`. */
+function clusterWith(settings: Readonly<Record<string, string>>, refusal: Error | null = null) {
+  const calls = {
+    describeTopics: async () => [{ error: { code: "UNKNOWN_TOPIC_OR_PARTITION" } }],
+    describeCluster: async () => ({ nodes: [1, 2, 3] }),
+    createTopics: vi.fn(async () => [{ error: null }]),
+    alterConfigs: vi.fn(async () => [{ error: refusal }]),
+    async describeConfigs(resources: unknown, { keys }: { keys: string[] }) {
+      expect(resources).toEqual([{ type: "topic", name: "table" }]);
+      const names = keys.filter((name) => name in settings);
+      return [
+        { error: null, entries: names.map((name) => ({ name, value: settings[name], source: "dynamic-topic" })) },
+      ];
+    },
+  };
+  return { ...calls, admin: calls as unknown as Admin };
+}
+
+const tooSmall = { "cleanup.policy": "compact", "segment.bytes": mebibytes(4), "max.message.bytes": mebibytes(10) };
+
+test("a new topic is compacted and has the wanted settings, and one that also deletes is refused", async () => {
+  const { admin, alterConfigs, createTopics } = clusterWith(tooSmall);
+  const wanted = { topic: "table", partitions: 5, configs: { "segment.ms": "7" } };
+  await ensureCompactedTopic(admin, wanted, undefined);
+  const configs = { "segment.ms": "7", "cleanup.policy": "compact" };
+  expect(createTopics.mock.calls).toMatchObject([[[{ partitions: 5, configs }]]]);
+  expect(alterConfigs.mock.calls).toMatchObject([[[{ type: "topic", name: "table" }]]]);
+  const deleting = clusterWith({ "cleanup.policy": "compact,delete" }).admin;
+  await expect(ensureCompactedTopic(deleting, wanted, undefined)).rejects.toThrow("has cleanup.policy=compact,delete");
+});
+
+test.each([
+  [tooSmall, new Error("refused"), [expect.stringMatching(/^warn: .* table --set segment.bytes=10485760$/)]],
+  [tooSmall, null, []],
+  [{ "segment.bytes": mebibytes(4) }, null, []],
+  [{ "max.message.bytes": mebibytes(10) }, null, []],
+])("only segments that stay too small cause a warning: %j, %s", async (settings, refusal, lines) => {
+  const logger = lineLogger();
+  await keepSegmentsSmall(clusterWith(settings, refusal).admin, "table", logger);
+  expect(logger.lines).toEqual(lines);
 });

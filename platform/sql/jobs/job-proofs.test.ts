@@ -88,3 +88,36 @@ test("a filter does not hide a step that drops all its rows", () => {
   proofs.onCheckpoint({ ...figures({ rows: 50 }), steps }, []);
   expect(proofs.report().droppedInRow).toBe(20);
 });
+
+test("a job whose mark is proven waits for its table, and the first row is progress", () => {
+  const { clock, proofs } = setUp();
+  const reading = figures({ ...share(5), table: "orders", rows: 1 });
+  proofs.onFigures(figures(), 0);
+  proofs.onCheckpoint(reading, []);
+  clock.nowMs = 2000;
+  proofs.onFigures(reading, 0);
+  const waitReason = "It has not read the table orders to its present end.";
+  expect(proofs.report()).toMatchObject({ movedMs: 2000, intervalMs: 0, waitReason });
+  expect(proofs.obstacle).toBeNull();
+  for (const trouble of [{ isFailing: true }, { canProve: false }]) {
+    proofs.onFigures(figures({ table: "orders", ...trouble }), 0);
+    expect(proofs.obstacle?.reason).toContain("the table orders");
+  }
+});
+
+test("a step's row of drops begins after the last checkpoint before which it kept a row", () => {
+  const late = { reason: "late in 1: Window", count: 19, sample: "" };
+  const { proofs } = setUp([late, { ...late, reason: "late in 2: Join" }]);
+  const rest = { details: "", parallelism: 1, kept: 0, watermark: null };
+  const droppedAfter = (sent: number): number => {
+    const steps: PlanStep[] = [
+      { ...rest, name: "Scan", sent, inputs: [] },
+      { ...rest, name: "Window", sent: 0, inputs: [0] },
+    ];
+    proofs.onCheckpoint({ ...figures(), steps }, []);
+    return proofs.report().droppedInRow;
+  };
+  expect(droppedAfter(20)).toBe(0);
+  late.count += 5;
+  expect(droppedAfter(25)).toBe(5);
+});

@@ -33,7 +33,7 @@ function sink(methods: Partial<SinkTask>) {
     proofs.onSettled();
     return counts.evidence.report();
   };
-  return { cluster, counts, later, offsets, proofs };
+  return { cluster, counts, later, offsets, proofs, time };
 }
 
 test.each<Partial<SinkTask>>([{ flush() {} }, { preCommit: async (offsets) => offsets }])(
@@ -80,3 +80,16 @@ test.each([
     expect((await later()).movedMs > movedMs).toBe(counts);
   },
 );
+
+test("a sink looks for a passed mark at most four times a second, and one kept record ends a row of drops", async () => {
+  const { counts, later, offsets, proofs, time } = sink({ flush() {} });
+  counts.onBatch(5, 0);
+  counts.errors.recordsSkipped = 4;
+  expect(await later()).toMatchObject({ intervalMs: 60_000, droppedInRow: 0 });
+  offsets.committed(new Map([[place, 5]]));
+  for (const [proofCount, waitMs] of [249, 1].entries()) {
+    await time.advance(waitMs);
+    proofs.onSettled();
+    expect(counts.evidence.report().proofs).toHaveLength(proofCount);
+  }
+});

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { StreamsBuilder } from "../../dsl/streams-builder.ts";
 import type { DroppedReason, DroppedRecords } from "../../task/dropped-records.ts";
 import { provenMs, stageCountOf } from "../evidence.ts";
@@ -27,7 +27,7 @@ function setUp(all = 1) {
     state.nowMs = nowMs;
     return proofs.takeMark(new AbortController().signal);
   };
-  return { markAt, proofs, running, state, task, thread };
+  return { markAt, parts, proofs, running, state, task, thread };
 }
 
 const timeOf = (...all: ThreadProofs[]) =>
@@ -115,4 +115,49 @@ test("a record that is late for many windows does not count for the others", asy
   Object.assign(task.task, { processedCount: 10, surplusDropCount: 14 });
   await markAt(10);
   expect(proofs.report().droppedInRow).toBe(0);
+});
+
+test("a mark covers the topics that the thread finds just before it, and a failed one gives the reason", async () => {
+  const { markAt, parts, proofs } = setUp();
+  const found = parts.parts.list.splice(0);
+  parts.parts.update = async () => void parts.parts.list.push(...found);
+  using inputEnds = vi.spyOn(parts.consumer, "inputEnds");
+  proofs.onError(new Error("refused"));
+  expect(proofs.report()).toMatchObject({ droppedInRow: 0, waitReason: expect.stringContaining("refused") });
+  await markAt(10);
+  expect(inputEnds.mock.calls).toMatchObject([[{ topics: ["t"] }]]);
+});
+
+test("a closed task withdraws a proof once, and only if there is one", async () => {
+  const { markAt, proofs, running, state } = setUp();
+  running.closedCount++;
+  await markAt(10);
+  running.closedCount++;
+  state.nowMs = 20;
+  proofs.onCommitted();
+  await markAt(30);
+  expect(proofs.report().proofs.map(({ partitions }) => partitions?.own)).toEqual([1, 0, 1]);
+});
+
+test("the instance with the most stages decides", async () => {
+  const { markAt, proofs, state, task } = setUp();
+  task.committedOffsets = at(4);
+  await markAt(10);
+  task.committedOffsets = at(5);
+  state.nowMs = 20;
+  proofs.onCommitted();
+  const instances = [
+    { threads: [proofs.report()], stageCount: 1 },
+    { threads: [], stageCount: 2 },
+  ];
+  expect([timeOf(proofs), provenMs(instances, 1000)]).toEqual([10, null]);
+});
+
+test("records that were kept earlier do not hide a row of drops", async () => {
+  const { markAt, proofs, state, task } = setUp();
+  task.task.processedCount = 100;
+  await markAt(10);
+  state.dropped = [{ processor: "p", reason: "unreadable", count: 12, last: null, sample: null }];
+  await markAt(20);
+  expect(proofs.report().droppedInRow).toBe(12);
 });
