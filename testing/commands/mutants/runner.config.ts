@@ -33,7 +33,9 @@ function hangDetector(usualMs: number): () => boolean {
 }
 
 function firstFailure(task: Task): RunResponse["failure"] {
-  const message = task.result?.errors?.[0]?.message;
+  const error = task.result?.errors?.[0];
+  // A test also fails by throwing a plain object, which may have no message.
+  const message = error && String(error.message ?? "it has thrown a value without a message");
   if (message !== undefined)
     return { testId: task.type === "test" ? task.id : null, message: `${task.name}: ${message.slice(0, 300)}` };
   if (task.type === "test") return null;
