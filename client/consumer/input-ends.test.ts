@@ -1,5 +1,6 @@
 // The marks of a consumer's input, and the time up to which its program has handled it.
 import { jointTimeMs } from "@blumfeld/core/freshness";
+import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ConsumerFixture, orders0, orders1 } from "../test-support/consumer-fixture.ts";
 
@@ -58,4 +59,40 @@ test("the time waits for a handler, follows a quiet topic, and is forgotten with
   fixture.fill(1, 1);
   consumer.assign([orders0, orders1]);
   expect(await timeMs()).toBeNull();
+});
+
+test.each([
+  [0, 0],
+  [3, undefined],
+  [-1, undefined],
+])(
+  "a mark lies behind open transactions, and gives the stable offset %i as %s",
+  async (lastStableOffset, stableOffset) => {
+    fixture.fill(1, 3);
+    const topicId = fixture.cluster.topics.get("orders")!.id;
+    const partitions = [
+      {
+        partitionIndex: 1,
+        errorCode: 0,
+        highWatermark: 3,
+        lastStableOffset,
+        records: fixture.partition(1).batches[0]!.bytes,
+      },
+    ];
+    fixture.faults.plan(ApiKey.Fetch, () => ({ answer: { responses: [{ topicId, partitions }] } }));
+    // The full buffer keeps a second fetch from replacing these offsets.
+    const consumer = fixture.consumer({ isolationLevel: "read_committed", partitionBufferBytes: 1 });
+    consumer.assign([1, 9].map((partition) => ({ topic: "orders", partition, startAt: 0 })));
+    await fixture.advance(100);
+    expect((await fixture.until(consumer.inputEnds())).ends).toEqual([{ ...orders1, offset: 3, stableOffset }]);
+    expect(fixture.bodies(ApiKey.ListOffsets)).toMatchObject([{ isolationLevel: 0 }]);
+  },
+);
+
+test("a topic that the user may not see gives an error, and no mark without its partitions", async () => {
+  const brokers = [{ nodeId: 1, host: "node1", port: 9092 }];
+  const topics = [{ name: "secret", errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }];
+  fixture.faults.plan(ApiKey.Metadata, () => ({ answer: { brokers, topics } }), Infinity);
+  const mark = fixture.consumer().inputEnds({ topics: ["orders", "secret"] });
+  await expect(fixture.until(mark)).rejects.toMatchObject({ code: "TOPIC_AUTHORIZATION_FAILED" });
 });

@@ -49,3 +49,14 @@ test("drops are counted from the growth of the totals, of which either may begin
   expect([after(5, 5), after(5, 5), after(6, 5), after(9, 8), after(11, 2)]).toEqual([5, 5, 0, 3, 5]);
   expect([after(3, 5), after(5, 1), after(6, 4), after(8, 5)]).toEqual([8, 0, 1, 0]);
 });
+
+test("a task with a backlog proves times from before its last proof was made", () => {
+  const { evidence, prove } = setUp();
+  prove(10, 200);
+  prove(20, 300);
+  expect(evidence.report().proofs).toHaveLength(2);
+  prove(15, 250);
+  expect(evidence.report().proofs).toMatchObject([{ timeMs: 10 }, { timeMs: 15 }]);
+  prove(900, 199);
+  expect(evidence.report().proofs).toEqual([]);
+});

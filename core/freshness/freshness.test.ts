@@ -252,3 +252,20 @@ test.each([1, 2, 3, 4, 5, 6])(
     expect(state).toBe("current");
   },
 );
+
+test("the slower of two branches decides how far their source counts, in either order", () => {
+  const { last, pass, task } = world();
+  const [quick, slow] = [task(), task()] as const;
+  pass(10, [quick, slow]);
+  pass(20, [quick]);
+  const steps = [
+    step("a", [quick], { reads: ["a"] }),
+    step("b", [quick], { reads: ["a"] }),
+    step("c", [slow], { reads: ["a"] }),
+  ];
+  for (const reads of [
+    ["b", "c"],
+    ["c", "b"],
+  ])
+    expect(last(...steps, step("d", [quick], { reads })).completeUpToMs).toBe(4990);
+});

@@ -1,5 +1,6 @@
 import { silentLogger } from "@blumfeld/host/logging";
 import { NoticeStore } from "@blumfeld/service/notices";
+import { replaceByCopy } from "@blumfeld/testing/support/replace-by-copy.ts";
 import { startCluster } from "@blumfeld/testing/support/test-cluster.ts";
 import { expect, test } from "vitest";
 import { copiedOffsets } from "./copied-offsets.ts";
@@ -16,4 +17,11 @@ test("a copy is shown if the group's offset is missing and may have expired", as
   day = 8;
   expect(await copiedOffsets(parts, "out", committed)).toEqual([{ topic: "e-mails", partition: 1, offset: 5 }]);
   expect(await copiedOffsets(parts, "other", [])).toEqual([]);
+  // After a switch the copy counts at once, up to where the histories part.
+  await parts.admin.createTopic({ name: "calls" });
+  const topicId = (await parts.admin.describeTopics(["calls"]))[0]!.id;
+  const mark = { topicId, partitionCount: 1, start: 0, offset: 9, empty: null, committedMs: clock.wallMs() };
+  parts.store.marksOf("other").set(new Map([["calls-0", mark]]));
+  await replaceByCopy(parts.admin, "calls", 7);
+  expect(await copiedOffsets(parts, "other", [])).toEqual([{ topic: "calls", partition: 0, offset: 7 }]);
 });

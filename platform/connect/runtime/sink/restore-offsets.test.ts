@@ -21,9 +21,13 @@ async function sink(offset: number | null = null) {
     await store.flush();
     Object.assign(state, changes);
     const sought: number[] = [];
+    let isLoaded = false;
     const consumer = {
-      topicInfo: () => ({ id: state.topicId, ancestors: state.topicId === "copy" ? [{ id: "one", ends: [15] }] : [] }),
-      partitionsFor: async () => [],
+      topicInfo: () =>
+        isLoaded ? { id: state.topicId, ancestors: state.topicId === "copy" ? [{ id: "one", ends: [15] }] : [] } : null,
+      async partitionsFor() {
+        isLoaded = true;
+      },
       committed: async () => [state.committed],
       seek: (_: unknown, to: number) => sought.push(to),
       commit: vi.fn(),
@@ -47,6 +51,8 @@ test.each([
   ["was deleted by a user", { day: 1 }, []],
   ["is missing, and the retention is unknown", { day: 1, retentionMs: null }, [20]],
   ["is there", { day: 8, committed: { offset: 3 } }, []],
+  ["was set to 0 by a user", { day: 8, committed: { offset: 0 } }, []],
+  ["is at the end of a copy", { topicId: "copy", committed: { offset: 15 } }, []],
   ["was not copied with its topic", { topicId: "copy" }, [15]],
   ["is older in a copy", { topicId: "copy", committed: { offset: 3 } }, [15]],
   ["has moved on in a copy", { topicId: "copy", committed: { offset: 16 } }, []],

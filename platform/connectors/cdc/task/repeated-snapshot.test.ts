@@ -33,3 +33,12 @@ test.each<[Position | null, string[]]>([
   ];
   expect(snapshot.lossesIn(rows).map(({ table }) => table)).toEqual(tables);
 });
+
+test("the notice is a doubt, and names a table by its schema if it has one", () => {
+  const snapshot = new RepeatedSnapshot();
+  const rows = [{ ...row("visits", null), value: { op: "r", source: { db: "shop", schema: "web", table: "visits" } } }];
+  expect(snapshot.lossesIn(rows)).toEqual([]);
+  snapshot.onRun(within);
+  const text = expect.stringContaining("web.visits has no key");
+  expect(snapshot.lossesIn(rows)).toMatchObject([{ about: "snapshot", kind: "doubtful", text }]);
+});

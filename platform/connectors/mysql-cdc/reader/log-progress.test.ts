@@ -28,3 +28,13 @@ test("the connection for marks is kept until it fails", async () => {
   expect(sessions.connect).toHaveBeenCalledTimes(2);
   expect(sessions.end).toHaveBeenCalledOnce();
 });
+
+test("a reading of a table is told once, when the reader has come to its place", async () => {
+  const reader = { hasCaughtUp: true, position: new LogPosition(at(4), false), readEnd: 0 };
+  const progress = new LogProgress(reader as never, false);
+  const calls: number[] = [];
+  const reached = progress.reach(at(100), new AbortController().signal, () => calls.push(reader.readEnd));
+  for (reader.readEnd of [99, 100, 101]) progress.onPause();
+  expect(calls).toEqual([100]);
+  expect(await reached).toMatchObject(at(4));
+});

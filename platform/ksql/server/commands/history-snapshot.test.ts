@@ -37,11 +37,19 @@ test("a start applies only what follows the snapshot, and all commands if that i
   );
   const first = new CommandLog(cluster.clientOptions, topic);
   await first.start();
+  expect(first.history.queryNumber).toBe(9001);
+  // A snapshot that is on its way is not written again.
+  first.keepSnapshots();
   first.keepSnapshots();
   await expect.poll(end).toBe(607);
+  // A server that keeps running writes the next snapshot after 250 commands.
+  await send(
+    Array.from({ length: 250 }, (_, at) => ({ version: 1, after: at === 0 ? 605 : 606 + at, id: "", command: null })),
+  );
+  await expect.poll(end).toBe(858);
   await first.append("later", { statement: "", source: source("C") }, first.history.last);
   await first.close();
-  expect(await end()).toBe(608);
+  expect(await end()).toBe(859);
   const appliedAtStart = async (): Promise<number> => {
     using add = vi.spyOn(History.prototype, "add");
     const later = new CommandLog(cluster.clientOptions, topic);
@@ -52,5 +60,5 @@ test("a start applies only what follows the snapshot, and all commands if that i
   };
   expect(await appliedAtStart()).toBe(2);
   await send([{ version: 1, after: -1, command: null, snapshot: "damaged" }]);
-  expect(await appliedAtStart()).toBe(609);
+  expect(await appliedAtStart()).toBe(860);
 });

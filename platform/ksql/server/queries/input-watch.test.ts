@@ -1,21 +1,30 @@
 // Tests which changes of its source topics give a persistent query a notice.
 import type { Admin } from "@blumfeld/client";
+import { offsetCopiesTopic } from "@blumfeld/core/model";
 import { silentLogger } from "@blumfeld/host/logging";
 import { VirtualTime } from "@blumfeld/host/simulated";
 import { NoticeStore } from "@blumfeld/service/notices";
 import { expect, test } from "vitest";
 import type { Context } from "../base/server-settings.ts";
-import { InputWatch, TopicsChanged } from "./input-watch.ts";
+import { InputWatch, type InputWatchOptions, TopicsChanged } from "./input-watch.ts";
 
 const place = { topic: "orders", partition: 0 };
 
-function query() {
+const ancestors = [{ id: "one", ends: [10] }];
+
+function query(more: Partial<InputWatchOptions> = {}) {
   const time = new VirtualTime();
   const store = NoticeStore.inDocument(null, { clock: time, logger: silentLogger });
   const topic = { id: "one", firstOffset: 0, committed: -1, hasCopies: false };
   const admin = {
     describeTopics: async ([name]: string[]) => [
-      { name: topic.hasCopies ? name : place.topic, id: topic.id, error: null, partitions: [place] },
+      {
+        name: topic.hasCopies && name === offsetCopiesTopic("g") ? name : place.topic,
+        id: topic.id,
+        ancestors: topic.id === "copy" ? ancestors : [],
+        error: null,
+        partitions: [place],
+      },
     ],
     listOffsets: async () => [{ ...place, offset: topic.firstOffset }],
     listGroupOffsets: async () => [{ ...place, offset: topic.committed, error: null }],
@@ -27,7 +36,7 @@ function query() {
     topic,
     said: () => store.of("q").map(({ text }) => text),
     async start(): Promise<InputWatch> {
-      const inputs = new InputWatch({ ...options, admin: async () => admin });
+      const inputs = new InputWatch({ ...options, ...more, admin: async () => admin });
       await inputs.compare();
       return inputs;
     },
@@ -82,4 +91,36 @@ test.each([
   Object.assign(topic, { committed: -1, firstOffset, hasCopies });
   expect((await start()).startOffsets).toEqual([{ ...place, offset: 30 }]);
   expect(said()).toEqual(notices);
+});
+
+test("a query that is ahead of its topic's copy stops, and does not start again", async () => {
+  const { start } = query();
+  const text = /read at least up to offset 30, .* PAUSE and RESUME/;
+  await expect((await start()).onGap({ ...place, reason: "diverged", offset: 30, nextOffset: 10 })).rejects.toThrow(
+    text,
+  );
+  await expect(start()).rejects.toThrow(text);
+});
+
+test("a mark outlasts several starts without an offset, and other partitions keep their start", async () => {
+  const other = { ...place, partition: 1, offset: 7 };
+  const { start, topic } = query({ startOffsets: [other] });
+  await start();
+  topic.committed = 30;
+  await start();
+  Object.assign(topic, { committed: -1, hasCopies: true });
+  await start();
+  expect((await start()).startOffsets).toEqual([{ ...place, offset: 30 }, other]);
+});
+
+test.each([
+  [{ topics: [], sinkTopic: place.topic }, "two", true],
+  [{ topics: [], sinkTopic: place.topic }, "copy", false],
+  [{ hasState: true }, "two", false],
+])("with %j, results are missing if the topic becomes %s: %s", async (options, id, isMissing) => {
+  const { said, start, topic } = query(options);
+  await start();
+  topic.id = id;
+  await start();
+  expect(said().some((text) => text.startsWith("Results are missing"))).toBe(isMissing);
 });

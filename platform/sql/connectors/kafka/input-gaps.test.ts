@@ -1,5 +1,6 @@
 // Tests which gaps in a Kafka table get a notice, and that the job's position waits for it.
 import type { Consumer, PositionGap } from "@blumfeld/client";
+import { uuidZero } from "@blumfeld/core/base";
 import { expect, test } from "vitest";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { InputGaps } from "./input-gaps.ts";
@@ -43,7 +44,7 @@ function watched(end = Number.POSITIVE_INFINITY, failure: Error | null = null) {
     events.push(`${reason} ${offset} to ${nextOffset}`);
   };
   const { signal } = new AbortController();
-  return { events, gaps: new InputGaps({ host: { onGap } as ConnectorHost, output, signal, endOf: () => end }) };
+  return { events, notes, gaps: new InputGaps({ host: { onGap } as ConnectorHost, output, signal, endOf: () => end }) };
 }
 
 test("a gap's notice comes after the batches before it, and before the position passes the gap", async () => {
@@ -98,4 +99,19 @@ test("a job that has read what the copy has aborted gets the notice", async () =
   const { events, gaps } = watched();
   await gaps.resumeAt(consumerAt(0, "forced"), place, 0);
   expect([await gaps.resumeAt(consumerAt(0, "copy"), place, 9), events]).toEqual([9, ["diverged 9 to 9", "at 9"]]);
+});
+
+test("brokers without ids change nothing, and a job at its table's end still learns that it is ahead", async () => {
+  const { events, gaps } = watched(11);
+  for (const id of ["one", uuidZero, "copy"]) await gaps.resumeAt(consumerAt(0, id), place, 11);
+  expect(events).toEqual(["diverged 11 to 10", "at 10"]);
+});
+
+test("a checkpoint's hash of its topic stays the same across releases, deleted ranges and unknown ids", async () => {
+  const { gaps, notes } = watched();
+  await gaps.resumeAt(consumerAt(0), place, 0);
+  gaps.onGap(consumerAt(20, "two"), deleted(10, 20));
+  gaps.onGap(consumerAt(0, uuidZero), { ...deleted(20, 0), reason: "recreated" });
+  await gaps.settled();
+  expect([...notes.values()]).toContain(0x7692c3ad3540);
 });

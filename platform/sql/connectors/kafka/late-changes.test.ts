@@ -114,3 +114,20 @@ test("upserts of another partitioner are doubtful only when a key has really mov
   expect(await countAfter(keyIn(0), 1, 20)).toBe(0);
   expect(await countAfter(keyIn(0), 0, 10)).toBe(1);
 });
+
+test("upserts without a key or with an equal time are applied, and a key's former partition leaves a doubt", async () => {
+  const notices = new MemoryNoticeBoard();
+  const order = new UpsertOrder(topic, () => 3);
+  const keys = Array.from({ length: 100 }, (_, at) => Buffer.of(at));
+  const moved = keys.find((each) => partitionOfKey(each, 2) === 1 && partitionOfKey(each, 3) === 2)!;
+  expect(order.admits({ key: null, timestamp: 10 }, 0)).toBe(true);
+  expect([1, 2].map((partition) => order.admits({ key: moved, timestamp: 10 }, partition))).toEqual([true, true]);
+  await order.store(notices);
+  expect(notices.list()).toMatchObject([{ subject: `order:${topic}` }]);
+  expect(order.store(notices)).toBeNull();
+});
+
+test("all upserts of a topic with one partition are applied", () => {
+  const order = new UpsertOrder(topic, () => 1);
+  expect([20, 10].map((timestamp) => order.admits({ key, timestamp }, 0))).toEqual([true, true]);
+});
