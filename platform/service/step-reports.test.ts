@@ -3,7 +3,8 @@ import { expect, test, vi } from "vitest";
 import { freshnessGauges } from "./step-reports.ts";
 
 test("an output has one state, and a time in seconds only if one is proven", () => {
-  const [time, state] = [vi.fn(), vi.fn()];
+  const time = vi.fn();
+  const state = vi.fn();
   const add = freshnessGauges(time, state);
   add({ state: "current", isCurrent: true, completeUpToMs: 1500 }, { job: "a" });
   add({ state: "starting", isCurrent: false, completeUpToMs: null }, { job: "b" });

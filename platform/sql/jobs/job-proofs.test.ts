@@ -105,8 +105,8 @@ test("a job whose mark is proven waits for its table, and the first row is progr
   }
 });
 
-test("a step's row of drops begins after the last checkpoint before which it kept a row", () => {
-  const late = { reason: "late in 1: Window", count: 19, sample: "" };
+test("a step's row of drops begins after the last checkpoint before which it kept more than a tenth", () => {
+  const late = { reason: "late in 1: Window", count: 17, sample: "" };
   const { proofs } = setUp([late, { ...late, reason: "late in 2: Join" }]);
   const rest = { details: "", parallelism: 1, kept: 0, watermark: null };
   const droppedAfter = (sent: number): number => {

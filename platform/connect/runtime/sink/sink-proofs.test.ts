@@ -81,7 +81,7 @@ test.each([
   },
 );
 
-test("a sink looks for a passed mark at most four times a second, and one kept record ends a row of drops", async () => {
+test("a sink looks for a passed mark at most four times a second, and keeping a fifth ends a row of drops", async () => {
   const { counts, later, offsets, proofs, time } = sink({ flush() {} });
   counts.onBatch(5, 0);
   counts.errors.recordsSkipped = 4;
