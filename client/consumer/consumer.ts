@@ -116,7 +116,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
             isRunning,
             settle: async (partitions, isLost) => this.#runner?.settle(partitions, isLost),
             onCommitted: (offsets) => {
-              this.#copies?.onStored(offsets);
+              this.#copies?.onCommitted(offsets);
               interceptors.onCommit(offsets);
             },
           });
@@ -534,7 +534,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
       wallMs: () => clock.wallMs(),
       newReader: () => new Consumer({ ...clientOptions, autoOffsetReset: "earliest", allowAutoTopicCreation: false }),
       topicIdOf: (topic) => this.topicInfo(topic)?.id,
-      owns: (place) => group.isSubscribed && this.#set.find(place) !== undefined,
+      owns: (place) => this.#set.find(place) !== undefined,
       matches: (topic) => group.matches(topic),
     });
     group.starts.copies = this.#copies;

@@ -83,7 +83,7 @@ test("a worker never reads its own copies as messages", async () => {
   expect(await work({ topics: /orders|mail.*/ })).toEqual({ offset: 0, log: expect.stringContaining("have no copy") });
 });
 
-test("an old copy is renewed while the worker owns its partition", async () => {
+test("only a commit dates a copy, however late it is written", async () => {
   let nowMs = 0;
   const offsets = new WorkerOffsets({
     options: cluster.clientOptions,
@@ -92,13 +92,18 @@ test("an old copy is renewed while the worker owns its partition", async () => {
     wallMs: () => nowMs,
     newReader: () => cluster.consumer(),
     topicIdOf: () => "id",
-    owns: () => nowMs <= offsetCopyAgeMsMax,
+    owns: ({ partition }) => partition === 0,
     matches: () => false,
   });
-  offsets.onStored([{ ...orders, offset: 2 }]);
-  for (nowMs of [0, offsetCopyAgeMsMax - 1, offsetCopyAgeMsMax, 2 * offsetCopyAgeMsMax]) await offsets.renew();
+  offsets.onCommitted([0, 1].map((partition) => ({ ...orders, partition, offset: 2 })));
+  for (nowMs of [offsetCopyAgeMsMax, 2 * offsetCopyAgeMsMax]) await offsets.renew();
+  await vi.waitFor(async () => expect(await offsets.open(undefined)).toBe(true));
+  for (const offset of [2, 1]) offsets.onFetched([{ ...orders, offset }]);
+  offsets.onCommitted([{ ...orders, offset: 1 }]);
   await offsets.close();
-  expect(await copies()).toEqual(
-    [0, offsetCopyAgeMsMax].map((committedMs) => ({ topicId: "id", offset: 2, committedMs })),
-  );
+  expect(await copies()).toEqual([
+    { topicId: "id", offset: 2, committedMs: 0 },
+    { topicId: "id", offset: 1 },
+    { topicId: "id", offset: 1, committedMs: nowMs },
+  ]);
 });

@@ -7,7 +7,6 @@ import {
   type OffsetCopy,
   type OffsetCopyClients,
   OffsetCopyTopic,
-  offsetCopyAgeMsMax,
   offsetsRetentionMs,
   topicPartitionKey,
 } from "@blumfeld/core/model";
@@ -20,6 +19,13 @@ import { Producer } from "../producer/producer.ts";
 
 type Offset = TopicPartitionInput & { readonly offset: number };
 
+interface StoredOffset extends Offset {
+  topicId: string | undefined;
+  /** Missing if another consumer has committed it. */
+  readonly committedMs?: number;
+  isCopied: boolean;
+}
+
 export interface WorkerOffsetsContext {
   readonly options: ClientOptions;
   readonly groupId: string;
@@ -28,7 +34,7 @@ export interface WorkerOffsetsContext {
   newReader(): ReturnType<OffsetCopyClients["newReader"]> & OffsetCopyClients["ends"];
   /** Undefined until the consumer has the topic's metadata. */
   topicIdOf(topic: string): string | undefined;
-  /** Whether the consumer has the partition as a member of its group, which keeps the offset from expiring. */
+  /** Whether the consumer still has the partition. */
   owns(place: TopicPartitionInput): boolean;
   /** Whether the consumer's pattern matches this topic. */
   matches(topic: string): boolean;
@@ -41,8 +47,8 @@ const closeMsMax = 5000;
 export class WorkerOffsets {
   readonly #context: WorkerOffsetsContext;
   readonly #topic: OffsetCopyTopic<OffsetCopy>;
-  /** The group's offsets as this consumer last saw them. `copiedMs` is null while the copy has to be written. */
-  readonly #stored = new Map<string, Offset & { topicId: string | undefined; copiedMs: number | null }>();
+  /** The group's offsets as this consumer last saw them. */
+  readonly #stored = new Map<string, StoredOffset>();
   readonly #reads = new OneAtATime();
   readonly #closed = new AbortController();
   /** Whether copies are kept. Null until the cluster has responded. */
@@ -98,23 +104,21 @@ export class WorkerOffsets {
     return offsets;
   }
 
-  /** Call this with offsets that the group has. */
-  onStored(offsets: readonly Offset[]): void {
-    for (const { offset, partition, topic } of offsets) {
-      const topicId = this.#context.topicIdOf(topic);
-      this.#stored.set(topicPartitionKey(topic, partition), { topic, partition, offset, topicId, copiedMs: null });
-    }
-    this.#write();
+  /** An offset may expire by the time of its commit, so only a commit gives its copy a date. */
+  onCommitted(offsets: readonly Offset[]): void {
+    this.#note(offsets, { committedMs: Math.round(this.#context.wallMs()) });
   }
 
-  /** Call this regularly. It writes old copies again, so that their age tells how long the worker has rested. */
+  /** Call this with the offsets that the group had already. A user may have set them. */
+  onFetched(offsets: readonly Offset[]): void {
+    const changed = offsets.filter((fetched) => this.#topic.get(fetched)?.offset !== fetched.offset);
+    this.#note(changed, {});
+  }
+
+  /** Call this regularly. It writes the copies that could not be written so far. */
   async renew(): Promise<void> {
-    const { owns, wallMs } = this.#context;
     if (this.#isKept === null) await this.open(undefined);
-    for (const [key, stored] of this.#stored) {
-      if (!owns(stored)) this.#stored.delete(key);
-      else if (Math.abs(wallMs() - (stored.copiedMs ?? 0)) >= offsetCopyAgeMsMax) stored.copiedMs = null;
-    }
+    for (const [key, stored] of this.#stored) if (!this.#context.owns(stored)) this.#stored.delete(key);
     this.#write();
   }
 
@@ -125,19 +129,27 @@ export class WorkerOffsets {
     await this.#producer?.close({ timeoutMs: closeMsMax });
   }
 
+  #note(offsets: readonly Offset[], date: Pick<OffsetCopy, "committedMs">): void {
+    for (const { offset, partition, topic } of offsets) {
+      const stored = { topic, partition, offset, topicId: this.#context.topicIdOf(topic), ...date, isCopied: false };
+      this.#stored.set(topicPartitionKey(topic, partition), stored);
+    }
+    this.#write();
+  }
+
   #write(): void {
     if (!this.#isKept) return;
-    const { options, topicIdOf, wallMs } = this.#context;
-    const committedMs = Math.round(wallMs());
+    const { options, topicIdOf } = this.#context;
     for (const stored of this.#stored.values()) {
       stored.topicId ??= topicIdOf(stored.topic);
-      const { copiedMs, offset, topicId } = stored;
-      if (copiedMs !== null || topicId === undefined) continue;
-      stored.copiedMs = committedMs;
+      const { committedMs, isCopied, offset, topicId } = stored;
+      if (isCopied || topicId === undefined) continue;
+      stored.isCopied = true;
+      const copy = { topicId, offset, ...(committedMs !== undefined && { committedMs }) };
       // A topic that the brokers create by themselves would not be compacted.
       this.#producer ??= new Producer({ ...options, allowAutoTopicCreation: false });
-      this.#producer.send(this.#topic.recordOf(stored, { topicId, offset, committedMs })).catch((error: unknown) => {
-        stored.copiedMs = null;
+      this.#producer.send(this.#topic.recordOf(stored, copy)).catch((error: unknown) => {
+        stored.isCopied = false;
         this.#warnOfFailure(error);
       });
     }

@@ -96,7 +96,7 @@ describe("automatic commits", () => {
     fixture.setCommitted(1, 0);
     fixture.read(fixture.member({ autoCommitIntervalMs: 50 }));
     await fixture.advance(400);
-    expect([fixture.commitsSent(0), fixture.commitsSent(1)]).toEqual([[10], []]);
+    expect([fixture.commitsSent(0), fixture.commitsSent(1)]).toEqual([[10], [0]]);
     expect(fixture.bodies(ApiKey.OffsetCommit)).toHaveLength(1);
   });
 

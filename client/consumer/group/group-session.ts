@@ -64,7 +64,7 @@ export class GroupSession {
     });
     this.#membership = membership;
     this.committer = new OffsetCommitter({ cluster, partitions, membership, isSubscribed, onCommitted });
-    this.starts = new StartOffsets(cluster, options.groupId, partitions, isSubscribed);
+    this.starts = new StartOffsets(cluster, options.groupId, partitions, this.committer.stored, isSubscribed);
     this.#rebalancer = new Rebalancer({
       cluster,
       partitions,

@@ -11,6 +11,7 @@ import type { PartitionSet } from "../partition-set.ts";
 import { type CommittedOffset, commitOffsets, type GroupMetadata } from "./group-offsets.ts";
 import { incompletePositions, type MemberLink, memberLinks } from "./member-link.ts";
 import type { GroupMembership } from "./membership.ts";
+import { StoredOffsets } from "./stored-offsets.ts";
 
 interface CommitOptions {
   readonly signal?: AbortSignal | undefined;
@@ -32,6 +33,7 @@ const staleRetriesMax = 10;
 const rebalanceCodes: ReadonlySet<string> = new Set(["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"]);
 
 export class OffsetCommitter implements MemberLink {
+  readonly stored: StoredOffsets;
   readonly #context: CommitterContext;
   /** The partitions that the group has taken from this member and not given back. */
   readonly #revokedKeys = new Set<string>();
@@ -42,6 +44,7 @@ export class OffsetCommitter implements MemberLink {
 
   constructor(context: CommitterContext) {
     this.#context = context;
+    this.stored = new StoredOffsets(context.cluster);
   }
 
   get isBusy(): boolean {
@@ -81,7 +84,10 @@ export class OffsetCommitter implements MemberLink {
     const held = tickets.map(({ partition }) => partition);
     const committed = this.#commits.run(async () => {
       await this.#send(offsets, held, options);
-      for (const { partition, ticket } of tickets) partition.tracker.onCommitStored(ticket);
+      for (const { partition, ticket, where } of tickets) {
+        partition.tracker.onCommitStored(ticket);
+        this.stored.onCommitted(partition, where);
+      }
     });
     this.#openCount++;
     const end = (): void => {
@@ -91,15 +97,16 @@ export class OffsetCommitter implements MemberLink {
     return committed;
   }
 
-  /** Commits what is done in these partitions and not yet stored. A failure is logged: the messages then come again. */
+  /** Commits what is done in these partitions and not yet stored, or stored long ago. A failure is logged: the messages then come again. */
   async commitDone(among: readonly AssignedPartition[]): Promise<void> {
     const { cluster, membership, partitions } = this.#context;
     const late = (): Error => clientError("CLIENT_TIMEOUT", "the previous commit has not finished");
     try {
       if (this.isBusy) await cluster.context.deadlines.within(this.#commits.settled(), automaticCommitMsMax, late);
-      const uncommitted = among.filter(({ tracker }) => tracker.ownership !== "assigning" && tracker.hasUncommitted);
+      const announced = among.filter(({ tracker }) => tracker.ownership !== "assigning");
+      const uncommitted = announced.filter(({ tracker }) => tracker.hasUncommitted);
       const offsets = partitions.offsetsOf(uncommitted, ({ tracker }) => tracker.committable);
-      await this.commit(offsets, { timeoutMs: automaticCommitMsMax });
+      await this.commit([...offsets, ...this.stored.due(announced)], { timeoutMs: automaticCommitMsMax });
     } catch (error) {
       const fields = { groupId: membership.committer.groupId, error: String(error) };
       cluster.context.logger.warn(fields, "the offsets were not committed");
@@ -119,7 +126,12 @@ export class OffsetCommitter implements MemberLink {
   }
 
   onCommitted(offsets: readonly CommittedOffset[]): void {
-    for (const where of offsets) this.#context.partitions.find(where)?.tracker.onTransactionCommitted(where.offset);
+    for (const where of offsets) {
+      const partition = this.#context.partitions.find(where);
+      if (partition === undefined) continue;
+      partition.tracker.onTransactionCommitted(where.offset);
+      this.stored.onCommitted(partition, where);
+    }
   }
 
   // --- private methods --------------------------------------------------------------------------
@@ -127,7 +139,7 @@ export class OffsetCommitter implements MemberLink {
   #beginCommit(offsets: readonly CommittedOffset[]) {
     return offsets.flatMap((where) => {
       const partition = this.#context.partitions.find(where);
-      return partition === undefined ? [] : [{ partition, ticket: partition.tracker.beginCommit(where.offset) }];
+      return partition === undefined ? [] : [{ partition, where, ticket: partition.tracker.beginCommit(where.offset) }];
     });
   }
 

@@ -5,11 +5,12 @@ import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
 import { type CommittedOffset, fetchCommitted } from "./group-offsets.ts";
+import type { StoredOffsets } from "./stored-offsets.ts";
 
 /** Copies of the group's offsets, which outlast their expiry. */
 interface StartCopies {
   restored(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<AssignedPartition, number>>;
-  onStored(offsets: readonly CommittedOffset[]): void;
+  onFetched(offsets: readonly CommittedOffset[]): void;
 }
 
 export class StartOffsets {
@@ -17,12 +18,20 @@ export class StartOffsets {
   readonly #cluster: ClusterClient;
   readonly #groupId: string;
   readonly #partitions: PartitionSet;
+  readonly #stored: StoredOffsets;
   readonly #isSubscribed: () => boolean;
 
-  constructor(cluster: ClusterClient, groupId: string, partitions: PartitionSet, isSubscribed: () => boolean) {
+  constructor(
+    cluster: ClusterClient,
+    groupId: string,
+    partitions: PartitionSet,
+    stored: StoredOffsets,
+    isSubscribed: () => boolean,
+  ) {
     this.#cluster = cluster;
     this.#groupId = groupId;
     this.#partitions = partitions;
+    this.#stored = stored;
     this.#isSubscribed = isSubscribed;
   }
 
@@ -50,8 +59,7 @@ export class StartOffsets {
   async #tryToStart(partitions: readonly AssignedPartition[]): Promise<void> {
     const generations = partitions.map(({ generation }) => generation);
     const found = await fetchCommitted(this.#cluster, this.#groupId, partitions);
-    // Without members, an offset expires by the time of its commit, so reading it must not renew its copy.
-    if (this.#isSubscribed()) this.copies?.onStored(found.filter((offset) => offset !== null));
+    this.copies?.onFetched(found.filter((offset) => offset !== null));
     const restored = this.copies && (await this.copies.restored(partitions.filter((_, index) => found[index] == null)));
     for (const [index, partition] of partitions.entries()) {
       // The position stays if the program has called `seek` while the committed offsets were being fetched.
@@ -59,7 +67,9 @@ export class StartOffsets {
       const copied = restored?.get(partition);
       // A copied offset does not count as stored, so the next commit gives it back to the group.
       if (copied !== undefined) partition.tracker.startOffset = copied;
-      this.#partitions.startCommitted(partition, found[index] ?? null);
+      const committed = found[index] ?? null;
+      if (committed !== null) this.#stored.onFetched(partition, committed);
+      this.#partitions.startCommitted(partition, committed);
     }
   }
 
