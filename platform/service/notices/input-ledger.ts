@@ -62,6 +62,8 @@ export interface InputProgress extends TopicPartitionInput {
   readonly recordsEnd: number | null;
   /** The position of its consumer. Null: unknown. */
   readonly position: number | null;
+  /** Whether the group may have lost the offset. A new date on its copy would make an expiry look like a deletion. */
+  readonly isUnconfirmed?: boolean;
 }
 
 /** The mark of a partition that is never idle is stored this often. */
@@ -228,7 +230,10 @@ export class InputLedger {
       const followed = this.#followed.get(name);
       if (followed === undefined) continue;
       followed.hasOffset ||= input.offset !== null;
-      const mark = advanced(followed.hasOffset ? this.#dated(followed.mark) : followed.mark, input);
+      const mark = advanced(
+        followed.hasOffset && !input.isUnconfirmed ? this.#dated(followed.mark) : followed.mark,
+        input,
+      );
       const reached = input.position ?? input.offset;
       const isIdle = reached === followed.reached;
       followed.isStored &&= isSame(mark, followed.mark);

@@ -43,7 +43,7 @@ async function sink(offset: number | null = null) {
     expect(consumer.commit.mock.calls).toMatchObject(sought.map((to) => [[{ ...place, offset: to }]]));
     return sought;
   }
-  return { commit, restored, state, store };
+  return { commit, ledger, restored, state, store };
 }
 
 test.each([
@@ -68,6 +68,13 @@ test("a sink that has never had an offset has no copy", async () => {
   const { commit, restored } = await sink();
   commit(null);
   expect(await restored({ day: 8 })).toEqual([]);
+});
+
+test("a sink that wakes up outside its group has rested", async () => {
+  const { ledger, restored, state } = await sink(5);
+  state.day = 30;
+  ledger.advance([{ ...place, offset: 5, recordsEnd: 5, position: 5, isUnconfirmed: true }], true);
+  expect(await restored({})).toEqual([5]);
 });
 
 test("the rest of an idle sink begins when it ends", async () => {

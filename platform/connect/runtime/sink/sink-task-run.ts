@@ -17,6 +17,7 @@ import type { TaskCounts } from "../base/task-counts.ts";
 import { throwRetriable } from "../base/task-notices.ts";
 import type { RecordErrors } from "../errors/record-errors.ts";
 import type { TaskRetrier } from "../errors/task-retrier.ts";
+import { OffsetRenewal } from "./offset-renewal.ts";
 import { type RestoreParts, restoreOffsets } from "./restore-offsets.ts";
 import { SinkBatch } from "./sink-batch.ts";
 import { SinkOffsets } from "./sink-offsets.ts";
@@ -43,6 +44,7 @@ export class SinkTaskRun {
   readonly #offsets = new SinkOffsets();
   readonly #calls = new OneAtATime();
   readonly #turns: Turns;
+  readonly #renewal: OffsetRenewal;
   readonly #proofs: SinkProofs;
   readonly #topics = new Set<string>();
   readonly #pausedByTask = new Set<TopicPartition>();
@@ -69,6 +71,7 @@ export class SinkTaskRun {
   constructor(parts: SinkTaskParts) {
     this.#parts = parts;
     this.#turns = new Turns(parts.control);
+    this.#renewal = new OffsetRenewal(parts);
     this.#proofs = new SinkProofs(parts, this.#offsets);
     this.#nextCommitMs = parts.control.clock.monotonicMs() + parts.commitIntervalMs;
   }
@@ -152,6 +155,7 @@ export class SinkTaskRun {
     if (nowMs >= this.#nextCommitMs) {
       this.#nextCommitMs = nowMs + this.#parts.commitIntervalMs;
       await this.#calls.run(() => this.#commit());
+      if (this.#renewal.isDue) await this.#calls.run(() => this.#renewal.renew(this.#offsets.assignment));
       this.#markProgress(this.#offsets.assignment, false);
     }
     if (control.isPaused !== this.#isPaused) {
@@ -286,7 +290,9 @@ export class SinkTaskRun {
 
   #markProgress(partitions: readonly TopicPartition[], isLast: boolean): void {
     const { consumer, watch } = this.#parts;
-    const progress = this.#offsets.progress(partitions);
+    const progress = this.#offsets
+      .progress(partitions)
+      .map((each) => ({ ...each, isUnconfirmed: this.#renewal.isDue }));
     // Records that were read but not accepted lie between the accepted ones and the consumer's position.
     const isSettled = (this.#batch?.messageCount ?? 0) === 0;
     watch.advance(isSettled ? consumer.positions() : [], progress, isLast);
