@@ -35,17 +35,31 @@ function ofOneService(
   };
 }
 
+async function freezeFor({ clocks }: World, pids: readonly number[], ms: number): Promise<void> {
+  for (const pid of pids) process.kill(pid, "SIGSTOP");
+  // Their groups must be empty before the long time begins.
+  await clocks.pass(2 * minuteMs);
+  await housekeeping();
+  await clocks.pass(ms);
+  await housekeeping();
+}
+
+/** The processes wake up in the belief that they still have their groups and offsets. */
+async function thawAfter(world: World, ms: number): Promise<void> {
+  const pids = new Set(services.map((name) => world.machine.pidOf(name)));
+  await world.forEachWork(async ({ commit }, part) => {
+    if (typeof commit?.by === "object" && !world.held.has(part)) pids.add(commit.by.pid);
+  });
+  await freezeFor(world, [...pids], ms);
+  for (const pid of pids) process.kill(pid, "SIGCONT");
+}
+
 /** The services are frozen before they are killed, because the command would restart them at once. */
 async function takeAway(world: World, names: readonly ServiceName[], ms: number): Promise<void> {
-  const { clocks, machine } = world;
+  const { machine } = world;
   const pids = names.map((name) => machine.pidOf(name));
   await machine.untilStarted(names, async () => {
-    for (const pid of pids) process.kill(pid, "SIGSTOP");
-    // Their groups must be empty before the long time begins.
-    await clocks.pass(2 * minuteMs);
-    await housekeeping();
-    await clocks.pass(ms);
-    await housekeeping();
+    await freezeFor(world, pids, ms);
     for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
   });
 }
@@ -98,6 +112,16 @@ export const processEvents: readonly WorldEvent[] = [
       return {
         text: `the broker runs without its services for ${durationText(ms)}`,
         happen: (world) => takeAway(world, services, ms),
+      };
+    },
+  },
+  {
+    name: "thaw",
+    draw(choose) {
+      const ms = choose(durationsBetween(7 * dayMs, yearMs));
+      return {
+        text: `the services and programs are frozen for ${durationText(ms)}, and continue`,
+        happen: (world) => thawAfter(world, ms),
       };
     },
   },
