@@ -70,6 +70,7 @@ async function readingsOfFailedSink(world: World): Promise<Operation[]> {
       reading("console", `/api/connect${failed}${rest}`, who.operators),
     ]),
     reading("connect", "/connectors?expand=status", who.users),
+    reading("connect", "/blumfeld/v1/freshness", who.users),
     reading("console", "/api/picture", who.users),
   ];
 }
@@ -106,6 +107,7 @@ export async function connectTable(world: World): Promise<Table> {
       ...each(["GET /", "GET /health", "GET /connector-plugins", "GET /connector-plugins/:plugin/config"], {
         may: who.users,
       }),
+      "GET /blumfeld/v1/freshness": { may: who.users },
       "GET /connectors": { may: who.users, query: "expand=info&expand=status" },
       ...each(
         ["", "/config", "/tasks", "/status", "/tasks/:task/status", "/topics", "/logs", "/offsets"].map(
