@@ -1,9 +1,11 @@
 // Pipes input into `blum produce` and compares the topic's records byte for byte: JSON and text files must arrive unchanged, and no line may be dropped
 // silently.
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Consumer } from "@blumfeld/client";
+import { keepsOldRecords } from "@blumfeld/testing/support/eager-housekeeping.ts";
 import { type BlumRun, runBlumWith } from "@blumfeld/testing/support/run-blum.ts";
 import { type RunningBroker, startBroker } from "blumfeld";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -11,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 let broker: RunningBroker;
 const folder = mkdtempSync(join(tmpdir(), "blumfeld-produce-"));
 beforeAll(async () => {
-  broker = await startBroker({ storage: "memory", port: 0, properties: { "num.partitions": 1 } });
+  broker = await startBroker({ storage: "memory", port: 0, properties: { ...keepsOldRecords, "num.partitions": 1 } });
 });
 afterAll(async () => {
   await broker.close();

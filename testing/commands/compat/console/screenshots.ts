@@ -1,6 +1,7 @@
 // Compares a screenshot of a page with a stored one. Before that, the page is rid of what differs from run to run: its text is drawn as bars in a font of our
-// own, each number, time and id is replaced by one digit, and the lines of charts and the outputs' freshness are hidden. What remains is the layout, the colours and the length of each
-// word. The stored screenshots have a quarter of the page's width and height, so each takes a few kilobytes.
+// own, each number, time and id is replaced by one digit, and the lines of charts and the outputs' freshness are hidden.
+// What remains is the layout, the colours and the length of each word.
+// The stored screenshots have a quarter of the page's width and height, so each takes a few kilobytes.
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { barFont } from "./bar-font.ts";
