@@ -1,8 +1,10 @@
 // Lists everything that users can rely on, one sorted line each: commands, exports with their types, settings, metrics,
 // HTTP routes, environment variables, Connect's plug-ins, roles, npm scripts, and the functions and options of SQL and
 // of ksqlDB.
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { livePage, probePages } from "@blumfeld/host/http";
 import { aggregates } from "@blumfeld/sql/functions/aggregates/index.ts";
 import { functions } from "@blumfeld/sql/functions/index.ts";
 import { commandLines } from "./commands.ts";
@@ -30,6 +32,9 @@ export async function linesWithoutExports(root: string): Promise<string[]> {
       (name) => `metric \`${name}\` | gauge`,
     ),
     ...matches(root, "apps/server/metrics-page.ts", /^ +"(\/[a-z/]+)":/gm).map((path) => `route ${path}`),
+    ...matches(root, "apps/server/metrics-page.ts", /\.\.\.(probePages)\(/g)
+      .flatMap(() => Object.keys(probePages(() => livePage)))
+      .map((path) => `route ${path}`),
     ...environmentVariables(root).map((name) => `environment ${name}`),
     ...(await serviceLines()),
     ...pluginLines(),

@@ -86,7 +86,7 @@ describe.each([
     // The broker writes its checkpoints at any time.
     const storedNames = (): string[] =>
       readdirSync(join(folder, "data"))
-        .filter((name) => !/^[a-z-]+-checkpoint(\.tmp)?$/.test(name))
+        .filter((name) => !/^[a-z-]+-checkpoint((\.new)?\.tmp)?$/.test(name))
         .sort();
     test.each(invalid.map((name) => [JSON.stringify(name).slice(0, 40), name]))(
       "%s: 17, and no path is made",
