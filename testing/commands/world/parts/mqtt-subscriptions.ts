@@ -35,6 +35,16 @@ async function open(world: World, clientId: string, received?: number[]): Promis
   return client;
 }
 
+export async function gatewayListens(world: World): Promise<boolean> {
+  try {
+    (await open(world, "probe")).drop();
+    return true;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ECONNREFUSED") return false;
+    throw error;
+  }
+}
+
 type Publication = Parameters<typeof publish>[1];
 
 export async function publishAll(world: World, clientId: string, messages: readonly Publication[]): Promise<void> {
