@@ -32,8 +32,10 @@ test.each(["classic", "consumer", "share"] as const)(
       for (let turn = 0; turn < turnCount; turn++) await new Promise((resolve) => setImmediate(resolve));
       await consumer.close();
       await polling;
-      const group = (await admin.listGroups()).find(({ groupId }) => groupId === options.groupId);
-      expect(group?.state ?? "Empty", `closed after ${turnCount} turns`).toBe("Empty");
+      const state = async () =>
+        (await admin.listGroups()).find(({ groupId }) => groupId === options.groupId)?.state ?? "Empty";
+      // The group's first rebalance ends with a timer, also if its only member has left. A session would last 45 seconds.
+      await expect.poll(state, { timeout: 2000, message: `closed after ${turnCount} turns` }).toBe("Empty");
     }
   },
 );
