@@ -27,6 +27,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "host/metrics/process-metrics.ts utilizationPeriodMs": metric,
   "host/security/tls-source.ts fileCheckMs": age,
   "platform/connect/runtime/errors/task-retrier.ts slowCallMs": once,
+  "platform/connect/runtime/sink/offset-renewal.ts renewalIntervalMs": "it is the age at which a confirmation expires",
   "platform/connect/runtime/tasks/managed-task.ts failureShownMs": age,
   "platform/connectors/mysql-cdc/reader/run.ts signEveryMsMax": keepAlive,
   "platform/ksql/server/reads/peers.ts rejoinMs": once,
