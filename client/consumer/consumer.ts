@@ -496,15 +496,17 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #runInTransactions(options: TransactionalRunOptions): Promise<void> {
     const group = this.#needGroup("run with the option transaction");
-    const { options: ordinary } = new TransactionalRun(options, {
+    const run = new TransactionalRun(options, {
       consumerOptions: this.#options,
       partitions: this.#set,
       groupMetadata: () => group.committer.metadata,
       position: (where, signal) => this.position(where, { signal }),
       fail: (error) => this.#runner?.fail(error),
     });
+    const ended = new AbortController();
+    const renewing = run.keepRenewing(this.#cluster.context, ended.signal);
     try {
-      await this.#run(ordinary, () => group.stopAutoCommit());
+      await this.#run(run.options, () => group.stopAutoCommit());
     } catch (error) {
       // The last transaction may have been committed although its producer never learnt that. Only the group knows.
       if (this.#closing === null && error instanceof TransactionError && error.fate !== "abort") {
@@ -513,6 +515,9 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
         group.starts.startInBackground(owned);
       }
       throw error;
+    } finally {
+      ended.abort();
+      await renewing;
     }
   }
 

@@ -276,3 +276,17 @@ test("a run that its handler's error has ended does not ask the group where to c
   await expect(fixture.until(running)).rejects.toThrow("a bad batch");
   expect([await fixture.poll(consumer), fixture.bodies(ApiKey.OffsetFetch).length]).toEqual([[0, 1], 1]);
 });
+
+test("a quiet partition's offset is committed again after a minute, but not during a handler's transaction", async () => {
+  const consumer = member();
+  const handler = fixture.handler("1:0");
+  void consumer.run({ transaction: producer, eachMessage: handler.eachMessage });
+  await fixture.advance(55_000);
+  model.offsets.delete("g/orders-0");
+  fixture.fill(1, 1);
+  await fixture.advance(10_000);
+  expect(visible().offset).toBeUndefined();
+  handler.finish("1:0");
+  await fixture.advance(1000);
+  expect([visible().offset, model.offsets.get("g/orders-1"), fixture.commitsSent()]).toEqual([2, 1, []]);
+});

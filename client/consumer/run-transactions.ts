@@ -1,8 +1,9 @@
 // Connects `run` with its option `transaction`: each call of the handler becomes a transaction that also commits the
 // offset after its message or batch. A message is done only when that transaction is committed.
-import { type FailureClass, failureClassOf, rareBranch } from "@blumfeld/core/base";
+import { type FailureClass, failureClassOf, OneAtATime, rareBranch, sleep } from "@blumfeld/core/base";
 import { clientError, KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata, TopicPartitionInput } from "../base/records.ts";
+import type { ClientContext } from "../connection/context.ts";
 import type { RunContext } from "../handlers/handler-run.ts";
 import type { Transaction } from "../producer/transaction.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
@@ -12,6 +13,9 @@ import type { Message, MessageBatch } from "./message.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
 import type { PartitionSet } from "./partition-set.ts";
 import type { RunOptions, TransactionalRunOptions, TransactionContext } from "./run-options.ts";
+
+const firstRenewalMs = 60_000;
+const laterRenewalMs = 3_600_000;
 
 type Item = Message | MessageBatch;
 
@@ -65,15 +69,52 @@ export class TransactionalRun {
   readonly #host: TransactionalRunHost;
   /** The current call. There is only one at a time, and `onError` belongs to it. */
   #call: Call | null = null;
+  readonly #turns = new OneAtATime();
 
   constructor(options: TransactionalRunOptions, host: TransactionalRunHost) {
     checkOptions(options, host);
     this.#given = options;
     this.#host = host;
-    const handle = (item: Item, context: RunContext): Promise<void> => this.#handle(item, context as Delivered);
+    const handle = (item: Item, context: RunContext): Promise<void> =>
+      this.#inTurn(() => this.#handle(item, context as Delivered));
     const onError = (error: unknown, item: Item, attempts: number) => this.#decide(error, item, attempts);
     const handlers = options.eachMessage === undefined ? { eachBatch: handle } : { eachMessage: handle };
     this.options = { ...handlers, onError, signal: options.signal } as RunOptions;
+  }
+
+  /**
+   * Commits the offsets again now and then, until the signal aborts. With the group protocol "consumer", an offset expires
+   * by the time of its commit, so a quiet partition would lose it at a short stop.
+   */
+  async keepRenewing({ deadlines, logger }: ClientContext, signal: AbortSignal): Promise<void> {
+    await sleep(deadlines, firstRenewalMs, signal);
+    while (!signal.aborted) {
+      await this.#turns
+        .run(() => this.#renew())
+        .catch((error: unknown) => logger.warn({ error: String(error) }, "the offsets were not renewed"));
+      await sleep(deadlines, laterRenewalMs, signal);
+    }
+  }
+
+  /** A commit outside a transaction could arrive late, and replace the offset of a later transaction. */
+  async #renew(): Promise<void> {
+    const { groupMetadata, partitions } = this.#host;
+    const stored = () => partitions.all.filter(({ tracker }) => tracker.ownership === "owned" && tracker.isStored);
+    if (stored().length === 0) return;
+    await this.#given.transaction.transaction(async (transaction) => {
+      const offsets = partitions.offsetsOf(stored(), ({ tracker }) => tracker.committable);
+      if (offsets.length > 0) await transaction.sendOffsets(offsets, groupMetadata());
+    });
+  }
+
+  /** The work is awaited here and not in the queue, so that `close` still sees when a handler calls it. */
+  async #inTurn(work: () => Promise<void>): Promise<void> {
+    const endTurn = await new Promise<() => void>((begin) => void this.#turns.run(() => new Promise<void>(begin)));
+    try {
+      await work();
+    } finally {
+      endTurn();
+    }
   }
 
   async #handle(item: Item, context: Delivered): Promise<void> {
@@ -162,7 +203,7 @@ export class TransactionalRun {
     if (state === "preparing" || !(isThrown || isOfTransaction)) return "stop";
     const onError = this.#given.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
     const decision = await onError?.(error, item, attempts);
-    if (decision === "skip") await this.#commitSkipped(item, context);
+    if (decision === "skip") await this.#inTurn(() => this.#commitSkipped(item, context));
     return decision;
   }
 
