@@ -12,7 +12,7 @@
 // ended, the consumer is still open. `close` ends running loops.
 
 import { unlessAborted } from "@blumfeld/core/base";
-import { Evidence, type InputEnds, InputProgress, markAt } from "@blumfeld/core/freshness";
+import type { InputEnds } from "@blumfeld/core/freshness";
 import { topicPartitionKey } from "@blumfeld/core/model";
 import { clientError } from "../base/errors.ts";
 import { lookUpOffsets, offsetSpecs } from "../base/offset-lookup.ts";
@@ -33,6 +33,7 @@ import { incompletePositions } from "./group/member-link.ts";
 import { pollIntervalMsDefault } from "./group/options.ts";
 import type { RebalanceListener } from "./group/rebalancer.ts";
 import type { Subscription } from "./group/subscription.ts";
+import { HandledTime } from "./handled-time.ts";
 import { type InputEndsOptions, lookUpInputEnds } from "./input-ends.ts";
 import { ConsumerInterceptors } from "./interceptors.ts";
 import type { Message, MessageBatch, PartitionProgress } from "./message.ts";
@@ -88,7 +89,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   #runner: Runner | null = null;
   /** Set by the first run with `retry`. It outlasts the run, because `close` makes the last commit. */
   #copies: WorkerOffsets | null = null;
-  #freshness: { readonly assignment: string; readonly evidence: Evidence; readonly input: InputProgress } | null = null;
+  readonly #handledTime = new HandledTime();
   #closing: Promise<void> | null = null;
   #isClosedByCallback = false;
 
@@ -390,19 +391,8 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   async completeUpToMs(options: WaitOptions = {}): Promise<number | null> {
     const { clock } = this.#cluster.context;
     const ends = await this.inputEnds(options);
-    if (ends.ends.length === 0) return null;
-    const assignment = ends.ends.map(({ partition, topic }) => topicPartitionKey(topic, partition)).join();
-    // What was proven for other partitions says nothing about these.
-    if (this.#freshness?.assignment !== assignment) {
-      const evidence = new Evidence(clock);
-      this.#freshness = { assignment, evidence, input: new InputProgress(evidence) };
-    }
-    const { evidence, input } = this.#freshness;
     const handled = this.#set.offsetsOf(this.#set.all, ({ tracker }) => tracker.committable);
-    input.onMark(ends, handled);
-    const mark = input.passed(handled);
-    if (mark !== null) evidence.prove(mark);
-    return markAt(evidence.report().proofs, clock.wallMs())?.timeMs ?? null;
+    return this.#handledTime.after(ends, handled, clock);
   }
 
   /** The id of this client's metrics (KIP-714): the cluster's operator finds them by it. Null until a broker has assigned one. */
