@@ -82,7 +82,10 @@ test("a query is current only while it reads all partitions and keeps its rows",
   for (const faulty of ["no JSON", '{"n":0}']) {
     await send("a", 0, faulty, 12);
     await untilState("incomplete");
+    await expect.poll(() => client.notices(), patiently).toMatchObject([{ notices: [{ kind: "missing" }] }]);
     await send("a", 0);
+    await expect.poll(steps, patiently).toMatchObject([{ tasks: [{ droppedInRow: 0 }], losses: [{}] }]);
+    await client.dismissNotices((await steps())[0]!.name, null);
     await untilState("current");
   }
   await client.execute("PAUSE ALL;");
