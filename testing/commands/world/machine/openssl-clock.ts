@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { requireTool } from "../../compat/runner/cache.ts";
+import { requireProgram } from "../../compat/runner/debian.ts";
 import { mustRun } from "../../compat/runner/process.ts";
 
 const source = `
@@ -41,7 +41,7 @@ export async function loadClockLibrary(): Promise<void> {
     delete process.env.LD_PRELOAD;
     return;
   }
-  await requireTool("cc", ["--version"], "install a C compiler, such as Debian's gcc");
+  await requireProgram("cc", ["--version"], "build-essential");
   const folder = mkdtempSync(join(tmpdir(), "blumfeld-clock-"));
   const library = join(folder, "clock.so");
   writeFileSync(join(folder, "clock.c"), source);
