@@ -19,7 +19,7 @@ test("a mark that is repeated or from the future is neither a proof nor progress
   prove(150, 300);
   prove(301, 300);
   const proofs = [{ timeMs: 150, provenMs: 200 }];
-  const rest = { intervalMs: 0, waitReason: null, droppedInRow: 0 };
+  const rest = { intervalMs: 0, waitReason: null, droppedInRow: 0, droppedInBulk: 0 };
   expect(evidence.report()).toEqual({ proofs, startedMs: 100, movedMs: 200, ...rest });
 });
 

@@ -14,8 +14,15 @@ export interface TaskEvidence {
   readonly waitReason: string | null;
   /** How many records the task has dropped since it last kept more than a tenth of what it read. */
   readonly droppedInRow: number;
+  /**
+   * How many records the task has dropped in rows of at least `droppedInRowMin`. Good records do not reset this total,
+   * so whoever looks at it only now and then misses no row.
+   */
+  readonly droppedInBulk?: number;
 }
 
+/** A few faulty records among good ones are what an error policy is for. */
+export const droppedInRowMin = 10;
 const droppedShareMin = 0.9;
 
 export class Evidence {
@@ -26,6 +33,7 @@ export class Evidence {
   #startedMs: number;
   #movedMs: number;
   #droppedInRow = 0;
+  #droppedInBulk = 0;
   #totals = { read: 0, dropped: 0 };
 
   constructor(clock: Pick<Clock, "wallMs">) {
@@ -57,12 +65,14 @@ export class Evidence {
     const readCount = read < before.read ? read : read - before.read;
     const droppedCount = dropped < before.dropped ? dropped : dropped - before.dropped;
     this.#totals = { read, dropped };
+    const countedBefore = this.#droppedInRow < droppedInRowMin ? 0 : this.#droppedInRow;
     this.#droppedInRow =
       droppedCount < droppedShareMin * readCount ? 0 : this.#droppedInRow + Math.min(droppedCount, readCount);
+    if (this.#droppedInRow >= droppedInRowMin) this.#droppedInBulk += this.#droppedInRow - countedBefore;
   }
 
-  get droppedInRow(): number {
-    return this.#droppedInRow;
+  get droppedInBulk(): number {
+    return this.#droppedInBulk;
   }
 
   /** Whether the newest proof is as young as that of a task which proves regularly. */
@@ -84,6 +94,7 @@ export class Evidence {
       intervalMs: this.intervalMs,
       waitReason: this.waitReason,
       droppedInRow: this.#droppedInRow,
+      droppedInBulk: this.#droppedInBulk,
     };
   }
 

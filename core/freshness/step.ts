@@ -1,5 +1,5 @@
 // A step of a pipeline, as its service reports it, and the state that it has by itself.
-import type { TaskEvidence } from "./evidence.ts";
+import { droppedInRowMin, type TaskEvidence } from "./evidence.ts";
 import { markIntervalMs } from "./marks.ts";
 import { markAt, reachedMs } from "./proofs.ts";
 
@@ -54,7 +54,6 @@ export const absentStep = (kind: string, name: string, obstacle: Obstacle): Step
 const graceMs = 30_000;
 /** New partitions and topics are found within five minutes by default. */
 const uncoveredMsMax = 600_000;
-export const droppedInRowMin = 10;
 
 /** How old the newest proof of a healthy step can be. */
 export function allowedLagMs({ stageCount, tasks }: Step): number {

@@ -76,7 +76,8 @@ export class QueryFreshness {
       const notice = this.#dropNotices.get(runner) ?? new DropNotice(board, "SHOW QUERIES has the reasons.");
       this.#dropNotices.set(runner, notice);
       const { tasks } = await this.#stepOf(runner);
-      await notice.update(Math.max(0, ...tasks.map(({ droppedInRow }) => droppedInRow)));
+      const skippedCount = this.#skips.get(runner)?.droppedInBulk ?? 0;
+      await notice.update(skippedCount + sum(tasks, ({ droppedInBulk = 0 }) => droppedInBulk));
     });
     await Promise.all(looking);
   }

@@ -10,10 +10,10 @@ function work() {
   const evidence = new Evidence({ wallMs: () => 0 });
   const subjectsAfter = async (read: number, dropped: number): Promise<string[]> => {
     evidence.onTotals(read, dropped);
-    await notice.update(evidence.droppedInRow);
+    await notice.update(evidence.droppedInBulk);
     return board.list().map(({ kind, subject }) => `${kind} ${subject}`);
   };
-  return { board, subjectsAfter };
+  return { board, evidence, subjectsAfter };
 }
 
 test.each([
@@ -32,6 +32,18 @@ test("the notice returns after a dismissal only with further drops, and outlasts
   expect(await subjectsAfter(20, 20)).toEqual([]);
   await subjectsAfter(21, 21);
   expect(await subjectsAfter(99, 21)).toEqual(["missing dropped"]);
+});
+
+test("a row of drops gets its notice although nobody has looked at its beginning or before its end", async () => {
+  const { board, evidence, subjectsAfter } = work();
+  await subjectsAfter(12, 12);
+  await board.withdraw("dropped");
+  evidence.onTotals(13, 12);
+  evidence.onTotals(18, 17);
+  evidence.onTotals(23, 22);
+  evidence.onTotals(25, 24);
+  expect(await subjectsAfter(26, 24)).toEqual(["missing dropped"]);
+  expect(board.list()[0]?.text).toContain("at least 24 were dropped");
 });
 
 test("a notice about skipped records is enough", async () => {

@@ -1,5 +1,4 @@
-// Stores a notice when work drops nearly all its records. Its evidence forgets that at a restart, or with a few good records.
-import { droppedInRowMin } from "@blumfeld/core/freshness";
+// Stores a notice when work drops nearly all its records. Its evidence forgets that at a restart.
 import type { NoticeBoard } from "./notice.ts";
 
 export class DropNotice {
@@ -13,9 +12,9 @@ export class DropNotice {
     this.#nextStep = nextStep;
   }
 
-  /** Takes the evidence's `droppedInRow`. A dismissed notice returns only if more records are dropped. */
+  /** Takes the evidence's `droppedInBulk`. A dismissed notice returns only if more records are dropped. */
   async update(droppedCount: number): Promise<void> {
-    const isDue = droppedCount >= droppedInRowMin && droppedCount > this.#droppedCount;
+    const isDue = droppedCount > this.#droppedCount;
     // A notice about late or skipped records already says the same, and more exactly.
     if (isDue && !this.#board.list().some(({ subject }) => /^(dropped|late|skipped)\b/.test(subject))) {
       const text = `Nearly all records of some time were faulty or late, and at least ${droppedCount} were dropped. ${this.#nextStep}`;

@@ -40,7 +40,8 @@ export class JobProofs {
 
   report(): TaskEvidence {
     const counts = [...this.#drops.values()].map((drops) => drops.report().droppedInRow);
-    return { ...this.#evidence.report(), droppedInRow: Math.max(0, ...counts) };
+    const droppedInBulk = sum([...this.#drops.values()], (drops) => drops.droppedInBulk);
+    return { ...this.#evidence.report(), droppedInRow: Math.max(0, ...counts), droppedInBulk };
   }
 
   /** Call this regularly. `delayMs`: how long checkpoints and sinks may keep a result from its readers. */

@@ -339,7 +339,7 @@ export class JobRun {
       throw error;
     }
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
-    await this.#options.dropNotice?.update(this.#options.proofs?.report().droppedInRow ?? 0);
+    await this.#options.dropNotice?.update(this.#options.proofs?.report().droppedInBulk ?? 0);
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
       own.memory.check();

@@ -139,7 +139,7 @@ export class SinkTaskRun {
         await this.#iterate(task);
         if (this.#failure !== null) throw this.#failure.error;
         if (this.#batch === null && !this.#parts.watch.hasGaps) this.#proofs.onSettled();
-        await counts.dropNotice?.update(counts.evidence.droppedInRow);
+        await counts.dropNotice?.update(counts.evidence.droppedInBulk);
         await nextTurn(control.timers);
       }
     } finally {

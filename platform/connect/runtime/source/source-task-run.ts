@@ -81,7 +81,7 @@ export class SourceTaskRun {
     this.#proofs.onSent();
     this.#proofs.onPolled(task);
     counts.evidence.onTotals(counts.read, counts.errors.recordsSkipped);
-    await counts.dropNotice?.update(counts.evidence.droppedInRow);
+    await counts.dropNotice?.update(counts.evidence.droppedInBulk);
     if (room !== null) await room;
   }
 

@@ -62,6 +62,7 @@ export class ThreadProofs {
     return {
       ...this.#evidence.report(),
       droppedInRow: Math.max(0, ...tasks.map(({ part }) => this.#drops.get(part.id)?.report().droppedInRow ?? 0)),
+      droppedInBulk: sum([...this.#drops.values()], (drops) => drops.droppedInBulk),
       partitionCount: this.#thread.state === "running" ? sum(tasks, ({ inputs }) => inputs.length) : null,
       processedCount: processedBy(tasks.filter(({ part }) => part.sources.size > 0)),
     };
