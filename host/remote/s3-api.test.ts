@@ -1,11 +1,12 @@
 // What S3's API allows a server to do: empty pages in a listing, and uploads that need a checksum.
+
 import { createHash } from "node:crypto";
-import { failureClassOf } from "@blumfeld/core/base";
+import { failureClassOf, isUnavailable } from "@blumfeld/core/base";
 import { bytesSource } from "@blumfeld/core/tiering";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, onTestFinished, test } from "vitest";
 import { S3Objects, S3Storage } from "./index.ts";
-import { s3FailureClass } from "./s3-connection.ts";
+import { S3Connection, s3FailureClass } from "./s3-connection.ts";
 
 async function bucket(respond: Parameters<typeof startHttpServer>[0], sendsChecksums = false) {
   const server = await startHttpServer(respond);
@@ -77,4 +78,16 @@ test.each([
   ["ECONNREFUSED", "unavailable"],
 ])("a connection that fails with %s has the class %s", (code, expected) => {
   expect(s3FailureClass(Object.assign(new Error("no"), { code }))).toBe(expected);
+});
+
+test("credentials that cannot be renewed are an outage, unless there have never been any", async () => {
+  const credentials = { accessKeyId: "test", secretAccessKey: "test" };
+  const place = { bucket: "b", prefix: "", endpoint: "http://127.0.0.1:1", region: "r", isPathStyle: true };
+  const connection = new S3Connection({ ...place, credentials });
+  const error = Object.assign(new Error("none"), { name: "CredentialsProviderError" });
+  const isOutage = () => connection.run("read", "k", () => Promise.reject(error)).catch(isUnavailable);
+  expect(await isOutage()).toBe(false);
+  await connection.run("read", "k", async () => {});
+  expect(await isOutage()).toBe(true);
+  connection.close();
 });

@@ -56,6 +56,7 @@ export class S3Connection {
   /** The abort controllers of the running operations, one for each. */
   private readonly underWay = new Set<AbortController>();
   private isClosed = false;
+  private hasWorked = false;
   private sendsChecksums: boolean;
 
   /** `isLean`: whether to use `leanAgents`. Then pass each chunk of a body to `freeChunk`. */
@@ -108,7 +109,9 @@ export class S3Connection {
     if (this.isClosed) throw new RemoteStorageError(`cannot ${what} ${this.place}${key}: the storage is closed`);
     this.underWay.add(stop);
     try {
-      return await work({ ...(await this.open()), stop });
+      const result = await work({ ...(await this.open()), stop });
+      this.hasWorked = true;
+      return result;
     } catch (error) {
       if (stop.signal.aborted) throw stop.signal.reason;
       if (error instanceof RemoteStorageError) throw error;
@@ -117,7 +120,9 @@ export class S3Connection {
       const reported = `cannot ${what} ${this.place}${key}: ${name}${status === undefined ? "" : ` (${status})`}: ${message}`;
       const isMissing = name === "NoSuchKey" || name === "NotFound";
       const failure = new RemoteStorageError(reported, { isMissing, isDenied: name === "AccessDenied", cause: error });
-      throw withFailureClass(failure, s3FailureClass(error));
+      // Credentials that were found before are configured correctly, so the service that renews them is away.
+      const isRenewal = this.hasWorked && name === "CredentialsProviderError";
+      throw withFailureClass(failure, isRenewal ? "unavailable" : s3FailureClass(error));
     } finally {
       this.underWay.delete(stop);
     }

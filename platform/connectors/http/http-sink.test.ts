@@ -6,6 +6,7 @@ import {
   decimal,
   RecordFailure,
   RetriableError,
+  runSink,
   schemaOf,
   struct,
   timestamp,
@@ -311,3 +312,30 @@ test.each<[Reply, string, number]>([
     expect(server.seen).toHaveLength(wanted);
   },
 );
+
+test("a sink that may skip records waits for its token server", async () => {
+  await using server = await startServer((_, count) =>
+    count <= 15 ? { status: 503 } : { body: '{"access_token":"t"}' },
+  );
+  await using sink = await startSink(httpSink, {
+    "http.api.url": server.url,
+    "retry.backoff.ms": "1",
+    "behavior.on.error": "ignore",
+    "auth.type": "OAUTH2",
+    "oauth2.token.url": `${server.url}/token`,
+    "oauth2.client.id": "id",
+    "oauth2.client.secret": "secret",
+  });
+  await sink.put([recordMaker("t")("a")]);
+  expect(server.seen.at(-1)).toMatchObject({ path: "/", body: "a" });
+});
+
+test.each([
+  [502, ["missing"]],
+  [400, []],
+])("a record that is given up after the status %i has the notices %o", async (status, kinds) => {
+  await using server = await startServer(() => ({ status }));
+  const config = { "http.api.url": server.url, "max.retries": "0", "behavior.on.error": "ignore" };
+  const { notices } = await runSink(httpSink, config, [{ topic: "t", value: "a" }]);
+  expect(notices.map(({ kind }) => kind)).toEqual(kinds);
+});

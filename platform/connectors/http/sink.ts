@@ -199,14 +199,22 @@ class HttpSinkTask implements SinkTask {
       isAway || status === null || loginStatuses.includes(status) || (isUrlFixed && urlStatuses.includes(status));
     if (isOutage && settings.get("behavior.on.error").toLowerCase() === "fail")
       throw new Error(`the server is unavailable: ${message}${tries}`);
+    const { config, notices, report } = this.#context;
+    if (isOutage && (report === null || config["errors.tolerance"] !== "all"))
+      await notices?.raise({
+        subject: "skipped:outage",
+        kind: "missing",
+        text: "Records were given up while the server was unavailable. Set behavior.on.error=fail to wait for it instead.",
+      });
     await this.#refuse(records, message + tries, status !== null && status >= 500);
   }
 
   /** Sends the request once. Returns null if the server has accepted it, otherwise the reason of the failure. */
   async #attempt(request: PlannedRequest): Promise<Failure | null> {
     const target = `${request.method} ${new URL(request.url).origin}`;
+    const progress = { isLoggingIn: true };
     try {
-      const { headers, status, text } = await this.#call(request);
+      const { headers, status, text } = await this.#call(request, progress);
       if (status >= 200 && status < 300) return null;
       const hint = status >= 300 && status < 400 ? " (redirects are not followed; name the final URL)" : "";
       const message = `${target} responded with ${status}${hint}: ${text().slice(0, 500)}`;
@@ -225,18 +233,20 @@ class HttpSinkTask implements SinkTask {
         askedMs: null,
         mayRetry: true,
         isAway: isUnavailable(error),
-        isUnhandled: failedConnect.test(`${code} ${message}`),
+        isUnhandled: (progress.isLoggingIn && isUnavailable(error)) || failedConnect.test(`${code} ${message}`),
         status: null,
       };
     }
   }
 
   /** Makes the HTTP call with the login's headers. After a 401 it is repeated if the login has fresh credentials. */
-  async #call(request: PlannedRequest): Promise<HttpResponse> {
+  async #call(request: PlannedRequest, progress: { isLoggingIn: boolean }): Promise<HttpResponse> {
     const { signal } = this.#context;
     const { body, method, url } = request;
     for (;;) {
+      progress.isLoggingIn = true;
       const headers = { ...request.headers, ...(await this.#login.headers()) };
+      progress.isLoggingIn = false;
       const limits = { timeoutMs: null, bytesMax: responseBytesMax, isCutOff: true };
       const response = await callHttp(url, { ...limits, fetch: this.#client.fetch, method, headers, body, signal });
       if (response.status !== 401) return response;
