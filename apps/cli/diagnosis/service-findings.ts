@@ -11,8 +11,9 @@ const answerMsMax = 10_000;
 
 /** The services that no command calls, and whose address a user therefore cannot name. */
 export const uncalledServices = [
-  { name: "rest", title: "REST Proxy", url: "http://127.0.0.1:8082" },
-  { name: "mqtt", title: "MQTT gateway", url: "http://127.0.0.1:1883" },
+  { name: "rest", title: "REST Proxy", urls: ["http://127.0.0.1:8082"] },
+  // With TLS, the MQTT gateway has another port.
+  { name: "mqtt", title: "MQTT gateway", urls: ["http://127.0.0.1:1883", "https://127.0.0.1:8883"] },
 ] as const;
 
 export interface ProbedService {
@@ -43,6 +44,16 @@ export async function silenceOf(io: CliIo, flags: WorkerFlags, service: ProbedSe
     if (error.code !== "ECONNREFUSED" || !mustRun) return null;
     return problem("services", `${subject} does not run`, "read its log and start it, or name its right address");
   }
+}
+
+/** Null if a service that has to run responds at one of its possible addresses. */
+export async function silenceAtAll(
+  io: CliIo,
+  flags: WorkerFlags,
+  { title, urls }: { readonly title: string; readonly urls: readonly string[] },
+): Promise<Finding | null> {
+  const silences = await Promise.all(urls.map((url) => silenceOf(io, flags, { title, url, mustRun: true })));
+  return silences.includes(null) ? null : silences[0]!;
 }
 
 /** For a service that the brokers expect, and whose address is not known. */

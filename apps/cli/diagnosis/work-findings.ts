@@ -25,7 +25,7 @@ import {
   survey,
 } from "../notices/notice-services.ts";
 import { certificatesOf } from "./service-certificates.ts";
-import { absenceOf, silenceOf, uncalledServices } from "./service-findings.ts";
+import { absenceOf, silenceAtAll, silenceOf, uncalledServices } from "./service-findings.ts";
 
 export interface WorkReport {
   readonly findings: readonly Finding[];
@@ -61,8 +61,7 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
   const silences = await Promise.all([
     ...services.map((service) => probe(serviceOfHolder[service.kind], service)),
     ...withoutWork.map((service) => probe(service.name, service)),
-    // With TLS, the MQTT gateway has another port.
-    ...uncalled.map((service) => silenceOf(io, flags, { ...service, mustRun: false })),
+    ...uncalled.map((service) => silenceAtAll(io, flags, service)),
   ]);
   findings.push(...silences.filter((finding) => finding !== null));
   const responding = [...services, ...withoutWork].filter((_, at) => silences[at] === null);
@@ -85,6 +84,8 @@ export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Pr
     findings.push(absenceOf(name));
     silent.push({ title, error: "it was not found" });
   }
+  for (const name of ["registry", "catalog"] as const)
+    if (expected.has(name) && !withoutWork.some((service) => service.name === name)) findings.push(absenceOf(name));
   const asking = surveyed.answered.map((service) =>
     stepsOf(io, flags, service).catch((error: unknown): Step[] => {
       const text = `the ${titleOf(service)} does not say up to when its outputs are complete: ${errorMessage(error)}`;
