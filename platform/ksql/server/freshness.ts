@@ -1,6 +1,6 @@
 // The routes and metrics that say up to when the results of persistent queries are complete. ksqlDB has none of them.
 
-import { sum } from "@blumfeld/core/base";
+import { sum, within } from "@blumfeld/core/base";
 import {
   Evidence,
   fetchSteps,
@@ -28,6 +28,7 @@ interface LocalStep extends Step {
 
 /** A hung server must not make the others look hung too. */
 const peerMsMax = 3000;
+const lastNoticeMsMax = 2000;
 
 export class QueryFreshness {
   readonly #parts: ServerParts;
@@ -64,6 +65,10 @@ export class QueryFreshness {
 
   async close(): Promise<void> {
     this.#stop.abort();
+    // The queries are about to commit, and do not come across the dropped rows again.
+    const { logger, timers } = this.#parts.context;
+    const noticing = this.#noticeDrops().catch((err: unknown) => logger.warn({ err }, "dropped rows get no notice"));
+    await within(timers, lastNoticeMsMax, noticing);
   }
 
   async #noticeDrops(): Promise<void> {

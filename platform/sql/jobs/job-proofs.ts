@@ -72,7 +72,7 @@ export class JobProofs {
 
   /** Call this when the sinks have committed a checkpoint, while all subtasks are still paused. */
   onCheckpoint(figures: Figures, hiddenFiles: readonly string[]): void {
-    this.#countDrops(figures);
+    this.countDrops(figures);
     const timeMs = this.#jointTimeMs(figures.inputs);
     if (timeMs !== null) this.#pending.add({ timeMs, hiddenFiles });
     const hidden = new Set(hiddenFiles);
@@ -95,7 +95,7 @@ export class JobProofs {
     return earliestMs;
   }
 
-  #countDrops({ inputs, steps }: Figures): void {
+  countDrops({ inputs, steps }: Figures): void {
     for (const [name, shares] of groupBy(inputs, (input) => input.name)) {
       const droppedCount = sum(shares, (share) => share.droppedCount);
       this.#dropsOf(name).onTotals(droppedCount + sum(shares, ({ rows }) => rows), droppedCount);

@@ -322,6 +322,9 @@ export class JobRun {
     const startedMs = clock.monotonicMs();
     await (this.#others?.drain((watermarks) => own.drain(watermarks)) ?? own.drain());
     const snapshots = (await this.#others?.snapshot()) ?? [];
+    // After the checkpoint, a restart would not come across the dropped rows again.
+    this.#options.proofs?.countDrops(this.#figures);
+    await this.#options.dropNotice?.update(this.#options.proofs?.report().droppedInBulk ?? 0);
     const prepared = await unlessAborted(this.#sinks.prepare(), this.#abort.signal);
     for (const { positions } of snapshots)
       for (const [split, position] of positions) this.#positions.set(split, position);
@@ -339,7 +342,6 @@ export class JobRun {
       throw error;
     }
     this.#options.proofs?.onCheckpoint(this.#figures, this.#sinks.hiddenFiles);
-    await this.#options.dropNotice?.update(this.#options.proofs?.report().droppedInBulk ?? 0);
     if (own.memory.isOnDisk) {
       own.memory.dropUnused();
       own.memory.check();

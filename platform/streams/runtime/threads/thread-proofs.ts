@@ -58,6 +58,7 @@ export class ThreadProofs {
 
   report(): ThreadEvidence {
     this.onTasks();
+    this.#countDrops();
     const { tasks } = this.#parts.running;
     return {
       ...this.#evidence.report(),
