@@ -49,6 +49,10 @@ export type Chunk = readonly [
 
 export interface FileHeader {
   readonly clusterId: string;
+  /** The source's bootstrap and advertised addresses. Release 0.4 has written neither these nor the interval. */
+  readonly sourceAddresses?: readonly string[];
+  /** The time between two checkpoints. Null for a single run. */
+  readonly intervalMs?: number | null;
   readonly generation: number;
   readonly sequence: number;
   /** Tells a process whether a file is its own, after the response to its write was lost. */

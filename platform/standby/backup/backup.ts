@@ -93,6 +93,7 @@ export class Backup {
       source: this.#source,
       store: options.store,
       writer: random.bytes(8).toString("hex"),
+      intervalMs: () => (this.#isOnce ? null : options.intervalMs),
       onStoreFailure,
     };
   }

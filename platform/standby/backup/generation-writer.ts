@@ -37,6 +37,8 @@ export interface WriterParts {
   readonly store: BackupStore;
   /** A random id of this process, which each of its headers has. */
   readonly writer: string;
+  /** The time between two checkpoints. Null for a single run. */
+  readonly intervalMs: () => number | null;
   /** Called with each failure of the store, and with null when a write has succeeded. Returns whether to try again. */
   readonly onStoreFailure: (failure: StoreFailure | null) => boolean;
 }
@@ -73,6 +75,7 @@ export class GenerationWriter implements CopySink {
   /** The number that the next new topic gets. */
   #nextNumber: number;
   #endsReadMs = 0;
+  #sourceAddresses: readonly string[] = [];
   /**
    * How many checkpoints must still be written before a restore can take all that is copied. After transactions it is
    * two, because a restore takes one only if there is a checkpoint after the one with its markers.
@@ -121,6 +124,7 @@ export class GenerationWriter implements CopySink {
     const { source } = this.#parts;
     const { clock } = source;
     this.#syncTopics(survey);
+    this.#sourceAddresses = survey.addresses;
     const { cursors } = this;
     const beganMs = clock.wallMs();
     let reached: Cursor[] = [];
@@ -316,6 +320,8 @@ export class GenerationWriter implements CopySink {
     const isProvisional = this.#owedCheckpoints > 1 && !previous?.lastCheckpointMs;
     return {
       clusterId: source.id,
+      sourceAddresses: this.#sourceAddresses,
+      intervalMs: this.#parts.intervalMs(),
       generation,
       sequence,
       writer,

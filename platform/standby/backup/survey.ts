@@ -21,6 +21,8 @@ import { groupProblems } from "../copy/index.ts";
 import { describedTopics, selectionProblems, settingsProblems } from "../standby/topic-pairs.ts";
 
 export interface Survey {
+  /** The bootstrap addresses, and those that the brokers advertise. */
+  readonly addresses: readonly string[];
   /** Null: this user may not read the topic's settings. */
   readonly topics: ReadonlyMap<ClusterTopic, CopiedSettings | null>;
   readonly groups: readonly Group[];
@@ -62,7 +64,13 @@ export async function surveyOf(source: Cluster, selection: Selection, copiesAcls
       repair,
     });
   }
-  return { topics, groups, groupFailures: failures, acls, problems };
+  return { addresses: await addressesOf(source), topics, groups, groupFailures: failures, acls, problems };
+}
+
+async function addressesOf({ address, admin }: Cluster): Promise<string[]> {
+  const { brokers } = await admin.request("any", ApiKey.Metadata, { topics: [], allowAutoTopicCreation: false });
+  const advertised = brokers.map(({ host, port }) => (host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`));
+  return [...new Set([...address.split(",").map((one) => one.trim()), ...advertised.sort()])];
 }
 
 const lookUpMsMax = 2_000;

@@ -33,7 +33,7 @@ export async function chooseMoment(
   store: BackupStore,
   request: RestoreRequest,
   remarks: string[],
-): Promise<{ atMs: number; generation: Generation; newest: FileHeader }> {
+): Promise<{ atMs: number; generation: Generation; newest: FileHeader; latest: FileHeader }> {
   const all: { generation: Generation; newest: FileHeader }[] = [];
   // `within` is set when an interrupted restore continues, which must use the same files as before.
   for (const generation of request.within ? [request.within] : await requireGenerations(store)) {
@@ -49,8 +49,12 @@ export async function chooseMoment(
   const generations = usable.map(({ generation }) => generation);
   // Without a time from the user, a named topic that was deleted is restored as it last existed.
   const atMs = request.atMs ?? (await momentForNamedTopics(store, generations, request.topics, remarks));
-  if (atMs === null) return { ...latest, atMs: latest.newest.atMs };
-  return { ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest), atMs };
+  if (atMs === null) return { ...latest, latest: latest.newest, atMs: latest.newest.atMs };
+  return {
+    ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest),
+    latest: latest.newest,
+    atMs,
+  };
 }
 
 /**

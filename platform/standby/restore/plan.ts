@@ -41,6 +41,13 @@ export interface PlannedTopic extends BackupTopic {
 }
 
 export interface RestorePlan extends Generation {
+  readonly clusterId: string;
+  /** The source's bootstrap and advertised addresses, as the backup last saw them. Empty for one of release 0.4. */
+  readonly sourceAddresses: readonly string[];
+  /** The time between the backup's checkpoints. Null after a single run, and for a backup of release 0.4. */
+  readonly intervalMs: number | null;
+  /** The time of the backup's newest file, in any generation. */
+  readonly newestMs: number;
   /** The moment that is restored. */
   readonly atMs: number;
   readonly topics: readonly PlannedTopic[];
@@ -69,7 +76,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     damages.add(damage.message);
   };
   const remarks: string[] = [];
-  const { atMs, generation, newest } = await chooseMoment(store, request, remarks);
+  const { atMs, generation, latest, newest } = await chooseMoment(store, request, remarks);
   const isWanted = (name: string): boolean =>
     (request.topics.length === 0 || matchesAny(request.topics, name)) && !matchesAny(request.excluded ?? [], name);
   const history = await readHistory(store, generation, { atMs, isChosen: request.atMs !== null }, isWanted, onDamage);
@@ -127,6 +134,10 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const lastNeededCheckpoint = checkpoints[checkpointIndex]?.atMs === atMs ? checkpointIndex : checkpointIndex + 1;
   return {
     ...generation,
+    clusterId: latest.clusterId,
+    sourceAddresses: latest.sourceAddresses ?? [],
+    intervalMs: latest.intervalMs ?? null,
+    newestMs: latest.atMs,
     atMs,
     topics,
     files: history.files.filter((file) => file.checkpointIndex <= lastNeededCheckpoint),
