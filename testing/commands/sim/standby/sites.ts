@@ -12,6 +12,9 @@ export interface Site {
   readonly nodes: readonly ClusterNode[];
 }
 
+/** Further settings of each cluster's brokers. */
+export type SiteProperties = Partial<Record<"east" | "west", Readonly<Record<string, string | number>>>>;
+
 export interface LoggedRecord {
   readonly partition: number;
   readonly offset: number;
@@ -30,11 +33,12 @@ export class Sites {
   /** The share of writes that fail, before or after they have taken effect. */
   storeFailureRate = 0;
 
-  constructor(world: SimWorld, eastCount: number, westCount: number) {
+  constructor(world: SimWorld, eastCount: number, westCount: number, properties: SiteProperties = {}) {
     this.world = world;
     this.links = new SimLinks(world);
-    const siteOf = (name: string, nodeCount: number): Site => {
-      const plan = { nodeCount, isDynamic: false, prefix: name, clusterId: randomUuid(world.random) };
+    const siteOf = (name: keyof SiteProperties, nodeCount: number): Site => {
+      const clusterId = randomUuid(world.random);
+      const plan = { nodeCount, isDynamic: false, prefix: name, clusterId, properties: properties[name] ?? {} };
       const nodes = Array.from(
         { length: nodeCount },
         (_, index) => new ClusterNode(index + 1, { world, links: this.links, plan }),
