@@ -82,6 +82,8 @@ export interface StateValues {
   readonly promotion: Promotion;
   /** The ACLs that a standby has created, and so may delete. By the source's id and the ACL's fields. */
   readonly acl: Acl;
+  /** What this cluster has in common with a source. See `inventory/shared-items.ts`. */
+  readonly shared: { readonly value: string };
 }
 
 export const noticeKey = (owner: string, subject: string): string => `notice/${owner} ${subject}`;

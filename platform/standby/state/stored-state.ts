@@ -14,7 +14,13 @@ import { noticeKey, type StateRecord, type StateValues, type StoredNotice } from
 type Tables = { readonly [Kind in keyof StateValues]: Map<string, StateValues[Kind]> };
 
 export class StoredState {
-  readonly tables: Tables = { standby: new Map(), backup: new Map(), promotion: new Map(), acl: new Map() };
+  readonly tables: Tables = {
+    standby: new Map(),
+    backup: new Map(),
+    promotion: new Map(),
+    acl: new Map(),
+    shared: new Map(),
+  };
   readonly notices: NoticeStore;
   /** "absent": nothing has ever been reported to this cluster. "hidden": the user may not read the topic. */
   presence: "absent" | "hidden" | "present" = "absent";
