@@ -10,7 +10,7 @@ export const endpointTypes = { broker: 1, controller: 2 } as const;
 export const operationsOmitted = -2147483648;
 
 export function createDescribeClusterHandler(
-  parts: Pick<BrokerParts, "authorizer" | "metadata" | "clusterId">,
+  parts: Pick<BrokerParts, "authorizer" | "metadata" | "clusterId" | "cluster">,
 ): Handler<typeof ApiKey.DescribeCluster> {
   return (request, context) => {
     if (request.endpointType !== endpointTypes.broker) {
@@ -22,7 +22,11 @@ export function createDescribeClusterHandler(
     }
     const { image } = parts.metadata;
     const brokers = reachableBrokers(image, context, request.includeFencedBrokers);
+    const role = parts.cluster.settings.get("blumfeld.role") ?? "primary";
+    // Other clients have never had to skip a tagged field in this response.
+    const tellsRole = role !== "primary" && context.connection.clientSoftwareName === "blumfeld";
     return {
+      role: tellsRole ? role : "",
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
       errorMessage: null,

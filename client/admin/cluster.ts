@@ -1,6 +1,6 @@
 // The admin client's functions for the cluster: its nodes, metadata quorum, features and log directories.
 import type { Uuid } from "@blumfeld/core/base";
-import { numberFromInt64 } from "@blumfeld/core/model";
+import { type ClusterRole, numberFromInt64 } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { KafkaError } from "../base/errors.ts";
 import { controllerEndpoints } from "../connection/cluster-client.ts";
@@ -28,6 +28,8 @@ export interface ClusterDescription {
    * requested.
    */
   readonly authorizedOperations: number | null;
+  /** Only a Blumfeld cluster that is not a primary has this. A program should then change nothing outside the cluster. */
+  readonly role?: ClusterRole;
 }
 
 export interface DescribeClusterOptions extends CallOptions {
@@ -147,6 +149,7 @@ async function describeByItself(
     throwCode(all.errorCode, "DescribeCluster", all.errorMessage),
   );
   return {
+    ...(answer.role ? { role: answer.role as ClusterRole } : {}),
     clusterId: answer.clusterId,
     controllerId: answer.controllerId,
     nodes: answer.brokers

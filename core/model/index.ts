@@ -11,6 +11,7 @@
 // Compressed batches are read and rewritten by core/compression (readBatchRecords, repackBatch).
 
 export * from "./checkpoint-commit.ts";
+export * from "./cluster-role.ts";
 export * from "./control-record.ts";
 export * from "./copied-log.ts";
 export { crc32c, crc32cIsNative } from "./crc32c.ts";

@@ -51,6 +51,8 @@ export interface Service<D extends ServiceDefinitions = ServiceDefinitions> {
   readonly groupSetting?: string;
   /** That group itself, if no setting changes it. */
   readonly groupId?: string;
+  /** Whether the service stores state in its cluster. It then waits while the cluster is a standby. */
+  readonly followsRole?: boolean;
   /** The media types of JSON responses, the default first. Default: application/json. */
   readonly mediaTypes?: MediaTypes;
   /** Returns the body of the response to a request that has failed. Default: `{"error_code": 404, "message": "…"}`. */
@@ -109,6 +111,11 @@ export interface ServiceContext<D extends ServiceDefinitions = ServiceDefinition
   readonly cluster: ClientOptions;
   /** An admin client that acts as the service itself. It is closed after the service. */
   readonly admin: Admin;
+  /**
+   * Whether the service must change nothing outside its cluster. The result holds until the service closes, and is
+   * always false without `followsRole`. It may have to wait for the cluster.
+   */
+  readonly isRehearsal: () => Promise<boolean>;
   readonly logger: Logger;
   /** The levels of the process's loggers, for a service whose users may change them. Null if the logger has no levels. */
   readonly loggers: Pick<BrokerLoggers, "levelOf" | "setLevel"> | null;

@@ -1,7 +1,9 @@
 // Starts and stops a service: settings, logger, metrics, addresses, and the service's own start. This is the same for a service that is a program of its own,
 // part of another program, or beside a broker.
+
 import { Admin, type ClientOptions } from "@blumfeld/client";
 import { type Logger, mebibyte } from "@blumfeld/core/base";
+import type { ClusterRole } from "@blumfeld/core/model";
 import type { Settings } from "@blumfeld/core/model/settings";
 import { type HttpHandler, HttpServer, livePage, probePage, probePages } from "@blumfeld/host/http";
 import { silentLogger } from "@blumfeld/host/logging";
@@ -20,6 +22,7 @@ import { Logins } from "./login/logins.ts";
 import { Audit } from "./rights/audit.ts";
 import { Owners } from "./rights/owners.ts";
 import { Rights } from "./rights/rights.ts";
+import { RoleWatch } from "./role-watch.ts";
 import type { Service, ServiceContext, StartedService } from "./service.ts";
 import {
   auditFrom,
@@ -59,6 +62,11 @@ export interface ServiceOptions extends SettingsSources {
   readonly onFailure?: ((error: unknown) => void) | undefined;
   /** Called if the service stops by itself because nobody needs it any more. It is already closing then. */
   readonly onEnd?: (() => void) | undefined;
+  /**
+   * Called if the service stops because its cluster has got another role, as at a standby's promotion. It is already
+   * closing then: start it again when `close` has resolved. Default: `onFailure` is called.
+   */
+  readonly onRoleChange?: ((role: ClusterRole) => void) | undefined;
 }
 
 export interface RunningService extends AsyncDisposable {
@@ -77,6 +85,8 @@ export interface RunningService extends AsyncDisposable {
   readonly takenPort: number | undefined;
   /** Whether requests need a login or a client certificate. */
   readonly hasLogin: boolean;
+  /** True if the service only responds with 503, because its cluster is a standby. */
+  readonly isWaiting?: boolean;
   /** The HTTP routes that the service has. */
   readonly routes: readonly DeclaredRoute[];
   /** The setting `shutdown.graceful.ms`. */
@@ -88,6 +98,10 @@ export interface RunningService extends AsyncDisposable {
 
 /** The most memory that unfinished answers of the cluster's brokers may take, for all Kafka clients of a service together. */
 const answerBytesMax = 4 * 1024 * mebibyte;
+
+/** How long a start waits for the cluster's role. The broker beside a service is known to run, and may only be busy. */
+const roleMsMax = { beside: 30_000, alone: 2_000 };
+const waitingText = "waits until its cluster, which is a standby, is promoted or restored";
 
 /** Starts a service. Resolves when the service can answer. Rejects with SettingsRefused or ServiceRefused, whose messages say what to do. */
 export async function startService<D extends ServiceDefinitions>(
@@ -142,6 +156,15 @@ async function startInstance<D extends ServiceDefinitions>(
     options.onEnd?.();
     void close();
   };
+  const onRoleChange = (role: ClusterRole): void => {
+    const reason = `the cluster is now a ${role}`;
+    if (isClosing || options.onRoleChange === undefined) return fail(new Error(`${reason}; start the service again`));
+    logger.warn({}, `${service.title} starts again, because ${reason}`);
+    options.onRoleChange(role);
+    void close();
+  };
+  // A service that is closed during its start would leave the parts running that it opens afterwards.
+  const change = { role: null as ClusterRole | null, isStarting: true };
   try {
     if (beside?.lockFile != null) {
       const lock = await holdLock(beside.lockFile, "end that process, which an earlier `blum start` has left behind");
@@ -151,6 +174,12 @@ async function startInstance<D extends ServiceDefinitions>(
     closers.push(() => logins.close());
     const admin = new Admin(cluster);
     closers.push(() => admin.close());
+    const onChange = (role: ClusterRole): void => {
+      change.role = role;
+      if (!change.isStarting) onRoleChange(role);
+    };
+    const roles = service.followsRole === true ? new RoleWatch({ ...ports, admin, onChange }) : null;
+    closers.push(() => roles?.close());
     const certificates = new CertificateWatch(certificateUsersOf(listeners, cluster, ports), {
       ...ports,
       meter: metrics,
@@ -167,13 +196,18 @@ async function startInstance<D extends ServiceDefinitions>(
       () => rights.close(),
     );
     const state: { started: StartedService | null } = { started: null };
+    let isWaiting = false;
     const server = new HttpServer(limitsFrom(http, service.protocol), (request, response) => {
       // `/live` must answer while the service is loading its state. Otherwise a supervisor such as Kubernetes might end the process.
       if (request.url === "/live")
         return void response.writeHead(livePage.status, { "content-type": livePage.contentType }).end(livePage.body);
       response.writeHead(503, { "retry-after": "1", "content-type": service.mediaTypes?.[0] ?? "application/json" });
       response.end(
-        JSON.stringify((service.errorBody ?? errorBody)(new HttpError(503, `${service.title} is starting`))),
+        JSON.stringify(
+          (service.errorBody ?? errorBody)(
+            new HttpError(503, `${service.title} ${isWaiting ? waitingText : "is starting"}`),
+          ),
+        ),
       );
     });
     if (http.get("http2.enabled")) server.acceptHttp2();
@@ -222,7 +256,7 @@ async function startInstance<D extends ServiceDefinitions>(
       closers.unshift(() => running.close());
       others.set(path, (request, response) => taker.take(request, response));
     };
-    state.started = await service.start({
+    const context: ServiceContext<D> = {
       ...ports,
       settings,
       http: routes,
@@ -240,6 +274,7 @@ async function startInstance<D extends ServiceDefinitions>(
       peerFetch: peerFetchFrom(http, ports),
       cluster,
       admin,
+      isRehearsal: async () => (await roles?.isRehearsal()) ?? false,
       certificates,
       loggers: options.loggers ?? null,
       meter: metrics,
@@ -247,13 +282,23 @@ async function startInstance<D extends ServiceDefinitions>(
       startBelow,
       fail,
       end,
-    });
-    declareOwnRoutes(routes, metrics, () => state.started);
-    await routes.open(others);
-    logger.info({ urls }, `${service.title} is ready`);
+    };
+    isWaiting = (await roles?.roleAtStart(roleMsMax[beside === undefined ? "alone" : "beside"])) === "standby";
+    if (isWaiting) logger.warn({ urls }, `${service.title} ${waitingText}`);
+    else {
+      state.started = await service.start(context);
+      declareOwnRoutes(routes, metrics, () => state.started);
+      await routes.open(others);
+      logger.info({ urls }, `${service.title} is ready`);
+    }
+    change.isStarting = false;
+    if (change.role !== null) onRoleChange(change.role);
     const takenPort = otherPorts.length > 0 && !urls[0]!.endsWith(`:${place.port}`) ? place.port : undefined;
     const facts = { name: service.name, url: urls[0]!, urls, remoteUrls, usualPort, takenPort, ...factsFrom(http) };
-    return { server, running: { ...facts, routes: routes.routes, metrics, close, [Symbol.asyncDispose]: close } };
+    return {
+      server,
+      running: { ...facts, isWaiting, routes: routes.routes, metrics, close, [Symbol.asyncDispose]: close },
+    };
   } catch (error) {
     await close();
     throw error;

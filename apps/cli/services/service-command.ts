@@ -16,6 +16,7 @@ import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import { Command, Option } from "commander";
 import { onParentGone } from "../base/stop-request.ts";
 import { neighbourSettings } from "./neighbour-settings.ts";
+import { startInEachRole } from "./role-restarts.ts";
 import { runUntilStopped } from "./run-until-stopped.ts";
 import { type ServiceRow, titleWithArticle } from "./service-table.ts";
 import { besideVariable } from "./surroundings.ts";
@@ -100,30 +101,37 @@ async function run(io: CliIo, row: ServiceRow, flags: ServiceFlags, readsVariabl
   const connection = bootstrapName in cluster && !(bootstrapName in given) ? flags : null;
   const unset = Object.entries(row.neighbours ?? {}).filter(([, setting]) => !(setting in given));
   const neighbours = await neighbourSettings(io, connection, unset, readsVariables);
-  const metrics = new MetricRegistry();
-  const stopMeasuring = measureProcess(metrics);
+  let stopMeasuring = (): void => {};
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
   try {
     await runUntilStopped(io, {
       start: (onFailure, onEnd) =>
-        startService(service, {
-          propertiesFile: flags.config,
-          defaults: neighbours.defaults,
-          properties: { ...neighbours.properties, ...cluster, ...given },
-          environment: io.environment,
-          host: flags.host,
-          port: flags.port === undefined ? undefined : Number(flags.port),
-          beside: beside === undefined ? undefined : (JSON.parse(beside) as BesideBroker),
-          logger,
-          loggers: logger.loggers,
-          metrics,
-          onFailure,
-          onEnd() {
-            // The service ends because nobody needs it any more. Tell this to `blum start`, which would otherwise take it for a failure and start the service
-            // again.
-            if (flags.json === true) io.out(`${JSON.stringify({ notNeeded: true })}\n`);
-            onEnd();
-          },
+        startInEachRole(onFailure, (onRoleChange, lastPort) => {
+          // A registry takes each metric only once.
+          const metrics = new MetricRegistry();
+          stopMeasuring();
+          stopMeasuring = measureProcess(metrics);
+          const place = beside === undefined ? undefined : (JSON.parse(beside) as BesideBroker);
+          return startService(service, {
+            propertiesFile: flags.config,
+            defaults: neighbours.defaults,
+            properties: { ...neighbours.properties, ...cluster, ...given },
+            environment: io.environment,
+            host: flags.host,
+            port: flags.port === undefined ? undefined : (lastPort ?? Number(flags.port)),
+            beside: place && lastPort !== null ? { ...place, ports: [lastPort] } : place,
+            onRoleChange,
+            logger,
+            loggers: logger.loggers,
+            metrics,
+            onFailure,
+            onEnd() {
+              // The service ends because nobody needs it any more. Tell this to `blum start`, which would otherwise take it for a failure and start the service
+              // again.
+              if (flags.json === true) io.out(`${JSON.stringify({ notNeeded: true })}\n`);
+              onEnd();
+            },
+          });
         }),
       closeMsMax: ({ gracefulMs }) => gracefulMs + partsMsMax,
       ready({ gracefulMs, hasLogin, remoteUrls, takenPort, url, usualPort }, readyMs) {

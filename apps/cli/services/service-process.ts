@@ -19,6 +19,7 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { supervisedVariable } from "../base/supervised.ts";
 import { liveProbe, watchLiveness } from "./liveness.ts";
+import { portOf } from "./role-restarts.ts";
 import type { ServiceRow } from "./service-row.ts";
 import { lastPortOf, notePort } from "./services-folder.ts";
 import { besideVariable, type Surroundings } from "./surroundings.ts";
@@ -269,9 +270,6 @@ export class ServiceProcess {
     this.#relayed.child({ logger: name })[method]({ ...fields, ...error }, msg);
   }
 }
-
-/** The port in a service's address. `URL` would leave out 80 and 443. */
-const portOf = (url: string): number => Number(url.slice(url.lastIndexOf(":") + 1));
 
 function errorOf({
   message,

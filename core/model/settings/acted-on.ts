@@ -246,6 +246,7 @@ const logNames: readonly string[] = [
   "blumfeld.clock.leap.delay.ms",
   "blumfeld.log.set.aside.bytes",
   "blumfeld.producer.id.min",
+  "blumfeld.role",
   "blumfeld.services",
   "blumfeld.unclean.recovery.wait.ms",
   "blumfeld.quorum.empty.voter.wait.ms",

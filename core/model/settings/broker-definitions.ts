@@ -171,6 +171,7 @@ export const nodeDefinitions = define({
   "blumfeld.clock.leap.delay.ms": blumfeldOnly(long(3600000, low, atLeast(0))),
   "blumfeld.log.set.aside.bytes": blumfeldOnly(long(1073741824, low, atLeast(0))),
   "blumfeld.producer.id.min": blumfeldOnly(long(0, low, between(0, 2 ** 49))),
+  "blumfeld.role": blumfeldOnly(string("primary", medium, oneOf("primary", "standby", "rehearsal"))),
   "blumfeld.services": blumfeldOnly(list([], low, distinct)),
   "blumfeld.quorum.empty.voter.wait.ms": blumfeldOnly(int(30000, medium, atLeast(-1))),
   "blumfeld.replication.bucket.bytes.per.second.min": blumfeldOnly(long(1048576, low, atLeast(0))),

@@ -48,6 +48,7 @@ export interface DescribeClusterResponse {
   controllerId: number; // 0+, default -1
   brokers: DescribeClusterResponseDescribeClusterBroker[]; // 0+
   clusterAuthorizedOperations: number; // 0+, default -2147483648
+  role: string; // 0+, tag 10033, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -60,6 +61,7 @@ export interface DescribeClusterResponseInit {
   readonly controllerId?: number;
   readonly brokers: readonly DescribeClusterResponseDescribeClusterBrokerInit[];
   readonly clusterAuthorizedOperations?: number;
+  readonly role?: string;
 }
 
 /** Part of DescribeClusterResponse. */
@@ -91,8 +93,21 @@ export function decodeDescribeClusterResponse(reader: ByteReader, version: numbe
   const brokers: DescribeClusterResponseDescribeClusterBroker[] = [];
   for (let left = version >= 2 ? reader.compactArrayCount(12) : reader.compactArrayCount(11); left > 0; left--) brokers.push(decodeDescribeClusterResponseDescribeClusterBroker(reader, version));
   const clusterAuthorizedOperations: number = reader.int32();
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, errorMessage, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations };
+  let role: string = "";
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10033:
+        role = reader.compactString();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, errorMessage, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations, role };
 }
 
 function decodeDescribeClusterResponseDescribeClusterBroker(reader: ByteReader, version: number): DescribeClusterResponseDescribeClusterBroker {
@@ -125,7 +140,14 @@ export function encodeDescribeClusterResponse(writer: ByteWriter, message: Descr
   for (const element of brokers) encodeDescribeClusterResponseDescribeClusterBroker(writer, element, version);
   const clusterAuthorizedOperations = message.clusterAuthorizedOperations ?? -2147483648;
   writer.int32(clusterAuthorizedOperations);
-  writer.int8(0);
+  const role = message.role ?? "";
+  const hasRole = role !== "";
+  writer.unsignedVarint((hasRole ? 1 : 0));
+  if (hasRole) {
+    const begin = writer.taggedFieldBegin(10033);
+    writer.compactString(role);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeDescribeClusterResponseDescribeClusterBroker(writer: ByteWriter, message: DescribeClusterResponseDescribeClusterBrokerInit, version: number): void {

@@ -304,7 +304,7 @@ export const messageFields: Readonly<Record<string, readonly MessageField[]>> = 
   FetchSnapshotResponseLeaderIdAndEpoch: [["leaderId", "int32", 0, 1], ["leaderEpoch", "int32", 0, 1]],
   FetchSnapshotResponseNodeEndpoint: [["nodeId", "int32", 1, 1], ["host", "string", 1, 1], ["port", "uint16", 1, 1]],
   DescribeClusterRequest: [["includeClusterAuthorizedOperations", "bool", 0, 2], ["endpointType", "int8", 1, 2, "1"], ["includeFencedBrokers", "bool", 2, 2]],
-  DescribeClusterResponse: [["throttleTimeMs", "int32", 0, 2], ["errorCode", "int16", 0, 2], ["errorMessage", "string", 0, 2, null], ["endpointType", "int8", 1, 2, "1"], ["clusterId", "string", 0, 2], ["controllerId", "int32", 0, 2, "-1"], ["brokers", "DescribeClusterResponseDescribeClusterBroker[]", 0, 2], ["clusterAuthorizedOperations", "int32", 0, 2, "-2147483648"]],
+  DescribeClusterResponse: [["throttleTimeMs", "int32", 0, 2], ["errorCode", "int16", 0, 2], ["errorMessage", "string", 0, 2, null], ["endpointType", "int8", 1, 2, "1"], ["clusterId", "string", 0, 2], ["controllerId", "int32", 0, 2, "-1"], ["brokers", "DescribeClusterResponseDescribeClusterBroker[]", 0, 2], ["clusterAuthorizedOperations", "int32", 0, 2, "-2147483648"], ["role", "string", 0, 2, "", true]],
   DescribeClusterResponseDescribeClusterBroker: [["brokerId", "int32", 0, 2], ["host", "string", 0, 2], ["port", "int32", 0, 2], ["rack", "string", 0, 2, null], ["isFenced", "bool", 2, 2]],
   DescribeProducersRequest: [["topics", "DescribeProducersRequestTopicRequest[]", 0, 0]],
   DescribeProducersRequestTopicRequest: [["name", "string", 0, 0], ["partitionIndexes", "int32[]", 0, 0]],

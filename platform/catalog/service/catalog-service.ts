@@ -36,6 +36,7 @@ export const catalogService = defineService({
   clusterPrefix: "",
   listenerPrefix: "listeners.https.",
   environmentPrefix: "CATALOG_",
+  followsRole: true,
   groupSetting: "group.id",
   errorBody,
   start,

@@ -1,9 +1,11 @@
 // Connectors as steps of pipelines: their topics, what is known to be in their way, and the evidence of their tasks.
+
 import { commaList } from "@blumfeld/core/base";
 import type { Obstacle, Step, TaskEvidence } from "@blumfeld/core/freshness";
 import { lossesOf, type Notice } from "@blumfeld/service";
 import { waitReasonOf } from "../client/waiting.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
+import { rehearsalReason } from "../runtime/rehearsal-runtime.ts";
 import type { Status } from "../topics/status-records.ts";
 
 export interface ConnectorFacts extends Pick<ConnectorEntry, "name" | "config" | "target"> {
@@ -55,6 +57,7 @@ function writesOf({ config, isSink, usedTopics }: ConnectorFacts, readTopics: re
 
 function obstacleOf({ canProve, hide, missingSource, name, statuses, target }: ConnectorFacts): Obstacle | null {
   if (target !== "STARTED") return { state: "paused", reason: `It is ${target.toLowerCase()}.` };
+  if (statuses.some(({ trace }) => trace === rehearsalReason)) return { state: "paused", reason: rehearsalReason };
   const failed = statuses.find(({ state }) => state === "FAILED");
   if (failed !== undefined)
     return { state: "stalled", reason: `It has failed: ${hide(failed.trace ?? "").split("\n")[0]}` };

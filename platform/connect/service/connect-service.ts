@@ -2,7 +2,14 @@
 
 import { FileDisk } from "@blumfeld/host/disk";
 import { confineRedirects } from "@blumfeld/host/http";
-import { defineService, type Service, type ServiceContext, type StartedService, serveSecrets } from "@blumfeld/service";
+import {
+  defineService,
+  HttpError,
+  type Service,
+  type ServiceContext,
+  type StartedService,
+  serveSecrets,
+} from "@blumfeld/service";
 import { NoticeStore } from "@blumfeld/service/notices";
 import type { Config } from "../api/connector.ts";
 import {
@@ -18,6 +25,7 @@ import {
 } from "../rest/index.ts";
 import { connectBudgets } from "../rights/budgets.ts";
 import { ConnectorRights } from "../rights/connector-rights.ts";
+import { rehearsalReason, rehearsalRuntime } from "../runtime/rehearsal-runtime.ts";
 import { storageKinds } from "../settings/storage-topics.ts";
 import type { Verifier } from "../verify/verifier.ts";
 import { type ConfigLog, ConfigMemory, openConfigTopic } from "./config-log.ts";
@@ -68,6 +76,7 @@ export function connectServiceWith(
     listenerPrefix: "listeners.https.",
     groupSetting: "group.id",
     environmentPrefix: "CONNECT_",
+    followsRole: true,
     start: async (context) => start(context, typeof parts === "function" ? await parts(context) : parts),
   });
 }
@@ -140,7 +149,8 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
     ] as const;
     await Promise.allSettled(opening);
     const [configLog, statusLog, runtime, { clusterId }] = await Promise.all(opening);
-    worker.begin(configLog, statusLog, runtime);
+    const isRehearsal = await context.isRehearsal();
+    worker.begin(configLog, statusLog, isRehearsal ? rehearsalRuntime(runtime, worker.listener) : runtime);
     group = isAlone ? new LonelyGroup(worker, url, clock) : groupOf(context, worker, url, loggers);
     closers.push(() => group.close());
     // The closers run in reverse order, so the worker stops its tasks before it leaves the group. Otherwise other workers would start these tasks while they
@@ -158,7 +168,10 @@ async function start(context: Context, parts: ConnectServiceParts): Promise<Star
       owners,
       rights,
       asksForLogin: settings.get("authentication.method") !== "NONE",
-      dryRun: (config, owner) => parts.dryRun(config, owner, { workerConfig, connectorRights }),
+      async dryRun(config, owner) {
+        if (isRehearsal) throw new HttpError(409, rehearsalReason);
+        return await parts.dryRun(config, owner, { workerConfig, connectorRights });
+      },
       verifier() {
         verifier ??= parts.createVerifier(workerConfig, connectorRights).catch((error: unknown) => {
           // Otherwise every later request, and the worker's end, would fail with this error.

@@ -36,6 +36,7 @@ export const ksqlService: Service<ServerSettings> = defineService({
   listenerPrefix: "listeners.https.",
   partPrefixes: streamsPrefixes,
   environmentPrefix: "KSQL_",
+  followsRole: true,
   mediaTypes,
   errorBody,
   async start(context) {

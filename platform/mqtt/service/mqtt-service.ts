@@ -37,6 +37,7 @@ export const mqttService = defineService({
   listenerPrefix: "listeners.mqtts.",
   groupSetting: "blumfeld.group.id",
   environmentPrefix: "MQTT_",
+  followsRole: true,
   start,
 });
 

@@ -37,6 +37,7 @@ export const registryService = defineService({
   clusterPrefix: "kafkastore.",
   groupSetting: "schema.registry.group.id",
   environmentPrefix: "SCHEMA_REGISTRY_",
+  followsRole: true,
   mediaTypes: [registryMediaType, "application/vnd.schemaregistry+json", "application/json"],
   start,
 });

@@ -54,6 +54,7 @@ export function sqlServiceOf(ofConnect: readonly (SourceConnector | SinkConnecto
     clusterPrefix: "client.",
     partPrefixes: ["schema.registry."],
     environmentPrefix: "SQL_GATEWAY_",
+    followsRole: true,
     mediaTypes: [jsonType],
     errorBody: ({ message }) => ({ errors: [message] }),
     start: (context) => start(context, ofConnect),
