@@ -16,3 +16,18 @@ test("stores whose names differ in case are refused only where they would share 
   await openAll(DesktopDisk.create(), "Totals", "Totals", "others");
   await expect(openAll(DesktopDisk.create(), "Totals", "TOTALS")).rejects.toThrow("Totals and TOTALS would share");
 });
+
+test("applications whose ids differ in case are refused only where they would share a folder", async () => {
+  const claimAll = (disk: MemoryDisk, ...ids: string[]): void => {
+    for (const id of ids) {
+      const directory = new StateDirectory("/state", id, disk);
+      directory.claim();
+      directory.close();
+    }
+  };
+  claimAll(new MemoryDisk(), "shop", "SHOP", "Shop");
+  const disk = DesktopDisk.create();
+  claimAll(disk, "Other", "Shop", "Shop");
+  expect(() => claimAll(disk, "shop")).toThrow("Shop and shop would share");
+  await expect(new StateDirectory("/state", "SHOP", disk).removeAll()).rejects.toThrow("Shop and SHOP would share");
+});

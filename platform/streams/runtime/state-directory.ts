@@ -16,6 +16,8 @@ const deletedSuffix = ".deleted";
 export class StateDirectory {
   /** The names of the opened stores, by their folders in lower case. */
   readonly #storeNames = new Map<string, string>();
+  readonly #parent: string;
+  readonly #applicationId: string;
   readonly #path: string;
   readonly #disk: Disk;
   readonly #shared: StreamsMemory["ofStores"];
@@ -37,6 +39,8 @@ export class StateDirectory {
     memory = new StreamsMemory(),
   ) {
     this.#shared = memory.ofStores;
+    this.#parent = parent;
+    this.#applicationId = applicationId;
     this.#path = `${parent}/${applicationId}`;
     this.#disk = disk;
     this.#thread = thread;
@@ -156,12 +160,28 @@ export class StateDirectory {
     return newest;
   }
 
+  /** On a disk that ignores case, a file names the folder's owner, because some drivers list all names in lower case. */
+  #requireOwnName(): void {
+    const id = this.#applicationId;
+    const spellings = [id.toLowerCase(), id.toUpperCase()];
+    if (spellings.some((name) => this.#disk.status(`${this.#parent}/${name}`) === null)) return;
+    const file = `${this.#path}/.application-id`;
+    const owner = this.#disk.status(file) === null ? null : this.#disk.readFile(file).toString();
+    // An entirely different name means that a user has renamed the folder.
+    if (owner?.toLowerCase() !== id.toLowerCase()) this.#disk.writeFileAtomic(file, Buffer.from(id));
+    else if (owner !== id)
+      throw new StreamsError(
+        `the applications ${owner} and ${id} would share the folder ${this.#path}, because the disk ignores case: give ${id} a stateDirectory of its own`,
+      );
+  }
+
   /** Locks the folder, because two instances must not write the same files. Throws a StreamsError if another one has it. */
   claim(): void {
     if (this.#isClaimed) return;
     this.#disk.makeDirectory(this.#path);
     this.#isClaimed = this.#thread !== null;
     if (this.#isClaimed) return;
+    this.#requireOwnName();
     const file = `${this.#path}/.lock`;
     this.#lock = this.#disk.lock(file);
     this.#isClaimed = this.#lock !== null;
