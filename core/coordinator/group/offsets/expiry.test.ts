@@ -136,3 +136,18 @@ test("an old offset does not expire while a transaction is about to replace it",
   shard.pass(1500);
   expect([...store.ofGroup("g")!.get("t")!.keys()]).toEqual([1]);
 });
+
+test.each([
+  [-5000, 0],
+  [5000, 5000],
+])("if a group became empty %i ms after a commit, the retention begins %i ms after it", (emptyMs, beginMs) => {
+  const shard = TestShard.empty({ config: { ...config, offsetsRetentionMs: 1000 } });
+  commit(shard, "g");
+  shard.commit();
+  const { offsets, store } = shard.shard;
+  const { commitTimestampMs } = store.ofGroup("g")!.get("t")!.get(0)!;
+  const group = shard.shard.group("g")!;
+  vi.spyOn(group, "offsetsExpireFrom").mockReturnValue({ kind: "time", sinceMs: commitTimestampMs + emptyMs });
+  const isGoneAfter = (ms: number): boolean => offsets.expire(group, commitTimestampMs + beginMs + ms, []).isAllGone;
+  expect([999, 1000].map(isGoneAfter)).toEqual([false, true]);
+});

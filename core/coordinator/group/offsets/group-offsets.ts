@@ -284,7 +284,9 @@ export class GroupOffsets {
       }
       for (const [partition, stored] of partitions) {
         if (bytes >= deletionBytesMax) return { bytes, isAllGone: false };
-        const sinceMs = from.kind === "commit" ? stored.commitTimestampMs : from.sinceMs;
+        // A commit may be dated after the group became empty, if the clock was ahead. The offset's copy has that date too,
+        // so an earlier expiry would look like a deletion.
+        const sinceMs = Math.max(stored.commitTimestampMs, from.kind === "commit" ? 0 : from.sinceMs);
         if (this.isExpired(stored, sinceMs, nowMs) && !this.store.hasPending(groupId, topic, partition)) {
           records.push(offsetCommitTombstone(groupId, topic, partition));
           bytes += tombstoneBytesOf(groupId, topic);
