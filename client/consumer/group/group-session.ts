@@ -14,6 +14,8 @@ import { type RebalanceListener, Rebalancer } from "./rebalancer.ts";
 import { StartOffsets } from "./start-offsets.ts";
 import { isBrokerPattern, isNames, matcherOf, matchingTopics, type Subscription } from "./subscription.ts";
 
+const renewalCheckMs = 5000;
+
 /** What the consumer provides to its group session. */
 export interface GroupSessionContext {
   readonly partitions: PartitionSet;
@@ -201,6 +203,7 @@ export class GroupSession {
     this.#stopListening();
     this.#commitTimer?.cancel();
     this.#topicsTimer?.cancel();
+    if (!this.#isAutoCommitted) await this.committer.renew();
     if (this.isSubscribed) await this.#rebalancer.close();
     else if (this.#isAutoCommitted) await this.committer.commitDone(this.#partitions.all);
     await this.#membership.leave();
@@ -258,7 +261,13 @@ export class GroupSession {
 
   #armCommit(): void {
     this.#commitTimer?.cancel();
-    if (!this.#isAutoCommitted) return;
+    if (!this.#isAutoCommitted) {
+      this.#commitTimer = this.#cluster.context.deadlines.after(renewalCheckMs, () => {
+        this.#armCommit();
+        void this.committer.renew();
+      });
+      return;
+    }
     this.#commitTimer = this.#cluster.context.deadlines.after(this.#options.autoCommitIntervalMs, () => {
       this.#isCommitDue = true;
       // Behind a slow handler `run` asks for no messages, but what is done by then should not wait for that handler.

@@ -8,10 +8,10 @@ import { clientError, errorFromCode, KafkaError } from "../../base/errors.ts";
 import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { PartitionSet } from "../partition-set.ts";
-import { type CommittedOffset, commitOffsets, type GroupMetadata } from "./group-offsets.ts";
+import { type CommittedOffset, commitOffsets, fetchCommitted, type GroupMetadata } from "./group-offsets.ts";
 import { incompletePositions, type MemberLink, memberLinks } from "./member-link.ts";
 import type { GroupMembership } from "./membership.ts";
-import { StoredOffsets } from "./stored-offsets.ts";
+import { renewalIntervalMs, StoredOffsets } from "./stored-offsets.ts";
 
 interface CommitOptions {
   readonly signal?: AbortSignal | undefined;
@@ -41,6 +41,9 @@ export class OffsetCommitter implements MemberLink {
   #lastMember: GroupMetadata | null = null;
   readonly #commits = new OneAtATime();
   #openCount = 0;
+  /** The time of the first commit, and then of the last renewal. A program that only reads renews nothing. */
+  #renewedMs: number | null = null;
+  #hasTransactions = false;
 
   constructor(context: CommitterContext) {
     this.#context = context;
@@ -87,6 +90,7 @@ export class OffsetCommitter implements MemberLink {
       for (const { partition, ticket, where } of tickets) {
         partition.tracker.onCommitStored(ticket);
         this.stored.onCommitted(partition, where);
+        this.#renewedMs ??= this.#context.cluster.context.clock.wallMs();
       }
     });
     this.#openCount++;
@@ -113,9 +117,29 @@ export class OffsetCommitter implements MemberLink {
     }
   }
 
+  /** Call this regularly if the program commits by itself. Commits old offsets again as they are, so that they do not expire. */
+  async renew(): Promise<void> {
+    const { cluster, isSubscribed, membership } = this.#context;
+    const { clock, deadlines, logger } = cluster.context;
+    if (this.#renewedMs === null || Math.abs(clock.wallMs() - this.#renewedMs) < renewalIntervalMs) return;
+    if (isSubscribed() && membership.needsWork) return;
+    this.#renewedMs = clock.wallMs();
+    const { groupId } = membership.committer;
+    const late = (): Error => clientError("CLIENT_TIMEOUT", "the group's coordinator has not responded");
+    try {
+      const renewed = fetchCommitted(cluster, groupId, this.#renewable()).then((found) =>
+        this.#commits.run(() => this.#renewUnchanged(found.filter((offset) => offset !== null))),
+      );
+      await deadlines.within(renewed, automaticCommitMsMax, late);
+    } catch (error) {
+      logger.warn({ groupId, error: String(error) }, "the offsets were not renewed");
+    }
+  }
+
   // --- for transactions -------------------------------------------------------------------------
 
   checkCommit(offsets: readonly CommittedOffset[]): void {
+    this.#hasTransactions = true;
     this.#refuseLost(offsets, []);
     if (!incompletePositions.has(offsets)) return;
     throw clientError(
@@ -135,6 +159,24 @@ export class OffsetCommitter implements MemberLink {
   }
 
   // --- private methods --------------------------------------------------------------------------
+
+  #renewable(): CommittedOffset[] {
+    // A renewal could arrive after a later transaction, and move the offset back.
+    if (this.#hasTransactions) return [];
+    const { isSubscribed, partitions } = this.#context;
+    const owned = partitions.all.filter(({ tracker }) => tracker.ownership === "owned");
+    // Only a member knows that nobody else commits its partitions.
+    return this.stored.old(owned.filter((partition) => isSubscribed() || this.stored.isOwn(partition)));
+  }
+
+  /** Leaves out what a tool has moved or deleted. The trackers are not told, because a renewal declares no message as done. */
+  async #renewUnchanged(found: readonly CommittedOffset[]): Promise<void> {
+    const { partitions } = this.#context;
+    const present = new Map(found.map((where) => [partitions.find(where), where.offset]));
+    const offsets = this.#renewable().filter((where) => present.get(partitions.get(where)) === where.offset);
+    const held = offsets.map((where) => partitions.get(where));
+    await this.#send(offsets, held, { timeoutMs: automaticCommitMsMax });
+  }
 
   #beginCommit(offsets: readonly CommittedOffset[]) {
     return offsets.flatMap((where) => {

@@ -60,3 +60,21 @@ test("the program's own offset and metadata stand", async () => {
   const own = { committedOffset: 1n, committedMetadata: "mine" };
   expect(sent.filter(({ partitionIndex }) => partitionIndex === 0)).toMatchObject([own, own]);
 });
+
+test.each([
+  ["renews its commit, and not its position", true, 1, [[1, 1], [0]]],
+  ["leaves an offset that a tool has moved", true, 2, [[1], [0]]],
+  ["renews only its own commits outside a group", false, 1, [[1, 1], []]],
+])("a program that commits by itself %s", async (_, isMember, groupOffset, wanted) => {
+  fixture.setCommitted(1, 0);
+  const consumer = fixture.consumer({ autoCommit: false });
+  if (isMember) consumer.subscribe(["orders"]);
+  else await fixture.until(consumer.assignTopics(["orders"]));
+  fixture.read(consumer);
+  await fixture.advance(2000);
+  await fixture.until(consumer.commit([{ ...orders0, offset: 1 }]));
+  fixture.setCommitted(0, groupOffset);
+  fixture.fill(0, 2);
+  await fixture.advance(90_000);
+  expect([fixture.commitsSent(0), fixture.commitsSent(1)]).toEqual(wanted);
+});

@@ -4,7 +4,7 @@ import type { ClusterClient } from "../../connection/cluster-client.ts";
 import type { AssignedPartition } from "../assigned-partition.ts";
 import type { CommittedOffset } from "./group-offsets.ts";
 
-const renewalIntervalMs = 60_000;
+export const renewalIntervalMs = 60_000;
 
 export class StoredOffsets {
   readonly #cluster: ClusterClient;
@@ -20,16 +20,26 @@ export class StoredOffsets {
   }
 
   onCommitted(partition: AssignedPartition, offset: CommittedOffset): void {
-    this.#stored.set(partition, { offset, committedMs: this.#cluster.context.clock.wallMs() });
+    this.#stored.set(partition, { offset: { ...offset }, committedMs: this.#cluster.context.clock.wallMs() });
+  }
+
+  /** Whether the offset comes from a commit of this consumer. */
+  isOwn(partition: AssignedPartition): boolean {
+    return Number.isFinite(this.#stored.get(partition)?.committedMs);
   }
 
   /** The old offsets of the partitions that have nothing new, as they were committed, and so with their metadata. */
   due(partitions: readonly AssignedPartition[]): CommittedOffset[] {
+    return this.old(partitions.filter(({ tracker }) => !tracker.hasUncommitted));
+  }
+
+  /** The old offsets of these partitions, however far the program has read since. */
+  old(partitions: readonly AssignedPartition[]): CommittedOffset[] {
     const nowMs = this.#cluster.context.clock.wallMs();
     return partitions.flatMap((partition) => {
-      const { committable, hasUncommitted } = partition.tracker;
+      const { committable } = partition.tracker;
       const stored = this.#stored.get(partition);
-      if (stored === undefined || hasUncommitted || committable < 0) return [];
+      if (stored === undefined || committable < 0) return [];
       if (Math.abs(nowMs - stored.committedMs) < renewalIntervalMs || !this.#exists(partition)) return [];
       // A topic that has taken the place of another has leader epochs of its own.
       return partition.deletedTopicId === null ? stored.offset : { ...stored.offset, leaderEpoch: -1 };
