@@ -23,7 +23,7 @@ import type { TopicInfo } from "../connection/metadata.ts";
 import { checkedNumber, clientOptionsOf } from "../connection/options.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
-import { WorkerOffsets } from "../retry/worker-offsets.ts";
+import type { WorkerOffsets } from "../retry/worker-offsets.ts";
 import { ClientMetrics } from "../telemetry/client-metrics.ts";
 import { type TelemetryPush, telemetryOf } from "../telemetry/telemetry-push.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
@@ -49,6 +49,7 @@ import {
 } from "./partition-set.ts";
 import { Reading, type ReadOptions } from "./reading.ts";
 import { Runner } from "./run.ts";
+import { newWorkerOffsets } from "./run-copies.ts";
 import { checkRunOptions, type RunMessages, type RunOptions, type TransactionalRunOptions } from "./run-options.ts";
 import { RunRetries } from "./run-retries.ts";
 import { TransactionalRun } from "./run-transactions.ts";
@@ -87,7 +88,7 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
   readonly #reading: Reading;
   readonly #telemetry: TelemetryPush | null;
   #runner: Runner | null = null;
-  /** Set by the first run with `retry`. It outlasts the run, because `close` makes the last commit. */
+  /** Set by the first run with `retry` or `transaction`. It outlasts the run, because `close` makes the last commit. */
   #copies: WorkerOffsets | null = null;
   readonly #handledTime = new HandledTime();
   #closing: Promise<void> | null = null;
@@ -486,13 +487,17 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
 
   async #runInTransactions(options: TransactionalRunOptions): Promise<void> {
     const group = this.#needGroup("run with the option transaction");
+    const copies = this.#copiesOf(group);
     const run = new TransactionalRun(options, {
+      copies,
       consumerOptions: this.#options,
       partitions: this.#set,
       groupMetadata: () => group.committer.metadata,
       position: (where, signal) => this.position(where, { signal }),
       fail: (error) => this.#runner?.fail(error),
     });
+    // Fetched offsets are copied by the renewal, because a copy outside a transaction could replace a later one.
+    group.starts.useCopies({ restored: (partitions) => copies.restored(partitions) });
     const ended = new AbortController();
     const renewing = run.keepRenewing(this.#cluster.context, ended.signal);
     try {
@@ -517,27 +522,23 @@ export class Consumer implements AsyncIterable<Message>, AsyncDisposable {
     return this.#set.offsetsOf(this.#set.all, ({ tracker }) => (isRunning ? tracker.committable : tracker.position));
   }
 
+  #copiesOf(group: GroupSession): WorkerOffsets {
+    this.#copies ??= newWorkerOffsets(this.#given, this.#cluster, this.#set, group, (options) => new Consumer(options));
+    return this.#copies;
+  }
+
   #retries(options: RunMessages): RunRetries {
     const group = this.#needGroup("run with retry");
-    const { clock, deadlines, programLogger } = this.#cluster.context;
+    const { clock, deadlines } = this.#cluster.context;
     const clientOptions = clientOptionsOf(this.#given);
     const { groupId } = group.committer.metadata;
-    this.#copies ??= new WorkerOffsets({
-      options: clientOptions,
-      groupId,
-      logger: programLogger,
-      wallMs: () => clock.wallMs(),
-      newReader: () => new Consumer({ ...clientOptions, autoOffsetReset: "earliest", allowAutoTopicCreation: false }),
-      topicIdOf: (topic) => this.topicInfo(topic)?.id,
-      owns: (place) => this.#set.find(place) !== undefined,
-      matches: (topic) => group.matches(topic),
-    });
-    group.starts.copies = this.#copies;
+    const copies = this.#copiesOf(group);
+    group.starts.useCopies(copies);
     const topics = (): readonly string[] | null =>
       group.isSubscribed ? group.topicNames : [...new Set(this.assignment().map(({ topic }) => topic))];
     return new RunRetries(options, {
       failed: (retry) => new FailedMessages(clientOptions, retry, groupId, () => clock.wallMs()),
-      copies: this.#copies,
+      copies,
       after: (delayMs, callback) => deadlines.after(delayMs, callback),
       topics,
       addTopics: (names) => group.addTopics(names),

@@ -52,6 +52,7 @@ export class PartitionSet {
   readonly #ready = new Set<AssignedPartition>();
   /** The partitions whose messages the program has got since it last asked for more. */
   readonly #lent: AssignedPartition[] = [];
+  readonly #startedByPolicy = new WeakSet<AssignedPartition>();
   #isClosed = false;
 
   constructor(cluster: ClusterClient, options: ResolvedConsumerOptions) {
@@ -63,6 +64,14 @@ export class PartitionSet {
 
   get all(): AssignedPartition[] {
     return [...this.fetcher.partitions.values()];
+  }
+
+  /** The partitions that are where `autoOffsetReset` has put them: the program has not read, moved or committed them. */
+  get untouched(): AssignedPartition[] {
+    return this.all.filter((partition) => {
+      const { isStored, position, startOffset } = partition.tracker;
+      return this.#startedByPolicy.has(partition) && !isStored && position === startOffset;
+    });
   }
 
   get hasReady(): boolean {
@@ -214,6 +223,7 @@ export class PartitionSet {
   // --- where reading starts ---------------------------------------------------------------------
 
   startAt(partition: AssignedPartition, startAt: StartAt | OffsetWithEpoch): void {
+    this.#startedByPolicy.delete(partition);
     this.#ready.delete(partition);
     if (typeof startAt === "number" && startAt >= 0) this.fetcher.freed(partition.seek(startAt));
     else if (typeof startAt === "number") this.fetcher.freed(partition.requireReset({ beforeEnd: -startAt }));
@@ -240,6 +250,7 @@ export class PartitionSet {
   }
 
   startByPolicy(partition: AssignedPartition): void {
+    this.#startedByPolicy.add(partition);
     partition.isStarting = false;
     const target = this.fetcher.resetTarget(partition.topic);
     // `target` is null if `autoOffsetReset` is "none". The program then has to call `seek`; otherwise its next read throws an error.

@@ -50,6 +50,7 @@ async function handle(eachMessage = (_: Message, __: TransactionContext): unknow
   const run = new TransactionalRun(given, {
     consumerOptions: resolveConsumerOptions({ bootstrapServers: "", isolationLevel: "read_committed" }),
     partitions: { offsetsOf: () => [] } as unknown as PartitionSet,
+    copies: { prepare: async () => {}, recordsOf: () => [], takesBlame: () => false },
     groupMetadata: () => ({ groupId: "g", generation: 1, memberId: "m", groupInstanceId: null }),
     position: async () => calls.push("position"),
     fail: () => calls.push("fail"),

@@ -290,3 +290,47 @@ test("a quiet partition's offset is committed again after a minute, but not duri
   await fixture.advance(1000);
   expect([visible().offset, model.offsets.get("g/orders-1"), fixture.commitsSent()]).toEqual([2, 1, []]);
 });
+
+test.each([
+  ["begins before its offsets", ApiKey.TxnOffsetCommit, null],
+  ["begins before its commit", ApiKey.EndTxn, null],
+  ["lets it time out", ApiKey.EndTxn, ErrorCode.PRODUCER_FENCED],
+  ["leaves it aborted", ApiKey.EndTxn, ErrorCode.INVALID_TXN_STATE],
+])("a run goes on after a renewal with an outage that %s", async (_, key, errorCode) => {
+  void member().run({ transaction: producer, eachBatch: copy });
+  await fixture.advance(1000);
+  fixture.faults.refuse(key, ErrorCode.COORDINATOR_NOT_AVAILABLE, 1000);
+  await fixture.advance(200_000);
+  fixture.faults.clear();
+  if (errorCode !== null) {
+    // The coordinator keeps the next epoch for the producer whose transaction it has aborted.
+    const held = model.byId.get("tx")!;
+    const epochBefore = held.epoch;
+    model.timeOut("tx");
+    Object.assign(held, { state: "empty", epochBefore });
+    fixture.faults.refuse(key, errorCode);
+  }
+  fixture.fill(0, 1);
+  await fixture.advance(5000);
+  expect(visible()).toEqual({ values: ["v0", "v1", "v2"], offset: 3 });
+});
+
+test("a producer that was replaced during a renewal stays fenced", async () => {
+  const running = member().run({ transaction: producer, eachBatch: copy });
+  await fixture.advance(1000);
+  fixture.faults.refuse(ApiKey.EndTxn, ErrorCode.PRODUCER_FENCED);
+  await fixture.advance(61_000);
+  fixture.fill(0, 1);
+  await expect(fixture.until(running)).rejects.toMatchObject({ fate: "fatal" });
+  expect(fixture.bodies(ApiKey.InitProducerId)).toHaveLength(1);
+});
+
+test("a program that has begun to commit in transactions gets no renewal outside them", async () => {
+  const consumer = member({ autoCommit: false });
+  fixture.read(consumer);
+  await fixture.advance(1000);
+  await fixture.until(consumer.commit());
+  await fixture.until(sendPositions(consumer));
+  await fixture.advance(130_000);
+  expect(fixture.commitsSent()).toEqual([2]);
+});

@@ -5,10 +5,11 @@ import { clientError, KafkaError } from "../base/errors.ts";
 import type { ProducerRecord, RecordMetadata, TopicPartitionInput } from "../base/records.ts";
 import type { ClientContext } from "../connection/context.ts";
 import type { RunContext } from "../handlers/handler-run.ts";
-import type { Transaction } from "../producer/transaction.ts";
+import { abandon, type Transaction } from "../producer/transaction.ts";
 import { TransactionError } from "../producer/transaction-error.ts";
+import type { WorkerOffsets } from "../retry/worker-offsets.ts";
 import type { AssignedPartition } from "./assigned-partition.ts";
-import type { GroupMetadata } from "./group/group-offsets.ts";
+import type { CommittedOffset, GroupMetadata } from "./group/group-offsets.ts";
 import type { Message, MessageBatch } from "./message.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
 import type { PartitionSet } from "./partition-set.ts";
@@ -31,6 +32,7 @@ interface Call {
 export interface TransactionalRunHost {
   readonly consumerOptions: ResolvedConsumerOptions;
   readonly partitions: PartitionSet;
+  readonly copies: Pick<WorkerOffsets, "prepare" | "recordsOf" | "takesBlame">;
   groupMetadata(): GroupMetadata;
   /** Waits until the position is known. */
   position(where: TopicPartitionInput, signal: AbortSignal): Promise<number>;
@@ -70,6 +72,8 @@ export class TransactionalRun {
   /** The current call. There is only one at a time, and `onError` belongs to it. */
   #call: Call | null = null;
   readonly #turns = new OneAtATime();
+  /** The transaction of the last renewal, which an outage may have left unfinished. */
+  #renewal: Transaction | null = null;
 
   constructor(options: TransactionalRunOptions, host: TransactionalRunHost) {
     checkOptions(options, host);
@@ -91,20 +95,38 @@ export class TransactionalRun {
     while (!signal.aborted) {
       await this.#turns
         .run(() => this.#renew())
-        .catch((error: unknown) => logger.warn({ error: String(error) }, "the offsets were not renewed"));
+        .catch((error: unknown) => {
+          if (!this.#host.copies.takesBlame(error))
+            logger.warn({ error: String(error) }, "the offsets were not renewed");
+        });
       await sleep(deadlines, laterRenewalMs, signal);
     }
   }
 
   /** A commit outside a transaction could arrive late, and replace the offset of a later transaction. */
   async #renew(): Promise<void> {
-    const { groupMetadata, partitions } = this.#host;
+    const { partitions } = this.#host;
     const stored = () => partitions.all.filter(({ tracker }) => tracker.ownership === "owned" && tracker.isStored);
     if (stored().length === 0) return;
+    await this.#prepare();
     await this.#given.transaction.transaction(async (transaction) => {
+      this.#renewal = transaction;
       const offsets = partitions.offsetsOf(stored(), ({ tracker }) => tracker.committable);
-      if (offsets.length > 0) await transaction.sendOffsets(offsets, groupMetadata());
+      await this.#sendWithCopies(transaction, offsets);
+      // Left to itself, the producer would give up for good at an unknown outcome. Here, both outcomes are fine.
+      await transaction.commit();
     });
+  }
+
+  async #prepare(): Promise<void> {
+    if (this.#renewal !== null) await abandon(this.#renewal);
+    await this.#host.copies.prepare(this.#given.signal);
+  }
+
+  /** The copies are part of the transaction, because one that a crash left behind would repeat messages. */
+  #sendWithCopies(transaction: Transaction, offsets: readonly CommittedOffset[]): Promise<void> {
+    for (const record of this.#host.copies.recordsOf(offsets)) void transaction.send(record);
+    return transaction.sendOffsets(offsets, this.#host.groupMetadata());
   }
 
   /** The work is awaited here and not in the queue, so that `close` still sees when a handler calls it. */
@@ -120,6 +142,7 @@ export class TransactionalRun {
   async #handle(item: Item, context: Delivered): Promise<void> {
     const call: Call = { context, state: "preparing" };
     this.#call = call;
+    await this.#prepare();
     await this.#storeStart(context.partition);
     const committed: Promise<void> = this.#given.transaction.transaction(async (transaction) => {
       const send = (record: ProducerRecord): Promise<RecordMetadata> => {
@@ -160,15 +183,15 @@ export class TransactionalRun {
    * behind it after a restart, so its own offset is committed first.
    */
   async #storeStart(partition: AssignedPartition): Promise<void> {
-    const { consumerOptions, groupMetadata, partitions } = this.#host;
+    const { consumerOptions, partitions } = this.#host;
     if (partition.tracker.isStored || consumerOptions.autoOffsetReset === "earliest") return;
     const offsets = partitions.offsetsOf([partition], ({ tracker }) => tracker.committable);
-    await this.#given.transaction.transaction((transaction) => transaction.sendOffsets(offsets, groupMetadata()));
+    await this.#given.transaction.transaction((transaction) => this.#sendWithCopies(transaction, offsets));
   }
 
   /** Adds the offset after the item to the transaction or, if the program has called `seek` meanwhile, the new position. */
   async #sendOffset(transaction: Transaction, item: Item, context: Delivered): Promise<void> {
-    const { groupMetadata, partitions, position } = this.#host;
+    const { partitions, position } = this.#host;
     const { partition, signal } = context;
     if (context.isVoid && !signal.aborted) await position(partition, signal);
     // If the partition was lost, this member may have joined again and own it once more. The coordinator would then
@@ -176,9 +199,9 @@ export class TransactionalRun {
     signal.throwIfAborted();
     const after = "recordCount" in item ? item.nextOffset : item.offset + 1;
     const offset = context.isVoid ? partition.tracker.committable : after;
-    await transaction.sendOffsets(
+    await this.#sendWithCopies(
+      transaction,
       partitions.offsetsOf([partition], () => offset),
-      groupMetadata(),
     );
   }
 
@@ -196,6 +219,7 @@ export class TransactionalRun {
     const isOfTransaction = error instanceof TransactionError;
     if (isOfTransaction && error.fate !== "abort") return "stop";
     const isThrown = !isOfTransaction && typeof state === "object" && Object.is(state.thrown, error);
+    if (!isThrown && this.#host.copies.takesBlame(error)) return "retry";
     if (!isThrown && classOf(error) === "unavailable") {
       rareBranch("sim-client", "run repeats a transaction that the cluster has refused");
       return "retry";
@@ -209,8 +233,10 @@ export class TransactionalRun {
 
   async #commitSkipped(item: Item, context: Delivered): Promise<void> {
     try {
+      await this.#prepare();
       await this.#given.transaction.transaction((transaction) => this.#sendOffset(transaction, item, context));
     } catch (error) {
+      if (this.#host.copies.takesBlame(error)) return;
       // The next message's transaction then includes this offset, or the partition's next owner gets the message again.
       if (!context.signal.aborted && classOf(error) !== "unavailable") throw error;
     }

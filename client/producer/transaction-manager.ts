@@ -70,6 +70,9 @@ export class TransactionManager {
   /** Whether the coordinator no longer knows this producer. Then no abort is sent, and a new producer id is requested instead. */
   #isForgotten = false;
   #isCommitSent = false;
+  #timesOutMs = Number.POSITIVE_INFINITY;
+  /** Whether the last failure came so late that the transaction may have timed out. */
+  #hasFailedLate = false;
   #endedCount = 0;
   #isLastCommitted = false;
   /** Tells consumers that the transaction has committed their offsets. */
@@ -235,6 +238,7 @@ export class TransactionManager {
     if (this.#state === "fatal") throw this.#error;
     if (this.#state !== "ready") throw this.#wrongState("beginTransaction", hintOf[this.#state]);
     this.#state = "open";
+    this.#timesOutMs = this.#cluster.context.clock.wallMs() + (this.#options.timeoutMs ?? Number.POSITIVE_INFINITY);
   }
 
   /** Commits consumed offsets as part of the transaction. */
@@ -312,6 +316,21 @@ export class TransactionManager {
   /** Resolves when the commit or abort in progress is done; rejects if it fails. */
   ended(): Promise<void> {
     return this.#ending === null ? Promise.resolve() : this.#bounded("the end", this.#ending.done);
+  }
+
+  /**
+   * Ends a transaction whose outcome does not matter, even if it has timed out. The request for the next epoch names the
+   * present one, so the coordinator refuses it if another producer has taken over.
+   */
+  async abandon(): Promise<void> {
+    // A failure of the end is kept in `#error`.
+    await this.#bounded("the end", Promise.allSettled([this.#ending?.done]));
+    // Without a timeout there is a successor, whose open transaction the request could abort.
+    if (this.#hasFailedLate && (this.#error?.code === "PRODUCER_FENCED" || this.#error?.code === "INVALID_TXN_STATE")) {
+      this.#state = "failed";
+      this.#isForgotten = true;
+    }
+    if (this.needsEnd) await this.end(false);
   }
 
   /** Before the producer closes: waits for a commit or abort in progress and aborts an open transaction. A prepared one stays prepared. */
@@ -522,6 +541,7 @@ export class TransactionManager {
     if (this.#isFatal) return this.#error!;
     const fate = fateOf(call, cause);
     const error = new TransactionError(cause, fate === "fatal" ? "fatal" : "abort");
+    this.#hasFailedLate = call !== "init" && this.#cluster.context.clock.wallMs() >= this.#timesOutMs;
     if (fate === "abort-and-renew") this.#isForgotten = true;
     // `initTransactions` has failed, so there is no transaction yet that the program could abort. The producer stays new, and the program may call
     // `initTransactions` again.

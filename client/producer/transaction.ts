@@ -17,6 +17,13 @@ interface Sends {
   send(record: ProducerRecord): Promise<RecordMetadata>;
 }
 
+const managers = new WeakMap<Transaction, TransactionManager>();
+
+/** Makes the producer usable again after a failed transaction whose outcome does not matter. */
+export async function abandon(transaction: Transaction): Promise<void> {
+  if (!transaction.isEnded) await managers.get(transaction)!.abandon();
+}
+
 /** An open transaction: its records and offsets become visible together or not at all. */
 export class Transaction {
   readonly #sends: Sends;
@@ -31,6 +38,7 @@ export class Transaction {
     this.#sends = sends;
     this.#manager = manager;
     this.#number = manager.endedCount;
+    managers.set(this, manager);
   }
 
   /** Whether the transaction is committed, aborted or prepared. Its calls can then never reach the next transaction. */

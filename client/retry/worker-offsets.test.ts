@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
 import type { Subscription } from "../consumer/group/subscription.ts";
+import { TransactionError } from "../producer/transaction-error.ts";
 import { WorkerOffsets } from "./worker-offsets.ts";
 
 const orders = { topic: "orders", partition: 0 };
@@ -106,4 +107,72 @@ test("only a commit dates a copy, however late it is written", async () => {
     { topicId: "id", offset: 1 },
     { topicId: "id", offset: 1, committedMs: nowMs },
   ]);
+});
+
+test.each([
+  ["continues at its copy", null, 1],
+  ["stays where the program has moved it", 0, 0],
+])("a worker that was assigned its partition before the run %s", async (_, sought, wanted) => {
+  await work();
+  await changeCopy({ committedMs: 0 });
+  await cluster.admin().deleteGroups(["mail"]);
+  const consumer = cluster.consumer({ groupId: "mail", autoOffsetReset: "earliest", logger: lineLogger() });
+  consumer.assign([orders]);
+  await consumer.position(orders);
+  if (sought !== null) consumer.seek(orders, sought);
+  const stop = new AbortController();
+  await consumer.run({ retry: {}, signal: stop.signal, eachMessage: ({ offset }) => stop.abort(offset) });
+  expect(stop.signal.reason).toBe(wanted);
+});
+
+test("a run with transactions continues at its last committed copy after an expiry", async () => {
+  const transaction = cluster.producer({ transactionalId: "tx" });
+  const offsets: number[] = [];
+  const runOnce = async (): Promise<void> => {
+    const consumer = cluster.consumer({
+      groupId: "mail",
+      autoOffsetReset: "earliest",
+      isolationLevel: "read_committed",
+      logger: lineLogger(),
+    });
+    consumer.subscribe(["orders"]);
+    await consumer.run({
+      transaction,
+      eachMessage({ offset }) {
+        offsets.push(offset);
+        return consumer.close();
+      },
+    });
+  };
+  await runOnce();
+  await changeCopy({ committedMs: 0 });
+  const value = JSON.stringify({ ...(await copies()).at(-1), offset: 2 });
+  const aborted = transaction.beginTransaction();
+  await aborted.send({ topic, key: "orders-0", value });
+  await aborted.abort();
+  await cluster.admin().deleteGroups(["mail"]);
+  await runOnce();
+  expect(offsets).toEqual([0, 1]);
+});
+
+test.each([
+  ["TOPIC_AUTHORIZATION_FAILED", topic, false, [true, 0]],
+  ["UNKNOWN_TOPIC_OR_PARTITION", topic, true, [true, 1]],
+  ["TOPIC_AUTHORIZATION_FAILED", "results", false, [false, 1]],
+  ["INVALID_PRODUCER_ID_MAPPING", topic, false, [false, 1]],
+] as const)("the blame for %s of %s, and the next transaction's copies", async (code, message, retriable, wanted) => {
+  const offsets = new WorkerOffsets({
+    options: cluster.clientOptions,
+    groupId: "mail",
+    logger: lineLogger(),
+    wallMs: () => 0,
+    newReader: () => cluster.consumer(),
+    topicIdOf: () => "id",
+    owns: () => true,
+    matches: () => false,
+  });
+  await offsets.prepare(undefined);
+  const isBlamed = offsets.takesBlame(new TransactionError(new KafkaError({ code, message, retriable }), "abort"));
+  await offsets.prepare(undefined);
+  expect([isBlamed, offsets.recordsOf([{ ...orders, offset: 1 }]).length]).toEqual(wanted);
 });

@@ -1,5 +1,6 @@
-// Keeps copies of the offsets of a consumer that runs with `retry`, so that it continues where it was after the group's
-// offsets have expired. A copy is written after its commit, so a crash can only leave it behind, and repeat messages.
+// Keeps copies of the offsets of a consumer that runs with `retry` or `transaction`, so that it continues where it was
+// after the group's offsets have expired. A copy is written in its commit's transaction, or else after its commit, so
+// that a crash can only leave it behind, and repeat messages.
 import { type Logger, OneAtATime, unlessAborted } from "@blumfeld/core/base";
 import {
   continuedOffset,
@@ -12,12 +13,14 @@ import {
 } from "@blumfeld/core/model";
 import { Admin } from "../admin/admin.ts";
 import { clientError, KafkaError } from "../base/errors.ts";
-import type { TopicPartitionInput } from "../base/records.ts";
+import type { ProducerRecord, TopicPartitionInput } from "../base/records.ts";
 import { thrownMessage } from "../base/thrown.ts";
 import type { ClientOptions } from "../connection/options.ts";
 import { Producer } from "../producer/producer.ts";
+import { TransactionError } from "../producer/transaction-error.ts";
 
 type Offset = TopicPartitionInput & { readonly offset: number };
+type Use = (admin: Admin) => Promise<void>;
 
 interface StoredOffset extends Offset {
   topicId: string | undefined;
@@ -31,7 +34,9 @@ export interface WorkerOffsetsContext {
   readonly groupId: string;
   readonly logger: Logger;
   wallMs(): number;
-  newReader(): ReturnType<OffsetCopyClients["newReader"]> & OffsetCopyClients["ends"];
+  newReader(
+    isolationLevel: "read_committed" | "read_uncommitted",
+  ): ReturnType<OffsetCopyClients["newReader"]> & OffsetCopyClients["ends"];
   /** Undefined until the consumer has the topic's metadata. */
   topicIdOf(topic: string): string | undefined;
   /** Whether the consumer still has the partition. */
@@ -43,6 +48,12 @@ export interface WorkerOffsetsContext {
 /** Kafka's default. It is assumed if the cluster does not tell, so that a deletion counts for users with few rights too. */
 const retentionMsDefault = 7 * 86_400_000;
 const closeMsMax = 5000;
+const refusalCodes: ReadonlySet<string> = new Set([
+  "TOPIC_AUTHORIZATION_FAILED",
+  "INVALID_RECORD",
+  "INVALID_TIMESTAMP",
+  "POLICY_VIOLATION",
+]);
 
 export class WorkerOffsets {
   readonly #context: WorkerOffsetsContext;
@@ -64,12 +75,37 @@ export class WorkerOffsets {
 
   /** Resolves with whether the group has copies. A failure is only logged, because it matters only to `restored`. */
   async open(signal: AbortSignal | undefined): Promise<boolean> {
-    try {
-      await this.#read(async () => {}, signal);
-    } catch (error) {
-      if (!this.#closed.signal.aborted && !signal?.aborted) this.#warnOfFailure(error);
-    }
+    await this.#tryToRead(async () => {}, signal);
     return !this.#topic.isEmpty;
+  }
+
+  /** Call this before a transaction. Finds out whether copies can be kept, unless that is known. */
+  async prepare(signal: AbortSignal | undefined): Promise<void> {
+    if (this.#isKept === null) await this.#tryToRead(null, signal);
+  }
+
+  /** The records for the transaction that commits these offsets. */
+  recordsOf(offsets: readonly Offset[]): ProducerRecord[] {
+    if (!this.#isKept) return [];
+    const committedMs = Math.round(this.#context.wallMs());
+    return offsets.flatMap((place) => {
+      const topicId = this.#context.topicIdOf(place.topic);
+      return topicId === undefined ? [] : this.#topic.recordOf(place, { topicId, offset: place.offset, committedMs });
+    });
+  }
+
+  /** Whether a transaction has failed because of its copies. The next one then does not fail for the same reason. */
+  takesBlame(error: unknown): boolean {
+    if (!this.#isKept || !(error instanceof TransactionError) || !error.message.includes(this.#topic.name))
+      return false;
+    // The program's producer may have fewer permissions than its consumer.
+    if (refusalCodes.has(error.code)) this.#doWithout(error.message);
+    else if (error.cause instanceof KafkaError && error.cause.retriable) {
+      // The topic may have been deleted, so `prepare` has to look again.
+      this.#isKept = null;
+      this.#warnOfFailure(error);
+    } else return false;
+    return true;
   }
 
   /** Returns where to continue in partitions for which the group has no offset. Those that are missing begin anew. */
@@ -155,18 +191,31 @@ export class WorkerOffsets {
     }
   }
 
-  /** Reads the copies, and then calls `use`, unless the worker has to do without them. */
-  #read(use: (admin: Admin) => Promise<void>, runSignal?: AbortSignal): Promise<void> {
+  async #tryToRead(use: Use | null, signal: AbortSignal | undefined): Promise<void> {
+    try {
+      await this.#read(use, signal);
+    } catch (error) {
+      if (!this.#closed.signal.aborted && !signal?.aborted) this.#warnOfFailure(error);
+    }
+  }
+
+  /** Reads the copies, and then calls `use`, unless the worker has to do without them. Null only prepares the topic. */
+  #read(use: Use | null, runSignal?: AbortSignal): Promise<void> {
     const { matches, newReader, options } = this.#context;
     const signal = AbortSignal.any([this.#closed.signal, ...(runSignal ? [runSignal] : [])]);
     return this.#reads.run(async () => {
       if (this.#isKept === false) return;
       if (matches(this.#topic.name)) return this.#doWithout("the subscription's pattern must not match that topic");
-      const clients = { admin: new Admin(options), ends: newReader(), newReader };
+      const clients = {
+        admin: new Admin(options),
+        ends: newReader("read_uncommitted"),
+        newReader: () => newReader("read_committed"),
+      };
       try {
         const refusal = await this.#topic.prepare(clients, signal);
         if (refusal !== null) return this.#doWithout(refusal);
         this.#isKept ??= true;
+        if (use === null) return;
         await this.#topic.readToEnd(clients, signal);
         await unlessAborted(use(clients.admin), signal);
       } catch (error) {

@@ -10,11 +10,11 @@ import type { StoredOffsets } from "./stored-offsets.ts";
 /** Copies of the group's offsets, which outlast their expiry. */
 interface StartCopies {
   restored(partitions: readonly AssignedPartition[]): Promise<ReadonlyMap<AssignedPartition, number>>;
-  onFetched(offsets: readonly CommittedOffset[]): void;
+  onFetched?(offsets: readonly CommittedOffset[]): void;
 }
 
 export class StartOffsets {
-  copies: StartCopies | null = null;
+  #copies: StartCopies | null = null;
   readonly #cluster: ClusterClient;
   readonly #groupId: string;
   readonly #partitions: PartitionSet;
@@ -33,6 +33,14 @@ export class StartOffsets {
     this.#partitions = partitions;
     this.#stored = stored;
     this.#isSubscribed = isSubscribed;
+  }
+
+  /** `assign` starts partitions before a run brings its copies, so those that have found no offset start again. */
+  useCopies(copies: StartCopies): void {
+    const early = this.#copies === null ? this.#partitions.untouched : [];
+    this.#copies = copies;
+    for (const partition of early) this.#partitions.restart(partition);
+    this.startInBackground(early);
   }
 
   /**
@@ -59,8 +67,9 @@ export class StartOffsets {
   async #tryToStart(partitions: readonly AssignedPartition[]): Promise<void> {
     const generations = partitions.map(({ generation }) => generation);
     const found = await fetchCommitted(this.#cluster, this.#groupId, partitions);
-    this.copies?.onFetched(found.filter((offset) => offset !== null));
-    const restored = this.copies && (await this.copies.restored(partitions.filter((_, index) => found[index] == null)));
+    this.#copies?.onFetched?.(found.filter((offset) => offset !== null));
+    const restored =
+      this.#copies && (await this.#copies.restored(partitions.filter((_, index) => found[index] == null)));
     for (const [index, partition] of partitions.entries()) {
       // The position stays if the program has called `seek` while the committed offsets were being fetched.
       if (partition.generation !== generations[index]) continue;

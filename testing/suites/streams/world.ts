@@ -16,7 +16,7 @@ export class World {
   #broker!: Subject;
 
   /** `settings`: further settings of the broker. */
-  constructor(settings: Readonly<Record<string, number>> = {}) {
+  constructor(settings: Readonly<Record<string, number | string>> = {}) {
     beforeAll(() => this.#start(settings), startMsMax);
     afterAll(() => this.#stop());
   }
@@ -44,7 +44,7 @@ export class World {
     return found;
   }
 
-  async #start(settings: Readonly<Record<string, number>>): Promise<void> {
+  async #start(settings: Readonly<Record<string, number | string>>): Promise<void> {
     this.#broker = await startSubject({
       ...keepsOldRecords,
       "auto.create.topics.enable": "false",
