@@ -21,6 +21,7 @@ import { TopicCreator } from "../metadata/internal-topics.ts";
 import type { BrokerParts } from "../parts.ts";
 import { CoordinatorShards } from "./coordinator-shards.ts";
 import { ShareConfig } from "./share-config.ts";
+import { ShareLosses } from "./share-losses.ts";
 import { isShareStateKept, SharePersister } from "./share-persister.ts";
 import { ShareStatePruner } from "./share-state-pruner.ts";
 
@@ -47,11 +48,13 @@ export class ShareCoordinator {
    */
   readonly anywhere: SharePersister;
   readonly pruner: ShareStatePruner;
+  readonly losses: ShareLosses;
   private readonly parts: BrokerParts;
   private readonly creator: TopicCreator;
 
   constructor(parts: BrokerParts) {
     this.parts = parts;
+    this.losses = new ShareLosses(parts.clock);
     const config = new ShareConfig(parts);
     this.config = config;
     const { settings } = parts.cluster;

@@ -7,6 +7,7 @@ import { clusterMetadataTopic } from "@blumfeld/core/model";
 import { type ApiKey, type DescribeLogDirsResponseInit, ErrorCode, type RequestOf } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
+import type { ShareLosses } from "../coordinators/share-losses.ts";
 import type { BrokerParts } from "../parts.ts";
 import { describeTiering, type TieringParts } from "../tiering/operator-requests.ts";
 
@@ -17,7 +18,10 @@ type Directory = DescribeLogDirsResponseInit["results"][number];
 /** Kafka's value for the size of a file system if that size is unknown. */
 const bytesUnknown = -1;
 
-export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKey.DescribeLogDirs> {
+export function createDescribeLogDirsHandler(
+  parts: Parts,
+  losses: ShareLosses,
+): Handler<typeof ApiKey.DescribeLogDirs> {
   return (request, context) => {
     if (request.replicaId >= 0) {
       const { ClusterAction } = AclOperation;
@@ -53,7 +57,17 @@ export function createDescribeLogDirsHandler(parts: Parts): Handler<typeof ApiKe
     const bucket = parts.replication?.bucket;
     const ofBucket = bucket && { bucketProblem: bucket.problem, heldBackClientIds: bucket.heldBack.clientIds };
     const compactionWaits = parts.cleanedOffsets?.waits() ?? [];
-    const response = { throttleTimeMs: 0, errorCode: ErrorCode.NONE, results, compactionWaits, ...ofBucket };
+    const shareLosses = losses
+      .recent()
+      .filter(({ groupId }) => parts.authorizer.authorize(context, AclOperation.Describe, ResourceType.Group, groupId));
+    const response = {
+      throttleTimeMs: 0,
+      errorCode: ErrorCode.NONE,
+      results,
+      compactionWaits,
+      shareLosses,
+      ...ofBucket,
+    };
     if (!request.describesTiering) return response;
     return describeTiering(parts, request.auditsBucket).then((tiering) => ({ ...response, ...tiering }));
   };

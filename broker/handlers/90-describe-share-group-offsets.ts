@@ -86,6 +86,7 @@ async function describePartition(
   // The stored start stays behind when retention deletes records, which then wait no longer.
   const passed = Math.max(startOffset + deliveryCompleteCount, (await starts).get(partitionIndex) ?? 0);
   const lag = isKnown ? Math.max(0, end - passed) : -1;
-  const offsets = { startOffset: int64FromNumber(startOffset), leaderEpoch, lag: BigInt(lag) };
+  const lostCount = BigInt(isKnown ? passed - startOffset - deliveryCompleteCount : 0);
+  const offsets = { startOffset: int64FromNumber(startOffset), leaderEpoch, lag: BigInt(lag), lostCount };
   return { partitionIndex, ...offsets, errorCode: ErrorCode.NONE };
 }

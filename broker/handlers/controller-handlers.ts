@@ -1,6 +1,7 @@
 // Registers the handlers of cluster metadata: some answer from the metadata image, others forward to the active controller.
 import { ApiKey } from "@blumfeld/core/protocol";
 import { BrokerLoggers } from "@blumfeld/host/logging";
+import type { ShareLosses } from "../coordinators/share-losses.ts";
 import type { BrokerParts } from "../parts.ts";
 import { createMetadataHandler } from "./03-metadata.ts";
 import { createCreateTopicsHandler } from "./19-create-topics.ts";
@@ -30,7 +31,7 @@ import { createRemoveRaftVoterHandler } from "./81-remove-raft-voter.ts";
 import { createUnregisterControllerHandler } from "./94-unregister-controller.ts";
 import type { HandlerTable } from "./handler-table.ts";
 
-export function registerControllerHandlers(table: HandlerTable, parts: BrokerParts): void {
+export function registerControllerHandlers(table: HandlerTable, parts: BrokerParts, shareLosses: ShareLosses): void {
   const loggers = parts.loggers ?? new BrokerLoggers();
   table.add(ApiKey.Metadata, createMetadataHandler(parts));
   table.add(ApiKey.CreateTopics, createCreateTopicsHandler(parts));
@@ -38,7 +39,7 @@ export function registerControllerHandlers(table: HandlerTable, parts: BrokerPar
   table.add(ApiKey.InitProducerId, createInitProducerIdHandler(parts));
   table.add(ApiKey.DescribeConfigs, createDescribeConfigsHandler(parts, loggers));
   table.add(ApiKey.AlterConfigs, createAlterConfigsHandler(parts));
-  table.add(ApiKey.DescribeLogDirs, createDescribeLogDirsHandler(parts));
+  table.add(ApiKey.DescribeLogDirs, createDescribeLogDirsHandler(parts, shareLosses));
   table.add(ApiKey.CreatePartitions, createCreatePartitionsHandler(parts));
   table.add(ApiKey.ElectLeaders, createElectLeadersHandler(parts));
   table.add(ApiKey.IncrementalAlterConfigs, createIncrementalAlterConfigsHandler(parts, loggers));

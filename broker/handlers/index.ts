@@ -29,7 +29,7 @@ export function createHandlers(parts: BrokerParts, coordinators: Coordinators): 
   table.add(ApiKey.DeleteRecords, createDeleteRecordsHandler(parts));
   table.add(ApiKey.OffsetForLeaderEpoch, createOffsetForLeaderEpochHandler(parts));
   table.add(ApiKey.DescribeProducers, createDescribeProducersHandler(parts));
-  registerControllerHandlers(table, parts);
+  registerControllerHandlers(table, parts, coordinators.shares.losses);
   registerCoordinatorHandlers(table, parts, coordinators);
   registerTransactionHandlers(table, parts, coordinators);
   registerSecurityHandlers(table, parts);

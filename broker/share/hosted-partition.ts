@@ -122,6 +122,7 @@ export class HostedSharePartition {
     const logStartOffset = this.partition.log?.logStartOffset ?? 0;
     const lostCount = state.moveStart(logStartOffset);
     if (lostCount === 0) return;
+    this.parts.shares.losses.add(this.key.groupId, this.partition.name, lostCount);
     this.parts.logger.warn(
       { group: this.key.groupId, partition: this.partition.name, lostCount, logStartOffset },
       `up to ${lostCount} records were deleted before the share group had processed them; raise the topic's retention, or add members`,

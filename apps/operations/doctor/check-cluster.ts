@@ -16,6 +16,7 @@ import { checkExposure } from "./exposure.ts";
 import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
+import { checkShareLosses } from "./share-losses.ts";
 import { checkTiering } from "./tiering.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";
 
@@ -66,6 +67,7 @@ export async function checkCluster(
     ),
     guarded("protection", () => checkExposure(admin, options.serviceTopics)),
     guarded("standbys and backups", () => checkCopies(admin)),
+    guarded("share groups", async () => checkShareLosses(admin, await logDirs)),
     guarded("groups", () => checkGroups(admin, options)),
   ]);
   // A hot partition may be found for its topic, and again for each group that it holds up.

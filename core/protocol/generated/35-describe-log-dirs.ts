@@ -130,6 +130,7 @@ export interface DescribeLogDirsResponse {
   tieringFailures: DescribeLogDirsResponseTieringFailure[]; // 4+, tag 10022, ignorable
   tieringGaps: DescribeLogDirsResponseTieringGap[]; // 4+, tag 10023, ignorable
   unauditedCount: number; // 4+, tag 10024, default 0, ignorable
+  shareLosses: DescribeLogDirsResponseShareLoss[]; // 4+, tag 10030, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -146,6 +147,7 @@ export interface DescribeLogDirsResponseInit {
   readonly tieringFailures?: readonly DescribeLogDirsResponseTieringFailureInit[];
   readonly tieringGaps?: readonly DescribeLogDirsResponseTieringGapInit[];
   readonly unauditedCount?: number;
+  readonly shareLosses?: readonly DescribeLogDirsResponseShareLossInit[];
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -266,6 +268,20 @@ export interface DescribeLogDirsResponseTieringGapInit {
   readonly object?: string;
 }
 
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseShareLoss {
+  groupId: string; // 4+
+  partition: string; // 4+
+  lostCount: bigint; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseShareLossInit {
+  readonly groupId?: string;
+  readonly partition?: string;
+  readonly lostCount?: bigint | number;
+}
+
 export function decodeDescribeLogDirsResponse(reader: ByteReader, version: number): DescribeLogDirsResponse {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -281,6 +297,7 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
   let tieringFailures: DescribeLogDirsResponseTieringFailure[] = [];
   let tieringGaps: DescribeLogDirsResponseTieringGap[] = [];
   let unauditedCount: number = 0;
+  let shareLosses: DescribeLogDirsResponseShareLoss[] = [];
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -352,13 +369,20 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
             unauditedCount = reader.int32();
           }
           break;
+        case 10030:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            shareLosses = [];
+            for (let left = reader.compactArrayCount(11); left > 0; left--) shareLosses.push(decodeDescribeLogDirsResponseShareLoss(reader, version));
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount };
+  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount, shareLosses };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsResult {
@@ -458,6 +482,14 @@ function decodeDescribeLogDirsResponseTieringGap(reader: ByteReader, version: nu
   return { topic, partition, startOffset, endOffset, segmentCount, object };
 }
 
+function decodeDescribeLogDirsResponseShareLoss(reader: ByteReader, version: number): DescribeLogDirsResponseShareLoss {
+  const groupId: string = version >= 4 ? reader.compactString() : "";
+  const partition: string = version >= 4 ? reader.compactString() : "";
+  const lostCount: bigint = version >= 4 ? reader.int64() : 0n;
+  if (version >= 2) reader.skipTaggedFields();
+  return { groupId, partition, lostCount };
+}
+
 export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: DescribeLogDirsResponseInit, version: number): void {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -477,6 +509,7 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
   const tieringFailures = message.tieringFailures ?? [];
   const tieringGaps = message.tieringGaps ?? [];
   const unauditedCount = message.unauditedCount ?? 0;
+  const shareLosses = message.shareLosses ?? [];
   if (version >= 2) {
     const hasBucketProblem = version >= 4 && bucketProblem !== null;
     const hasHeldBackClientIds = version >= 4 && heldBackClientIds.length !== 0;
@@ -487,7 +520,8 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
     const hasTieringFailures = version >= 4 && tieringFailures.length !== 0;
     const hasTieringGaps = version >= 4 && tieringGaps.length !== 0;
     const hasUnauditedCount = version >= 4 && unauditedCount !== 0;
-    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0));
+    const hasShareLosses = version >= 4 && shareLosses.length !== 0;
+    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0) + (hasShareLosses ? 1 : 0));
     if (hasBucketProblem) {
       const begin = writer.taggedFieldBegin(10001);
       writer.compactNullableString(bucketProblem);
@@ -534,6 +568,12 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
       writer.taggedFieldEnd(begin);
     }
     if (hasUnauditedCount) { writer.unsignedVarint(10024); writer.unsignedVarint(4); writer.int32(unauditedCount); }
+    if (hasShareLosses) {
+      const begin = writer.taggedFieldBegin(10030);
+      writer.compactArrayCount(shareLosses.length);
+      for (const element of shareLosses) encodeDescribeLogDirsResponseShareLoss(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
   }
 }
 
@@ -657,5 +697,18 @@ function encodeDescribeLogDirsResponseTieringGap(writer: ByteWriter, message: De
   const object = message.object ?? "";
   if (version < 4 && object !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "object");
   if (version >= 4) writer.compactString(object);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseShareLoss(writer: ByteWriter, message: DescribeLogDirsResponseShareLossInit, version: number): void {
+  const groupId = message.groupId ?? "";
+  if (version < 4 && groupId !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "groupId");
+  if (version >= 4) writer.compactString(groupId);
+  const partition = message.partition ?? "";
+  if (version < 4 && partition !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "partition");
+  if (version >= 4) writer.compactString(partition);
+  const lostCount = message.lostCount ?? 0n;
+  if (version < 4 && lostCount != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "lostCount");
+  if (version >= 4) writer.int64(lostCount);
   if (version >= 2) writer.int8(0);
 }

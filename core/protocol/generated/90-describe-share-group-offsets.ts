@@ -143,6 +143,7 @@ export interface DescribeShareGroupOffsetsResponsePartition {
   lag: bigint; // 1+, default -1, ignorable
   errorCode: number; // 0+
   errorMessage: string | null; // 0+, default null
+  lostCount: bigint; // 1+, tag 10030, default 0, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -153,6 +154,7 @@ export interface DescribeShareGroupOffsetsResponsePartitionInit {
   readonly lag?: bigint | number;
   readonly errorCode: number;
   readonly errorMessage?: string | null;
+  readonly lostCount?: bigint | number;
 }
 
 export function decodeDescribeShareGroupOffsetsResponse(reader: ByteReader, version: number): DescribeShareGroupOffsetsResponse {
@@ -190,8 +192,24 @@ function decodeDescribeShareGroupOffsetsResponsePartition(reader: ByteReader, ve
   const lag: bigint = version >= 1 ? reader.int64() : -1n;
   const errorCode: number = reader.int16();
   const errorMessage: string | null = reader.compactNullableString();
-  reader.skipTaggedFields();
-  return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage };
+  let lostCount: bigint = 0n;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10030:
+        if (!(version >= 1)) reader.position = end;
+        else {
+          lostCount = reader.int64();
+        }
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage, lostCount };
 }
 
 export function encodeDescribeShareGroupOffsetsResponse(writer: ByteWriter, message: DescribeShareGroupOffsetsResponseInit, version: number): void {
@@ -241,5 +259,8 @@ function encodeDescribeShareGroupOffsetsResponsePartition(writer: ByteWriter, me
   writer.int16(errorCode);
   const errorMessage = message.errorMessage ?? null;
   writer.compactNullableString(errorMessage);
-  writer.int8(0);
+  const lostCount = message.lostCount ?? 0n;
+  const hasLostCount = version >= 1 && lostCount != 0n;
+  writer.unsignedVarint((hasLostCount ? 1 : 0));
+  if (hasLostCount) { writer.unsignedVarint(10030); writer.unsignedVarint(8); writer.int64(lostCount); }
 }

@@ -1,0 +1,48 @@
+// Finds the share groups whose messages were deleted before they were processed. The protocol does not tell the members.
+import type { Admin } from "@blumfeld/client";
+import { groupBy, someOf, sum } from "@blumfeld/core/base";
+import { type Finding, warning } from "@blumfeld/core/base/findings";
+import { ApiKey } from "@blumfeld/core/protocol";
+import { isShareGroup } from "../diagnosis/group-diagnosis.ts";
+import { briefly } from "../diagnosis/sampling.ts";
+import type { LogDirState } from "./log-dir-states.ts";
+
+type Loss = LogDirState["shareLosses"][number];
+
+/** A group's offsets show a loss until the group moves on. From its next fetch on, the partition's leader knows it. */
+export async function checkShareLosses(admin: Admin, states: readonly LogDirState[]): Promise<Finding[]> {
+  const passed = groupBy(
+    states.flatMap(({ shareLosses }) => shareLosses),
+    ({ groupId }) => groupId,
+  );
+  const findings: Finding[] = [];
+  for (const { groupId } of (await admin.listGroups(briefly)).filter(isShareGroup)) {
+    const losses = [...(passed.get(groupId) ?? []), ...(await lossesInOffsets(admin, groupId))];
+    if (losses.length === 0) continue;
+    const byPartition = groupBy(losses, ({ partition }) => partition);
+    const count = sum([...byPartition.values()], (same) => Math.max(...same.map(({ lostCount }) => Number(lostCount))));
+    findings.push(
+      warning(
+        "share groups",
+        `the share group ${groupId} has lost about ${count} of the messages in ${someOf([...byPartition.keys()])}: they were deleted before it had processed them`,
+        "send them again, and raise the topic's retention or add members",
+      ),
+    );
+  }
+  return findings;
+}
+
+async function lossesInOffsets(admin: Admin, groupId: string): Promise<Loss[]> {
+  const request = { groups: [{ groupId, topics: null }] };
+  const { groups } = await admin.request({ groupId }, ApiKey.DescribeShareGroupOffsets, request, briefly);
+  return groups
+    .flatMap(({ topics }) => topics)
+    .flatMap(({ partitions, topicName }) =>
+      partitions.map(({ lostCount, partitionIndex }) => ({
+        groupId,
+        partition: `${topicName}-${partitionIndex}`,
+        lostCount,
+      })),
+    )
+    .filter(({ lostCount }) => lostCount > 0);
+}
