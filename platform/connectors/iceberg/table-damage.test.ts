@@ -98,3 +98,20 @@ test("a missing file that the newest snapshot does not need stops no table", asy
   await worker.commit();
   expect([await lab.shown(), lab.said]).toEqual(["1,a 2,b", []]);
 });
+
+test.each([
+  ["-list.avro", 0],
+  ["-m.avro", 60],
+])("an idle table without its %s files has a notice until they are back", async (ending, minutes) => {
+  const lab = await started();
+  const worker = await lab.follow(both);
+  await worker.catchUp();
+  const restore = lose(lab, ending);
+  lab.elapsedMs += minutes * 60_000;
+  await worker.commit();
+  expect(lab.said).toEqual([expect.stringContaining(`${ending} is missing`)]);
+  await worker.stop();
+  restore();
+  await (await lab.follow(both)).catchUp();
+  expect(lab.said).toEqual([]);
+});

@@ -2,7 +2,8 @@
 // Its offsets stay where they are, so nothing is lost if the file comes back or the table is rolled back. A truncate,
 // with which a resync begins, rebuilds it.
 import type { NoticeInit, SinkTaskContext } from "@blumfeld/connect";
-import { missingFileOf, type Table } from "@blumfeld/iceberg";
+import { hourMs } from "@blumfeld/core/java";
+import { FileMissing, missingFileOf, type Table } from "@blumfeld/iceberg";
 import type { SourceRepair } from "./follow/problems.ts";
 
 type Context = Pick<SinkTaskContext, "logger" | "notices">;
@@ -13,6 +14,7 @@ export class TableDamage {
   /** The names of the inputs whose records the table has not taken. The group's offsets must not pass these. */
   readonly heldInputs = new Set<string>();
   repair: SourceRepair = {};
+  #checkedMs = Number.NEGATIVE_INFINITY;
   readonly #table: string;
   readonly #subject: string;
   readonly #context: Context;
@@ -28,6 +30,22 @@ export class TableDamage {
     const location = await missingFileOf(await table.load(), suspect);
     this.location = location ?? this.location;
     return location !== null;
+  }
+
+  /**
+   * Checks a table that gets no records, so that no commit would meet a missing file. Resolves with whether it is newly
+   * found to lack one. Manifests may be many, so they are read only once an hour.
+   */
+  async checkIdle(table: Table, nowMs: number): Promise<boolean> {
+    const { notices } = this.#context;
+    if (this.location !== null || notices === undefined) return false;
+    if (Math.abs(nowMs - this.#checkedMs) < hourMs && !(await lacksManifestList(table))) return false;
+    // An earlier task may have missed a data file, which only its notice names.
+    const text = notices.list().find(({ subject }) => subject === this.#subject)?.text;
+    const isDamaged = await this.check(table, text?.match(/its file (.+) is missing/)?.[1]);
+    await (isDamaged ? this.announce() : this.end());
+    this.#checkedMs = nowMs;
+    return isDamaged;
   }
 
   /** Raises the notice, also if it was dismissed. */
@@ -48,5 +66,15 @@ export class TableDamage {
     // This comes last, so that the task cannot go on past the held records if the withdrawal fails.
     this.location = null;
     this.heldInputs.clear();
+  }
+}
+
+async function lacksManifestList({ view: { head, store } }: Table): Promise<boolean> {
+  try {
+    if (head !== undefined) await store.read(head["manifest-list"], { start: 0, end: 1 });
+    return false;
+  } catch (error) {
+    if (error instanceof FileMissing) return true;
+    throw error;
   }
 }

@@ -174,6 +174,7 @@ export class TargetTable {
     if (batch === null) {
       // A table that is whole again needs the records that it has not taken.
       if (sink.isHalted && (await sink.recover())) return false;
+      if (sink.writer !== null && (await sink.damage.checkIdle(sink.writer.table, nowMs))) return false;
       await sink.load();
       // Somebody has rolled the table back to before its columns were rewritten, so the current schema cannot read its
       // files. Beginning again restores the former schema.
