@@ -191,6 +191,10 @@ test.each(["true", "True"])("a drop with purgeRequested=%s removes this table's 
 test.each<[string, (lab: CatalogLab, location: string, file: string) => Promise<unknown>]>([
   ["another table was registered with its files", (lab, _, file) => register(lab, "copy", file)],
   ["another table lies in its folder", (lab, location) => lab.create("inner", { location: `${location}/inner` })],
+  [
+    "another table's folder differs only in case",
+    (lab, location) => lab.create("Orders", { location: location.replace("orders", "Orders") }),
+  ],
   ["its folder was chosen", (lab) => lab.commit([{ action: "set-location", location: "file:///lake/shared" }])],
   [
     "its folder is outside of the warehouse",
@@ -277,4 +281,18 @@ test("each change names its table for the audit log", async () => {
     "write table shop.orders",
     "delete table shop.orders",
   ]);
+});
+
+test("tables whose names differ only in case get folders that differ in more", async () => {
+  const lab = await CatalogLab.start();
+  const folderOf = async (name: string) => (await lab.create(name)).metadata.location.toLowerCase();
+  expect(await folderOf("orders")).not.toBe(await folderOf("Orders"));
+});
+
+test("a load writes a lost metadata file again", async () => {
+  const lab = await CatalogLab.start();
+  await lab.create();
+  const before = [...lab.files];
+  lab.files.clear();
+  expect([await lab.outcome("GET", orders), [...lab.files]]).toEqual(["200", before]);
 });

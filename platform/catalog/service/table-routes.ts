@@ -48,9 +48,11 @@ function requireUnusedName(state: CatalogState, name: Name): void {
   if (state.has("table", name)) throw refusal("AlreadyExists", `Table already exists: ${dottedName(name)}`);
 }
 
-/** How many tables are at this location or below it. */
+/** How many tables are at this location or below it. Case does not count, because some disks ignore it. */
 const tableCountAt = (state: CatalogState, location: string): number =>
-  state.names("table").filter((name) => isBelow(`${state.get("table", name).location}/`, location)).length;
+  state
+    .names("table")
+    .filter((name) => isBelow(`${state.get("table", name).location}/`.toLowerCase(), location.toLowerCase())).length;
 
 /**
  * Writes a table's next metadata file, and then the record that names it. `former` is null for a new table. Only an
@@ -113,11 +115,21 @@ async function create(call: Call, parts: CatalogParts) {
 
 /** Returns a table's current metadata and the means to reach its files, and notes the access in the audit log. */
 async function load(call: Call, parts: CatalogParts) {
-  const { audit, state, warehouse } = parts;
+  const { audit, logger, state, warehouse } = parts;
   await call.require("read", call.table);
   const { name: user } = call.request.user;
   if (user !== null) audit.access(user, { operation: "read", type: "table", name: dottedName(call.table) }, true);
   const file = await warehouse.read(state.get("table", call.table)["metadata-location"]);
+  const { location } = file;
+  const isCurrent = () =>
+    state.names("table").some((name) => state.get("table", name)["metadata-location"] === location);
+  try {
+    // A registered table's file outside the warehouse is not the catalog's to write.
+    if (warehouse.contains(location) && (await warehouse.restore(file, isCurrent)))
+      logger.warn({ location }, "a table's metadata file was missing, and is written again");
+  } catch (err) {
+    logger.warn({ location, err }, "a table's metadata file cannot be checked or written again");
+  }
   return tableResponse(call, parts, call.table, file);
 }
 

@@ -1,8 +1,10 @@
 // The metadata files of the tables, and the places of new tables.
 import { resolve, sep } from "node:path";
+import { gzipSync } from "node:zlib";
 import { type Random, RecentMap } from "@blumfeld/core/base";
 import { writeExact } from "@blumfeld/core/json";
 import {
+  FileMissing,
   metadataBytesMax,
   metadataText,
   numberProperty,
@@ -143,6 +145,23 @@ export class Warehouse {
     const kept = new Set(after["metadata-log"].map((entry) => entry["metadata-file"]));
     for (const { "metadata-file": file } of before["metadata-log"])
       if (!kept.has(file) && isBelow(file, after.location)) await this.files.remove(file);
+  }
+
+  /**
+   * Writes a cached metadata file again if the store has lost it, and resolves with whether it has. Otherwise the table
+   * would look whole until the next restart. `isCurrent` tells a loss from a removal by a commit or a purge.
+   */
+  async restore({ location, text }: MetadataFile, isCurrent: () => boolean): Promise<boolean> {
+    try {
+      await this.files.read(location, { start: 0, end: 1 });
+      return false;
+    } catch (error) {
+      if (!(error instanceof FileMissing)) throw error;
+    }
+    if (!isCurrent()) return false;
+    const isZipped = /\.gz(\.metadata\.json)?$/.test(location);
+    await writeWhole(this.files, location, isZipped ? gzipSync(text) : Buffer.from(text));
+    return true;
   }
 
   /** Removes all files below a table's location. */
