@@ -131,3 +131,15 @@ test("all upserts of a topic with one partition are applied", () => {
   const order = new UpsertOrder(topic, () => 1);
   expect([20, 10].map((timestamp) => order.admits({ key, timestamp }, 0))).toEqual([true, true]);
 });
+
+test("an older upsert of another partitioner raises a notice if its key's later one is forgotten", async () => {
+  const notices = new MemoryNoticeBoard();
+  const order = new UpsertOrder(topic, () => 2);
+  for (const partition of [0, home]) order.onOpened(partition, Number.NEGATIVE_INFINITY);
+  order.admits({ key, timestamp: 20 }, home);
+  for (let id = 0; id < 50_000; id++) order.admits({ key: Buffer.from(String(id)), timestamp: 10 }, id % 2);
+  expect(order.store(notices)).toBeNull();
+  order.admits({ key, timestamp: 10 }, 0);
+  await order.store(notices);
+  expect(notices.list()).toMatchObject([{ kind: "doubtful" }]);
+});

@@ -3,6 +3,7 @@
 import { KeyOrder } from "@blumfeld/connectors/changes";
 import { partitionOfKey } from "@blumfeld/core/protocol";
 import type { NoticeBoard } from "@blumfeld/service/notices";
+import { KeyMoves } from "./key-moves.ts";
 
 const sampleCountMax = 1000;
 
@@ -13,6 +14,7 @@ export class UpsertOrder {
   readonly #keys = new KeyOrder<number>((a, b) => a < b);
   /** Whether a key lies where Kafka's partitioner never puts it. A key's partition then says nothing about its age. */
   #hasOtherPartitioner = false;
+  #moves: KeyMoves | undefined;
   #sampleCount = 0;
   #hasMovedKeys = false;
   #isDoubtful = false;
@@ -35,7 +37,8 @@ export class UpsertOrder {
     const { key, timestamp } = record;
     if (key === null) return true;
     const verdict = this.#keys.judge({ key, partition, position: timestamp, timestamp }, partitionCount);
-    if (verdict === "outdated") this.#hasMovedKeys = true;
+    this.#moves ??= new KeyMoves();
+    this.#hasMovedKeys ||= verdict === "outdated" || this.#moves.hasMoved(key, partition);
     if (verdict === "unknown") this.#isDoubtful = true;
     // Every key once belonged to partition 0, so only the others show which partitioner has written the topic.
     if (partition > 0 && this.#sampleCount < sampleCountMax) {
@@ -56,7 +59,8 @@ export class UpsertOrder {
     const subject = `order:${this.#topic}`;
     if (!isDue) return board.withdraw?.(subject) ?? null;
     const text =
-      `Keys of ${this.#topic} have changed their partition, as when partitions are added, so the results may have an ` +
+      `Keys of ${this.#topic} have changed their partition, as when partitions are added or producers use ` +
+      "different partitioners, so the results may have an " +
       "older row of a key. Compare them with a query in batch mode, and write the latest rows to the topic again.";
     return board.raise({ subject, kind: "doubtful", text });
   }
