@@ -1,4 +1,4 @@
-import { type SinkRecord, schemaOf, struct } from "@blumfeld/connect";
+import { RetriableError, type SinkRecord, schemaOf, struct } from "@blumfeld/connect";
 import { plainFromJson, UnparsedJson } from "@blumfeld/connect/data";
 import { recordMaker, silentLogger, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
 import { SearchDouble } from "@blumfeld/testing/support/connect/search-double.ts";
@@ -326,4 +326,22 @@ test("a task fails if TLS works with none of its nodes", async () => {
   };
   await using sink = await startSink(elasticsearchSink, config);
   await expect(sink.put([recordMaker("t")({ a: 1n })]).then(() => sink.task.flush!())).rejects.toThrow(/SSL|EPROTO/);
+});
+
+test("an idle sink tries its login until it has worked once", async () => {
+  const statuses = [401, 403, 401];
+  await using server = await startHttpServer((_, response) => void response.writeHead(statuses.shift()!).end());
+  await using sink = await startSink(elasticsearchSink, { "connection.url": server.url });
+  await expect(sink.task.put([])).rejects.toThrow("refuses the login");
+  await sink.task.put([]);
+  await sink.task.put([]);
+  expect(statuses).toEqual([401]);
+});
+
+test("an idle sink waits for a cluster that does not respond, unless its retries are limited", async () => {
+  await using server = await startHttpServer((_, response) => void response.destroy());
+  await using sink = await startSink(elasticsearchSink, { "connection.url": server.url });
+  await expect(sink.task.put([])).rejects.toThrow(RetriableError);
+  await using limited = await startSink(elasticsearchSink, { "connection.url": server.url, "max.retries": "1" });
+  await limited.task.put([]);
 });

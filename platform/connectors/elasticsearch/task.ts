@@ -1,6 +1,13 @@
 // A task of the Elasticsearch and OpenSearch sinks. It takes records, writes them in the background, and lets the worker commit the offsets of what is written.
-import { RecordFailure, RetriableError, type SinkRecord, type SinkTask, type TopicPartition } from "@blumfeld/connect";
-import { type Logger, mebibyte } from "@blumfeld/core/base";
+import {
+  type Config,
+  RecordFailure,
+  RetriableError,
+  type SinkRecord,
+  type SinkTask,
+  type TopicPartition,
+} from "@blumfeld/connect";
+import { isUnavailable, type Logger, mebibyte, withFailureClass } from "@blumfeld/core/base";
 import { Change } from "../base/change.ts";
 import type { CopyContext, TableChange } from "../base/copy-watch.ts";
 import { WrittenOffsets } from "../base/written-offsets.ts";
@@ -13,6 +20,7 @@ import type { SearchSinkOptions } from "./options.ts";
 import { SearchClient } from "./search-client.ts";
 
 export interface SearchTaskContext extends CopyContext {
+  readonly config: Config;
   readonly logger: Logger;
   readonly signal: AbortSignal;
   readonly report: ((record: SinkRecord, error: unknown) => Promise<void>) | null;
@@ -37,6 +45,7 @@ export class SearchSinkTask implements SinkTask {
   readonly #offsets = new WrittenOffsets();
   readonly #progress = new Change();
   readonly #underWay = new Set<readonly Operation[]>();
+  #isLoginDue = true;
   #failure: Error | null = null;
   /** Why nothing can be written to the search cluster at the moment; null if it can. */
   #away: string | null = null;
@@ -72,6 +81,8 @@ export class SearchSinkTask implements SinkTask {
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
+    if (this.#isLoginDue && records.length === 0) await this.#tryLogin();
+    this.#isLoginDue = false;
     await this.#untilThereIsRoom();
     const changes = await this.#follower.watch.read(records);
     const nowMs = performance.now();
@@ -89,6 +100,22 @@ export class SearchSinkTask implements SinkTask {
     } finally {
       this.#sendWhatIsDue();
     }
+  }
+
+  /** A sink that has never connected must not look current. A 403 is no failure, since writing needs other permissions. */
+  async #tryLogin(): Promise<void> {
+    try {
+      const { status } = await this.#client.request("GET", "/");
+      if (status !== 401) return;
+    } catch (cause) {
+      if (!isUnavailable(cause)) throw cause;
+      const { message } = cause as Error;
+      if (!Object.hasOwn(this.#context.config, "max.retries")) throw new RetriableError(message, { cause });
+      // Waiting here would keep away the records, for which the user has set a limit.
+      return this.#context.logger.warn({ error: message }, "the login cannot be tried before the first record");
+    }
+    const message = "the cluster refuses the login with 401; correct connection.username and connection.password";
+    throw withFailureClass(new Error(message), "configuration");
   }
 
   /** Returns a promise if the record needs more than a place in the queue. */

@@ -36,10 +36,14 @@ export class JdbcSinkTask implements SinkTask {
   readonly #follower: Follower;
   #session: Session | null = null;
   #failures = 0;
+  /** A sink that has never connected must not look current, so it tries its login even without records. */
+  #isLoginDue: boolean;
 
   constructor(context: Context, plan: SinkPlan) {
     this.#context = context;
     this.#plan = plan;
+    // SQLite has no login, and connecting would create its file.
+    this.#isLoginDue = !/sqlite:/i.test(context.config["connection.url"] ?? "");
     this.#tables = new KnownTables({
       ...plan,
       logger: context.logger,
@@ -56,10 +60,18 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
-    if (records.length === 0 && !(this.#session !== null && this.#follower.isLookDue))
+    if (records.length === 0 && !this.#isLoginDue && !(this.#session !== null && this.#follower.isLookDue))
       return this.#follower.storeNotices();
     try {
       this.#session ??= await this.#plan.dialect.connect("sink");
+      const isOnlyLogin = this.#isLoginDue && records.length === 0;
+      this.#isLoginDue = false;
+      if (isOnlyLogin) {
+        this.#failures = 0;
+        // The server may drop an idle connection, which would cost the first records a retry.
+        await this.#disconnect();
+        return await this.#follower.storeNotices();
+      }
       // All records up to a truncate are in one transaction. If it fails, the database has none of them, and the worker
       // can hand them over again without inserting any twice.
       await this.#follower.write(this.#session, records);

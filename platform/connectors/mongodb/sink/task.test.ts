@@ -144,3 +144,9 @@ test("a task that is stopped writes no more", async () => {
   await expect(sink.task.put(recordsOf(valid(2)))).rejects.toThrow();
   expect(ids()).toEqual([1]);
 });
+
+test("a sink connects before it has records", async () => {
+  const { server, sink } = await setUp({}, { uriOptions: "&serverSelectionTimeoutMS=50" });
+  server.isDown = true;
+  await expect(sink.task.put([])).rejects.toThrow(RetriableError);
+});

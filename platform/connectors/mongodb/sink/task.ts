@@ -40,6 +40,7 @@ export class MongoSinkTask implements SinkTask {
   readonly #unwritten = new WeakMap<readonly SinkRecord[], Batch[]>();
   readonly #plans = new RecentMap<string, Plan>(1000);
   #isStopped = false;
+  #isLoginDue = true;
 
   constructor(context: SinkTaskContext<typeof sinkSettings>) {
     this.#context = context;
@@ -54,6 +55,9 @@ export class MongoSinkTask implements SinkTask {
     const batches = this.#unwritten.get(records) ?? (await this.#batchesOf(records));
     this.#unwritten.set(records, batches);
     try {
+      // A sink that has never connected must not look current, so it tries its login even without records.
+      if (this.#isLoginDue && records.length === 0 && !this.#isStopped) await this.#client.connect();
+      this.#isLoginDue = false;
       for (const batch of batches) await this.#write(batch);
     } catch (cause) {
       throw mongoFailureClass(cause) === "unavailable"
