@@ -23,11 +23,13 @@ import {
 import type { JobHome } from "../jobs/job-home.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import { SqlEngine } from "../session/engine.ts";
+import { absentJobStep, ExpectedJobs } from "./expected-jobs.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
 import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
-import { declareFreshnessMetrics, jobSteps, lastingJobs } from "./job-freshness.ts";
+import { watchJobCertificates } from "./job-certificates.ts";
+import { declareFreshnessMetrics, jobSteps } from "./job-freshness.ts";
 import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { noteOutlines } from "./job-tables.ts";
@@ -103,7 +105,13 @@ async function start(
     ...registry,
     ...home,
   });
-  noteOutlines(engine.jobs);
+  const expected = new ExpectedJobs(engine.jobs, disk, directory, logger);
+  noteOutlines(engine.jobs, (job, tables) => {
+    expected.onStarted(job);
+    watchJobCertificates(context.certificates, job, tables).catch((err: unknown) =>
+      logger.warn({ id: job.id, err }, "the certificates of a job's tables are not watched"),
+    );
+  });
   const rights = new GatewayRights(context, engine.jobs, registry.registry, secrets);
   const hasHostRules = context.hasLogin || context.settings.get("sql-gateway.hosts").length > 0;
   const freeRedirects = hasHostRules ? confineRedirects() : null;
@@ -125,10 +133,10 @@ async function start(
   });
   declareRoutes(
     context,
-    routesOf(sessions, engine.jobs, rights, () => clock.wallMs()),
+    routesOf(sessions, engine.jobs, expected, rights, () => clock.wallMs()),
   );
   serveClusterId(context);
-  serveFreshness(context, engine.jobs, rights);
+  serveFreshness(context, expected, rights);
   declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
   let timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   function checkIdle(): void {
@@ -139,7 +147,10 @@ async function start(
   }
   return {
     metricsFor: async (user, text) =>
-      visibleJobMetrics(text, await rights.jobs.list(rights.userOf(user), engine.jobs.all())),
+      visibleJobMetrics(
+        text,
+        await rights.jobs.visible(rights.userOf(user), [...engine.jobs.all(), ...expected.absent()]),
+      ),
     async close() {
       timer.cancel();
       await sessions.closeAll();
@@ -153,13 +164,14 @@ async function start(
 
 function serveFreshness(
   { clock, http, meter }: ServiceContext<GatewaySettings>,
-  jobs: Jobs,
+  jobs: ExpectedJobs,
   rights: GatewayRights,
 ): void {
   http.route("GET", freshnessPath, { body: "none" }, async ({ user }): Promise<StepReport> => {
-    const lasting = lastingJobs(jobs);
+    const lasting = jobs.present();
+    const absent = await rights.jobs.visible(rights.userOf(user), jobs.absent());
     const steps = jobSteps(lasting, await rights.jobs.list(rights.userOf(user), lasting));
-    return { nowMs: Math.floor(clock.wallMs()), steps };
+    return { nowMs: Math.floor(clock.wallMs()), steps: [...steps, ...absent.map(absentJobStep)] };
   });
   declareFreshnessMetrics(meter, jobs, clock);
 }
@@ -190,7 +202,13 @@ interface DeclaredRoute {
   readonly handle: (request: HttpRequest, version: number) => unknown;
 }
 
-function routesOf(sessions: GatewaySessions, jobs: Jobs, rights: GatewayRights, nowMs: () => number): DeclaredRoute[] {
+function routesOf(
+  sessions: GatewaySessions,
+  jobs: Jobs,
+  expected: ExpectedJobs,
+  rights: GatewayRights,
+  nowMs: () => number,
+): DeclaredRoute[] {
   const withUser = (request: HttpRequest): HttpRequest => {
     const user = rights.userOf(request.user);
     return user === request.user ? request : (Object.create(request, { user: { value: user } }) as HttpRequest);
@@ -209,7 +227,7 @@ function routesOf(sessions: GatewaySessions, jobs: Jobs, rights: GatewayRights, 
       path,
       since: 1,
       isChange: method !== "GET",
-      handle: (request: HttpRequest) => handle(withUser(request), jobs, rights.jobs),
+      handle: (request: HttpRequest) => handle(withUser(request), jobs, rights.jobs, expected),
     })),
   ];
 }

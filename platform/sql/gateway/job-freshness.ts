@@ -2,30 +2,9 @@
 import type { Clock, Meter } from "@blumfeld/core/base";
 import { type Obstacle, Pipelines, type Step } from "@blumfeld/core/freshness";
 import { freshnessGauges, lossesOf } from "@blumfeld/service";
-import type { JobStatus, Jobs, RunningJob } from "../jobs/jobs.ts";
-import { type JobTable, outlineOf } from "./job-tables.ts";
-
-const tablesOf = (job: RunningJob, use: JobTable["use"]): JobTable[] =>
-  outlineOf(job)?.tables.filter((table) => table.use === use) ?? [];
-const topicsOf = (job: RunningJob, use: JobTable["use"]): string[] =>
-  tablesOf(job, use).flatMap(({ topics }) => topics ?? []);
-const outputsOf = (job: RunningJob): string[] => tablesOf(job, "write").flatMap(({ name, topics }) => topics ?? name);
-
-/** The jobs whose results should be current. A failed or stopped one counts until a later job has its name or its outputs. */
-export function lastingJobs(jobs: Jobs): RunningJob[] {
-  const all = jobs.all().filter(({ proofs }) => proofs !== undefined);
-  return all.filter((job, at) => {
-    if (job.isRunning) return true;
-    const isUnfinished = job.isStopped || job.status.state === "FAILED";
-    return isUnfinished && !all.slice(at + 1).some((later) => replaces(later, job));
-  });
-}
-
-function replaces(later: RunningJob, failed: RunningJob): boolean {
-  const outputs = outputsOf(later);
-  const hasSameName = later.name === failed.name && later.owner === failed.owner;
-  return hasSameName || outputsOf(failed).every((output) => outputs.includes(output));
-}
+import type { JobStatus, RunningJob } from "../jobs/jobs.ts";
+import { absentJobStep, type ExpectedJobs, obstacles } from "./expected-jobs.ts";
+import { outlineOf, topicsOf } from "./job-tables.ts";
 
 /** `statuses`: those of the jobs that the reader may see, without what is not for that reader. */
 export function jobSteps(jobs: readonly RunningJob[], statuses: readonly JobStatus[]): Step[] {
@@ -52,7 +31,7 @@ function obstacleOf(
   { definition, isStopped, proofs }: RunningJob,
   { checkpoint, error, state }: JobStatus,
 ): Obstacle | null {
-  if (isStopped) return { state: "paused", reason: "It was stopped with a savepoint, and no job has taken its place." };
+  if (isStopped) return obstacles.stopped;
   const cause = error?.split("\n")[0];
   if (state === "FAILED") return { state: "stalled", reason: `It has failed: ${cause}` };
   if (state === "RESTARTING") return { state: "stalled", reason: `It restarts after a failure: ${cause}` };
@@ -62,7 +41,7 @@ function obstacleOf(
   return { state: "behind", reason: `It has taken no checkpoint since it restarted. Its last failure: ${cause}` };
 }
 
-export function declareFreshnessMetrics(meter: Meter, jobs: Jobs, clock: Clock): void {
+export function declareFreshnessMetrics(meter: Meter, jobs: ExpectedJobs, clock: Clock): void {
   meter.collect(async (reading) => {
     const add = freshnessGauges(
       reading.gauge(
@@ -71,9 +50,10 @@ export function declareFreshnessMetrics(meter: Meter, jobs: Jobs, clock: Clock):
       ),
       reading.gauge("blumfeld_sql_job_freshness", "1 for the state of a job's results, such as current or stalled."),
     );
-    const lasting = lastingJobs(jobs);
+    const lasting = jobs.present();
+    const absent = jobs.absent();
     const statuses = lasting.map(({ status }) => status);
-    const pipelines = new Pipelines(jobSteps(lasting, statuses), clock.wallMs());
-    for (const { id, name } of lasting) add(pipelines.find("job", id)!, { job_id: id, job_name: name });
+    const pipelines = new Pipelines([...jobSteps(lasting, statuses), ...absent.map(absentJobStep)], clock.wallMs());
+    for (const { id, name } of [...lasting, ...absent]) add(pipelines.find("job", id)!, { job_id: id, job_name: name });
   });
 }

@@ -39,9 +39,9 @@ export function declareJobMetrics(meter: Meter, statuses: () => readonly JobStat
 }
 
 /** Removes the lines about other jobs than `visible` from the text of /metrics. */
-export function visibleJobMetrics(text: string, visible: readonly JobStatus[]): string {
+export function visibleJobMetrics(text: string, visible: readonly Pick<JobStatus, "id">[]): string {
   const ids = new Set(visible.map(({ id }) => id));
   const isVisible = (line: string): boolean =>
-    !line.startsWith("blumfeld_sql_job_") || ids.has(/[{,]job_id="(\w+)"/.exec(line)?.[1] ?? "");
+    !/^blumfeld_sql_job_|[{,]job_id="/.test(line) || ids.has(/[{,]job_id="(\w+)"/.exec(line)?.[1] ?? "");
   return text.split("\n").filter(isVisible).join("\n");
 }

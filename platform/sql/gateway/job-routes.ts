@@ -6,6 +6,7 @@ import { positionText } from "../connectors/kafka/failed-record.ts";
 import { SqlError } from "../errors.ts";
 import type { JobState, JobStatus, Jobs } from "../jobs/jobs.ts";
 import type { PlanStep } from "../jobs/runnable-plan.ts";
+import type { ExpectedJobs } from "./expected-jobs.ts";
 import type { JobFigures } from "./gateway-client.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { outlineOf } from "./job-tables.ts";
@@ -14,7 +15,7 @@ import type { JobAccess } from "./rights/job-access.ts";
 export interface JobRoute {
   readonly method: "GET" | "PATCH" | "POST" | "DELETE";
   readonly path: string;
-  readonly handle: (request: HttpRequest, jobs: Jobs, access: JobAccess) => unknown;
+  readonly handle: (request: HttpRequest, jobs: Jobs, access: JobAccess, expected: ExpectedJobs) => unknown;
 }
 
 const taskStates = [
@@ -249,19 +250,25 @@ export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
   {
     method: "PATCH",
     path: "/jobs/:job",
-    async handle(request, jobs, access) {
+    async handle(request, jobs, access, expected) {
       const mode = request.query.get("mode") ?? "cancel";
       if (mode !== "cancel" && mode !== "skip")
         throw new GatewayError(400, [`The mode ${mode} is unknown: a job can be ended with mode=cancel.`]);
-      const job = jobIn(request, jobs);
+      const { job: jobId } = request.params as { readonly job: string };
+      const job = expected.absent().find(({ id }) => id === jobId) ?? jobIn(request, jobs);
       request.announceChange({ operation: mode, type: "job", name: job.name }, { id: job.id });
       await access.alter(request.user, job, null);
-      if (mode === "cancel") await job.cancel();
+      if (mode === "cancel") {
+        await jobs.find(job.id)?.cancel();
+        expected.forget(job.id);
+      }
       // Flink has no such mode.
       else
-        await job.skip(request.query.get("record") ?? "").catch((error: unknown) => {
-          throw error instanceof SqlError ? new GatewayError(409, [error.message]) : error;
-        });
+        await jobIn(request, jobs)
+          .skip(request.query.get("record") ?? "")
+          .catch((error: unknown) => {
+            throw error instanceof SqlError ? new GatewayError(409, [error.message]) : error;
+          });
       return answer({ status: 202, headers: { "content-type": "application/json; charset=UTF-8" }, body: "{}" });
     },
   },

@@ -24,19 +24,35 @@ export interface JobOutline {
 const outlines = new WeakMap<RunningJob, JobOutline>();
 
 /** From now on, notes the outline of each job that is started or resumed. A running job does not show its plan. */
-export function noteOutlines(jobs: Jobs): void {
+export function noteOutlines(
+  jobs: Jobs,
+  onStarted?: (job: RunningJob, tables: readonly ConnectedTable[]) => void,
+): void {
   const start = jobs.start.bind(jobs);
   jobs.start = (job, stored) => {
-    const outline = outlineFrom(job);
+    const { connected, ...outline } = outlineFrom(job);
     const running = start(job, stored);
     outlines.set(running, outline);
+    onStarted?.(running, connected);
     return running;
   };
 }
 
 export const outlineOf = (job: RunningJob | null): JobOutline | undefined => (job ? outlines.get(job) : undefined);
 
-function outlineFrom({ name, plan, statement, writerName = name }: NewJob): JobOutline {
+const tablesOf = (job: RunningJob, use: JobTable["use"]): JobTable[] =>
+  outlineOf(job)?.tables.filter((table) => table.use === use) ?? [];
+export const topicsOf = (job: RunningJob, use: JobTable["use"]): string[] =>
+  tablesOf(job, use).flatMap(({ topics }) => topics ?? []);
+export const outputsOf = (job: RunningJob): string[] =>
+  tablesOf(job, "write").flatMap(({ name, topics }) => topics ?? name);
+
+function outlineFrom({
+  name,
+  plan,
+  statement,
+  writerName = name,
+}: NewJob): JobOutline & { readonly connected: readonly ConnectedTable[] } {
   const lookedUp: ConnectedTable[] = [];
   const { sinks, sources } = plan.createJob({
     ...inspectingHost,
@@ -45,15 +61,18 @@ function outlineFrom({ name, plan, statement, writerName = name }: NewJob): JobO
       return () => {};
     },
   });
-  const tables = [
-    ...[...sources.map(({ table }) => table), ...lookedUp].map((table) => tableOf(table, "read")),
-    ...sinks.flatMap(({ table }) => (table === null ? [] : tableOf(table, "write"))),
-  ];
+  const read = [...sources.map(({ table }) => table), ...lookedUp];
+  const written = sinks.flatMap(({ table }) => table ?? []);
+  const tables = [...read.map((table) => tableOf(table, "read")), ...written.map((table) => tableOf(table, "write"))];
   const names = (use: JobTable["use"]): string =>
     [...new Set(tables.flatMap((table) => (table.use === use ? table.name : [])))].join(", ");
   // A job without `pipeline.name` is named by the beginning of its statement.
   const isNamed = writerName !== statement.replace(/\s+/g, " ").slice(0, 60);
-  return { title: isNamed ? name : `${names("read") || "values"} → ${names("write") || "a client"}`, tables };
+  return {
+    title: isNamed ? name : `${names("read") || "values"} → ${names("write") || "a client"}`,
+    tables,
+    connected: [...read, ...written],
+  };
 }
 
 function tableOf({ path, table: { options } }: ConnectedTable, use: JobTable["use"]): JobTable {

@@ -31,13 +31,18 @@ export class JobAccess {
     return jobs.filter((job) => sees(rights, job)).map((job) => statusFor(rights, job));
   }
 
+  async visible<Job extends NamedJob>(user: User, jobs: readonly Job[]): Promise<Job[]> {
+    const rights = await this.#context.rights.of(user, 0);
+    return jobs.filter((job) => sees(rights, job));
+  }
+
   async describe(user: User, job: RunningJob): Promise<JobStatus> {
     await this.require(user, "describe", job);
     return statusFor(await this.#context.rights.of(user), job);
   }
 
   /** Is called before a job is stopped or gets a savepoint. `folder`: where to, with the setting that says so. */
-  async alter(user: User, job: RunningJob, folder: readonly [setting: string, path: string] | null): Promise<void> {
+  async alter(user: User, job: NamedJob, folder: readonly [setting: string, path: string] | null): Promise<void> {
     const { audit, rights } = this.#context;
     await this.require(user, "alter", job);
     if (folder !== null) await this.#places.requireFile(await rights.of(user, 0), ...folder, "write");

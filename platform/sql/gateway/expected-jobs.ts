@@ -1,0 +1,122 @@
+// The jobs whose results should be current. A job is expected until it is cancelled, finishes or is replaced. The list
+// is stored, because a pipeline would look current if a restart made the gateway forget a job that no longer runs.
+import type { Disk, Logger } from "@blumfeld/core/base";
+import { absentStep, type Obstacle, type Step } from "@blumfeld/core/freshness";
+import type { Jobs, RunningJob } from "../jobs/jobs.ts";
+import { outlineOf, outputsOf, topicsOf } from "./job-tables.ts";
+
+export const obstacles = {
+  started: { state: "stalled", reason: "It has not resumed after the gateway's restart. The gateway's log says why." },
+  failed: { state: "stalled", reason: "It has failed. The gateway's log says why." },
+  stopped: { state: "paused", reason: "It was stopped with a savepoint, and no job has taken its place." },
+} as const satisfies Record<string, Obstacle>;
+
+export interface ExpectedJob
+  extends Pick<RunningJob, "id" | "name" | "owner">,
+    Pick<Step, "title" | "reads" | "writes"> {
+  readonly outputs: readonly string[];
+  readonly lastEvent: keyof typeof obstacles;
+}
+
+export class ExpectedJobs {
+  readonly #jobs: Pick<Jobs, "all" | "find">;
+  readonly #disk: Disk;
+  readonly #path: string | null;
+  readonly #logger: Logger;
+  /** In the order of their first starts. */
+  readonly #expected = new Map<string, ExpectedJob>();
+
+  /** `directory`: that of the jobs' states. If it is empty, nothing is stored. */
+  constructor(jobs: Pick<Jobs, "all" | "find">, disk: Disk, directory: string, logger: Logger) {
+    this.#jobs = jobs;
+    this.#disk = disk;
+    this.#path = directory === "" ? null : `${directory}/.expected.json`;
+    this.#logger = logger;
+    if (this.#path === null || disk.status(this.#path) === null) return;
+    try {
+      for (const job of JSON.parse(disk.readFile(this.#path).toString()) as ExpectedJob[])
+        this.#expected.set(job.id, job);
+    } catch (err) {
+      logger.error(
+        { err, path: this.#path },
+        "the list of jobs cannot be read, so stopped and failed ones are not shown",
+      );
+    }
+  }
+
+  /** The expected jobs of which this process has a status. */
+  present(): RunningJob[] {
+    const isUnfinished = (job: RunningJob) => job.isRunning || job.isStopped || job.status.state === "FAILED";
+    return this.#jobs.all().filter((job) => this.#expected.has(job.id) && isUnfinished(job));
+  }
+
+  absent(): ExpectedJob[] {
+    return [...this.#expected.values()].filter(({ id }) => this.#jobs.find(id) === null);
+  }
+
+  onStarted(job: RunningJob): void {
+    if (job.proofs === undefined) return;
+    const isResumed = this.#expected.has(job.id);
+    const entry = entryOf(job, "started");
+    if (!isResumed)
+      for (const former of this.#expected.values())
+        if (!this.#jobs.find(former.id)?.isRunning && replaces(entry, former)) this.#expected.delete(former.id);
+    this.#expected.set(job.id, entry);
+    this.#store();
+    const onEnded = (): void => this.#onEnded(job);
+    job.done.then(onEnded, onEnded);
+  }
+
+  forget(id: string): void {
+    if (this.#expected.delete(id)) this.#store();
+  }
+
+  #onEnded(job: RunningJob): void {
+    const { state } = job.status;
+    if (state === "SUSPENDED" || !this.#expected.has(job.id)) return;
+    const entry = entryOf(job, job.isStopped ? "stopped" : "failed");
+    const all = [...this.#expected.values()];
+    const isReplaced = all.slice(all.findIndex(({ id }) => id === job.id) + 1).some((later) => replaces(later, entry));
+    if ((job.isStopped || state === "FAILED") && !isReplaced) this.#expected.set(job.id, entry);
+    else this.#expected.delete(job.id);
+    this.#store();
+  }
+
+  /** A failure does not end the job that has just started. The next change writes the whole list again. */
+  #store(): void {
+    if (this.#path === null) return;
+    try {
+      this.#disk.writeFileAtomic(this.#path, Buffer.from(JSON.stringify([...this.#expected.values()])));
+      this.#disk.makePrivate?.(this.#path);
+    } catch (err) {
+      this.#logger.error(
+        { err, path: this.#path },
+        "the list of jobs cannot be stored, so a restart may forget a stopped one",
+      );
+    }
+  }
+}
+
+export function absentJobStep({ id, lastEvent, reads, title, writes }: ExpectedJob): Step {
+  const { reason, state } = obstacles[lastEvent];
+  const nextStep = `Start it again, or give it up with PATCH /jobs/${id} at the gateway.`;
+  return { ...absentStep("job", id, { state, reason: `${reason} ${nextStep}` }), title, reads, writes };
+}
+
+function entryOf(job: RunningJob, lastEvent: ExpectedJob["lastEvent"]): ExpectedJob {
+  return {
+    id: job.id,
+    name: job.name,
+    owner: job.owner,
+    title: outlineOf(job)?.title,
+    reads: topicsOf(job, "read"),
+    writes: topicsOf(job, "write"),
+    outputs: outputsOf(job),
+    lastEvent,
+  };
+}
+
+function replaces(later: ExpectedJob, former: ExpectedJob): boolean {
+  const hasSameName = later.name === former.name && later.owner === former.owner;
+  return hasSameName || former.outputs.every((output) => later.outputs.includes(output));
+}
