@@ -334,3 +334,25 @@ test("a program that has begun to commit in transactions gets no renewal outside
   await fixture.advance(130_000);
   expect(fixture.commitsSent()).toEqual([2]);
 });
+
+test("onError can use the producer although a renewal is due", async () => {
+  const handler = fixture.handler("0:1");
+  const onError = async () => {
+    await producer.transaction((transaction) => transaction.send({ topic: "copies", value: "dead" }));
+    return "skip" as const;
+  };
+  void member().run({ transaction: producer, eachMessage: handler.eachMessage, onError });
+  await fixture.advance(61_000);
+  handler.fail("0:1");
+  await fixture.advance(1000);
+  expect(visible()).toEqual({ values: ["dead"], offset: 2 });
+});
+
+test("a failed renewal is repeated after a minute", async () => {
+  void member().run({ transaction: producer, eachBatch: copy });
+  await fixture.advance(1000);
+  model.offsets.clear();
+  fixture.faults.refuse(ApiKey.TxnOffsetCommit, ErrorCode.TRANSACTION_ABORTABLE);
+  await fixture.advance(125_000);
+  expect(visible().offset).toBe(2);
+});

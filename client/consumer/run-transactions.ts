@@ -93,13 +93,14 @@ export class TransactionalRun {
   async keepRenewing({ deadlines, logger }: ClientContext, signal: AbortSignal): Promise<void> {
     await sleep(deadlines, firstRenewalMs, signal);
     while (!signal.aborted) {
-      await this.#turns
-        .run(() => this.#renew())
-        .catch((error: unknown) => {
-          if (!this.#host.copies.takesBlame(error))
-            logger.warn({ error: String(error) }, "the offsets were not renewed");
-        });
-      await sleep(deadlines, laterRenewalMs, signal);
+      let delayMs = laterRenewalMs;
+      try {
+        await this.#turns.run(() => this.#renew());
+      } catch (error) {
+        delayMs = firstRenewalMs;
+        if (!this.#host.copies.takesBlame(error)) logger.warn({ error: String(error) }, "the offsets were not renewed");
+      }
+      await sleep(deadlines, delayMs, signal);
     }
   }
 
@@ -130,10 +131,10 @@ export class TransactionalRun {
   }
 
   /** The work is awaited here and not in the queue, so that `close` still sees when a handler calls it. */
-  async #inTurn(work: () => Promise<void>): Promise<void> {
+  async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
     const endTurn = await new Promise<() => void>((begin) => void this.#turns.run(() => new Promise<void>(begin)));
     try {
-      await work();
+      return await work();
     } finally {
       endTurn();
     }
@@ -226,9 +227,12 @@ export class TransactionalRun {
     }
     if (state === "preparing" || !(isThrown || isOfTransaction)) return "stop";
     const onError = this.#given.onError as ((error: unknown, item: Item, attempts: number) => unknown) | undefined;
-    const decision = await onError?.(error, item, attempts);
-    if (decision === "skip") await this.#inTurn(() => this.#commitSkipped(item, context));
-    return decision;
+    // `onError` may use the producer, for example for a dead letter, so no renewal may run beside it.
+    return this.#inTurn(async () => {
+      const decision = await onError?.(error, item, attempts);
+      if (decision === "skip") await this.#commitSkipped(item, context);
+      return decision;
+    });
   }
 
   async #commitSkipped(item: Item, context: Delivered): Promise<void> {
