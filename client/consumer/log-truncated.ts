@@ -11,6 +11,8 @@ export interface LogTruncation {
   readonly divergentOffset: number | null;
   /** Set if a copy has aborted transactions that were read between this offset and `divergentOffset`. */
   readonly abortedFrom?: number | undefined;
+  /** Set if it is unknown where the histories of the two topics part. */
+  readonly isUncertain?: boolean | undefined;
   /** The leader epoch of the record before `divergentOffset`. */
   readonly leaderEpoch: number;
 }

@@ -15,6 +15,8 @@ export interface PositionGap extends TopicPartitionInput {
   readonly nextOffset: number;
   /** With `diverged`: the copy has aborted transactions that were read from this offset on. The position may be unchanged. */
   readonly abortedFrom?: number | undefined;
+  /** Set if it is unknown where the histories of the two topics part. */
+  readonly isUncertain?: boolean | undefined;
 }
 
 /** A partition in which a consumer has moved on from a topic to its copy. */

@@ -28,14 +28,14 @@ export class TopicChange {
     const present = this.#cluster.metadata.topic(assigned.topic);
     if (present === undefined || present.id === uuidZero || present.id === topicId) return false;
     const continued = topicId === null ? null : continuedOffset({ topicId, partition, offset }, present);
+    const divergence = topicId === null ? null : divergenceOf({ topicId, partition, offset }, present);
     // A broker with outdated metadata may name the deleted topic once more. After a fail-back, that topic is a copy.
-    if (present.id === assigned.deletedTopicId && continued === null) {
+    if (present.id === assigned.deletedTopicId && !present.ancestors?.some(({ id }) => id === topicId)) {
       this.#cluster.metadata.requestRefresh();
       return true;
     }
     // The program first gets the records that were fetched from the former topic.
     if (assigned.hasData) return true;
-    const divergence = topicId === null ? null : divergenceOf({ topicId, partition, offset }, present);
     if (divergence !== null && !this.#moveBack(assigned, divergence)) return true;
     assigned.deletedTopicId = topicId;
     assigned.topicId = present.id;
@@ -50,13 +50,21 @@ export class TopicChange {
 
   /** For a position that is ahead of the copy. Returns false until the program has sought, if it has to decide. */
   #moveBack(assigned: AssignedPartition, divergence: Divergence): boolean {
-    const { abortedFrom, nextOffset } = divergence;
+    const { abortedFrom, isUncertain, nextOffset } = divergence;
     const { generation, key, partition, position, topic } = assigned;
     if (this.#host.resetTarget(topic) === null) {
       // The error is raised only once, because a second one would still be due after the program has sought.
       if (assigned.divergedGeneration !== null) return assigned.divergedGeneration !== generation;
       assigned.divergedGeneration = generation;
-      const truncation = { topic, partition, position, divergentOffset: nextOffset, abortedFrom, leaderEpoch: -1 };
+      const truncation = {
+        topic,
+        partition,
+        position,
+        divergentOffset: nextOffset,
+        abortedFrom,
+        isUncertain,
+        leaderEpoch: -1,
+      };
       this.#host.fail(new LogTruncatedError([truncation], "copy"));
       return false;
     }

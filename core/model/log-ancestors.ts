@@ -1,8 +1,9 @@
 // How a copy stores its ancestors: in a topic setting such as `PARENT_ID:120,80;GRANDPARENT_ID:100,80`, whose numbers
 // are the offsets at which the histories of the partitions part. In `120/110`, the copy has aborted transactions
-// from offset 110 on.
+// from offset 110 on. A last entry `?` stands for further partitions, whose offsets did not fit.
+import { uuidZero } from "../base/index.ts";
 import { followsSetting, promotedEpochSetting } from "./copied-log.ts";
-import { type LogAncestor, sharedEndOf } from "./log-identity.ts";
+import { idOfCopy, type LogAncestor, sharedEndOf } from "./log-identity.ts";
 
 export const ancestorsSetting = "blumfeld.ancestors";
 
@@ -13,11 +14,16 @@ export const ancestorsCharsMax = 32_700;
 export function parseAncestors(text: string): LogAncestor[] | null {
   const ancestors: LogAncestor[] = [];
   for (const entry of text === "" ? [] : text.split(";")) {
-    const [, id, offsets] = /^([\w-]+)(?::(\d+(?:\/\d+)?(?:,\d+(?:\/\d+)?)*))?$/.exec(entry) ?? [];
+    const [, id, offsets, more] = /^([\w-]+)(?::(\d+(?:\/\d+)?(?:,\d+(?:\/\d+)?)*)(,\?)?)?$/.exec(entry) ?? [];
     if (id === undefined) return null;
     const pairs = offsets?.split(",").map((pair) => pair.split("/").map(Number));
     const stableEnds = pairs?.some((pair) => pair.length > 1) && pairs.map((pair) => pair.at(-1)!);
-    ancestors.push({ id, ends: pairs?.map(([end]) => end!) ?? null, ...(stableEnds && { stableEnds }) });
+    ancestors.push({
+      id,
+      ends: pairs?.map(([end]) => end!) ?? null,
+      ...(stableEnds && { stableEnds }),
+      ...(more && { isPartial: true }),
+    });
   }
   return ancestors;
 }
@@ -28,25 +34,37 @@ const offsetsText = (ends: readonly number[], stableEnds: readonly number[]): st
 /**
  * Returns the setting of a copy that parts from its parent at `ends`. It shares no more than that with the parent's
  * own ancestors. The oldest ones are omitted if the text gets too long, and at last the parent's last partitions.
- * Those then share nothing, so their readers stop instead of missing a divergence.
+ * Their readers then stop instead of missing a divergence. A copy that `isComplete`, as after a planned switch, has all
+ * that anybody has read, and so does without offsets that do not fit.
  */
 export function ancestorsText(
   parentId: string,
   ends: readonly number[],
   older: readonly LogAncestor[],
   stableEnds: readonly number[] = ends,
+  isComplete = false,
 ): string {
   let text = `${parentId}:${offsetsText(ends, stableEnds)}`;
-  if (text.length > ancestorsCharsMax) return text.slice(0, text.lastIndexOf(",", ancestorsCharsMax));
+  if (text.length > ancestorsCharsMax) {
+    if (!isComplete) return `${text.slice(0, text.lastIndexOf(",", ancestorsCharsMax - 2))},?`;
+    text = parentId;
+  }
   // After a fail-back the parent is also an older ancestor, with offsets that are outdated now.
-  for (const ancestor of older.filter(({ id }) => id !== parentId)) {
+  for (const ancestor of older.filter(({ id, isPartial }) => id !== parentId && !isPartial)) {
     const shared = ends.map((end, partition) => Math.min(end, sharedEndOf(ancestor, partition)));
     const stable = stableEnds.map((end, partition) => Math.min(end, ancestor.stableEnds?.[partition] ?? end));
-    const longer = `${text};${ancestor.id}:${offsetsText(shared, stable)}`;
+    const offsets = isComplete && ancestor.ends === null ? "" : `:${offsetsText(shared, stable)}`;
+    const longer = `${text};${ancestor.id}${offsets}`;
     if (longer.length > ancestorsCharsMax) break;
     text = longer;
   }
   return text;
+}
+
+/** Returns the id for a topic that is created with these settings. That of a copy shows its family. */
+export function newTopicId(settings: ReadonlyMap<string, string>, randomId: string): string {
+  const sourceId = /^\w[\w-]{21}/.exec(shownAncestors(settings))?.[0] ?? uuidZero;
+  return sourceId === uuidZero ? randomId : idOfCopy(sourceId, randomId);
 }
 
 /** What a broker tells about a topic with these settings. A standby's topic has not parted from its source yet. */

@@ -5,6 +5,7 @@ import {
   ancestorsCharsMax,
   ancestorsProperty,
   ancestorsText,
+  newTopicId,
   parseAncestors,
   shownAncestors,
 } from "./log-ancestors.ts";
@@ -52,9 +53,14 @@ test("a copy shares no more with older ancestors than with its parent", () => {
 test("a text that is too long loses the oldest ancestors, and then the offsets", () => {
   const ends = Array<number>((ancestorsCharsMax - 2) / 2).fill(0);
   expect(ancestorsText("bb", ends, [{ id: "a", ends }])).toBe(`bb:${ends}`);
-  expect(ancestorsText("bbb", ends, [])).toBe(`bbb:${ends.slice(0, -1)}`);
+  expect(ancestorsText("bbb", ends, [])).toBe(`bbb:${ends.slice(0, -2)},?`);
   const copy = { id: "c", ancestors: parseAncestors(ancestorsText("bbb", ends, []))! };
-  expect(compareLog({ topicId: "bbb", partition: ends.length - 1 }, copy)).toEqual({ kind: "sameUpTo", offset: 0 });
+  const divergenceIn = (partition: number) => divergenceOf({ topicId: "bbb", partition, offset: 7 }, copy);
+  expect(divergenceIn(ends.length - 3)).toEqual({ offset: 7, nextOffset: 0 });
+  expect(divergenceIn(ends.length - 2)).toEqual({ offset: 7, nextOffset: 7, isUncertain: true });
+  expect(ancestorsText("c", [1], copy.ancestors)).toBe("c:1");
+  expect(ancestorsText("bbb", ends, parseAncestors("a;z:1")!, ends, true)).toBe("bbb;a");
+  expect(ancestorsText("c", [1], parseAncestors("a")!)).toBe("c:1;a:1");
 });
 
 test.each(["", "a:", "a:1,", "a:-1", "a b", "a;"])("%j names no ancestors", (text) => {
@@ -97,4 +103,31 @@ test.each([
 ])("with the ancestor %s, a reader at %i is told that the switch has %s", (shown, offset, wanted) => {
   const divergence = divergenceOf({ topicId: "a", partition: 0, offset }, { id: "b", ...ancestorsProperty(shown) });
   expect(divergenceText(divergence!)).toBe(`a forced switch or a restore has ${wanted}`);
+});
+
+const originalId = "0123456789abcdefghijkw";
+const randomId = "RRRRRRRRRRRRRRRRRRRRRQ";
+const copyId = "01234567copyRRRRRRRRRQ";
+
+test.each([
+  ["", `${originalId}:1`, randomId],
+  ["backup:x", "", randomId],
+  ["backup:x", `${originalId}:1`, copyId],
+  [`cluster:east:${originalId}`, "", copyId],
+  [`cluster:east:${uuidZero}`, "", randomId],
+  ["cluster:east:short", "", randomId],
+])("a topic that follows %j with the ancestors %j gets the id %s", (follows, ancestors, id) => {
+  const settings = { "blumfeld.follows": follows, "blumfeld.ancestors": ancestors };
+  expect(newTopicId(new Map(Object.entries(settings)), randomId)).toBe(id);
+});
+
+test("a reader of another copy stops, and does not begin again", () => {
+  const topic = { id: copyId, ...ancestorsProperty(`${originalId}:10`) };
+  const at = (offset: number) => ({ topicId: "01234567copySSSSSSSSSQ", partition: 0, offset });
+  expect([0, 7, 15].map((offset) => continuedOffset(at(offset), topic))).toEqual([0, 7, 10]);
+  expect(divergenceOf(at(0), topic)).toBeNull();
+  expect(divergenceText(divergenceOf(at(7), topic)!)).toContain("another copy");
+  expect(divergenceOf(at(15), { id: originalId })).toEqual({ offset: 15, nextOffset: 15, isUncertain: true });
+  expect(isAnotherLog("0123456XcopySSSSSSSSSQ", topic)).toBe(true);
+  expect(isAnotherLog("01234567XXXXXXXXXXXXXQ", { id: originalId })).toBe(true);
 });

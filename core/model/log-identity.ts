@@ -1,5 +1,6 @@
 // Answers whether a topic is the log from which a stored position stems. A standby's or a restored copy has an id of
-// its own, and names the topics that it was copied from as its *ancestors*.
+// its own, and names the topics that it was copied from as its *ancestors*. Its id begins like theirs, by which it
+// also recognizes its other *relatives*, such as a second restore of the same backup.
 import { uuidZero } from "../base/index.ts";
 
 /** A topic of which another one is a copy with the same offsets. */
@@ -9,6 +10,8 @@ export interface LogAncestor {
   readonly ends: readonly number[] | null;
   /** For each partition, where the first transaction begins that the copy has aborted, or else its end. Absent if there is none. */
   readonly stableEnds?: readonly number[];
+  /** Set if the copy had more partitions than `ends` has room for. */
+  readonly isPartial?: boolean;
 }
 
 export interface LogIdentity {
@@ -29,19 +32,55 @@ export type LogComparison =
 
 const isUnknown = (topicId: string): boolean => topicId === "" || topicId === uuidZero;
 
+const familyCharacters = 8;
+const copyMark = "copy";
+
+/** The part of a topic's id that all its copies have too. */
+export const familyOf = (topicId: string): string => topicId.slice(0, familyCharacters);
+
+/** Returns the id for a new copy of a topic. The rest of it comes from `randomId`. */
+export function idOfCopy(sourceId: string, randomId: string): string {
+  const start = familyOf(sourceId) + copyMark;
+  return start + randomId.slice(start.length);
+}
+
+/** Whether two ids stem from the same topic, and at least one is a copy's. */
+export const areRelatives = (one: string, other: string): boolean =>
+  familyOf(one) === familyOf(other) && [one, other].some((id) => id.startsWith(copyMark, familyCharacters));
+
+interface SharedHistory {
+  readonly end: number;
+  readonly stableEnd?: number | undefined;
+  /** Whether the histories may have parted anywhere before `end`. */
+  readonly isUncertain: boolean;
+}
+
+/** What a topic shares with the log of a position that has another id. Null if the two are unrelated. */
+function sharedHistory({ partition, topicId }: StoredLog, { ancestors = [], id }: LogIdentity): SharedHistory | null {
+  const ancestor = ancestors.find((one) => one.id === topicId);
+  if (ancestor !== undefined) {
+    const isUncertain = ancestor.isPartial === true && ancestor.ends?.[partition] === undefined;
+    return { end: sharedEndOf(ancestor, partition), stableEnd: ancestor.stableEnds?.[partition], isUncertain };
+  }
+  if (!areRelatives(topicId, id)) return null;
+  // Only the relative knows where it has parted. But it cannot have what this copy got after parting from its parent.
+  const [parent] = ancestors;
+  return { end: parent === undefined ? Number.POSITIVE_INFINITY : sharedEndOf(parent, partition), isUncertain: true };
+}
+
 /** Compares the log of a stored position with a topic. Old brokers have no ids, and then only the name is left to go by. */
 export function compareLog({ partition, topicId }: StoredLog, topic: LogIdentity): LogComparison {
   if (topicId === topic.id) return { kind: "same" };
-  const ancestor = topic.ancestors?.find(({ id }) => id === topicId);
-  if (ancestor !== undefined) return { kind: "sameUpTo", offset: sharedEndOf(ancestor, partition) };
+  const shared = sharedHistory({ partition, topicId }, topic);
+  if (shared !== null) return { kind: "sameUpTo", offset: shared.end };
   return { kind: isUnknown(topicId) || isUnknown(topic.id) ? "same" : "another" };
 }
 
 /** A partition that the copy did not have when the histories parted shares nothing. */
-export const sharedEndOf = ({ ends }: LogAncestor, partition: number): number =>
-  ends === null ? Number.POSITIVE_INFINITY : (ends[partition] ?? 0);
+export const sharedEndOf = ({ ends, isPartial }: LogAncestor, partition: number): number =>
+  ends?.[partition] ?? (ends === null || isPartial ? Number.POSITIVE_INFINITY : 0);
 
-/** Whether the topic is neither the one with this id nor a copy of it. */
+/** Whether the topic is neither the one with this id nor a relative of it. */
 export const isAnotherLog = (topicId: string, topic: LogIdentity): boolean =>
   compareLog({ topicId, partition: 0 }, topic).kind === "another";
 
@@ -62,15 +101,18 @@ export interface Divergence {
   readonly nextOffset: number;
   /** Set if the copy has aborted transactions between this offset and `nextOffset`. */
   readonly abortedFrom?: number | undefined;
+  /** Set if it is unknown where the histories part, so that they may also differ before `nextOffset`. */
+  readonly isUncertain?: boolean | undefined;
 }
 
-/** Returns null if the topic has all that was read up to a position in its ancestor, or has no such ancestor. */
+/** Returns null if the topic has all that was read up to a position in a relative, or is another log. */
 export function divergenceOf(position: StoredLog & { readonly offset: number }, topic: LogIdentity): Divergence | null {
-  const { offset, partition, topicId } = position;
-  const ancestor = topic.ancestors?.find(({ id }) => id === topicId);
-  if (ancestor === undefined || topicId === topic.id) return null;
-  const nextOffset = Math.min(offset, sharedEndOf(ancestor, partition));
-  const abortedFrom = ancestor.stableEnds?.[partition] ?? nextOffset;
+  const { offset, topicId } = position;
+  const shared = sharedHistory(position, topic);
+  if (shared === null || topicId === topic.id) return null;
+  const nextOffset = Math.min(offset, shared.end);
+  if (shared.isUncertain && offset > 0) return { offset, nextOffset, isUncertain: true };
+  const abortedFrom = shared.stableEnd ?? nextOffset;
   if (abortedFrom < nextOffset) return { offset, nextOffset, abortedFrom };
   return nextOffset < offset ? { offset, nextOffset } : null;
 }
@@ -85,7 +127,8 @@ export const topicIdOfCommit = (metadata: string | null | undefined): string =>
   metadata?.startsWith(commitPrefix) ? metadata.slice(commitPrefix.length) : "";
 
 /** What has become of a partition, as a clause for messages. */
-export function divergenceText({ abortedFrom, nextOffset, offset }: Divergence): string {
+export function divergenceText({ abortedFrom, isUncertain, nextOffset, offset }: Divergence): string {
+  if (isUncertain) return "a switch or a restore has replaced it with another copy, whose last records may differ";
   const aborted = `aborted transactions between offset ${abortedFrom} and offset ${nextOffset}`;
   const kept = `kept it only up to offset ${nextOffset}`;
   const ifAborted = nextOffset < offset ? `${aborted}, and has ${kept}` : aborted;

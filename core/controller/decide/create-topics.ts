@@ -4,6 +4,7 @@ import { randomUuid } from "../../base/index.ts";
 import {
   clusterMetadataTopic,
   consumerOffsetsTopic,
+  newTopicId,
   shareGroupStateTopic,
   topicNameProblem,
   transactionStateTopic,
@@ -132,7 +133,7 @@ function createTopic(
   const quotaRefusal = rights.takePartitions?.(placement.length) ?? null;
   if (quotaRefusal !== null) return quotaRefusal;
 
-  const topicId = randomUuid(random);
+  const topicId = newTopicId(configs, randomUuid(random));
   const { metadataVersion } = image.features;
   const records: MetadataRecordInit[] = [
     { type: "TopicRecord", version: 0, value: { name: topic.name, topicId } },

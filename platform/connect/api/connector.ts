@@ -237,6 +237,8 @@ export interface SinkWorker {
       readonly offset: number;
       readonly nextOffset: number;
       readonly abortedFrom?: number | undefined;
+      /** Set if it is unknown where the histories of the two topics part. */
+      readonly isUncertain?: boolean | undefined;
     },
   ): void;
   /** The offsets of the connector's consumer group, in the order of the partitions; null where it has none. */

@@ -66,3 +66,13 @@ test("a table that gets none of the copy's records does not report its divergenc
   await runOn(lab, "b", "a:1", [], routed);
   expect(lab.divergences).toEqual([]);
 });
+
+test("a table that another copy has filled says so once, and takes no record twice", async () => {
+  const lab = new SinkLab();
+  await runOn(lab, "originalcopyB", "original:2", [1, 2, 3]);
+  lab.records.length = 2;
+  await runOn(lab, "originalcopyC", "original:2", [4]);
+  await runOn(lab, "originalcopyD", "originalcopyC:3;original:2", [5]);
+  expect(await lab.ids()).toEqual([1, 2, 3, 4, 5]);
+  expect(lab.divergences).toMatchObject([{ offset: 3, nextOffset: 2, isUncertain: true }]);
+});

@@ -1,6 +1,13 @@
 // The partitions that a task of the sink reads, and how their offsets move.
 
-import { type Divergence, divergenceOf, isAnotherLog, type LogIdentity, type StoredLog } from "@blumfeld/core/model";
+import {
+  areRelatives,
+  type Divergence,
+  divergenceOf,
+  isAnotherLog,
+  type LogIdentity,
+  type StoredLog,
+} from "@blumfeld/core/model";
 import type { Offsets } from "@blumfeld/iceberg";
 
 /** A partition that the task reads. */
@@ -79,7 +86,12 @@ export interface TablePosition {
 /** A table's positions in an input and in its ancestors. The furthest comes first: after a fail-back, that is not its own. */
 export function positionsIn(offsets: Offsets, { ancestors = [], name }: NamedInput): TablePosition[] {
   const { partition, topic, topicId: id } = parseInputName(name);
-  const positions = [{ id }, ...ancestors].flatMap(({ id: topicId }) => {
+  const ids = new Set([id, ...ancestors.map((ancestor) => ancestor.id)]);
+  // A table keeps the offsets of all topics that it has ever read. Of other relatives, only the last one counts.
+  const last = [...offsets.keys()].findLast((one) => one.endsWith(`/${partition}`) && one.startsWith(`${topic}/`));
+  const lastId = parseInputName(last ?? name).topicId;
+  if (areRelatives(lastId, id)) ids.add(lastId);
+  const positions = [...ids].flatMap((topicId) => {
     const offset = offsets.get(inputName(topic, topicId, partition));
     if (offset === undefined) return [];
     const divergence = divergenceOf({ topicId, partition, offset }, { id, ancestors });

@@ -62,6 +62,12 @@ function recreatedNotice(gap: PositionGap, reader: GapReader): NoticeInit {
 function divergedNotice(gap: PositionGap, reader: GapReader): NoticeInit {
   const { nextOffset, offset, partition, topic } = gap;
   const { continuation = "Reading has stopped, and continues there when you dismiss this notice." } = reader;
+  if (gap.isUncertain) {
+    const text =
+      `The results may differ from their input: ${placeText(gap)} ${readText(gap, reader)}, ` +
+      `but ${divergenceText(gap)}. The next offset is ${nextOffset}. ${continuation}`;
+    return { subject: divergedSubject(gap), kind: "doubtful", text };
+  }
   const text =
     `The results have records that their input has lost: ${placeText(gap)} ${readText(gap, reader)}, ` +
     `but ${divergenceText(gap)}. ${continuation} ` +

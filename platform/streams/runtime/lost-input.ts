@@ -39,7 +39,7 @@ export class LostInput {
   async skip(error: unknown, signal: AbortSignal): Promise<void> {
     const { applicationId, consumer, onGap } = this.#options;
     if (error instanceof LogTruncatedError) {
-      for (const { abortedFrom, divergentOffset, position, ...input } of error.truncations) {
+      for (const { abortedFrom, divergentOffset, isUncertain, position, ...input } of error.truncations) {
         const gap = {
           topic: input.topic,
           partition: input.partition,
@@ -47,7 +47,7 @@ export class LostInput {
           nextOffset: divergentOffset ?? 0,
         };
         if (error.lostIn === "copy")
-          await acceptDivergence({ applicationId, lostInputHandler: onGap }, { ...gap, abortedFrom });
+          await acceptDivergence({ applicationId, lostInputHandler: onGap }, { ...gap, abortedFrom, isUncertain });
         else {
           this.#report(input, `the log of ${placeOf(input)} has lost records before offset ${position} in an election`);
           await onGap?.({ ...gap, reason: "beyondEnd" });

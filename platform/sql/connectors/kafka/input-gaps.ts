@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import type { Consumer, CopiedPartition, PositionGap, TopicPartitionInput } from "@blumfeld/client";
 import { OneAtATimeUntilFailure, unlessAborted, uuidZero } from "@blumfeld/core/base";
-import { divergenceOf, isAnotherLog, type LogIdentity } from "@blumfeld/core/model";
+import { divergenceOf, familyOf, idOfCopy, isAnotherLog, type LogIdentity } from "@blumfeld/core/model";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { splitName } from "./split-places.ts";
 
@@ -53,7 +53,7 @@ export class InputGaps {
 
   /** For the consumer's option `onCopy`. */
   onCopy(copied: CopiedPartition): void {
-    const note = async () => this.#options.output.notes?.set(`topic/${splitName(copied)}`, hashOf(copied.topicId));
+    const note = async () => this.#noteTopic(splitName(copied), copied.topicId);
     this.inOrder(note).catch((error: unknown) => this.#failed.abort(error));
   }
 
@@ -62,18 +62,17 @@ export class InputGaps {
    * topic, or at the beginning of a topic that is a new one.
    */
   async resumeAt(consumer: Consumer, place: TopicPartitionInput, offset: number): Promise<number> {
-    const { notes } = this.#options.output;
     const split = splitName(place);
     const topic = consumer.topicInfo(place.topic);
     if (topic === null || topic.id === uuidZero) return offset;
-    const stored = { topicId: idWithHash(notes?.get(`topic/${split}`) ?? null, topic), partition: place.partition };
+    const stored = { topicId: this.#notedTopic(split, topic), partition: place.partition };
     const divergence = divergenceOf({ ...stored, offset }, topic);
     if (divergence !== null) {
       await this.#pass(consumer, { ...place, reason: "diverged", ...divergence });
       return divergence.nextOffset;
     }
     if (!isAnotherLog(stored.topicId, topic)) {
-      notes?.set(`topic/${split}`, hashOf(topic.id));
+      this.#noteTopic(split, topic.id);
       return offset;
     }
     const [first] = await consumer.beginningOffsets([place]);
@@ -92,6 +91,22 @@ export class InputGaps {
     }
   }
 
+  #noteTopic(split: string, topicId: string): void {
+    const { notes } = this.#options.output;
+    notes?.set(`topic/${split}`, hashOf(topicId));
+    notes?.set(`family/${split}`, hashOf(familyOf(topicId)));
+  }
+
+  /** The id that a checkpoint's hash stands for. If the topic knows no such id, a relative's or a foreign one is made up. */
+  #notedTopic(split: string, topic: LogIdentity): string {
+    const { notes } = this.#options.output;
+    const hash = notes?.get(`topic/${split}`) ?? null;
+    if (hash === null) return "";
+    const known = [topic, ...(topic.ancestors ?? [])].find(({ id }) => hashOf(id) === hash);
+    if (known !== undefined) return known.id;
+    return notes?.get(`family/${split}`) === hashOf(familyOf(topic.id)) ? idOfCopy(topic.id, uuidZero) : String(hash);
+  }
+
   async #pass(consumer: Consumer, gap: PositionGap): Promise<void> {
     const { endOf, host, output, signal } = this.#options;
     const split = splitName(gap);
@@ -104,16 +119,10 @@ export class InputGaps {
     const hasNewId = gap.reason === "recreated" || gap.reason === "diverged";
     await output.deliver(split, nextOffset, () => {
       output.notes?.set(`passed/${split}`, nextOffset);
-      if (hasNewId && topicId !== uuidZero) output.notes?.set(`topic/${split}`, hashOf(topicId));
+      if (hasNewId && topicId !== uuidZero) this.#noteTopic(split, topicId);
     });
   }
 }
 
 /** 48 bits of a hash, because a checkpoint has only numbers for a partition. */
 const hashOf = (topicId: string): number => createHash("sha256").update(topicId).digest().readUIntBE(0, 6);
-
-/** The id that a checkpoint's hash stands for. If the topic knows no such id, the hash itself serves as a foreign one. */
-function idWithHash(hash: number | null, topic: LogIdentity): string {
-  if (hash === null) return "";
-  return [topic, ...(topic.ancestors ?? [])].find(({ id }) => hashOf(id) === hash)?.id ?? String(hash);
-}
