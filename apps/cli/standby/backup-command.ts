@@ -5,7 +5,12 @@ import {
   Backup,
   type BackupOptions,
   type BackupTopic,
+  checkpointTimes,
   contentsAt,
+  lostEnd,
+  planRemoval,
+  readMark,
+  removeGeneration,
   requireGenerations,
   verifyBackup,
 } from "@blumfeld/standby/backup";
@@ -13,6 +18,7 @@ import { timeText } from "@blumfeld/standby/base";
 import type { BackupStore } from "@blumfeld/standby/stores";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
+import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
@@ -47,8 +53,10 @@ Examples:
   blum backup start /mnt/backups/shop                   until Ctrl+C; a restart continues
   blum backup start s3://backups/shop --retention 30d
   blum backup start /mnt/backups/shop --once            copies what is there now, and ends
+  blum backup start /mnt/backups/shop --passphrase-file pass.txt   encrypted, with logins and keys
   blum backup list /mnt/backups/shop                    its topics, and the times that it reaches
   blum backup verify /mnt/backups/shop                  reads all of it
+  blum backup remove /mnt/backups/shop 1 --yes          deletes generation 1
 
 Any Kafka cluster can be backed up. \`blum restore\` brings it back.`;
 
@@ -61,8 +69,10 @@ interface StartFlags extends ConnectionFlags, SelectionFlags, StoreFlags, Runnin
 
 interface ReadFlags extends StoreFlags {
   readonly json?: boolean;
+  readonly allTimes?: boolean;
 }
 
+const shownTimesMax = 20;
 const closeMsMax = 60_000;
 const heapGrowthPercent = 40;
 
@@ -82,11 +92,18 @@ export function createBackupCommand(io: CliIo): Command {
     (flags: ConnectionFlags) => status(io, flags),
   );
   add("list", "the topics of a backup, and the times that it reaches")
+    .option("--all-times", `show the times of all checkpoints, and not only the last ${shownTimesMax}`)
     .option("--json", "print the result as JSON")
     .action((place: string, flags: ReadFlags) => withStoreAt(io, place, flags, (store) => list(io, store, flags)));
   add("verify", "read the whole backup, and check it against its checksums")
     .option("--json", "print the result as JSON")
     .action((place: string, flags: ReadFlags) => withStoreAt(io, place, flags, (store) => verify(io, store, flags)));
+  withYes(add("remove", "delete a generation, to free its space"))
+    .argument("<generation>", "its number in `blum backup list`")
+    .option("--json", "print the result as JSON")
+    .action((place: string, generation: string, flags: ReadFlags & PlanFlags) =>
+      withStoreAt(io, place, flags, (store) => remove(io, store, generation, flags)),
+    );
   addStateCommands(backup, io, "backup");
   return backup;
 }
@@ -208,14 +225,21 @@ function status(io: CliIo, flags: ConnectionFlags): Promise<void> {
   });
 }
 
+const timeOrNull = (ms: number | null | undefined) => (ms === null || ms === undefined ? null : timeText(ms));
+
 async function list(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<void> {
-  const timeOrNull = (ms: number | null | undefined) => (ms === null || ms === undefined ? null : timeText(ms));
+  const onDamage = ({ message }: Error): void => {
+    io.error(`${plainText(message)}, so this list may be incomplete\n`);
+    process.exitCode = exitCode.failed;
+  };
+  const timesMax = flags.allTimes === true ? Number.POSITIVE_INFINITY : shownTimesMax;
+  const mark = await readMark(store);
+  let latest = { generation: 0, lastSequence: 0 };
   const generations = [];
-  for (const { generation, lastSequence } of await requireGenerations(store)) {
-    const contents = await contentsAt(store, generation, lastSequence, ({ message }) => {
-      io.error(`${plainText(message)}, so this list may be incomplete\n`);
-      process.exitCode = exitCode.failed;
-    });
+  for (const one of await requireGenerations(store)) {
+    const { generation, lastSequence } = one;
+    const contents = await contentsAt(store, generation, lastSequence, onDamage);
+    if (contents.header?.firstCheckpointMs !== null) latest = one;
     const topicOf = ({ goneMs, name, partitionCount, sinceMs }: BackupTopic) => ({
       name,
       partitionCount,
@@ -227,13 +251,16 @@ async function list(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<vo
       clusterId: contents.header?.clusterId ?? null,
       from: timeOrNull(contents.header?.firstCheckpointMs),
       until: timeOrNull(contents.header?.lastCheckpointMs),
+      exactTimes: (await checkpointTimes(store, one, timesMax)).map(timeText),
       topics: [...contents.topics.values()].map(topicOf),
       groupCount: contents.groups.size,
       aclCount: contents.acls.length,
       notices: [...contents.notices.values()],
     });
   }
-  const texts = generations.map(({ aclCount, from, generation, groupCount, notices, topics, until }) => {
+  const loss = lostEnd(store, mark, latest);
+  if (loss !== null) onDamage(loss);
+  const texts = generations.map(({ aclCount, exactTimes, from, generation, groupCount, notices, topics, until }) => {
     const table = textTable<(typeof topics)[number]>(
       [
         { title: "TOPIC", cell: ({ name }) => name },
@@ -244,16 +271,45 @@ async function list(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<vo
       topics,
     );
     const reach = from === null ? "has not finished its first copy" : `reaches from ${from} to ${until}`;
-    return `Generation ${generation} ${reach}. It has ${counted(groupCount, "group")} and ${counted(aclCount, "ACL")}.\n${table}${notices.map((one) => problemText(one)).join("")}`;
+    return `Generation ${generation} ${reach}. It has ${counted(groupCount, "group")} and ${counted(aclCount, "ACL")}.\n${table}${exactTimesText(exactTimes, from)}${notices.map((one) => problemText(one)).join("")}`;
   });
-  report(io, flags, { place: store.place, generations }, () => texts.join("\n"));
+  report(io, flags, { place: store.place, isEncrypted: store.isEncrypted === true, generations }, () =>
+    texts.join("\n"),
+  );
+}
+
+function exactTimesText(times: readonly string[], from: string | null): string {
+  if (times.length === 0) return "";
+  const earlier = times[0] === from ? [] : ["(--all-times shows the earlier ones)"];
+  const lines = [...earlier, ...times].map((line) => `  ${line}\n`);
+  return `These times are exact. Between them, the records' timestamps decide:\n${lines.join("")}`;
+}
+
+async function remove(io: CliIo, store: BackupStore, number: string, flags: ReadFlags & PlanFlags): Promise<void> {
+  if (!/^\d{1,6}$/.test(number))
+    throw new CliFailure(
+      `"${number}" is not the number of a generation`,
+      "`blum backup list` shows them",
+      exitCode.usage,
+    );
+  const generation = Number(number);
+  const { isUnfinished, newest } = await planRemoval(store, generation);
+  const executed = isConfirmed(flags);
+  if (executed && isUnfinished) await store.prepareWriting();
+  if (executed) await removeGeneration(store, generation);
+  const from = timeOrNull(newest?.firstCheckpointMs);
+  const until = timeOrNull(newest?.lastCheckpointMs);
+  const what = `generation ${generation}, ${from === null ? "which cannot be restored" : `with the times from ${from} to ${until}`}`;
+  report(io, flags, { place: store.place, generation, from, until, executed }, () =>
+    executed ? `Removed ${what}.\n` : `This would remove ${what}. Nothing was changed. Add --yes to remove it.\n`,
+  );
 }
 
 async function verify(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<void> {
   const generations = await withProgress(io, "reading", (show) => verifyBackup(store, show));
   const isIntact = generations.every(({ damageCount }) => damageCount === 0);
   const texts = generations.map(
-    ({ bytes, damageCount, damages, fileCount, generation, intactUntilMs, notices, recordCount }) => {
+    ({ bytes, damageCount, damages, fileCount, generation, intactUntilMs, notices, recordCount, remarks }) => {
       const head = `Generation ${generation}: ${counted(fileCount, "file")}, ${counted(recordCount, "record")}, ${bytesText(bytes)}`;
       const reach =
         intactUntilMs === null
@@ -261,7 +317,7 @@ async function verify(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<
           : `It can be restored whole up to ${timeText(intactUntilMs)}.`;
       const lines = [
         `${head}, ${damageCount === 0 ? "intact" : `damaged in ${counted(damageCount, "place")}`}. ${reach}`,
-        ...damages.map((text) => `  ${plainText(text)}`),
+        ...[...damages, ...remarks].map((text) => `  ${plainText(text)}`),
       ];
       return `${lines.join("\n")}\n${notices.map((one) => problemText(one)).join("")}`;
     },

@@ -2,14 +2,16 @@
 import { resolve, sep } from "node:path";
 import type { ClientOptions } from "@blumfeld/client";
 import { FileDisk } from "@blumfeld/host/disk";
-import type { Selection } from "@blumfeld/standby/base";
-import { type BackupStore, BucketStore, FolderStore } from "@blumfeld/standby/stores";
+import { systemRandom } from "@blumfeld/host/process";
+import { isSelected, type Selection } from "@blumfeld/standby/base";
+import { type BackupStore, BucketStore, EncryptedStore, FolderStore } from "@blumfeld/standby/stores";
 import { type ConnectionFlags, clientOptionsOf, commandConfig } from "@blumfeld/terminal/connection/connection";
 import { collect } from "@blumfeld/terminal/connection/flags";
 import { durationMsOf } from "@blumfeld/terminal/connection/place-options";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode } from "@blumfeld/terminal/io";
 import type { Command } from "commander";
+import { passphraseOf } from "./passphrase.ts";
 
 export interface SourceFlags extends ConnectionFlags {
   readonly from?: string;
@@ -72,12 +74,20 @@ function patternsIn(flag: string, texts: readonly string[] = []): string[] {
   );
 }
 
-export const selectionOf = ({ exclude, topics }: SelectionFlags): Selection => ({
-  topics: patternsIn("--topics", topics),
-  excluded: patternsIn("--exclude", exclude),
-});
+export function selectionOf(flags: SelectionFlags): Selection {
+  const topics = patternsIn("--topics", flags.topics);
+  const internal = topics.find((pattern) => !isSelected({ topics, excluded: [] }, pattern));
+  if (internal !== undefined)
+    throw new CliFailure(
+      `--topics has ${internal}, but _standby, _balancer and topics that begin with __ belong to their cluster, and are never copied`,
+      "remove it from --topics; keep your own records in a topic with another name",
+      exitCode.usage,
+    );
+  return { topics, excluded: patternsIn("--exclude", flags.exclude) };
+}
 
 export interface StoreFlags {
+  readonly passphraseFile?: string;
   readonly s3Endpoint?: string;
   readonly s3Region?: string;
   readonly s3DefaultCredentials?: boolean;
@@ -85,12 +95,19 @@ export interface StoreFlags {
 
 export function withStore(command: Command): Command {
   return command
+    .option("--passphrase-file <file>", "a file with the passphrase that encrypts the backup ($BLUM_BACKUP_PASSPHRASE)")
     .option("--s3-endpoint <url>", "the server of an s3:// place, if it is not Amazon's ($AWS_ENDPOINT_URL)")
     .option("--s3-region <region>", "the bucket's region ($AWS_REGION; default us-east-1)")
     .option("--s3-default-credentials", "use the AWS profile or the machine's role instead of $AWS_ACCESS_KEY_ID");
 }
 
-export function storeAt({ environment }: CliIo, place: string, flags: StoreFlags): BackupStore {
+export function storeAt(io: CliIo, place: string, flags: StoreFlags): BackupStore {
+  const passphrase = passphraseOf(io.environment, flags.passphraseFile);
+  const store = plainStoreAt(io, place, flags);
+  return passphrase === null ? store : new EncryptedStore(store, passphrase, systemRandom);
+}
+
+function plainStoreAt({ environment }: CliIo, place: string, flags: StoreFlags): BackupStore {
   if (!/^\w\w+:\/\//.test(place) && place !== "")
     return new FolderStore(new FileDisk(), resolve(place).replaceAll(sep, "/"));
   const [, bucket, path = ""] = /^s3:\/\/([\w.-]+)(?:\/(.*?))?\/*$/.exec(place) ?? [];

@@ -1,13 +1,14 @@
-// The format of a backup's files. docs/design/standby.md describes their bytes.
+// The format of a backup's files. docs/design/backup-files.md describes their bytes.
 //
 // A backup has *generations*: folders of numbered files, each beginning with a full copy of the cluster. A file has a
 // header, followed by *chunks*, each with record batches of one partition.
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { Acl } from "@blumfeld/client";
-import { mebibyte, type Uuid } from "@blumfeld/core/base";
+import { mebibyte, sum, type Uuid } from "@blumfeld/core/base";
 import { crc32c, type LogAncestor } from "@blumfeld/core/model";
 import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Problem } from "../base/index.ts";
-import type { BackupStore } from "../stores/store.ts";
+import { isEncryptedFile } from "../stores/encrypted-store.ts";
+import { type BackupStore, DamagedFile, plainMagic } from "../stores/store.ts";
 
 /**
  * One lifetime of a topic: from its first copy until the source deletes it or loses records of it. A topic that is then
@@ -47,6 +48,9 @@ export type Chunk = readonly [
   hasTransactions: boolean,
 ];
 
+/** A transaction without a marker in this partition. No file before `sequence` has a batch of it. */
+export type OpenTransaction = readonly [topic: number, partition: number, producerId: number, sequence: number];
+
 export interface FileHeader {
   readonly clusterId: string;
   /** The source's bootstrap and advertised addresses. Release 0.4 has written neither these nor the interval. */
@@ -83,6 +87,10 @@ export interface FileHeader {
   readonly leaderEpochMax: number;
   /** The producers that wrote no marker while this checkpoint read the partitions' ends. */
   readonly steadyProducers: readonly number[];
+  /** This and the next field are missing once release 0.4 has written to the generation. */
+  readonly openTransactions?: readonly OpenTransaction[] | undefined;
+  /** The size of all earlier files of the generation, without encryption. */
+  readonly bytesBefore?: number | undefined;
   readonly chunks: readonly Chunk[];
 }
 
@@ -96,9 +104,11 @@ export interface FilePlace {
  */
 export const fullHeaderInterval = 256;
 
-const magic = Buffer.from("BLUMBAK1");
+/** An idle cluster gets a checkpoint this often, which shows that the backup has run. */
+export const idleMsMax = 60_000;
+
 /** A file begins with the magic bytes and the length of its header. */
-const prefixBytes = magic.length + 4;
+const prefixBytes = plainMagic.length + 4;
 /** How much is read at first to get a header. Only a longer header needs a second read. */
 const firstReadBytes = 16 * 1024;
 const headerBytesMax = 256 * mebibyte;
@@ -108,17 +118,6 @@ export const folderOf = (generation: number): string => String(generation).padSt
 export const fileName = ({ generation, sequence }: FilePlace): string =>
   `${folderOf(generation)}/${String(sequence).padStart(10, "0")}.backup`;
 
-export class DamagedFile extends CopyFailure {
-  override readonly name = "DamagedFile";
-
-  constructor(store: BackupStore, at: FilePlace, problem: string) {
-    super(
-      `the file ${store.place}/${fileName(at)} ${problem}`,
-      "`blum backup verify` shows what can still be restored",
-    );
-  }
-}
-
 export const checksumOf = (pieces: readonly Buffer[]): number => pieces.reduce((sum, piece) => crc32c(piece, sum), 0);
 
 /** Returns the beginning of a file: the magic bytes, the header's length, and the header as JSON in gzip. */
@@ -126,19 +125,24 @@ export function encodeHeader(header: FileHeader): Buffer {
   const packed = gzipSync(JSON.stringify(header), { level: 1 });
   const length = Buffer.alloc(4);
   length.writeUInt32BE(packed.length);
-  return Buffer.concat([magic, length, packed]);
+  return Buffer.concat([plainMagic, length, packed]);
 }
 
 /**
  * Returns the position at which a file's header ends. Throws a DamagedFile if the file is missing or of another format.
  */
 function headerEnd(store: BackupStore, at: FilePlace, bytes: Buffer | null): number {
-  if (bytes === null) throw new DamagedFile(store, at, "is missing");
-  const format = bytes.toString("latin1", 0, magic.length);
-  if (/^BLUMBAK[2-9]$/.test(format)) throw new DamagedFile(store, at, "has the format of a later release");
-  if (bytes.length < prefixBytes || !bytes.subarray(0, magic.length).equals(magic))
-    throw new DamagedFile(store, at, "is not a file of a backup");
-  return prefixBytes + bytes.readUInt32BE(magic.length);
+  if (bytes === null) throw new DamagedFile(store, fileName(at), "is missing");
+  if (isEncryptedFile(bytes))
+    throw new CopyFailure(
+      `the backup in ${store.place} is encrypted, and no passphrase was given`,
+      "add --passphrase-file FILE, or set BLUM_BACKUP_PASSPHRASE",
+    );
+  const format = bytes.toString("latin1", 0, plainMagic.length);
+  if (/^BLUMBAK[3-9]$/.test(format)) throw new DamagedFile(store, fileName(at), "has the format of a later release");
+  if (bytes.length < prefixBytes || !bytes.subarray(0, plainMagic.length).equals(plainMagic))
+    throw new DamagedFile(store, fileName(at), "is not a file of a backup");
+  return prefixBytes + bytes.readUInt32BE(plainMagic.length);
 }
 
 /** Parses the header at the beginning of `bytes`. Throws a DamagedFile if it is damaged, or belongs to another file. */
@@ -150,10 +154,10 @@ function decodeHeader(store: BackupStore, at: FilePlace, bytes: Buffer | null): 
       gunzipSync(bytes?.subarray(prefixBytes, end) ?? "", { maxOutputLength: headerBytesMax }).toString(),
     );
   } catch (error) {
-    throw new DamagedFile(store, at, `has a damaged header: ${(error as Error).message}`);
+    throw new DamagedFile(store, fileName(at), `has a damaged header: ${(error as Error).message}`);
   }
   if (header?.generation !== at.generation || header.sequence !== at.sequence)
-    throw new DamagedFile(store, at, "has the content of another file");
+    throw new DamagedFile(store, fileName(at), "has the content of another file");
   return header;
 }
 
@@ -162,6 +166,12 @@ export async function readHeader(store: BackupStore, at: FilePlace): Promise<Fil
   const bytes = await store.read(fileName(at), firstReadBytes);
   const end = Math.min(headerEnd(store, at, bytes), headerBytesMax);
   return decodeHeader(store, at, end <= firstReadBytes ? bytes : await store.read(fileName(at), end));
+}
+
+/** The size with which a file was written. */
+export async function writtenBytes(store: BackupStore, header: FileHeader): Promise<number> {
+  const prefix = await store.read(fileName(header), prefixBytes);
+  return headerEnd(store, header, prefix) + sum(header.chunks, ([, , , bytes]) => bytes);
 }
 
 export interface ReadChunk {

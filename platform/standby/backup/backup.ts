@@ -25,19 +25,22 @@ import {
 } from "../base/index.ts";
 import { behindCountOf, failureProblems, producerIdMinOf, transientMsMax } from "../copy/index.ts";
 import { type BackupStatus, StateWriter } from "../state/index.ts";
-import { type BackupStore, StoreFailure } from "../stores/store.ts";
-import { DamagedFile } from "./backup-file.ts";
+import { type BackupStore, DamagedFile, StoreFailure } from "../stores/store.ts";
+import { writtenBytes } from "./backup-file.ts";
 import {
   Contents,
   contentsAt,
   failAtDamage,
+  type Generation,
+  generationFolders,
+  hasFile,
   listGenerations,
   newestHeader,
   orDamage,
-  removeExpired,
-  removeGeneration,
 } from "./contents.ts";
 import { GenerationWriter, type WriterParts } from "./generation-writer.ts";
+import { lostEnd, MarkWriter, readMark } from "./newest-mark.ts";
+import { removeExpired, removeGeneration } from "./removal.ts";
 import { surveyOf } from "./survey.ts";
 
 export interface BackupOptions {
@@ -62,6 +65,7 @@ export class Backup {
   readonly #options: BackupOptions;
   readonly #source: Cluster;
   readonly #parts: WriterParts;
+  readonly #mark: MarkWriter;
   readonly #stopping = new AbortController();
   /** The current generation, and its successor while that is catching up. */
   #writers: GenerationWriter[] = [];
@@ -95,7 +99,9 @@ export class Backup {
       writer: random.bytes(8).toString("hex"),
       intervalMs: () => (this.#isOnce ? null : options.intervalMs),
       onStoreFailure,
+      makeRoom: () => this.#makeRoom(),
     };
+    this.#mark = new MarkWriter(options.store, options.logger);
   }
 
   /** Rejects if the source or the store cannot be reached, or if the place belongs to another cluster. */
@@ -233,28 +239,29 @@ export class Backup {
     const { beginsGeneration = false, logger, store } = this.#options;
     const source = this.#source;
     await source.refresh();
-    await store.prepareWriting();
-    const generations = await listGenerations(store);
-    for (const one of generations) {
-      const header = await newestHeader(store, one);
-      if (header !== null && header.clusterId !== source.id)
-        throw new CopyFailure(
-          `${store.place} has the backup of the cluster ${header.clusterId}, but ${source.address} is the cluster ${source.id}`,
-          "give each cluster a place of its own",
-        );
-      this.#firstCheckpoints.set(one.generation, header?.firstCheckpointMs ?? null);
-    }
-    await removeExpired(store);
+    await store.prepareWriting().catch(async (error: unknown) => {
+      if (!(error instanceof StoreFailure)) throw error;
+      // The place may be too full even for the lock.
+      await this.#readGenerations();
+      await store.prepareWriting();
+    });
+    const generations = await this.#readGenerations();
     // The current generation is the newest that can be restored. A later one is its successor, and is still catching
     // up.
     const current = generations.findLast(({ generation }) => this.#firstCheckpoints.get(generation) !== null);
     const successor = generations.at(-1) === current ? undefined : generations.at(-1);
+    const mark = await readMark(store);
+    const loss = lostEnd(store, mark, current ?? { generation: 0, lastSequence: 0 });
+    if (loss !== null) logger.warn({}, `${loss.message}. The backup copies again what the source still has`);
     let isDamaged = false;
     for (const { generation, lastSequence } of [current, successor].filter((one) => one !== undefined)) {
       const contents = await orDamage(contentsAt(store, generation, lastSequence, failAtDamage));
       if (contents instanceof DamagedFile)
         logger.warn({ generation }, `${contents.message}, so the backup begins with a new full copy`);
-      else this.#writers.push(new GenerationWriter(this.#parts, generation, contents));
+      else {
+        const lastFileBytes = contents.header === null ? 0 : await writtenBytes(store, contents.header);
+        this.#writers.push(new GenerationWriter(this.#parts, generation, contents, lastFileBytes));
+      }
       isDamaged ||= contents instanceof DamagedFile;
     }
     // A generation that is still catching up is a fresh full copy already.
@@ -265,6 +272,27 @@ export class Backup {
     this.#inherited = new Set(this.#recordedNotices.map(({ text }) => text));
     for (const text of this.#inherited) this.#reported.add(text);
     if (await isBlumfeld(source)) this.#state = new StateWriter(source);
+  }
+
+  /** Makes sure that the place is this cluster's, deletes what has expired, and returns the other generations. */
+  async #readGenerations(): Promise<Generation[]> {
+    const { store } = this.#options;
+    const source = this.#source;
+    const generations = await listGenerations(store);
+    // A folder without numbered files may have others, perhaps with another passphrase. So its number is not used again.
+    for (const folder of await generationFolders(store)) this.#firstCheckpoints.set(Number(folder), null);
+    for (const one of generations) {
+      const header = await newestHeader(store, one);
+      if (header !== null && header.clusterId !== source.id)
+        throw new CopyFailure(
+          `${store.place} has the backup of the cluster ${header.clusterId}, but ${source.address} is the cluster ${source.id}`,
+          "give each cluster a place of its own",
+        );
+      this.#firstCheckpoints.set(one.generation, header?.firstCheckpointMs ?? null);
+    }
+    if (generations.length < this.#firstCheckpoints.size) await removeExpired(store);
+    await this.#makeRoom();
+    return generations.filter(({ generation }) => this.#firstCheckpoints.has(generation));
   }
 
   /** Starts a new full copy under the next number. It has no first checkpoint yet, and so cannot be restored. */
@@ -299,7 +327,10 @@ export class Backup {
       // If somebody has removed files of the current generation, another one takes over, and has yet to catch up.
       const isReplaced = await this.#replaceIfFilesLost();
       if (isReplaced) return false;
-      await this.#applyRetention();
+      this.#changeGenerations();
+      await this.#makeRoom();
+      const header = this.#writers[0]?.contents.header;
+      if (header?.isCheckpoint && header.firstCheckpointMs !== null) await this.#mark.moveTo(header);
     } catch (error) {
       if (!(error instanceof StoreFailure)) throw error;
       this.#noteFailure(error);
@@ -317,6 +348,14 @@ export class Backup {
     if (current === undefined || nowMs - this.#filesCheckedMs < housekeepingMs(this.#source.timers, filesCheckMs))
       return false;
     this.#filesCheckedMs = nowMs;
+    // `blum backup remove` may have deleted an older generation, to which the status must no longer reach back.
+    for (const [generation, ms] of this.#firstCheckpoints)
+      if (
+        ms !== null &&
+        generation < current.generation &&
+        !(await hasFile(this.#options.store, { generation, sequence: 0 }))
+      )
+        this.#firstCheckpoints.set(generation, null);
     if (!(await current.hasLostFiles())) return false;
     this.#retiredBytes += current.copier.copiedBytes;
     // Without a first checkpoint, the generation no longer counts as restorable.
@@ -332,14 +371,14 @@ export class Backup {
     return true;
   }
 
-  /**
-   * Applies the retention. It retires the current generation if its successor has caught up, begins a successor if it
-   * is too old, and deletes the generations that no restore within the retention needs.
-   */
-  async #applyRetention(): Promise<void> {
-    const { retentionMs, store } = this.#options;
-    // The horizon is the earliest time that a restore must be able to reach.
-    const horizonMs = this.#source.clock.wallMs() - retentionMs;
+  /** The earliest time that a restore must be able to reach. */
+  get #horizonMs(): number {
+    return this.#source.clock.wallMs() - this.#options.retentionMs;
+  }
+
+  /** Retires the current generation if its successor has caught up, and begins a successor if it is too old. */
+  #changeGenerations(): void {
+    const horizonMs = this.#horizonMs;
     for (const { firstCheckpointMs, generation } of this.#writers)
       this.#firstCheckpoints.set(generation, firstCheckpointMs);
     const [current, successor] = this.#writers;
@@ -349,11 +388,21 @@ export class Backup {
       this.#retiredBytes += current?.copier.copiedBytes ?? 0;
       this.#writers = [successor];
     } else if (successor === undefined && isCurrentTooOld) this.#beginGeneration();
+  }
+
+  /** Deletes the generations that no restore within the retention needs. The backup goes on if that fails. */
+  async #makeRoom(): Promise<void> {
+    const horizonMs = this.#horizonMs;
     // The newest generation that began before the horizon covers the whole retention.
     const oldestNeeded = [...this.#firstCheckpoints].findLast(([, ms]) => ms !== null && ms < horizonMs)?.[0] ?? 0;
-    for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded)) {
-      await removeGeneration(store, generation);
-      this.#firstCheckpoints.delete(generation);
+    try {
+      for (const generation of [...this.#firstCheckpoints.keys()].filter((one) => one < oldestNeeded)) {
+        await removeGeneration(this.#options.store, generation);
+        this.#firstCheckpoints.delete(generation);
+      }
+    } catch (error) {
+      if (!(error instanceof StoreFailure)) throw error;
+      this.#noteFailure(error);
     }
   }
 

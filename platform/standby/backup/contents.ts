@@ -4,13 +4,13 @@
 // has changed since the previous file. At a fixed interval, a *full* header lists everything.
 import type { Acl } from "@blumfeld/client";
 import { CopyFailure, type Group, type Problem } from "../base/index.ts";
-import type { BackupStore } from "../stores/store.ts";
+import { type BackupStore, DamagedFile } from "../stores/store.ts";
 import {
   type BackupPartition,
   type BackupTopic,
-  DamagedFile,
   type FileHeader,
-  folderOf,
+  type FilePlace,
+  fileName,
   fullHeaderInterval,
   readHeader,
 } from "./backup-file.ts";
@@ -54,15 +54,20 @@ export class Contents {
 }
 
 /** A file of this name marks a generation that is being deleted. */
-const expiredMark = "expired";
+export const expiredMark = "expired";
+
+export const isBackupFile = (name: string): boolean => /^\d{10}\.backup$/.test(name);
+
+export const generationFolders = async (store: BackupStore): Promise<string[]> =>
+  (await store.folders()).filter((name) => /^\d{6}$/.test(name));
 
 /** Lists the generations that have files and are not being deleted, the oldest first. */
 export async function listGenerations(store: BackupStore): Promise<Generation[]> {
   const generations: Generation[] = [];
-  for (const folder of (await store.folders()).filter((name) => /^\d{6}$/.test(name))) {
+  for (const folder of await generationFolders(store)) {
     const names = await store.files(folder);
     if (names.includes(expiredMark)) continue;
-    const last = names.findLast((name) => /^\d{10}\.backup$/.test(name));
+    const last = names.findLast(isBackupFile);
     if (last !== undefined) generations.push({ generation: Number(folder), lastSequence: Number.parseInt(last, 10) });
   }
   return generations;
@@ -86,14 +91,18 @@ export function orDamage<Result>(work: Promise<Result>): Promise<Result | Damage
   return work.catch((error: unknown) => (error instanceof DamagedFile ? error : Promise.reject(error)));
 }
 
+export async function hasFile(store: BackupStore, at: FilePlace): Promise<boolean> {
+  return (await orDamage(store.read(fileName(at), 1))) instanceof Buffer;
+}
+
 /** Yields the results of `read` in the order of the items, while up to `count` further ones are already being read. */
 export async function* readAhead<Item, Result>(
-  items: Iterable<Item>,
+  items: Iterable<Item> | AsyncIterable<Item>,
   count: number,
   read: (item: Item) => Promise<Result>,
 ): AsyncGenerator<Result> {
   const started: Promise<Result>[] = [];
-  for (const item of items) {
+  for await (const item of items) {
     const reading = read(item);
     // Its failure is thrown when its turn comes.
     reading.catch(() => {});
@@ -108,7 +117,7 @@ export function* sequencesBetween(first: number, last: number): Generator<number
 }
 
 /** A bucket takes long for each request, but serves many at once. */
-const headersAhead = 16;
+export const headersAhead = 16;
 
 /** Yields the headers of the files from `first` to `last`, and an error in place of each damaged one. */
 export function headersOf(
@@ -156,20 +165,27 @@ export async function newestHeader(
   return null;
 }
 
-/**
- * Deletes a generation. It is marked as expired first, so that if the removal is interrupted, no restore mistakes the
- * remaining files for a complete generation.
- */
-export async function removeGeneration(store: BackupStore, generation: number): Promise<void> {
-  const folder = folderOf(generation);
-  await store.create(`${folder}/${expiredMark}`, [Buffer.from("This generation is being deleted.\n")]);
-  for (const name of await store.files(folder)) if (name !== expiredMark) await store.remove(`${folder}/${name}`);
-  await store.remove(`${folder}/${expiredMark}`);
-  await store.remove(folder);
+/** The times of a generation's last checkpoints, the oldest first. */
+export async function checkpointTimes(
+  store: BackupStore,
+  { generation, lastSequence }: Generation,
+  countMax: number,
+): Promise<number[]> {
+  const times: number[] = [];
+  for await (const header of headersBackFrom(store, generation, lastSequence)) {
+    if (header.firstCheckpointMs === null || times.length === countMax) break;
+    if (header.isCheckpoint) times.push(header.atMs);
+  }
+  return times.reverse();
 }
 
-/** Finishes the removals that were interrupted. */
-export async function removeExpired(store: BackupStore): Promise<void> {
-  for (const folder of (await store.folders()).filter((name) => /^\d{6}$/.test(name)))
-    if ((await store.read(`${folder}/${expiredMark}`)) !== null) await removeGeneration(store, Number(folder));
+/** Yields the intact headers from this one back to the first. */
+export async function* headersBackFrom(
+  store: BackupStore,
+  generation: number,
+  last: number,
+): AsyncGenerator<FileHeader> {
+  const read = (distance: number) => orDamage(readHeader(store, { generation, sequence: last - distance }));
+  for await (const header of readAhead(sequencesBetween(0, last), headersAhead, read))
+    if (!(header instanceof DamagedFile)) yield header;
 }

@@ -27,9 +27,11 @@ import {
   type FileHeader,
   fileName,
   fullHeaderInterval,
+  idleMsMax,
   readHeader,
 } from "./backup-file.ts";
-import { type Contents, partitionKey } from "./contents.ts";
+import { type Contents, hasFile, partitionKey } from "./contents.ts";
+import { OpenTransactions } from "./open-transactions.ts";
 import { type Survey, steadyProducersDuring } from "./survey.ts";
 
 export interface WriterParts {
@@ -41,6 +43,8 @@ export interface WriterParts {
   readonly intervalMs: () => number | null;
   /** Called with each failure of the store, and with null when a write has succeeded. Returns whether to try again. */
   readonly onStoreFailure: (failure: StoreFailure | null) => boolean;
+  /** Deletes what has expired. It is called between two attempts to write, because the store may be full. */
+  readonly makeRoom: () => Promise<void>;
 }
 
 interface CopiedTopic {
@@ -50,8 +54,6 @@ interface CopiedTopic {
 
 /** A file is held in memory until it is stored. */
 const fileBytesUsual = 8 * mebibyte;
-/** An idle cluster gets a checkpoint this often, which shows that the backup has run. */
-const idleMsMax = 60_000;
 const retryMs = 1_000;
 const noticesMax = 1_000;
 
@@ -81,12 +83,18 @@ export class GenerationWriter implements CopySink {
    * two, because a restore takes one only if there is a checkpoint after the one with its markers.
    */
   #owedCheckpoints = 1;
+  /** This and the next field are undefined if release 0.4, which has not recorded them, has written to the generation. */
+  readonly #openTransactions: OpenTransactions | undefined;
+  #storedBytes: number | undefined;
   readonly #writes = new OneAtATimeUntilFailure();
 
   /**
    * Continues the generation after its stored files, which `contents` describes. That is empty for a new generation.
    */
-  constructor(parts: WriterParts, generation: number, contents: Contents) {
+  constructor(parts: WriterParts, generation: number, contents: Contents, lastFileBytes = 0) {
+    const { bytesBefore, openTransactions } = contents.header ?? { bytesBefore: 0, openTransactions: [] };
+    this.#openTransactions = openTransactions && new OpenTransactions(openTransactions);
+    this.#storedBytes = bytesBefore === undefined ? undefined : bytesBefore + lastFileBytes;
     this.#parts = parts;
     this.generation = generation;
     this.contents = contents;
@@ -161,6 +169,8 @@ export class GenerationWriter implements CopySink {
         this.#chunks.push([topic, cursor.partition, endOffset, bytes, checksumOf(batches), hasTransactions]);
       // A restore takes a transaction only if one more checkpoint follows the one with its markers, so two are due.
       if (hasTransactions) this.#owedCheckpoints = 2;
+      for (const piece of hasTransactions ? batches : [])
+        this.#openTransactions?.read(topic, cursor.partition, piece, (this.contents.header?.sequence ?? -1) + 1);
       this.#pieces.push(...batches);
       this.#bytes += bytes;
       // The cursor can move before the file is stored. If storing fails for good, the process ends, and the next one
@@ -180,7 +190,7 @@ export class GenerationWriter implements CopySink {
     const { contents, generation } = this;
     if (contents.header === null) return false;
     for (const sequence of new Set([0, contents.header.sequence]))
-      if ((await this.#parts.store.read(fileName({ generation, sequence }), 1)) === null) return true;
+      if (!(await hasFile(this.#parts.store, { generation, sequence }))) return true;
     return false;
   }
 
@@ -218,6 +228,7 @@ export class GenerationWriter implements CopySink {
         });
       this.#changedTopics.set(row.number, { ...row, goneMs: nowMs });
       this.#topics.delete(name);
+      this.#openTransactions?.forgetTopic(row.number);
     }
     for (const [{ ancestors, id, name, partitions, replicationFactor }, described] of survey.topics) {
       const tracked = this.#topics.get(name);
@@ -276,6 +287,7 @@ export class GenerationWriter implements CopySink {
       else this.#owedCheckpoints = Math.max(1, this.#owedCheckpoints);
       await this.#store(header, pieces);
       this.contents.apply(header);
+      if (this.#storedBytes !== undefined) this.#storedBytes += sum(pieces, ({ length }) => length);
     });
   }
 
@@ -339,6 +351,8 @@ export class GenerationWriter implements CopySink {
         previous?.leaderEpochMax ?? -1,
       ),
       steadyProducers: checkpoint?.steadyProducers ?? [],
+      openTransactions: this.#openTransactions?.list(),
+      bytesBefore: this.#storedBytes,
       chunks: this.#chunks,
     };
   }
@@ -394,6 +408,7 @@ export class GenerationWriter implements CopySink {
         const triesAgain = onStoreFailure(error);
         if (!triesAgain) throw error;
         await sleep(source.timers, retryMs);
+        await this.#parts.makeRoom();
       }
     }
     onStoreFailure(null);

@@ -1,4 +1,6 @@
 export * from "./backup.ts";
 export * from "./backup-file.ts";
 export * from "./contents.ts";
+export * from "./newest-mark.ts";
+export * from "./removal.ts";
 export * from "./verify.ts";

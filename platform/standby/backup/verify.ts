@@ -4,8 +4,8 @@
 // the batches of one partition in a file. A *checkpoint* is a file with which the backup had caught up with its source.
 import type { Problem } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
-import type { BackupStore } from "../stores/store.ts";
-import { DamagedFile, fileName, type ReadChunk, readFile } from "./backup-file.ts";
+import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { fileName, type ReadChunk, readFile } from "./backup-file.ts";
 import {
   Contents,
   type Generation,
@@ -15,6 +15,7 @@ import {
   requireGenerations,
   sequencesBetween,
 } from "./contents.ts";
+import { lostEnd, markRemarks, type NewestMark, readMark } from "./newest-mark.ts";
 
 export interface VerifiedGeneration {
   readonly generation: number;
@@ -28,6 +29,7 @@ export interface VerifiedGeneration {
   /** The first ones. */
   readonly damages: readonly string[];
   readonly notices: readonly Problem[];
+  readonly remarks: readonly string[];
 }
 
 const shownDamagesMax = 20;
@@ -38,6 +40,7 @@ export async function verifyBackup(
   store: BackupStore,
   onProgress: (doneCount: number, fileCount: number) => void = () => {},
 ): Promise<VerifiedGeneration[]> {
+  const mark = await readMark(store);
   const generations = await requireGenerations(store);
   const fileCount = generations.reduce((sum, { lastSequence }) => sum + lastSequence + 1, 0);
   const verified: VerifiedGeneration[] = [];
@@ -46,8 +49,13 @@ export async function verifyBackup(
     doneCount++;
     onProgress(doneCount, fileCount);
   };
-  for (const one of generations) verified.push(await verifyGeneration(store, one, onFile));
-  return verified;
+  for (const one of generations) verified.push(await verifyGeneration(store, one, mark, onFile));
+  const latest = verified.findLast(({ firstCheckpointMs }) => firstCheckpointMs !== null) ?? verified.at(-1);
+  return verified.map((one) => {
+    if (one !== latest) return { ...one, remarks: [] };
+    const loss = lostEnd(store, mark, { generation: one.generation, lastSequence: one.fileCount - 1 });
+    return loss === null ? one : { ...one, damageCount: one.damageCount + 1, damages: [...one.damages, loss.message] };
+  });
 }
 
 /**
@@ -57,6 +65,7 @@ export async function verifyBackup(
 async function verifyGeneration(
   store: BackupStore,
   { generation, lastSequence }: Generation,
+  mark: NewestMark | null,
   onFile: () => void,
 ): Promise<VerifiedGeneration> {
   const contents = new Contents();
@@ -108,6 +117,7 @@ async function verifyGeneration(
     firstCheckpointMs: contents.header?.firstCheckpointMs ?? null,
     intactUntilMs,
     damages,
+    remarks: contents.header === null ? [] : markRemarks(store, mark, contents.header),
     notices: [...contents.notices.values()],
   };
 }

@@ -2,7 +2,17 @@
 //
 // A *generation* is a series of backup files that begins with a full copy, and can be restored from its first
 // *checkpoint* on, when that copy was complete. The *moment* is the point in time that is restored.
-import { contentsAt, type FileHeader, type Generation, newestHeader, requireGenerations } from "../backup/index.ts";
+import {
+  contentsAt,
+  type FileHeader,
+  type Generation,
+  lostEnd,
+  markRemarks,
+  newestHeader,
+  type OnDamage,
+  readMark,
+  requireGenerations,
+} from "../backup/index.ts";
 import { CopyFailure, matchesAny, timeText, unmatched } from "../base/index.ts";
 import type { BackupStore } from "../stores/store.ts";
 
@@ -14,6 +24,8 @@ export interface RestoreRequest {
   readonly atMs: number | null;
   /** Whether to restore what is left of a damaged or unfinished backup. */
   readonly acceptsLoss: boolean;
+  /** Whether to read all needed files beforehand. Otherwise that is done for a bounded amount. */
+  readonly checksAll?: boolean | undefined;
   /** To continue a restore: the files that its plan has seen. Later ones could change which transactions it takes. */
   readonly within?: Generation | undefined;
   readonly onProgress?: (doneCount: number, fileCount: number) => void;
@@ -33,7 +45,9 @@ export async function chooseMoment(
   store: BackupStore,
   request: RestoreRequest,
   remarks: string[],
+  onDamage: OnDamage,
 ): Promise<{ atMs: number; generation: Generation; newest: FileHeader; latest: FileHeader }> {
+  const mark = await readMark(store);
   const all: { generation: Generation; newest: FileHeader }[] = [];
   // `within` is set when an interrupted restore continues, which must use the same files as before.
   for (const generation of request.within ? [request.within] : await requireGenerations(store)) {
@@ -49,6 +63,11 @@ export async function chooseMoment(
   const generations = usable.map(({ generation }) => generation);
   // Without a time from the user, a named topic that was deleted is restored as it last existed.
   const atMs = request.atMs ?? (await momentForNamedTopics(store, generations, request.topics, remarks));
+  if (request.within === undefined && (atMs === null || atMs > latest.newest.atMs)) {
+    const loss = lostEnd(store, mark, latest.generation);
+    if (loss !== null) onDamage(loss);
+    remarks.push(...markRemarks(store, mark, latest.newest));
+  }
   if (atMs === null) return { ...latest, latest: latest.newest, atMs: latest.newest.atMs };
   return {
     ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest),

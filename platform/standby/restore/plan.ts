@@ -11,18 +11,16 @@ import {
   type BackupTopic,
   Contents,
   contentsAt,
-  DamagedFile,
   type Generation,
   type OnDamage,
-  orDamage,
   partitionKey,
-  readAhead,
-  readFile,
 } from "../backup/index.ts";
 import { CopyFailure, type Group, matchesAny, type Problem, someNames, timeText, unmatched } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
 import type { BackupStore } from "../stores/store.ts";
+import { boundedFiles, type FileReading, listFiles, readFiles } from "./file-check.ts";
 import { type History, type PlannedFile, readHistory } from "./history.ts";
+import { exactTimesOf, gapProblems, Holes, missingMoment, type Surroundings } from "./missing-moment.ts";
 import { chooseMoment, damageFailure, type RestoreRequest } from "./moment.ts";
 import { MomentScan } from "./moment-scan.ts";
 import { cutTransactions, type TransactionPart } from "./transaction-cut.ts";
@@ -51,7 +49,7 @@ export interface RestorePlan extends Generation {
   /** The moment that is restored. */
   readonly atMs: number;
   readonly topics: readonly PlannedTopic[];
-  /** The files that have records of these topics. */
+  /** The files that may have records of these topics. */
   readonly files: readonly PlannedFile[];
   readonly groups: readonly Group[];
   readonly acls: readonly Acl[];
@@ -62,8 +60,6 @@ export interface RestorePlan extends Generation {
   /** What else the user should know. */
   readonly remarks: readonly string[];
 }
-
-const filesAhead = 2;
 
 /**
  * Plans a restore. It takes everything up to the last checkpoint before the moment, and of the next checkpoint the
@@ -76,7 +72,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     damages.add(damage.message);
   };
   const remarks: string[] = [];
-  const { atMs, generation, latest, newest } = await chooseMoment(store, request, remarks);
+  const { atMs, generation, latest, newest } = await chooseMoment(store, request, remarks, onDamage);
   const isWanted = (name: string): boolean =>
     (request.topics.length === 0 || matchesAny(request.topics, name)) && !matchesAny(request.excluded ?? [], name);
   const history = await readHistory(store, generation, { atMs, isChosen: request.atMs !== null }, isWanted, onDamage);
@@ -98,10 +94,9 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const before = await contentsOf(checkpointIndex);
   const after = await contentsOf(checkpointIndex + 1);
   const candidates = candidatesOf(before, after, isWanted);
-  const scan = await scanMoment(store, generation.generation, history, atMs, candidates, {
-    onDamage,
-    onProgress: request.onProgress,
-  });
+  const around = { atMs, before, after, newest, holes: new Holes(before, after) };
+  const reading = { topics: new Set(candidates.map(({ number }) => number)), onDamage, onProgress: request.onProgress };
+  const { scan, scanned } = await scanMoment(store, history, around, reading);
   // A producer is steady at a checkpoint if it stayed in one transaction while that read the partitions' ends.
   const isSteady = (producerId: number, first: number, last: number): boolean =>
     checkpoints.slice(first, last + 1).some(({ steadyProducers }) => steadyProducers.includes(producerId));
@@ -109,6 +104,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const aborted = groupBy(cut.leftOut, ({ partition }) => partition);
   const topics = candidates.flatMap((topic) => plannedTopic(topic, before, after, scan, aborted, checkpointIndex < 0));
   requireTopics(request.topics, topics, atMs);
+  const momentProblems = requireMoment(request, topics, around);
   // A transaction that is left out may have committed offsets too, so the groups come from a checkpoint before it.
   const groupsCheckpoint = cut.leftOut.reduce(
     (lowest, part) => Math.min(lowest, lastCheckpointBefore(part, checkpoints.length)),
@@ -132,6 +128,15 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     );
   // Unless the moment is exactly a checkpoint, some of its records are in the files of the next one.
   const lastNeededCheckpoint = checkpoints[checkpointIndex]?.atMs === atMs ? checkpointIndex : checkpointIndex + 1;
+  const { earlier, hasOtherSize } = await listFiles(store, generation.generation, history, onDamage);
+  const files = [...earlier, ...history.files.filter((file) => file.checkpointIndex <= lastNeededCheckpoint)];
+  const unchecked = files.filter((file) => !scanned.has(file));
+  const checksAll = request.checksAll === true || (hasOtherSize && !request.acceptsLoss);
+  const isNeeded = neededChunks(topics);
+  await readFiles(store, generation.generation, checksAll ? unchecked : boundedFiles(unchecked), {
+    ...reading,
+    isNeeded,
+  });
   return {
     ...generation,
     clusterId: latest.clusterId,
@@ -140,14 +145,38 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     newestMs: latest.atMs,
     atMs,
     topics,
-    files: history.files.filter((file) => file.checkpointIndex <= lastNeededCheckpoint),
+    files,
     groups,
     acls: request.topics.length > 0 ? [] : (checkpointIndex < 0 ? after : before).acls,
     producerIdMax: history.last?.producerIdMax ?? -1,
     leaderEpochMax: newest.leaderEpochMax,
-    problems: [...lossProblems([...damages], checkpoints.length === 0, cut.unproven), ...noticesAbout(before, topics)],
+    problems: [
+      ...lossProblems([...damages], checkpoints.length === 0, cut.unproven),
+      ...momentProblems,
+      ...noticesAbout(before, topics),
+    ],
     remarks,
   };
+}
+
+/** Throws if the user has named a moment that the backup does not have. Otherwise returns what the moment lacks. */
+function requireMoment(request: RestoreRequest, topics: readonly PlannedTopic[], around: Surroundings): Problem[] {
+  const gaps = gapProblems(topics, around);
+  const reason = missingMoment(topics, around);
+  if (reason === null) return gaps;
+  if (request.atMs === null || request.acceptsLoss || request.within !== undefined)
+    return [...gaps, { subject: "moment", kind: "doubtful", text: `The backup does not have that moment: ${reason}.` }];
+  throw new CopyFailure(
+    `the backup does not have the moment ${timeText(around.atMs)}: ${reason}`,
+    `restore an exact time with --at ${exactTimesOf(around).join(" or ")}, or what there is with --accept-loss; \`blum backup list\` shows more times`,
+  );
+}
+
+/** Records that the source had deleted by the moment are not restored, so damage in them does no harm. */
+function neededChunks(topics: readonly PlannedTopic[]): FileReading["isNeeded"] {
+  const partitions = new Map(topics.map((topic) => [topic.number, topic.partitions]));
+  return ({ endOffset, partition, topic }) =>
+    endOffset > (partitions.get(topic)?.[partition]?.startOffset ?? endOffset);
 }
 
 /** Throws if there is nothing to restore, or if one of the user's patterns names no topic. */
@@ -209,42 +238,31 @@ function candidatesOf(before: Contents, after: Contents, isWanted: (name: string
  */
 async function scanMoment(
   store: BackupStore,
-  generation: number,
   { checkpoints, files, checkpointIndex }: History,
-  atMs: number,
-  topics: readonly BackupTopic[],
-  { onDamage, onProgress }: { readonly onDamage: OnDamage; readonly onProgress: RestoreRequest["onProgress"] },
-): Promise<MomentScan> {
+  { atMs, holes, newest }: Surroundings,
+  reading: Omit<FileReading, "isNeeded">,
+): Promise<{ scan: MomentScan; scanned: Set<PlannedFile> }> {
   const scan = new MomentScan({
     atMs,
     checkpointIndex,
     checkpointsMs: checkpoints.map((checkpoint) => checkpoint.atMs),
   });
-  const numbers = new Set(topics.map(({ number }) => number));
   const isExact = checkpoints[checkpointIndex]?.atMs === atMs;
   const needed = files.filter(
     (file) => file.hasTransactions || (file.checkpointIndex === checkpointIndex + 1 && !isExact),
   );
-  const read = async (file: PlannedFile) => ({
-    file,
-    content: await orDamage(readFile(store, { generation, sequence: file.sequence }, (topic) => numbers.has(topic))),
+  await readFiles(store, newest.generation, needed, {
+    ...reading,
+    isNeeded: () => true,
+    onBatches(file, { partition, topic }, batches) {
+      const key = partitionKey(topic, partition);
+      for (const batch of wholeBatches(batches).batches) {
+        scan.read(key, file.checkpointIndex, batch);
+        if (file.checkpointIndex === checkpointIndex + 1) holes.read(key, batch);
+      }
+    },
   });
-  let doneCount = 0;
-  for await (const { content, file } of readAhead(needed, filesAhead, read)) {
-    doneCount++;
-    onProgress?.(doneCount, needed.length);
-    if (content instanceof DamagedFile) {
-      onDamage(content);
-      continue;
-    }
-    for (const { batches, partition, topic } of content.chunks) {
-      if (batches === null) onDamage(new DamagedFile(store, content.header, "has damaged records"));
-      else
-        for (const batch of wholeBatches(batches).batches)
-          scan.read(partitionKey(topic, partition), file.checkpointIndex, batch);
-    }
-  }
-  return scan;
+  return { scan, scanned: new Set(needed) };
 }
 
 /**

@@ -2,30 +2,14 @@
 // half-restored topic, and the same command continues an interrupted restore where its logs end.
 //
 // A topic *follows* the backup while its setting `blumfeld.follows` names this restore. It is then read-only, and takes
-// only *appends*: batches that keep their offsets. An append without batches asks for the log's end. A *chunk* is the
-// batches of one partition in a backup file, and a *piece* is as many of them as fit into one request. A log's
-// `sentOffset` is where it ends once all requests that were sent have succeeded.
-import { groupBy, mebibyte, rareBranch, sleep, someOf, sum } from "@blumfeld/core/base";
-import {
-  ancestorsSetting,
-  ancestorsText,
-  batchSizeAt,
-  followsSetting,
-  RecordBatchView,
-  restoringPrefix,
-  topicPartitionKey,
-} from "@blumfeld/core/model";
+// only *appends*: batches that keep their offsets. An append without batches asks for the log's end.
+
+import type { Acl } from "@blumfeld/client";
+import { sleep, someOf } from "@blumfeld/core/base";
+import { ancestorsSetting, ancestorsText, followsSetting, restoringPrefix } from "@blumfeld/core/model";
 import { textCharsMax } from "@blumfeld/service/notices";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
-import {
-  DamagedFile,
-  type Generation,
-  orDamage,
-  partitionKey,
-  type ReadChunk,
-  readAhead,
-  readFile,
-} from "../backup/index.ts";
+import { type Generation, partitionKey } from "../backup/index.ts";
 import {
   aclKey,
   type Cluster,
@@ -34,7 +18,6 @@ import {
   denialsFirst,
   describeAcls,
   describeSettings,
-  fillerBatch,
   keyOf,
   type Problem,
   settingChanges,
@@ -42,15 +25,11 @@ import {
   someNames,
   throwFirst,
   timeText,
-  turnIntoAbort,
 } from "../base/index.ts";
 import {
-  type Append,
   appendAll,
-  appendCopies,
   appendsOf,
   commitGroups,
-  contiguousBuffers,
   type FollowingTopic,
   groupProblems,
   makeWritable,
@@ -58,9 +37,10 @@ import {
   requireBlumfeld,
 } from "../copy/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
-import type { BackupStore } from "../stores/store.ts";
+import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 import { damageFailure } from "./moment.ts";
-import { damageProblem, type PlannedPartition, type PlannedTopic, type RestorePlan } from "./plan.ts";
+import { damageProblem, type PlannedTopic, type RestorePlan } from "./plan.ts";
 
 export interface RestoreTarget extends FollowingTopic {
   readonly topic: PlannedTopic;
@@ -77,18 +57,8 @@ export interface RestoreOptions {
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
 }
 
-interface RestoredLog extends Pick<Append, "topic" | "partition" | "follows">, PlannedPartition {
-  /** Where the log ends once the requests that were sent have succeeded. */
-  sentOffset: number;
-}
-
 /** Up to this age a restore loses only records that the source would have deleted within the hour. */
 const ageMsMax = 3_600_000;
-/** A broker reuses its buffers for requests up to a mebibyte, and allocates one for each larger request. */
-const requestBytesMax = 960 * 1024;
-/** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
-const reusedBytes = 16 * mebibyte;
-const filesAhead = 2;
 const pauseMs = 50;
 const shownPositionsMax = 100;
 
@@ -122,18 +92,20 @@ export async function interruptedRestores(cluster: Cluster): Promise<Map<string,
 
 /**
  * Returns the topics that the plan leads to in the cluster. `nameOf` gives each its name there. Throws if one exists,
- * unless the same restore has begun it: nothing is ever overwritten.
+ * unless the same restore has begun it: nothing is ever overwritten. `replaced` has topics that count as absent, because
+ * the caller deletes them before the restore.
  */
 export async function restoreTargets(
   cluster: Cluster,
   plan: RestorePlan,
   nameOf: (name: string) => string,
+  replaced: readonly string[] = [],
 ): Promise<RestoreTarget[]> {
   await cluster.refresh();
   await requireBlumfeld(cluster);
   const existing = await describeSettings(
     cluster,
-    plan.topics.map(({ name }) => nameOf(name)).filter((name) => cluster.topics.has(name)),
+    plan.topics.map(({ name }) => nameOf(name)).filter((name) => cluster.topics.has(name) && !replaced.includes(name)),
   );
   const ageMs = cluster.clock.wallMs() - plan.atMs;
   const knowsAncestors = await hasAncestorsSetting(cluster, plan);
@@ -202,6 +174,7 @@ export async function restore(
   const state = new StateWriter(cluster);
   const names = targets.map(({ name }) => name);
   const subject = `unfinished:${names[0]}:${plan.atMs}`;
+  const createdAcls: Acl[] = [];
   try {
     await state.read();
     await state.raise(restoreOwner, {
@@ -210,7 +183,11 @@ export async function restore(
       text: `The restore of ${someNames(names)} has not finished, so consumers see only a part of the records.`,
       repair: "if that command has ended, run it again",
     });
-    const problems = await restoreData(store, cluster, plan, targets, options);
+    // Records must not be readable before the ACLs that protect them are there.
+    const aclProblems = await restoreAcls(cluster, plan, createdAcls);
+    const found = [...plan.problems, ...aclProblems, ...(await restoreData(store, cluster, plan, targets, options))];
+    // The plan and the copy may have met the same damage.
+    const problems = [...new Map(found.map((problem) => [problem.subject, problem])).values()];
     for (const problem of problems)
       await state.raise(restoreOwner, {
         ...problem,
@@ -222,12 +199,19 @@ export async function restore(
     await state.withdraw(restoreOwner, (one) => one === subject);
     await makeWritable(cluster, targets, plan.leaderEpochMax);
     return problems;
+  } catch (error) {
+    if (!(error instanceof DamagedFile)) throw error;
+    // The same command would fail again, and the topics would be in the way of a restore of another moment.
+    throwFirst(await cluster.admin.deleteTopics(names));
+    await state.withdraw(restoreOwner, (one) => one === subject);
+    if (createdAcls.length > 0) throwFirst(await cluster.admin.deleteAcls(createdAcls));
+    throw damageFailure(`${error.message}, so the restore has removed the topics and ACLs that it had created`);
   } finally {
     await state.close();
   }
 }
 
-/** Restores ACLs, topics, records and groups, in this order. Each log continues where it ends. Returns the problems. */
+/** Restores topics, records and groups, in this order. Each log continues where it ends. Returns the problems. */
 async function restoreData(
   store: BackupStore,
   cluster: Cluster,
@@ -235,8 +219,7 @@ async function restoreData(
   targets: readonly RestoreTarget[],
   options: RestoreOptions,
 ): Promise<Problem[]> {
-  // Records must not be readable before the ACLs that protect them are there.
-  const problems = [...plan.problems, ...(await restoreAcls(cluster, plan))];
+  const problems: Problem[] = [];
   await createTopics(cluster, targets);
   const logs = new Map<string, RestoredLog>();
   const byName = new Map(targets.map((one) => [one.name, one.topic]));
@@ -254,8 +237,8 @@ async function restoreData(
   return [...problems, ...(await restoreGroups(cluster, plan, targets))];
 }
 
-/** Creates the ACLs that the cluster lacks. Returns a problem if it has no authorizer. */
-async function restoreAcls(cluster: Cluster, { acls }: RestorePlan): Promise<Problem[]> {
+/** Creates the ACLs that the cluster lacks, and adds them to `created`. Returns a problem if it has no authorizer. */
+async function restoreAcls(cluster: Cluster, { acls }: RestorePlan, created: Acl[]): Promise<Problem[]> {
   if (acls.length === 0) return [];
   const present = await describeAcls(cluster);
   if (present === null)
@@ -269,6 +252,7 @@ async function restoreAcls(cluster: Cluster, { acls }: RestorePlan): Promise<Pro
   const keys = new Set(present.map(aclKey));
   const missing = acls.filter((acl) => !keys.has(aclKey(acl)));
   if (missing.length > 0) throwFirst(await cluster.admin.createAcls(denialsFirst(missing)));
+  for (const acl of missing) created.push(acl);
   return [];
 }
 
@@ -330,196 +314,6 @@ async function adjustSettings(cluster: Cluster, targets: readonly RestoreTarget[
     left = left.filter(({ name }) => !alterations.some((alteration) => alteration.name === name));
     if (left.length > 0) await sleep(cluster.timers, pauseMs);
   }
-}
-
-/**
- * Reads the plan's files in their order, and appends their batches to the logs. A file's memory is reused once its
- * requests have ended. Returns the damages that were skipped.
- */
-async function copyRecords(
-  store: BackupStore,
-  cluster: Cluster,
-  { files, generation, topics }: RestorePlan,
-  logs: ReadonlyMap<string, RestoredLog>,
-  { acceptsLoss, onProgress }: RestoreOptions,
-): Promise<string[]> {
-  const numbers = new Set(topics.map(({ number }) => number));
-  const totalBytes = sum(files, ({ bytes }) => bytes);
-  const damages: string[] = [];
-  const onDamage = ({ message }: DamagedFile): void => {
-    if (!acceptsLoss) throw damageFailure(message);
-    damages.push(message);
-  };
-  const spareMemory: Buffer[] = [];
-  const read = async ({ bytes, sequence }: RestorePlan["files"][number]) => {
-    const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
-    const file = await orDamage(readFile(store, { generation, sequence }, (topic) => numbers.has(topic), memory));
-    return { bytes, file, memory };
-  };
-  let doneBytes = 0;
-  // While the brokers write one file's batches, the next file's are already on their way.
-  let sending: Promise<void> = Promise.resolve();
-  let previousFileMemory: Buffer | undefined;
-  try {
-    for await (const { bytes, file, memory } of readAhead(files, filesAhead, read)) {
-      const previousFileSent = sending;
-      if (file instanceof DamagedFile) onDamage(file);
-      else {
-        const wanted = file.chunks.filter((chunk) => isNeeded(chunk, logs));
-        if (wanted.some(({ batches }) => batches === null))
-          onDamage(new DamagedFile(store, file.header, "has damaged records"));
-        for (const pieces of requestsOf(takePieces(wanted, logs))) {
-          sending = send(cluster, pieces, sending);
-          // Its failure is thrown when the next request waits for it.
-          sending.catch(() => {});
-        }
-      }
-      await previousFileSent;
-      // The previous file's requests have ended now, so the next read may overwrite its memory.
-      if (previousFileMemory !== undefined) spareMemory.push(previousFileMemory);
-      previousFileMemory = memory;
-      doneBytes += bytes;
-      onProgress?.(doneBytes, totalBytes);
-    }
-    await sending;
-  } finally {
-    await Promise.allSettled([sending]);
-  }
-  return damages;
-}
-
-/** Whether a chunk may have batches that its log still lacks. */
-function isNeeded({ endOffset, partition, topic }: ReadChunk, logs: ReadonlyMap<string, RestoredLog>): boolean {
-  const log = logs.get(partitionKey(topic, partition));
-  return log !== undefined && log.sentOffset < log.endOffset && endOffset > Math.max(log.sentOffset, log.startOffset);
-}
-
-/** Batches of one log that fit into one request. `nextOffset` is where the log ends after them. */
-interface Piece extends Append {
-  readonly views: readonly RecordBatchView[];
-  readonly nextOffset: number;
-}
-
-/**
- * Divides the batches that the logs still lack into pieces, and advances each log's `sentOffset` to the end of its last
- * piece. The commit markers that the plan names are changed into abort markers.
- */
-function takePieces(chunks: readonly ReadChunk[], logs: ReadonlyMap<string, RestoredLog>): Piece[] {
-  const pieces: Piece[] = [];
-  for (const [key, ofLog] of groupBy(chunks, ({ partition, topic }) => partitionKey(topic, partition))) {
-    const log = logs.get(key);
-    if (log === undefined) continue;
-    const views = ofLog
-      .flatMap(({ batches }) => (batches === null ? [] : viewsOf(batches)))
-      .filter(
-        ({ baseOffset, nextOffset }) =>
-          baseOffset >= log.sentOffset && nextOffset > log.startOffset && baseOffset < log.endOffset,
-      );
-    for (const marker of views.filter(({ baseOffset }) => log.abortedOffsets.has(baseOffset))) {
-      rareBranch("sim-standby", "a restore aborts a committed transaction");
-      turnIntoAbort(marker);
-    }
-    for (const run of runsOf(views, ({ sizeBytes }) => sizeBytes)) {
-      const { follows, partition, sentOffset, topic } = log;
-      const nextOffset = run.at(-1)?.nextOffset ?? sentOffset;
-      pieces.push({
-        topic,
-        partition,
-        follows,
-        endOffset: sentOffset,
-        batches: contiguousBuffers(run),
-        views: run,
-        nextOffset,
-      });
-      log.sentOffset = nextOffset;
-    }
-  }
-  return pieces;
-}
-
-/**
- * Packs pieces into requests. A request must not have a partition twice, and none does: a partition's batches are split
- * only where they do not fit into one request.
- */
-const requestsOf = (pieces: readonly Piece[]): Piece[][] =>
-  runsOf(pieces, ({ views }) => sum(views, ({ sizeBytes }) => sizeBytes));
-
-/** Divides the items into runs that fit into one request. An item that is larger has a run of its own. */
-function runsOf<Item>(items: readonly Item[], bytesOf: (item: Item) => number): Item[][] {
-  const runs: Item[][] = [];
-  // Infinity makes the first item begin a run.
-  let bytes = Number.POSITIVE_INFINITY;
-  for (const item of items) {
-    bytes += bytesOf(item);
-    if (bytes <= requestBytesMax) runs.at(-1)?.push(item);
-    else {
-      runs.push([item]);
-      bytes = bytesOf(item);
-    }
-  }
-  return runs;
-}
-
-/**
- * Returns the batches of a chunk without checking them. The chunk's checksum has shown that these are the ones that
- * were checked when they were copied.
- */
-function viewsOf(batches: Buffer): RecordBatchView[] {
-  const views: RecordBatchView[] = [];
-  for (let at = 0; at < batches.length; at += batchSizeAt(batches, at)) views.push(new RecordBatchView(batches, at));
-  return views;
-}
-
-/**
- * Sends the pieces without waiting for `earlier`, the previous request, so that several are in flight. A piece fails if
- * it overtakes the one before it, or after an error. So once `earlier` is done, this asks where the logs end, and sends
- * what they still lack until they have everything.
- */
-async function send(cluster: Cluster, pieces: readonly Piece[], earlier: Promise<void>): Promise<void> {
-  const results = await appendCopies(cluster, pieces);
-  await earlier;
-  let left = pieces.filter((piece) => results.get(piece) !== piece.nextOffset);
-  while (left.length > 0) {
-    // An append without batches asks where the log really ends.
-    const ends = await appendAll(
-      cluster,
-      left.map((piece) => ({ topic: piece.topic, partition: piece.partition, follows: piece.follows, piece })),
-    );
-    left = [...ends].flatMap(([{ piece }, endOffset]) => remainderOf(piece, endOffset) ?? []);
-    const again = await appendAll(cluster, left);
-    left = left.filter((piece) => again.get(piece) !== piece.nextOffset);
-  }
-}
-
-/**
- * Returns the part of a piece that a log with this end still lacks, or null if it has all. Throws if the log ends
- * before the piece.
- */
-function remainderOf(piece: Piece, endOffset: number): Piece | null {
-  if (endOffset >= piece.nextOffset) return null;
-  if (endOffset < (piece.endOffset ?? 0))
-    throw new CopyFailure(
-      `${topicPartitionKey(piece.topic, piece.partition)} has lost restored records in an election`,
-      "run the command again, which continues there",
-    );
-  const views = piece.views.filter(({ baseOffset }) => baseOffset >= endOffset);
-  return { ...piece, endOffset, views, batches: contiguousBuffers(views) };
-}
-
-/**
- * Moves each log's end and start to those of the source, also where it had no records. An empty filler batch stands for
- * the offsets after the last restored record.
- */
-async function finishLogs(cluster: Cluster, logs: readonly RestoredLog[]): Promise<void> {
-  const appends = logs.map(({ endOffset, follows, partition, sentOffset, startOffset, topic }) => ({
-    topic,
-    partition,
-    follows,
-    endOffset: sentOffset,
-    batches: sentOffset < endOffset ? [fillerBatch(endOffset)] : [],
-    logStartOffset: startOffset,
-  }));
-  await appendAll(cluster, appends);
 }
 
 /**

@@ -1,6 +1,6 @@
 // A backup in a bucket of Amazon S3 or of another server with its API.
 import { readBody } from "@blumfeld/host/http";
-import { S3Objects, type S3Place } from "@blumfeld/host/remote";
+import { type S3Listed, S3Objects, type S3Place } from "@blumfeld/host/remote";
 import { CopyFailure } from "../base/failure.ts";
 import { type BackupStore, fileBytesMax, StoreFailure } from "./store.ts";
 
@@ -59,10 +59,10 @@ export class BucketStore implements BackupStore {
     const folders: string[] = [];
     let page = await this.#page("", null);
     while (page.length > 0) {
-      for (const [folder = "", name] of page.map((key) => key.split("/")))
+      for (const [folder = "", name] of page.map(({ key }) => key.split("/")))
         if (name !== undefined && folder !== folders.at(-1)) folders.push(folder);
       // A folder has many pages of files, which need not be listed. `~` sorts after all of their names.
-      const last = page.at(-1) ?? "";
+      const last = page.at(-1)?.key ?? "";
       const folderEnd = `${last.split("/")[0]}/~`;
       page = await this.#page("", folderEnd > last && last.includes("/") ? folderEnd : last);
     }
@@ -70,14 +70,18 @@ export class BucketStore implements BackupStore {
   }
 
   async files(folder: string): Promise<string[]> {
-    const names: string[] = [];
+    return [...(await this.sizes(folder)).keys()];
+  }
+
+  async sizes(folder: string): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
     const prefix = `${folder}/`;
     let page = await this.#page(prefix, null);
     while (page.length > 0) {
-      names.push(...page.map((key) => key.slice(prefix.length)));
-      page = await this.#page(prefix, page.at(-1) ?? "");
+      for (const { bytes, key } of page) sizes.set(key.slice(prefix.length), bytes);
+      page = await this.#page(prefix, page.at(-1)?.key ?? "");
     }
-    return names;
+    return sizes;
   }
 
   remove(name: string): Promise<void> {
@@ -89,9 +93,9 @@ export class BucketStore implements BackupStore {
   }
 
   /** Lists one page of the keys with this prefix, beginning after the key `after`. It is empty at the end. */
-  async #page(prefix: string, after: string | null): Promise<string[]> {
+  async #page(prefix: string, after: string | null): Promise<readonly S3Listed[]> {
     try {
-      return (await this.#objects.list(prefix, after)).map(({ key }) => key);
+      return await this.#objects.list(prefix, after);
     } catch (error) {
       throw new StoreFailure(this.place, error);
     }

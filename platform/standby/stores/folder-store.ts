@@ -20,8 +20,7 @@ export class FolderStore implements BackupStore {
   /** Creates the folder if it is missing, and locks it. Throws if another backup has the lock. */
   prepareWriting(): Promise<void> {
     return this.#run(async (disk) => {
-      // The folder is private, because its files have every record and ACL of the cluster.
-      if (disk.status(this.place) === null) await this.#makeFolder(this.place, { isPrivate: true });
+      await this.#makePlace();
       const path = `${this.place}/.lock`;
       this.#lock = disk.lock(path);
       if (this.#lock !== null) return;
@@ -41,18 +40,19 @@ export class FolderStore implements BackupStore {
     return this.#run(async (disk) => {
       const path = `${this.place}/${name}`;
       const folder = posix.dirname(path);
+      await this.#makePlace();
       if (disk.status(folder) === null) await this.#makeFolder(folder, { isPrivate: false });
       const isFree = disk.status(path) === null;
-      if (isFree) {
+      // An empty file cannot be partly written. `blum backup remove` creates one while a backup uses the draft.
+      if (isFree && pieces.length === 0) (await disk.openAsync(path, "append")).close();
+      else if (isFree) {
         const draft = `${this.place}/${draftName}`;
         await disk.removeAsync(draft);
-        const file = await disk.openAsync(draft, "create");
-        try {
-          await file.writeAsync(pieces, 0);
-          await file.syncAsync();
-        } finally {
-          file.close();
-        }
+        await this.#writeDraft(draft, pieces).catch(async (error: unknown) => {
+          // What was written would keep a full disk full.
+          await disk.removeAsync(draft);
+          throw error;
+        });
         await disk.renameAsync(draft, path);
       }
       // The folder is synced also if the file exists, because an earlier attempt may have failed at this step.
@@ -89,6 +89,13 @@ export class FolderStore implements BackupStore {
     return this.#list(`${this.place}/${folder}`, false);
   }
 
+  sizes(folder: string): Promise<Map<string, number>> {
+    return this.#run(async (disk) => {
+      const names = await this.files(folder);
+      return new Map(names.map((name) => [name, disk.status(`${this.place}/${folder}/${name}`)?.sizeBytes ?? 0]));
+    });
+  }
+
   remove(name: string): Promise<void> {
     return this.#run((disk) => disk.removeAsync(`${this.place}/${name}`));
   }
@@ -96,6 +103,29 @@ export class FolderStore implements BackupStore {
   close(): void {
     this.#lock?.release();
     this.#lock = null;
+  }
+
+  async #writeDraft(path: string, pieces: readonly Buffer[]): Promise<void> {
+    const file = await this.#disk.openAsync(path, "create");
+    try {
+      await file.writeAsync(pieces, 0);
+      await file.syncAsync();
+    } finally {
+      file.close();
+    }
+  }
+
+  /** Creates only the last folder of the path. If more is missing, the backup would most likely go to the wrong disk. */
+  async #makePlace(): Promise<void> {
+    if (this.#disk.status(this.place) !== null) return;
+    const parent = posix.dirname(this.place);
+    if (this.#disk.status(parent) === null)
+      throw new StoreFailure(
+        this.place,
+        new Error(`the folder ${parent} does not exist; mount its disk, or create it`),
+      );
+    // The folder is private, because its files have every record and ACL of the cluster.
+    await this.#makeFolder(this.place, { isPrivate: true });
   }
 
   /** Creates a folder, and syncs its parent so that it survives a crash. Only its owner may enter a private one. */

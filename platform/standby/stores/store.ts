@@ -5,7 +5,12 @@ import { CopyFailure } from "../base/failure.ts";
 export interface BackupStore {
   /** The folder or the bucket, for messages. */
   readonly place: string;
-  /** Stores a file whole and durably. Resolves with false if the name is taken. After a rejection the file may exist. */
+  /** Only an encrypted store may get password hashes and keys. */
+  readonly isEncrypted?: boolean;
+  /**
+   * Stores a file whole and durably. Resolves with false if the name is taken. After a rejection the file may exist.
+   * A file without any pieces takes no space, and can only be listed.
+   */
   create(name: string, pieces: readonly Buffer[]): Promise<boolean>;
   /** The file's first `bytesMax` bytes, or all. Null if it does not exist. The result may be a view of `memory`. */
   read(name: string, bytesMax?: number, memory?: Buffer): Promise<Buffer | null>;
@@ -13,6 +18,8 @@ export interface BackupStore {
   folders(): Promise<string[]>;
   /** The names in a folder, without the folder's own, sorted. */
   files(folder: string): Promise<string[]>;
+  /** The sizes of a folder's files, by their names. Without this, a restore reads all files to check them. */
+  sizes?(folder: string): Promise<Map<string, number>>;
   remove(name: string): Promise<void>;
   /** Makes sure that a second writer cannot replace this one's files. */
   prepareWriting(): Promise<void>;
@@ -31,6 +38,17 @@ export class StoreFailure extends CopyFailure {
     );
   }
 }
+
+export class DamagedFile extends CopyFailure {
+  override readonly name = "DamagedFile";
+
+  constructor(store: BackupStore, name: string, problem: string) {
+    super(`the file ${store.place}/${name} ${problem}`, "`blum backup verify` shows what can still be restored");
+  }
+}
+
+/** What a numbered file begins with, unless it is encrypted. */
+export const plainMagic = Buffer.from("BLUMBAK1");
 
 /** Larger than any file that a backup writes, which has at most one of Kafka's largest batches beyond its usual size. */
 export const fileBytesMax = mebibyte * 1024;

@@ -1,0 +1,94 @@
+// Looks for damage in the files of a restore before anything is written. Reading a huge backup twice would double the
+// outage, so this checks the names and sizes of all files, and the content of a bounded amount.
+import { mebibyte, sum } from "@blumfeld/core/base";
+import {
+  fileName,
+  folderOf,
+  type OnDamage,
+  orDamage,
+  type ReadChunk,
+  readAhead,
+  readFile,
+  sequencesBetween,
+} from "../backup/index.ts";
+import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import type { History, PlannedFile } from "./history.ts";
+
+const checkedBytesMax = 256 * mebibyte;
+const checkedFilesMax = 1024;
+const filesAhead = 2;
+/** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
+export const reusedBytes = 16 * mebibyte;
+
+export interface ListedFiles {
+  /** The files before the history, whose headers have not been read. */
+  readonly earlier: readonly PlannedFile[];
+  /** Whether the files are not as large as they were written. Only reading them shows if the restore is affected. */
+  readonly hasOtherSize: boolean;
+}
+
+export async function listFiles(
+  store: BackupStore,
+  generation: number,
+  { firstSequence, last }: History,
+  onDamage: OnDamage,
+): Promise<ListedFiles> {
+  const folder = folderOf(generation);
+  const sizes = (await store.sizes?.(folder)) ?? new Map((await store.files(folder)).map((name) => [name, 0]));
+  const earlier: PlannedFile[] = [];
+  let totalBytes = 0;
+  for (const sequence of sequencesBetween(0, (last?.sequence ?? 0) - 1)) {
+    const name = fileName({ generation, sequence });
+    const bytes = sizes.get(name.slice(folder.length + 1));
+    totalBytes += bytes ?? 0;
+    if (bytes === undefined) onDamage(new DamagedFile(store, name, "is missing"));
+    else if (sequence < firstSequence)
+      earlier.push({ sequence, checkpointIndex: 0, bytes, hasTransactions: false, isUnread: true });
+  }
+  return { earlier, hasOtherSize: totalBytes !== (last?.bytesBefore ?? totalBytes) };
+}
+
+/** The newest files that fit into the bounds. The restore reads these last, so damage there would show latest. */
+export function boundedFiles(files: readonly PlannedFile[]): PlannedFile[] {
+  const newest = files.slice(-checkedFilesMax);
+  let bytes = sum(newest, (file) => file.bytes);
+  while (bytes > checkedBytesMax) bytes -= newest.shift()?.bytes ?? 0;
+  return newest;
+}
+
+export interface FileReading {
+  readonly topics: ReadonlySet<number>;
+  readonly onDamage: OnDamage;
+  readonly onProgress: ((doneCount: number, fileCount: number) => void) | undefined;
+  /** Whether damage in this chunk matters. */
+  readonly isNeeded: (chunk: ReadChunk) => boolean;
+  /** The batches are valid only during the call. */
+  readonly onBatches?: (file: PlannedFile, chunk: ReadChunk, batches: Buffer) => void;
+}
+
+/** Reads the files in their order, and checks the chunks of the topics. */
+export async function readFiles(
+  store: BackupStore,
+  generation: number,
+  files: readonly PlannedFile[],
+  { isNeeded, onBatches, onDamage, onProgress, topics }: FileReading,
+): Promise<void> {
+  const spareMemory: Buffer[] = [];
+  const read = async (file: PlannedFile) => {
+    const memory = spareMemory.pop() ?? Buffer.allocUnsafeSlow(reusedBytes);
+    const place = { generation, sequence: file.sequence };
+    return { file, memory, content: await orDamage(readFile(store, place, (topic) => topics.has(topic), memory)) };
+  };
+  let doneCount = 0;
+  for await (const { content, file, memory } of readAhead(files, filesAhead, read)) {
+    doneCount++;
+    onProgress?.(doneCount, files.length);
+    if (content instanceof DamagedFile) onDamage(content);
+    else
+      for (const chunk of content.chunks.filter(isNeeded)) {
+        if (chunk.batches === null) onDamage(new DamagedFile(store, fileName(content.header), "has damaged records"));
+        else onBatches?.(file, chunk, chunk.batches);
+      }
+    spareMemory.push(memory);
+  }
+}

@@ -1,0 +1,184 @@
+// Which moments a plan accepts, and what it takes from them.
+import { mebibyte } from "@blumfeld/core/base";
+import { expect, test } from "vitest";
+import {
+  asCommit,
+  batchOf,
+  endsOf,
+  inTransaction,
+  WrittenBackup,
+  withFlippedBit,
+} from "../test-support/written-backup.ts";
+import { boundedFiles } from "./file-check.ts";
+
+/** Checkpoints at 1 s and 9 s. The first has offset 0, and the second has these batches. */
+async function twoRuns(policy: string, ...batches: Buffer[]): Promise<WrittenBackup> {
+  const backup = new WrittenBackup(policy);
+  await backup.add(1_000, [[batchOf(0, 500)]]);
+  await backup.add(9_000, [batches]);
+  return backup;
+}
+
+const withHole = { lastOffsetDelta: 1 };
+const groupAt = (offset: number) => ({
+  groups: [{ id: "billing", isShare: false, positions: [{ topic: "orders", partition: 0, offset, metadata: "" }] }],
+});
+
+test.each([
+  ["before the restored records", [batchOf(2, 2_000), batchOf(3, 8_000)], 3],
+  ["right after them", [batchOf(1, 2_000), batchOf(3, 8_000)], 2],
+  ["in a restored batch", [batchOf(1, 2_000, withHole), batchOf(3, 8_000)], 3],
+  ["in place of all of them", [batchOf(2, 8_000)], 1],
+])("a moment is refused if compaction has left a hole %s", async (_, batches, end) => {
+  const backup = await twoRuns("compact", ...batches);
+  await expect(backup.plan(5_000)).rejects.toMatchObject({
+    message: expect.stringContaining("orders had been compacted"),
+    nextStep: expect.stringContaining("--at 1970-01-01T00:00:01.000Z or 1970-01-01T00:00:09.000Z,"),
+  });
+  for (const request of [{ acceptsLoss: true }, { within: { generation: 1, lastSequence: 1 } }]) {
+    const plan = await backup.plan(5_000, request);
+    expect([endsOf(plan), plan.problems]).toMatchObject([[end, 0], [{ subject: "moment" }]]);
+  }
+  for (const exactMs of [1_000, 9_000]) expect((await backup.plan(exactMs)).problems).toEqual([]);
+  expect((await (await twoRuns("delete", ...batches)).plan(5_000)).problems).toEqual([]);
+});
+
+test.each([
+  ["there is no hole", [batchOf(1, 2_000), batchOf(2, 8_000)], 2],
+  ["the hole is later", [batchOf(1, 2_000), batchOf(2, 7_000), batchOf(4, 8_000)], 2],
+  ["the hole is in a later batch", [batchOf(1, 8_000, withHole)], 1],
+  ["all that has replaced records is restored", [batchOf(3, 2_000)], 4],
+])("a compacted topic is restored between checkpoints if %s", async (_, batches, end) => {
+  const plan = await (await twoRuns("compact", ...batches)).plan(5_000);
+  expect([endsOf(plan), plan.problems, plan.remarks]).toEqual([[end, 0], [], []]);
+});
+
+test("a moment before all records, or long after the last file, is refused", async () => {
+  const backup = await twoRuns("delete");
+  await expect(backup.plan(499)).rejects.toThrow("begins at 1970-01-01T00:00:01.000Z, and has no record of orders");
+  expect((await backup.plan(500)).remarks).toEqual([expect.stringContaining("first checkpoint is from")]);
+  expect((await backup.plan(69_000)).remarks).toEqual([expect.stringContaining("last file is from")]);
+  await expect(backup.plan(69_001)).rejects.toThrow("its last file before that is from 1970-01-01T00:00:09.000Z");
+  await backup.add(10_000, [], { intervalMs: 5_000 });
+  await backup.plan(75_000);
+  await expect(backup.plan(75_001)).rejects.toThrow("does not have the moment");
+  const empty = new WrittenBackup();
+  await empty.add(1_000);
+  await expect(empty.plan(999)).rejects.toThrow("does not have the moment");
+});
+
+test("records that were deleted before they were copied, and missed tombstones, are reported", async () => {
+  const backup = await twoRuns("delete");
+  backup.starts[0] = 5;
+  const notices = ["gap:orders-0", "tombstones:orders"].map(
+    (subject) => ({ subject, kind: "missing", text: "Lost." }) as const,
+  );
+  await backup.add(20_000, [[batchOf(5, 19_000)]], { notices });
+  expect((await backup.plan(9_000)).problems).toEqual([]);
+  expect((await backup.plan(15_000)).problems).toMatchObject([{ subject: "gap" }]);
+  // The damaged record had been deleted by then.
+  await backup.change(0, withFlippedBit);
+  expect((await backup.plan(20_001)).problems).toMatchObject([{ subject: "tombstones:orders" }]);
+});
+
+test.each([
+  ["has damaged records", withFlippedBit],
+  ["has damaged records", (bytes: Buffer) => bytes.subarray(0, -1)],
+  ["has a damaged header", (bytes: Buffer) => withFlippedBit(bytes, 40)],
+  ["is not a file of a backup", (bytes: Buffer) => bytes.subarray(0, 11)],
+  ["has the format of a later release", () => Buffer.from("BLUMBAK3")],
+  ["is missing", () => null],
+])("a file that %s is refused by the plan, unless the moment is before it", async (text, change) => {
+  const backup = await twoRuns("delete", batchOf(1, 2_000));
+  await backup.add(10_000);
+  await backup.change(1, change);
+  await expect(backup.plan()).rejects.toThrow(`/backup/000001/0000000001.backup ${text}`);
+  expect((await backup.plan(null, { acceptsLoss: true })).problems).toMatchObject([
+    { text: expect.stringContaining("in 1 place") },
+  ]);
+  expect(endsOf(await backup.plan(1_000))).toEqual([1, 0]);
+});
+
+test("the newest 256 MiB or 1,024 files are read beforehand", () => {
+  const files = (length: number, bytes: number) =>
+    Array.from({ length }, (_, sequence) => ({ sequence, bytes, checkpointIndex: 0, hasTransactions: false }));
+  expect(boundedFiles(files(4, 128 * mebibyte))).toMatchObject([{ sequence: 2 }, { sequence: 3 }]);
+  expect(boundedFiles(files(1_025, 1))[0]?.sequence).toBe(1);
+});
+
+test("an empty place, an unfinished first copy and an unknown topic are refused", async () => {
+  const backup = new WrittenBackup();
+  await expect(backup.plan()).rejects.toThrow("there is no backup in /backup");
+  await backup.add(1_000, [[batchOf(0, 500)]], { isCheckpoint: false, firstCheckpointMs: null });
+  await expect(backup.plan()).rejects.toThrow("is not complete");
+  const plan = await backup.plan(null, { acceptsLoss: true });
+  expect([endsOf(plan), plan.problems]).toMatchObject([[1, 0], [{ subject: "unfinished" }]]);
+  const undo = await backup.change(0, () => Buffer.of(1));
+  await expect(backup.plan()).rejects.toThrow("no file of the backup in /backup is intact");
+  await undo();
+  await backup.add(2_000);
+  await expect(backup.plan(null, { topics: ["orders", "odrers"] })).rejects.toThrow("no topic odrers as of");
+  await expect(backup.plan(null, { excluded: ["or*"] })).rejects.toThrow("no topic as of");
+});
+
+test("the moment chooses the generation, and a named topic is found where it last existed", async () => {
+  const first = await twoRuns("delete", batchOf(1, 2_000));
+  const second = new WrittenBackup("delete", first.store);
+  second.generation = 2;
+  const logA = { ...first.topic, name: "log-a" };
+  const logB = { ...first.topic, name: "log-b", number: 1 };
+  const kept = { ...first.topic, name: "kept", number: 2 };
+  await second.add(10_000, [], { topics: [logA, logB, kept] });
+  await second.add(11_000, [], { topics: [{ ...logB, goneMs: 11_000 }] });
+  await second.add(12_000, [], { topics: [{ ...logA, goneMs: 12_000 }] });
+  const old = { clusterId: "shop", sourceAddresses: [], intervalMs: null, newestMs: 12_000 };
+  expect(await first.plan(9_999)).toMatchObject({ generation: 1, producerIdMax: 7, leaderEpochMax: 3, ...old });
+  expect(await first.plan(10_000)).toMatchObject({ generation: 2 });
+  expect((await first.plan()).remarks).toEqual([expect.stringContaining("names each: log-a, log-b.")]);
+  expect(await first.plan(null, { topics: ["orders"] })).toMatchObject({ generation: 1, atMs: 9_000, remarks: [] });
+  expect(await first.plan(null, { topics: ["kept"] })).toMatchObject({ atMs: 12_000, remarks: [] });
+  expect(await first.plan(null, { topics: ["log-*", "kept"] })).toMatchObject({
+    atMs: 11_999,
+    topics: [{ name: "log-a" }, { name: "kept" }],
+    remarks: [/log-b .* --at 1970-01-01T00:00:10.999Z/, /first of them was deleted/, /each: log-b/].map((text) =>
+      expect.stringMatching(text),
+    ),
+  });
+});
+
+test("a topic or partition from between the checkpoints is restored only with a record before the moment", async () => {
+  const backup = new WrittenBackup();
+  await backup.add(1_000, [], { topics: [{ ...backup.topic, partitionCount: 1 }] });
+  await backup.add(9_000, [[batchOf(0, 2_000)], [batchOf(0, 5_000)]], {
+    topics: [backup.topic, { ...backup.topic, name: "later", number: 1 }],
+  });
+  expect(endsOf(await backup.plan(4_999))).toEqual([1]);
+  expect(endsOf(await backup.plan(5_000))).toEqual([1, 1]);
+  expect(endsOf(await backup.plan(9_000))).toEqual([1, 1, 0, 0]);
+});
+
+test("a transaction with a marker after the moment is aborted, and the groups come from before it", async () => {
+  const backup = new WrittenBackup();
+  await backup.add(1_000, [[batchOf(0, 500)]], groupAt(0));
+  await backup.add(2_000, [], groupAt(1));
+  await backup.add(
+    3_000,
+    [[batchOf(1, 2_500, inTransaction), batchOf(2, 2_900, asCommit)], [batchOf(0, 2_500, inTransaction)]],
+    groupAt(2),
+  );
+  await backup.add(4_000, [[], [batchOf(1, 3_100, asCommit)]], groupAt(9));
+  await backup.add(5_000);
+  expect(await backup.plan(3_000)).toMatchObject({
+    topics: [
+      {
+        partitions: [
+          { endOffset: 3, stableEnd: 1, abortedOffsets: new Set([2]) },
+          { endOffset: 1, stableEnd: 0 },
+        ],
+      },
+    ],
+    remarks: [expect.stringContaining("since 1970-01-01T00:00:02.900Z are restored as aborted")],
+    ...groupAt(1),
+  });
+  expect(await backup.plan()).toMatchObject({ remarks: [], ...groupAt(3) });
+});
