@@ -24,7 +24,7 @@ import type {
   SchemaValidator,
   TransactionVerifier,
 } from "./base/interfaces.ts";
-import { type Authorizer, allowAll } from "./base/security-interfaces.ts";
+import { type Authorizer, allowAll, type KeyFiles } from "./base/security-interfaces.ts";
 import type { BrokerConfig } from "./broker-config.ts";
 import { BucketReplication } from "./bucket/bucket-replication.ts";
 import { type Coordinators, createCoordinators } from "./coordinators/coordinators.ts";
@@ -81,6 +81,7 @@ export interface BrokerOptions {
   readonly logger: Logger;
   /** The loggers whose levels clients can read and change. Without them, requests to change a level succeed but have no effect. */
   readonly loggers?: BrokerLoggers | undefined;
+  readonly keyFiles?: KeyFiles | undefined;
   readonly meter: Meter;
 }
 

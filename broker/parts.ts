@@ -11,7 +11,7 @@ import type {
   SchemaValidator,
   TransactionVerifier,
 } from "./base/interfaces.ts";
-import type { Authorizer } from "./base/security-interfaces.ts";
+import type { Authorizer, KeyFiles } from "./base/security-interfaces.ts";
 import type { BrokerConfig } from "./broker-config.ts";
 import type { DelayedDelivery } from "./delivery/index.ts";
 import type { FetchSessionCache } from "./fetch/fetch-session.ts";
@@ -62,5 +62,6 @@ export interface BrokerParts {
   readonly logger: Logger;
   /** The loggers whose levels clients can read and change. Without them, requests to change a level succeed but have no effect. */
   readonly loggers?: BrokerLoggers | undefined;
+  readonly keyFiles?: KeyFiles | undefined;
   readonly meter: Meter;
 }

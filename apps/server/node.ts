@@ -12,6 +12,7 @@ import {
   Broker,
   type BrokerLoggers,
   followMovedReplica,
+  type KeyFiles,
   leaderlessLogs,
   named,
   takeDirectoryOffline,
@@ -68,6 +69,7 @@ export interface NodeParts {
   readonly isInMemory: boolean;
   readonly logger: Logger;
   readonly loggers?: BrokerLoggers | undefined;
+  readonly keyFiles?: KeyFiles | undefined;
   readonly registry: MetricRegistry;
   /**
    * The registry for the metrics that have the same names as in KMinion, a Prometheus exporter for Kafka. If it is missing, these metrics are not collected.
@@ -357,6 +359,7 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
     remoteStorage,
     machineName: parts.ports === undefined ? machineName() : "simulated",
     loggers: parts.loggers,
+    keyFiles: parts.keyFiles,
   });
   if (parts.kminion !== undefined) registerKminionMetrics(parts.kminion, broker);
   parts.onBroker?.(broker);

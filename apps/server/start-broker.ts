@@ -1,5 +1,5 @@
 // Starts one node in this process and returns a handle to stop it. Programs that embed a broker call it, and so does `blum start`.
-import type { BrokerLoggers } from "@blumfeld/broker";
+import type { BrokerLoggers, KeyFiles } from "@blumfeld/broker";
 import type { Logger } from "@blumfeld/core/base";
 import { crc32cIsNative } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -16,6 +16,8 @@ import { configureNode, type NodeOptions } from "./options.ts";
 export interface StartOptions extends NodeOptions {
   /** Users and ACLs for a new cluster. Ignored if the cluster exists already. */
   readonly firstAccess?: FirstAccess;
+  /** Keys outside the data directory, which an administrator's backup or standby may copy over TLS. */
+  readonly keyFiles?: KeyFiles;
   /** Topics that the broker creates before it is ready. Those that exist stay as they are. */
   readonly topics?: readonly FirstTopic[];
   /** Receives the node's log. Default: a silent logger. */
@@ -90,6 +92,7 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     loggers,
     ...registries,
     firstRecords,
+    keyFiles: options.keyFiles,
     topics: options.topics,
     onFailure,
     onProgress,

@@ -1,6 +1,6 @@
 // Says what an administrative request has changed, or has tried to change, from the request and its response. The
 // authorizer's events only say that a user may alter the cluster, and not which permission they gave to whom.
-import { withoutSecret } from "@blumfeld/core/base";
+import { counted, withoutSecret } from "@blumfeld/core/base";
 import { ApiKey, ErrorCode, type RequestOf, type ResponseInitOf } from "@blumfeld/core/protocol";
 import { AclOperation, AclPattern, AclPermission, ResourceType } from "@blumfeld/core/security";
 import { type Change, nameOf } from "./audit-entry.ts";
@@ -183,7 +183,17 @@ const describers: { readonly [Key in ApiKey]?: Describer<Key> } = {
       return change("ALTER", "QUOTA", entityText(entity), errorIn(results.get(entityText(entity))), what);
     });
   },
-  [ApiKey.AlterUserScramCredentials]: ({ deletions, upsertions }, response) => {
+  // This changes nothing, but whoever has the keys can read the secrets.
+  [ApiKey.DescribeUserScramCredentials]: (_, { keys }) => {
+    if (!keys || keys.hashes.length + keys.files.length === 0) return [];
+    const what = [
+      counted(keys.hashes.length, "password hash", "password hashes"),
+      ...keys.files.map(({ name }) => name),
+    ];
+    return [change("READ", "KEYS", "*", ErrorCode.NONE, what.join(", "))];
+  },
+  [ApiKey.AlterUserScramCredentials]: ({ deletions, hashes, keyFiles, upsertions }, response) => {
+    if (keyFiles) return keyFiles.map(({ name }) => change("ALTER", "KEYS", name, errorIn(...response.results)));
     const results = indexed(response.results, ({ user }) => user);
     const of = (operation: string, { mechanism, name }: { mechanism: number; name: string }): Change =>
       change(
@@ -193,7 +203,10 @@ const describers: { readonly [Key in ApiKey]?: Describer<Key> } = {
         errorIn(results.get(name)),
         `password for SCRAM-SHA-${mechanism === 1 ? 256 : 512}`,
       );
-    return [...deletions.map((one) => of("DELETE", one)), ...upsertions.map((one) => of("ALTER", one))];
+    return [
+      ...deletions.map((one) => of("DELETE", one)),
+      ...[...upsertions, ...(hashes ?? [])].map((one) => of("ALTER", one)),
+    ];
   },
   [ApiKey.CreateDelegationToken]: (_, response) => {
     const owner = `${response.principalType ?? ""}:${response.principalName ?? ""}`;

@@ -107,3 +107,10 @@ export function authorizedOperations(
   }
   return bits;
 }
+
+/** The keys that the program around a broker keeps in files, which backups and standbys copy. They are texts by name. */
+export interface KeyFiles {
+  read(): Readonly<Record<string, string>>;
+  /** Adds the keys of another cluster to this one's. Rejects if they are invalid or cannot be stored. */
+  merge(files: Readonly<Record<string, string>>): Promise<void>;
+}

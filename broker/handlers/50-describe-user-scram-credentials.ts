@@ -1,11 +1,12 @@
-// DescribeUserScramCredentials v0 (KIP-554): returns the SCRAM mechanisms and iterations of users, never salts or keys. An empty list of users means all.
+// DescribeUserScramCredentials v0 (KIP-554): returns the SCRAM mechanisms and iterations of users. An empty list of users
+// means all. Salts and keys are only in Blumfeld's own tag, by the rules of copied-keys.ts.
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type Handler, RequestError } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
-import type { BrokerParts } from "../parts.ts";
+import { describeKeys, describeLogins, type KeyParts } from "./copied-keys.ts";
 
 export function createDescribeUserScramCredentialsHandler(
-  parts: Pick<BrokerParts, "authorizer" | "metadata">,
+  parts: KeyParts,
 ): Handler<typeof ApiKey.DescribeUserScramCredentials> {
   return (request, context) => {
     if (!parts.authorizer.authorize(context, AclOperation.Describe, ResourceType.Cluster, clusterResourceName)) {
@@ -33,6 +34,8 @@ export function createDescribeUserScramCredentialsHandler(
       const errorMessage = `Attempt to describe a user credential that does not exist: ${user}`;
       return { user, errorCode: ErrorCode.RESOURCE_NOT_FOUND, errorMessage, credentialInfos };
     });
-    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: "", results };
+    const logins = request.withLogins ? describeLogins(parts, context) : null;
+    const keys = request.knownKeys === null ? null : describeKeys(parts, context, request.knownKeys);
+    return { throttleTimeMs: 0, errorCode: ErrorCode.NONE, errorMessage: "", results, keys, logins };
   };
 }

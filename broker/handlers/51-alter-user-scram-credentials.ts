@@ -2,10 +2,14 @@
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import type { BrokerParts } from "../parts.ts";
+import { type KeyParts, mergeKeyFiles } from "./copied-keys.ts";
 import { createForwardHandler } from "./forward.ts";
 
 export function createAlterUserScramCredentialsHandler(
-  parts: Pick<BrokerParts, "controllerChannel">,
+  parts: Pick<BrokerParts, "controllerChannel"> & KeyParts,
 ): Handler<typeof ApiKey.AlterUserScramCredentials> {
-  return createForwardHandler(parts, ApiKey.AlterUserScramCredentials);
+  const forward = createForwardHandler(parts, ApiKey.AlterUserScramCredentials);
+  // Key files are on this broker's machine, so the controller never sees them.
+  return (request, context) =>
+    request.keyFiles === null ? forward(request, context) : mergeKeyFiles(parts, context, request);
 }

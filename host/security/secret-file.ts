@@ -1,6 +1,19 @@
 // Reads and creates small files with secrets, such as keys. They are read at each use, so that a replaced file takes effect without a restart.
 
-import { closeSync, linkSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  closeSync,
+  existsSync,
+  linkSync,
+  openSync,
+  readSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { mebibyte } from "@blumfeld/core/base";
 import { FileDisk } from "../disk/index.ts";
@@ -32,6 +45,26 @@ export function createSecretFile(path: string, text: string): void {
     new FileDisk().syncDirectory(dirname(path));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+  } finally {
+    rmSync(draft, { force: true });
+  }
+}
+
+/**
+ * Like `createSecretFile`, but replaces an existing file, which keeps its owner and mode. A new one belongs to the owner
+ * of its folder, so that a service can read what root has written for it.
+ */
+export function replaceSecretFile(path: string, text: string): void {
+  const isNew = !existsSync(path);
+  const file = isNew ? path : realpathSync(path);
+  const { gid, mode, uid } = statSync(isNew ? dirname(file) : file);
+  const draft = `${file}.${process.pid}.tmp`;
+  try {
+    writeFileSync(draft, text, { mode: 0o600, flush: true });
+    if (process.getuid?.() === 0) chownSync(draft, uid, gid);
+    if (!isNew) chmodSync(draft, mode);
+    renameSync(draft, file);
+    new FileDisk().syncDirectory(dirname(file));
   } finally {
     rmSync(draft, { force: true });
   }

@@ -24,8 +24,9 @@ export function alterUserScramCredentials(
   request: AlterUserScramCredentialsRequest,
 ): Decision<AlterUserScramCredentialsResponseInit> {
   const { deletions, upsertions } = request;
+  const hashes = request.hashes ?? [];
   const counts = new Map<string, number>();
-  for (const { name } of [...deletions, ...upsertions]) counts.set(name, (counts.get(name) ?? 0) + 1);
+  for (const { name } of [...deletions, ...upsertions, ...hashes]) counts.set(name, (counts.get(name) ?? 0) + 1);
   const records: MetadataRecordInit[] = [];
   const outcomes = new Map<string, Refusal>();
   const decide = (user: string, refused: Refusal | null, record: () => MetadataRecordInit): void => {
@@ -44,6 +45,8 @@ export function alterUserScramCredentials(
   for (const upsertion of upsertions) {
     decide(upsertion.name, upsertionProblem(upsertion), () => scramCredentialRecord(upsertion));
   }
+  for (const value of hashes)
+    decide(value.name, hashProblem(value), () => ({ type: "UserScramCredentialRecord", version: 0, value }));
   const results = [...outcomes].map(([user, outcome]) => ({ user, ...outcome }));
   return decisionOf({ throttleTimeMs: 0, results }, records);
 }
@@ -69,7 +72,15 @@ function deletionProblem(scram: ScramImage, name: string, mechanism: number): Re
   return refusal(ErrorCode.RESOURCE_NOT_FOUND, "Attempt to delete a user credential that does not exist");
 }
 
-function upsertionProblem({ name, mechanism, iterations }: Upsertion): Refusal | null {
+function hashProblem(hash: NonNullable<AlterUserScramCredentialsRequest["hashes"]>[number]): Refusal | null {
+  const problem = upsertionProblem(hash);
+  if (problem !== null) return problem;
+  const keyBytes = createHash(digests[hash.mechanism]!).digest().length;
+  if (hash.storedKey.length === keyBytes && hash.serverKey.length === keyBytes) return null;
+  return refusal(ErrorCode.UNACCEPTABLE_CREDENTIAL, `The keys of a password hash must have ${keyBytes} bytes each`);
+}
+
+function upsertionProblem({ name, mechanism, iterations }: Omit<Upsertion, "saltedPassword">): Refusal | null {
   const problem = userProblem(name, mechanism);
   if (problem !== null) return problem;
   if (iterations < scramIterationsMin) {

@@ -194,6 +194,8 @@ const commands: Readonly<Record<string, Command>> = {
     }),
   scram: (context, { deletions = [], upsertions = [] }) =>
     alterUserScramCredentials(context, {
+      hashes: null,
+      keyFiles: null,
       deletions,
       upsertions: upsertions.map((upsertion: Arguments) => ({
         ...upsertion,

@@ -5,11 +5,15 @@ import { UnsupportedVersion } from "../base/codec.ts";
 /** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface DescribeUserScramCredentialsRequest {
   users: DescribeUserScramCredentialsRequestUserName[] | null; // 0+
+  knownKeys: string | null; // 0+, tag 10050, default null, ignorable
+  withLogins: boolean; // 0+, tag 10051, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface DescribeUserScramCredentialsRequestInit {
   readonly users: readonly DescribeUserScramCredentialsRequestUserNameInit[] | null;
+  readonly knownKeys?: string | null;
+  readonly withLogins?: boolean;
 }
 
 /** Part of DescribeUserScramCredentialsRequest. */
@@ -33,8 +37,25 @@ export function decodeDescribeUserScramCredentialsRequest(reader: ByteReader, ve
       for (let left = count; left > 0; left--) users.push(decodeDescribeUserScramCredentialsRequestUserName(reader, version));
     }
   }
-  reader.skipTaggedFields();
-  return { users };
+  let knownKeys: string | null = null;
+  let withLogins: boolean = false;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10050:
+        knownKeys = reader.compactNullableString();
+        break;
+      case 10051:
+        withLogins = reader.bool();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { users, knownKeys, withLogins };
 }
 
 function decodeDescribeUserScramCredentialsRequestUserName(reader: ByteReader, version: number): DescribeUserScramCredentialsRequestUserName {
@@ -48,7 +69,17 @@ export function encodeDescribeUserScramCredentialsRequest(writer: ByteWriter, me
   const users = message.users;
   writer.compactArrayCount(users === null ? -1 : users.length);
   if (users !== null) for (const element of users) encodeDescribeUserScramCredentialsRequestUserName(writer, element, version);
-  writer.int8(0);
+  const knownKeys = message.knownKeys ?? null;
+  const withLogins = message.withLogins ?? false;
+  const hasKnownKeys = knownKeys !== null;
+  const hasWithLogins = withLogins;
+  writer.unsignedVarint((hasKnownKeys ? 1 : 0) + (hasWithLogins ? 1 : 0));
+  if (hasKnownKeys) {
+    const begin = writer.taggedFieldBegin(10050);
+    writer.compactNullableString(knownKeys);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasWithLogins) { writer.unsignedVarint(10051); writer.unsignedVarint(1); writer.bool(withLogins); }
 }
 
 function encodeDescribeUserScramCredentialsRequestUserName(writer: ByteWriter, message: DescribeUserScramCredentialsRequestUserNameInit, version: number): void {
@@ -63,6 +94,8 @@ export interface DescribeUserScramCredentialsResponse {
   errorCode: number; // 0+
   errorMessage: string | null; // 0+
   results: DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult[]; // 0+
+  keys: DescribeUserScramCredentialsResponseKeys | null; // 0+, tag 10050, default null, ignorable
+  logins: DescribeUserScramCredentialsResponseLogins | null; // 0+, tag 10051, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -71,6 +104,8 @@ export interface DescribeUserScramCredentialsResponseInit {
   readonly errorCode: number;
   readonly errorMessage: string | null;
   readonly results: readonly DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResultInit[];
+  readonly keys?: DescribeUserScramCredentialsResponseKeysInit | null;
+  readonly logins?: DescribeUserScramCredentialsResponseLoginsInit | null;
 }
 
 /** Part of DescribeUserScramCredentialsResponse. */
@@ -101,6 +136,66 @@ export interface DescribeUserScramCredentialsResponseCredentialInfoInit {
   readonly iterations: number;
 }
 
+/** Part of DescribeUserScramCredentialsResponse. */
+export interface DescribeUserScramCredentialsResponseKeys {
+  refusal: string | null; // 0+
+  digest: string; // 0+
+  hashes: DescribeUserScramCredentialsResponsePasswordHash[]; // 0+
+  files: DescribeUserScramCredentialsResponseKeyFile[]; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeUserScramCredentialsResponseKeysInit {
+  readonly refusal: string | null;
+  readonly digest: string;
+  readonly hashes: readonly DescribeUserScramCredentialsResponsePasswordHashInit[];
+  readonly files: readonly DescribeUserScramCredentialsResponseKeyFileInit[];
+}
+
+/** Part of DescribeUserScramCredentialsResponse. */
+export interface DescribeUserScramCredentialsResponsePasswordHash {
+  name: string; // 0+
+  mechanism: number; // 0+
+  iterations: number; // 0+
+  salt: Buffer; // 0+
+  storedKey: Buffer; // 0+
+  serverKey: Buffer; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeUserScramCredentialsResponsePasswordHashInit {
+  readonly name: string;
+  readonly mechanism: number;
+  readonly iterations: number;
+  readonly salt: Uint8Array;
+  readonly storedKey: Uint8Array;
+  readonly serverKey: Uint8Array;
+}
+
+/** Part of DescribeUserScramCredentialsResponse. */
+export interface DescribeUserScramCredentialsResponseKeyFile {
+  name: string; // 0+
+  text: string; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeUserScramCredentialsResponseKeyFileInit {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Part of DescribeUserScramCredentialsResponse. */
+export interface DescribeUserScramCredentialsResponseLogins {
+  own: string; // 0+
+  superUsers: string[]; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeUserScramCredentialsResponseLoginsInit {
+  readonly own: string;
+  readonly superUsers: readonly string[];
+}
+
 export function decodeDescribeUserScramCredentialsResponse(reader: ByteReader, version: number): DescribeUserScramCredentialsResponse {
   if (version < 0 || version > 0) throw new UnsupportedVersion("DescribeUserScramCredentialsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -108,8 +203,25 @@ export function decodeDescribeUserScramCredentialsResponse(reader: ByteReader, v
   const errorMessage: string | null = reader.compactNullableString();
   const results: DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult[] = [];
   for (let left = reader.compactArrayCount(6); left > 0; left--) results.push(decodeDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult(reader, version));
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, errorMessage, results };
+  let keys: DescribeUserScramCredentialsResponseKeys | null = null;
+  let logins: DescribeUserScramCredentialsResponseLogins | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10050:
+        keys = reader.taggedStructPresent() ? decodeDescribeUserScramCredentialsResponseKeys(reader, version) : null;
+        break;
+      case 10051:
+        logins = reader.taggedStructPresent() ? decodeDescribeUserScramCredentialsResponseLogins(reader, version) : null;
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, errorMessage, results, keys, logins };
 }
 
 function decodeDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult(reader: ByteReader, version: number): DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult {
@@ -129,6 +241,43 @@ function decodeDescribeUserScramCredentialsResponseCredentialInfo(reader: ByteRe
   return { mechanism, iterations };
 }
 
+function decodeDescribeUserScramCredentialsResponseKeys(reader: ByteReader, version: number): DescribeUserScramCredentialsResponseKeys {
+  const refusal: string | null = reader.compactNullableString();
+  const digest: string = reader.compactString();
+  const hashes: DescribeUserScramCredentialsResponsePasswordHash[] = [];
+  for (let left = reader.compactArrayCount(10); left > 0; left--) hashes.push(decodeDescribeUserScramCredentialsResponsePasswordHash(reader, version));
+  const files: DescribeUserScramCredentialsResponseKeyFile[] = [];
+  for (let left = reader.compactArrayCount(3); left > 0; left--) files.push(decodeDescribeUserScramCredentialsResponseKeyFile(reader, version));
+  reader.skipTaggedFields();
+  return { refusal, digest, hashes, files };
+}
+
+function decodeDescribeUserScramCredentialsResponsePasswordHash(reader: ByteReader, version: number): DescribeUserScramCredentialsResponsePasswordHash {
+  const name: string = reader.compactString();
+  const mechanism: number = reader.int8();
+  const iterations: number = reader.int32();
+  const salt: Buffer = reader.compactBytes();
+  const storedKey: Buffer = reader.compactBytes();
+  const serverKey: Buffer = reader.compactBytes();
+  reader.skipTaggedFields();
+  return { name, mechanism, iterations, salt, storedKey, serverKey };
+}
+
+function decodeDescribeUserScramCredentialsResponseKeyFile(reader: ByteReader, version: number): DescribeUserScramCredentialsResponseKeyFile {
+  const name: string = reader.compactString();
+  const text: string = reader.compactString();
+  reader.skipTaggedFields();
+  return { name, text };
+}
+
+function decodeDescribeUserScramCredentialsResponseLogins(reader: ByteReader, version: number): DescribeUserScramCredentialsResponseLogins {
+  const own: string = reader.compactString();
+  const superUsers: string[] = [];
+  for (let left = reader.compactArrayCount(1); left > 0; left--) superUsers.push(reader.compactString());
+  reader.skipTaggedFields();
+  return { own, superUsers };
+}
+
 export function encodeDescribeUserScramCredentialsResponse(writer: ByteWriter, message: DescribeUserScramCredentialsResponseInit, version: number): void {
   if (version < 0 || version > 0) throw new UnsupportedVersion("DescribeUserScramCredentialsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -140,7 +289,21 @@ export function encodeDescribeUserScramCredentialsResponse(writer: ByteWriter, m
   const results = message.results;
   writer.compactArrayCount(results.length);
   for (const element of results) encodeDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult(writer, element, version);
-  writer.int8(0);
+  const keys = message.keys ?? null;
+  const logins = message.logins ?? null;
+  const hasKeys = keys !== null;
+  const hasLogins = logins !== null;
+  writer.unsignedVarint((hasKeys ? 1 : 0) + (hasLogins ? 1 : 0));
+  if (hasKeys) {
+    const begin = writer.taggedFieldBegin(10050);
+    if (keys === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeDescribeUserScramCredentialsResponseKeys(writer, keys, version); }
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasLogins) {
+    const begin = writer.taggedFieldBegin(10051);
+    if (logins === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeDescribeUserScramCredentialsResponseLogins(writer, logins, version); }
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeDescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult(writer: ByteWriter, message: DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResultInit, version: number): void {
@@ -161,5 +324,52 @@ function encodeDescribeUserScramCredentialsResponseCredentialInfo(writer: ByteWr
   writer.int8(mechanism);
   const iterations = message.iterations;
   writer.int32(iterations);
+  writer.int8(0);
+}
+
+function encodeDescribeUserScramCredentialsResponseKeys(writer: ByteWriter, message: DescribeUserScramCredentialsResponseKeysInit, version: number): void {
+  const refusal = message.refusal;
+  writer.compactNullableString(refusal);
+  const digest = message.digest;
+  writer.compactString(digest);
+  const hashes = message.hashes;
+  writer.compactArrayCount(hashes.length);
+  for (const element of hashes) encodeDescribeUserScramCredentialsResponsePasswordHash(writer, element, version);
+  const files = message.files;
+  writer.compactArrayCount(files.length);
+  for (const element of files) encodeDescribeUserScramCredentialsResponseKeyFile(writer, element, version);
+  writer.int8(0);
+}
+
+function encodeDescribeUserScramCredentialsResponsePasswordHash(writer: ByteWriter, message: DescribeUserScramCredentialsResponsePasswordHashInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const mechanism = message.mechanism;
+  writer.int8(mechanism);
+  const iterations = message.iterations;
+  writer.int32(iterations);
+  const salt = message.salt;
+  writer.compactBytes(salt);
+  const storedKey = message.storedKey;
+  writer.compactBytes(storedKey);
+  const serverKey = message.serverKey;
+  writer.compactBytes(serverKey);
+  writer.int8(0);
+}
+
+function encodeDescribeUserScramCredentialsResponseKeyFile(writer: ByteWriter, message: DescribeUserScramCredentialsResponseKeyFileInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const text = message.text;
+  writer.compactString(text);
+  writer.int8(0);
+}
+
+function encodeDescribeUserScramCredentialsResponseLogins(writer: ByteWriter, message: DescribeUserScramCredentialsResponseLoginsInit, version: number): void {
+  const own = message.own;
+  writer.compactString(own);
+  const superUsers = message.superUsers;
+  writer.compactArrayCount(superUsers.length);
+  for (const element of superUsers) writer.compactString(element);
   writer.int8(0);
 }

@@ -6,12 +6,16 @@ import { UnsupportedVersion } from "../base/codec.ts";
 export interface AlterUserScramCredentialsRequest {
   deletions: AlterUserScramCredentialsRequestScramCredentialDeletion[]; // 0+
   upsertions: AlterUserScramCredentialsRequestScramCredentialUpsertion[]; // 0+
+  hashes: AlterUserScramCredentialsRequestPasswordHash[] | null; // 0+, tag 10050, default null, ignorable
+  keyFiles: AlterUserScramCredentialsRequestKeyFile[] | null; // 0+, tag 10051, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface AlterUserScramCredentialsRequestInit {
   readonly deletions: readonly AlterUserScramCredentialsRequestScramCredentialDeletionInit[];
   readonly upsertions: readonly AlterUserScramCredentialsRequestScramCredentialUpsertionInit[];
+  readonly hashes?: readonly AlterUserScramCredentialsRequestPasswordHashInit[] | null;
+  readonly keyFiles?: readonly AlterUserScramCredentialsRequestKeyFileInit[] | null;
 }
 
 /** Part of AlterUserScramCredentialsRequest. */
@@ -44,14 +48,77 @@ export interface AlterUserScramCredentialsRequestScramCredentialUpsertionInit {
   readonly saltedPassword: Uint8Array;
 }
 
+/** Part of AlterUserScramCredentialsRequest. */
+export interface AlterUserScramCredentialsRequestPasswordHash {
+  name: string; // 0+
+  mechanism: number; // 0+
+  iterations: number; // 0+
+  salt: Buffer; // 0+
+  storedKey: Buffer; // 0+
+  serverKey: Buffer; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterUserScramCredentialsRequestPasswordHashInit {
+  readonly name: string;
+  readonly mechanism: number;
+  readonly iterations: number;
+  readonly salt: Uint8Array;
+  readonly storedKey: Uint8Array;
+  readonly serverKey: Uint8Array;
+}
+
+/** Part of AlterUserScramCredentialsRequest. */
+export interface AlterUserScramCredentialsRequestKeyFile {
+  name: string; // 0+
+  text: string; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterUserScramCredentialsRequestKeyFileInit {
+  readonly name: string;
+  readonly text: string;
+}
+
 export function decodeAlterUserScramCredentialsRequest(reader: ByteReader, version: number): AlterUserScramCredentialsRequest {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AlterUserScramCredentialsRequest", version);
   const deletions: AlterUserScramCredentialsRequestScramCredentialDeletion[] = [];
   for (let left = reader.compactArrayCount(3); left > 0; left--) deletions.push(decodeAlterUserScramCredentialsRequestScramCredentialDeletion(reader, version));
   const upsertions: AlterUserScramCredentialsRequestScramCredentialUpsertion[] = [];
   for (let left = reader.compactArrayCount(9); left > 0; left--) upsertions.push(decodeAlterUserScramCredentialsRequestScramCredentialUpsertion(reader, version));
-  reader.skipTaggedFields();
-  return { deletions, upsertions };
+  let hashes: AlterUserScramCredentialsRequestPasswordHash[] | null = null;
+  let keyFiles: AlterUserScramCredentialsRequestKeyFile[] | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10050:
+        {
+          const count = reader.compactNullableArrayCount(10);
+          if (count < 0) hashes = null;
+          else {
+            hashes = [];
+            for (let left = count; left > 0; left--) hashes.push(decodeAlterUserScramCredentialsRequestPasswordHash(reader, version));
+          }
+        }
+        break;
+      case 10051:
+        {
+          const count = reader.compactNullableArrayCount(3);
+          if (count < 0) keyFiles = null;
+          else {
+            keyFiles = [];
+            for (let left = count; left > 0; left--) keyFiles.push(decodeAlterUserScramCredentialsRequestKeyFile(reader, version));
+          }
+        }
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { deletions, upsertions, hashes, keyFiles };
 }
 
 function decodeAlterUserScramCredentialsRequestScramCredentialDeletion(reader: ByteReader, version: number): AlterUserScramCredentialsRequestScramCredentialDeletion {
@@ -71,6 +138,24 @@ function decodeAlterUserScramCredentialsRequestScramCredentialUpsertion(reader: 
   return { name, mechanism, iterations, salt, saltedPassword };
 }
 
+function decodeAlterUserScramCredentialsRequestPasswordHash(reader: ByteReader, version: number): AlterUserScramCredentialsRequestPasswordHash {
+  const name: string = reader.compactString();
+  const mechanism: number = reader.int8();
+  const iterations: number = reader.int32();
+  const salt: Buffer = reader.compactBytes();
+  const storedKey: Buffer = reader.compactBytes();
+  const serverKey: Buffer = reader.compactBytes();
+  reader.skipTaggedFields();
+  return { name, mechanism, iterations, salt, storedKey, serverKey };
+}
+
+function decodeAlterUserScramCredentialsRequestKeyFile(reader: ByteReader, version: number): AlterUserScramCredentialsRequestKeyFile {
+  const name: string = reader.compactString();
+  const text: string = reader.compactString();
+  reader.skipTaggedFields();
+  return { name, text };
+}
+
 export function encodeAlterUserScramCredentialsRequest(writer: ByteWriter, message: AlterUserScramCredentialsRequestInit, version: number): void {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AlterUserScramCredentialsRequest", version);
   const deletions = message.deletions;
@@ -79,7 +164,23 @@ export function encodeAlterUserScramCredentialsRequest(writer: ByteWriter, messa
   const upsertions = message.upsertions;
   writer.compactArrayCount(upsertions.length);
   for (const element of upsertions) encodeAlterUserScramCredentialsRequestScramCredentialUpsertion(writer, element, version);
-  writer.int8(0);
+  const hashes = message.hashes ?? null;
+  const keyFiles = message.keyFiles ?? null;
+  const hasHashes = hashes !== null;
+  const hasKeyFiles = keyFiles !== null;
+  writer.unsignedVarint((hasHashes ? 1 : 0) + (hasKeyFiles ? 1 : 0));
+  if (hasHashes) {
+    const begin = writer.taggedFieldBegin(10050);
+    writer.compactArrayCount(hashes === null ? -1 : hashes.length);
+    if (hashes !== null) for (const element of hashes) encodeAlterUserScramCredentialsRequestPasswordHash(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasKeyFiles) {
+    const begin = writer.taggedFieldBegin(10051);
+    writer.compactArrayCount(keyFiles === null ? -1 : keyFiles.length);
+    if (keyFiles !== null) for (const element of keyFiles) encodeAlterUserScramCredentialsRequestKeyFile(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeAlterUserScramCredentialsRequestScramCredentialDeletion(writer: ByteWriter, message: AlterUserScramCredentialsRequestScramCredentialDeletionInit, version: number): void {
@@ -101,6 +202,30 @@ function encodeAlterUserScramCredentialsRequestScramCredentialUpsertion(writer: 
   writer.compactBytes(salt);
   const saltedPassword = message.saltedPassword;
   writer.compactBytes(saltedPassword);
+  writer.int8(0);
+}
+
+function encodeAlterUserScramCredentialsRequestPasswordHash(writer: ByteWriter, message: AlterUserScramCredentialsRequestPasswordHashInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const mechanism = message.mechanism;
+  writer.int8(mechanism);
+  const iterations = message.iterations;
+  writer.int32(iterations);
+  const salt = message.salt;
+  writer.compactBytes(salt);
+  const storedKey = message.storedKey;
+  writer.compactBytes(storedKey);
+  const serverKey = message.serverKey;
+  writer.compactBytes(serverKey);
+  writer.int8(0);
+}
+
+function encodeAlterUserScramCredentialsRequestKeyFile(writer: ByteWriter, message: AlterUserScramCredentialsRequestKeyFileInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const text = message.text;
+  writer.compactString(text);
   writer.int8(0);
 }
 
