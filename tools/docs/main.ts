@@ -13,6 +13,7 @@ import { metricsDocument } from "./metrics.ts";
 import { servicesDocument } from "./services.ts";
 import { sqlFunctionsDocument } from "./sql-functions.ts";
 import { sqlOptionsDocument } from "./sql-options.ts";
+import { storedStateDocument } from "./stored-state.ts";
 import { testingReadme } from "./testing-map.ts";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
@@ -29,6 +30,7 @@ const documents: Readonly<Record<string, string>> = {
   "services.md": await servicesDocument(),
   "sql/functions.md": sqlFunctionsDocument(),
   "sql/options.md": await sqlOptionsDocument(),
+  "stored-state.md": storedStateDocument(root),
 };
 
 const wrong = Object.entries(documents).filter(([name, text]) => {

@@ -25,7 +25,8 @@ export interface PemPair {
 }
 
 export async function createAuthority(nowMs: number): Promise<PemPair> {
-  return signAuthority(await newKeys(), nowMs);
+  // Clients find an issuer by its name, so two authorities need different names for one to sign the other.
+  return signAuthority(`${authorityName} ${serialNumber().slice(-8)}`, await newKeys(), nowMs);
 }
 
 /**
@@ -37,28 +38,53 @@ export async function renewedAuthority(authority: PemPair, nowMs: number) {
   const formerEndMs = notAfter.getTime();
   const isDue = nowMs < notBefore.getTime() || formerEndMs - nowMs < (authorityDays / 2) * dayMs;
   // An authority that the user has put into the folder is the user's to renew.
-  if (!isDue || subject !== authorityName) return null;
+  if (!isDue || !subject.startsWith(authorityName)) return null;
   const keys = {
     publicKey: await webcrypto.subtle.importKey("spki", publicKey.rawData, algorithm, true, ["verify"]),
     privateKey: await webcrypto.subtle.importKey("pkcs8", derOf(authority.privateKey), algorithm, true, ["sign"]),
   };
-  return { authority: await signAuthority(keys, nowMs), formerEndMs };
+  return { authority: await signAuthority(subject, keys, nowMs), formerEndMs };
 }
 
-async function signAuthority(keys: webcrypto.CryptoKeyPair, nowMs: number): Promise<PemPair> {
+async function signAuthority(name: string, keys: webcrypto.CryptoKeyPair, nowMs: number): Promise<PemPair> {
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: authorityName,
+    name,
     keys,
     signingAlgorithm: algorithm,
     serialNumber: serialNumber(),
     notBefore: new Date(nowMs - dayMs),
     notAfter: new Date(nowMs + authorityDays * dayMs),
-    extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-    ],
+    extensions: authorityExtensions(1),
   });
   return pemOf(certificate, keys);
+}
+
+/** `pathLength`: how many authorities may be between this one and a broker. */
+const authorityExtensions = (pathLength: number): x509.Extension[] => [
+  new x509.BasicConstraintsExtension(true, pathLength, true),
+  new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+];
+
+/**
+ * Signs an authority's certificate with another authority. A broker that sends the result after its own certificate is
+ * trusted by the clients of both. Returns null if `signer` is the user's own, or of a release that did not allow this.
+ */
+export async function crossCertificate(certificate: string, signer: PemPair): Promise<string | null> {
+  const { publicKey, subject } = new x509.X509Certificate(certificate);
+  const issuer = new x509.X509Certificate(signer.certificate);
+  if (!issuer.subject.startsWith(`${authorityName} `)) return null;
+  const signed = await x509.X509CertificateGenerator.create({
+    subject,
+    publicKey,
+    issuer: issuer.subject,
+    signingAlgorithm: algorithm,
+    signingKey: await webcrypto.subtle.importKey("pkcs8", derOf(signer.privateKey), algorithm, false, ["sign"]),
+    serialNumber: serialNumber(),
+    notBefore: issuer.notBefore,
+    notAfter: issuer.notAfter,
+    extensions: authorityExtensions(0),
+  });
+  return `${signed.toString("pem")}\n`;
 }
 
 /** Creates the broker's certificate, signed by `authority`. `hosts`: the host names and IP addresses that the certificate is valid for. */

@@ -10,38 +10,51 @@ import type { Logger } from "@blumfeld/core/base";
 import { formatProperties, parseProperties } from "@blumfeld/core/model/settings";
 import { parseJaas, scramLoginModule, serviceResources } from "@blumfeld/core/security";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
+import { replaceSecretFile } from "@blumfeld/host/security";
 import { protectingEntries } from "@blumfeld/operations/access/protection";
+import { keysText, mergeKeys, parseKeys, readKeys } from "@blumfeld/service/key-file";
+import type { KeyTexts, SavedState } from "@blumfeld/standby/inventory";
 import { CliFailure } from "@blumfeld/terminal/failure";
-import type { FirstAccess } from "blumfeld";
+import type { FirstAccess, StartOptions } from "blumfeld";
 import { keepRenewed } from "./certificate-renewal.ts";
-import { createAuthority, createBrokerCertificate, type PemPair, renewedAuthority } from "./certificates.ts";
+import {
+  createAuthority,
+  createBrokerCertificate,
+  crossCertificate,
+  type PemPair,
+  renewedAuthority,
+} from "./certificates.ts";
 import { adminName, appName, servedFilesMarker } from "./how-to-connect.ts";
 
 const mechanism = "SCRAM-SHA-512";
 const users = [adminName, appName] as const;
+const secretsKeyName = "secrets.key";
+const crossName = "ca-cross.pem";
 
 export interface SecureFolder {
   readonly path: string;
   /** The settings that `--secure` adds to those of the node. */
   readonly properties: Readonly<Record<string, string>>;
   readonly firstAccess: FirstAccess;
+  /** What backups and standbys read and add through the broker. */
+  readonly keyFiles: NonNullable<StartOptions["keyFiles"]>;
   /** Writes the broker's address to the files for clients. */
   nameBootstrap(bootstrap: string): void;
   /** Renews the certificates in time, and settles as `stopped` does. */
   renewUntil(stopped: Promise<void>, logger: Logger): Promise<void>;
 }
 
+export interface SecureNode {
+  readonly host: string;
+  readonly port: number;
+  readonly hasData: boolean;
+  readonly servicesHost?: string | undefined;
+  /** The state of the backup that is about to be restored. A new folder gets its authority, passwords and keys. */
+  readonly restored?: SavedState | null | undefined;
+}
+
 /** Creates the folder or reads the existing one. Passwords and the authority's key stay; the certificates are renewed. */
-export async function openSecureFolder(
-  path: string,
-  node: {
-    readonly host: string;
-    readonly port: number;
-    readonly hasData: boolean;
-    readonly servicesHost?: string | undefined;
-  },
-  nowMs: number,
-): Promise<SecureFolder> {
+export async function openSecureFolder(path: string, node: SecureNode, nowMs: number): Promise<SecureFolder> {
   const isNew = !existsSync(join(path, "ca.pem"));
   if (isNew && node.hasData)
     throw new CliFailure(
@@ -51,7 +64,10 @@ export async function openSecureFolder(
   mkdirSync(path, { recursive: true, mode: 0o700 });
   // The folder is often inside a program's repository. `git add .` must not add keys and passwords.
   writeFileSync(join(path, ".gitignore"), "*\n");
-  let authority = isNew ? await createAuthority(nowMs) : readAuthority(path);
+  let bootstrap = `${node.host}:${node.port}`;
+  const restored = node.restored?.files ?? {};
+  if (isNew) await fillFolder(path, restored, bootstrap, nowMs);
+  let authority = readAuthority(path);
   const hosts = hostsOf(node.host, node.servicesHost ?? "");
   const warnings: string[] = [];
   const issue = async (atMs: number): Promise<void> => {
@@ -65,23 +81,24 @@ export async function openSecureFolder(
     }
     const broker = await createBrokerCertificate(authority, hosts, atMs);
     // Running services read the file at any moment, and must not find half of it.
-    writeSecret(path, "broker.pem.new", broker.privateKey + broker.certificate);
+    writeSecret(path, "broker.pem.new", broker.privateKey + broker.certificate + (optionalText(path, crossName) ?? ""));
     renameSync(join(path, "broker.pem.new"), join(path, "broker.pem"));
   };
   await issue(nowMs);
-  const passwords = new Map(users.map((name) => [name, isNew ? newPassword() : readPassword(path, name)]));
-  const nameBootstrap = (bootstrap: string): void => {
+  const passwords = new Map(users.map((name) => [name, readPassword(path, name)]));
+  const nameBootstrap = (address: string): void => {
+    bootstrap = address;
     for (const [name, password] of passwords) writeClientFiles(path, { name, password, bootstrap });
   };
-  if (isNew) {
-    // This writes the clients' files, which contain the new passwords. It must happen before the cluster is formatted with these users. Otherwise, if the start
-    // failed after the formatting, nobody would know the passwords.
-    nameBootstrap(`${node.host}:${node.port}`);
-    writeSecret(path, "ca-key.pem", authority.privateKey);
-    writeFileSync(join(path, servedFilesMarker), "While this file exists, the catalog serves the files of the lake.\n");
-    // Write ca.pem last: the folder counts as complete once this file exists.
-    writeFileSync(join(path, "ca.pem"), authority.certificate);
-  }
+  const merge = async (files: KeyTexts): Promise<void> => {
+    const password = files["app.password"];
+    if (password !== undefined) {
+      writeClientFiles(path, { name: appName, password: plainPassword(password), bootstrap });
+      passwords.set(appName, password);
+    }
+    mergeKeys(join(path, secretsKeyName), parseKeys(files[secretsKeyName] ?? ""));
+    if (await crossSign(path, files)) await issue(systemClock.wallMs());
+  };
   return {
     path,
     properties: {
@@ -89,10 +106,8 @@ export async function openSecureFolder(
       "delegation.token.secret.key": tokenKeyIn(path),
       ...registryPropertiesOf(path, passwords.get(adminName)!),
     },
-    firstAccess: {
-      users: [...passwords].map(([name, password]) => ({ name, mechanism, secret: { password } })),
-      rights: appRights(),
-    },
+    firstAccess: firstAccessOf(passwords, restored),
+    keyFiles: { read: () => keyTextsIn(path, passwords), merge },
     nameBootstrap,
     renewUntil: (stopped, logger) => {
       const stop = new AbortController();
@@ -109,6 +124,59 @@ export async function openSecureFolder(
       return stopped.finally(() => stop.abort());
     },
   };
+}
+
+/** The passwords are stored before the cluster is formatted with them, so that a failed start does not lose them. */
+async function fillFolder(path: string, restored: KeyTexts, bootstrap: string, nowMs: number): Promise<void> {
+  const former = authorityIn(restored);
+  const authority = former ?? (await createAuthority(nowMs));
+  for (const name of users)
+    writeClientFiles(path, { name, password: restored[`${name}.password`] ?? newPassword(), bootstrap });
+  writeSecret(path, "ca-key.pem", authority.privateKey);
+  if (restored[crossName] !== undefined) writeSecret(path, crossName, restored[crossName]);
+  mergeKeys(join(path, secretsKeyName), parseKeys(restored[secretsKeyName] ?? ""));
+  if (former === null || servedFilesMarker in restored)
+    writeFileSync(join(path, servedFilesMarker), "While this file exists, the catalog serves the files of the lake.\n");
+  // Write ca.pem last: the folder counts as complete once this file exists.
+  writeFileSync(join(path, "ca.pem"), authority.certificate);
+}
+
+/** A backup has the applications' user and its ACLs as they were last, which may be less than a new cluster gives. */
+function firstAccessOf(passwords: ReadonlyMap<string, string>, restored: KeyTexts): FirstAccess {
+  const all = [...passwords].map(([name, password]) => ({ name, mechanism, secret: { password } }) as const);
+  if (restored["app.password"] !== passwords.get(appName)) return { users: all, rights: appRights() };
+  return { users: all.filter(({ name }) => name === adminName), rights: [] };
+}
+
+const authorityIn = ({ "ca-key.pem": privateKey, "ca.pem": certificate }: KeyTexts): PemPair | null =>
+  certificate === undefined || privateKey === undefined ? null : { certificate, privateKey };
+
+const optionalText = (path: string, name: string): string | null =>
+  existsSync(join(path, name)) ? readFileSync(join(path, name), "utf8") : null;
+
+function keyTextsIn(path: string, passwords: ReadonlyMap<string, string>): Record<string, string> {
+  const texts: Record<string, string> = { [secretsKeyName]: keysText(readKeys(join(path, secretsKeyName))) };
+  for (const name of ["ca.pem", "ca-key.pem", crossName, servedFilesMarker]) {
+    const text = optionalText(path, name);
+    if (text !== null) texts[name] = text;
+  }
+  for (const [name, password] of passwords) texts[`${name}.password`] = password;
+  return texts;
+}
+
+/** Lets another cluster's authority sign this one, and returns whether it has. Clients follow only one such path. */
+async function crossSign(path: string, files: KeyTexts): Promise<boolean> {
+  const signer = authorityIn(files);
+  if (signer === null || existsSync(join(path, crossName))) return false;
+  const signed = await crossCertificate(readAuthority(path).certificate, signer);
+  if (signed !== null) replaceSecretFile(join(path, crossName), signed);
+  return signed !== null;
+}
+
+/** The login files have the password without escapes. */
+function plainPassword(password: string): string {
+  if (/^[^"\\\r\n]+$/.test(password)) return password;
+  throw new Error(`the password of ${appName} is empty, or has a quote, a backslash or a line break`);
 }
 
 /** The user for applications may use all topics, groups and transactional ids, except those of the services. */

@@ -11,11 +11,13 @@ export const allTopics: Selection = { topics: [], excluded: [] };
 /** Where standbys and backups keep their status, notices and promotions. */
 export const stateTopic = "_standby";
 
+export const balancerTopic = "_balancer";
+
 /** Records with schemas cannot be read without this topic, so it goes along with any choice of topics. */
 export const registryTopic = "_schemas";
 
 /** These topics describe the cluster that they are in, and would be wrong in another. */
-const isOfCluster = (name: string): boolean => name.startsWith("__") || [stateTopic, "_balancer"].includes(name);
+const isOfCluster = (name: string): boolean => name.startsWith("__") || [stateTopic, balancerTopic].includes(name);
 
 /** Whether the whole name fits a pattern in which `*` stands for any text. */
 export function matches(pattern: string, name: string): boolean {

@@ -6,12 +6,15 @@ import type { ConfigChange, ConfigEntry, KafkaError } from "@blumfeld/client";
 import { followsSetting, promotedEpochSetting } from "@blumfeld/core/model";
 import { topicDefinitions } from "@blumfeld/core/model/settings";
 import type { Cluster } from "./cluster.ts";
+import { type Problem, someNames, throwFirst } from "./failure.ts";
 
 export interface CopiedSettings {
   /** What the topic sets itself. */
   readonly own: Readonly<Record<string, string>>;
   /** What it inherits from its brokers, as far as that decides which records it keeps. */
   readonly inherited: Readonly<Record<string, string>>;
+  /** Its tiering and its replication through a bucket, which a copy gets only in a cluster with tiered storage. */
+  readonly storage?: Readonly<Record<string, string>>;
 }
 
 export interface DescribedTopic extends CopiedSettings {
@@ -36,8 +39,9 @@ const inheritedNames = [
   "retention.ms",
 ];
 
-/** These depend on the brokers and the bucket of each cluster. */
-const localNames = /^(remote\.|local\.retention\.|blumfeld\.(follows|promoted|replication))|\.throttled\.replicas$/;
+/** These describe the topic's part in its own cluster. */
+const localNames = /^blumfeld\.(follows|promoted)|\.throttled\.replicas$/;
+const storageNames = /^(remote\.|local\.retention\.|blumfeld\.replication)/;
 
 const topicsPerRequest = 500;
 
@@ -49,14 +53,25 @@ const topicsPerRequest = 500;
 function describedTopic(entries: readonly ConfigEntry[]): DescribedTopic {
   const own: Record<string, string> = {};
   const inherited: Record<string, string> = {};
+  const storage: Record<string, string> = {};
+  const valueNamed = (wanted: string) => entries.find(({ name }) => name === wanted)?.value;
+  const isTiered = valueNamed("remote.storage.enable") === "true";
   for (const { name, source, value } of entries) {
     if (value === null || localNames.test(name) || !Object.hasOwn(topicDefinitions, name)) continue;
-    if (source === "dynamic-topic") own[name] = value;
+    if (storageNames.test(name)) {
+      // The brokers' values count too where they keep records off the disk.
+      if (source === "dynamic-topic" || value === "bucket" || (isTiered && source !== "default")) storage[name] = value;
+    } else if (source === "dynamic-topic") own[name] = value;
     else if (inheritedNames.includes(name)) inherited[name] = value;
   }
-  const valueNamed = (wanted: string) => entries.find(({ name }) => name === wanted)?.value;
   const isPromoted = Number(valueNamed(promotedEpochSetting) ?? -1) >= 0;
-  return { own, inherited, follows: valueNamed(followsSetting) ?? "", isPromoted };
+  return {
+    own,
+    inherited,
+    ...(Object.keys(storage).length > 0 && { storage }),
+    follows: valueNamed(followsSetting) ?? "",
+    isPromoted,
+  };
 }
 
 /** Returns the settings or an error for each of these topics. */
@@ -92,4 +107,34 @@ export function settingChanges(source: CopiedSettings, copy: CopiedSettings): Co
   for (const name of Object.keys(copy.own))
     if (settingOf(source, name) === undefined) changes.push({ name, operation: "delete" });
   return changes;
+}
+
+/** The value that a setting has in one of the cluster's brokers. It is empty if there is none. */
+export async function brokerSetting({ admin }: Cluster, name: string): Promise<string> {
+  const [node] = (await admin.describeCluster()).nodes;
+  const described = await admin.describeConfigs([{ type: "broker", name: String(node?.nodeId) }], { keys: [name] });
+  throwFirst(described);
+  return described[0]?.entries[0]?.value ?? "";
+}
+
+export const hasTieredStorage = async (cluster: Cluster): Promise<boolean> =>
+  (await brokerSetting(cluster, "remote.log.storage.system.enable")) === "true";
+
+export const usesBucket = ({ storage = {} }: CopiedSettings): boolean =>
+  storage["remote.storage.enable"] === "true" || storage["blumfeld.replication.via"] === "bucket";
+
+/** The settings with which a copy is created. Brokers check tiering against the retention, so that is set at once too. */
+export function creationSettings(settings: CopiedSettings, hasTiering: boolean): Record<string, string> {
+  const { inherited, own, storage } = settings;
+  if (!hasTiering) return { ...own };
+  return { ...(storage?.["remote.storage.enable"] === "true" && inherited), ...own, ...storage };
+}
+
+/** The remark about topics that use a bucket in their source, but not in this cluster. */
+export function untieredProblems(names: readonly string[]): Problem[] {
+  if (names.length === 0) return [];
+  const text = `The source keeps ${someNames(names)} in tiered storage or replicates through a bucket. The copies do not, and need disk space for their whole retention.`;
+  return [
+    { subject: "tiering", kind: "doubtful", text, repair: "set up tiered storage in the cluster with the copies" },
+  ];
 }

@@ -5,9 +5,18 @@
 
 import { counted } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
-import { asKafkaError, isRefusal, type Problem, readGroups, settingChanges, someNames } from "../base/index.ts";
+import {
+  allTopics,
+  type Cluster,
+  isSelected,
+  type Problem,
+  readGroups,
+  settingChanges,
+  someNames,
+} from "../base/index.ts";
 import { behindCountOf, promote } from "../copy/index.ts";
 import { summariesOf } from "../state/index.ts";
+import { removedTopics } from "./fail-back.ts";
 import type { FollowerParts } from "./follower.ts";
 import { activeGroupsText, type Inspection, inspect } from "./inspection.ts";
 import { canFreeze } from "./promote.ts";
@@ -23,10 +32,10 @@ export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<
   const results = [
     ...checkProcess(parts),
     checkTopics(inspection),
+    ...(await checkOtherTopics(parts, inspection)),
     ...checkRecords(inspection),
     await checkGroups(parts, inspection),
-    ...(copiesAcls ? [await checkAcls(inspection)] : []),
-    await checkUsers(parts),
+    ...(await follower.compareState(copiesAcls)),
     ...(await checkPromotion(parts, [...follower.topics.keys()], follower.sourceEpochMax)),
     ...(await checkSource(parts, inspection)),
   ];
@@ -101,43 +110,28 @@ async function checkGroups({ target }: FollowerParts, { groups: { groups } }: In
   );
 }
 
-/** Checks that the standby has the source's ACLs, and none that it has copied but the source has since deleted. */
-async function checkAcls({ follower }: Inspection): Promise<Finding> {
-  const difference = await follower.compareAcls();
-  // The result is a problem instead of two lists if the ACLs cannot be compared.
-  if ("subject" in difference) return warning("ACLs", difference.text, difference.repair ?? null);
-  const count = difference.missing.length + difference.outdated.length;
-  if (count === 0) return ok("ACLs", "The standby has the source's ACLs.");
-  return problem(
-    "ACLs",
-    `${counted(count, "ACL differs", "ACLs differ")} between the clusters.`,
-    "a running standby copies them within seconds",
-  );
-}
-
-/**
- * Checks that each user of the source has a password in the standby. No cluster gives out its passwords, so people have
- * to set them in both.
- */
-async function checkUsers({ source, target }: FollowerParts): Promise<Finding> {
-  try {
-    const [ofSource, ofTarget] = await Promise.all([source.admin.describeUsers(), target.admin.describeUsers()]);
-    const lacking = ofSource.map(({ name }) => name).filter((name) => !ofTarget.some((user) => user.name === name));
-    if (lacking.length === 0) return ok("users", "Every user with a password in the source has one in the standby.");
-    return problem(
-      "users",
-      `The users ${someNames(lacking)} have no password in the standby, and passwords cannot be copied.`,
-      "blum user set NAME",
-    );
-  } catch (thrown) {
-    const error = asKafkaError(thrown);
-    if (!isRefusal(error) && error.code !== "UNSUPPORTED_VERSION") throw error;
-    return warning(
-      "users",
-      "The source does not list its users, and passwords cannot be copied.",
-      "try each client's login in the standby",
-    );
-  }
+/** Names the topics that only one of the clusters would have after a switch, and the copies with fewer replicas. */
+async function checkOtherTopics(parts: FollowerParts, { follower: { comparison } }: Inspection): Promise<Finding[]> {
+  const { selection, source, target } = parts;
+  const namesIn = ({ topics }: Cluster): string[] => [...topics.keys()].filter((name) => isSelected(allTopics, name));
+  const about = (names: readonly string[], text: string, nextStep: string): Finding[] =>
+    names.length === 0 ? [] : [warning("topics", `${text}: ${someNames(names.toSorted())}.`, nextStep)];
+  const removed = (await removedTopics(parts, comparison.orphans)).map(({ name }) => name);
+  const own = namesIn(target).filter((name) => !source.topics.has(name) && !removed.includes(name));
+  const leftOut = namesIn(source).filter((name) => !isSelected(selection, name) && !target.topics.has(name));
+  const thinner = comparison.pairs
+    .filter((pair) => pair.copy !== null && pair.copy.replicationFactor < pair.source.replicationFactor)
+    .map((pair) => pair.source.name);
+  return [
+    ...about(
+      removed,
+      "The source has deleted these topics, and a planned switch back does so too",
+      "save what you need",
+    ),
+    ...about(own, "Only the standby has these topics", "delete them unless they are meant to exist after a switch"),
+    ...about(leftOut, "These topics are not copied", "check --topics and --exclude"),
+    ...about(thinner, "These topics have fewer replicas in the standby", "add brokers and replicas if it is to last"),
+  ];
 }
 
 /**

@@ -1,31 +1,24 @@
-// One step of each thing that a standby copies: topics and their settings, records, groups' offsets and ACLs. The
+// One step of each thing that a standby copies: topics and their settings, records, groups' offsets and the rest. The
 // running standby repeats these steps, and a promotion takes them for the last time.
 //
 // `target` is the standby cluster. A *pair* is a topic of the source with its copy. A copy *follows* while it is
 // read-only and takes the source's batches. Its *phase* says who may copy: `cluster` for the running standby,
 // `promoting` for the promotion that makes it writable, and null if it does not follow yet. A *cursor* tracks the copy
 // of one partition. A *notice* is a stored warning about a loss.
-import type { Acl, KafkaError } from "@blumfeld/client";
+import type { KafkaError } from "@blumfeld/client";
 import { sleep } from "@blumfeld/core/base";
+import type { Finding } from "@blumfeld/core/base/findings";
 import { followsSetting } from "@blumfeld/core/model";
 import { divergedSubject } from "@blumfeld/service/notices";
-import { possibleReplicas } from "@blumfeld/service/topic-table";
 import {
-  aclKey,
-  asKafkaError,
   type Cluster,
   CopyFailure,
-  denialsFirst,
-  describeAcls,
   type Group,
-  isRefusal,
   keyOf,
   mayBeCompacted,
   type Problem,
   type Selection,
-  selectedAcls,
   settingChanges,
-  throwFirst,
 } from "../base/index.ts";
 import {
   Cursor,
@@ -36,7 +29,9 @@ import {
   setFollows,
   takeTombstoneProblem,
 } from "../copy/index.ts";
+import { compareState, requireKeyFile, type SecretsKeyFiles, type SyncParts, syncState } from "../inventory/index.ts";
 import type { StateWriter } from "../state/index.ts";
+import { deleteTopic, removedTopics, shapesOfCopies } from "./fail-back.ts";
 import { followsText, type Phase } from "./follows.ts";
 import { StandbySink } from "./standby-sink.ts";
 import { type Comparison, compareTopics, settingsOf, type TopicPair } from "./topic-pairs.ts";
@@ -46,6 +41,7 @@ export interface FollowerParts {
   readonly target: Cluster;
   readonly state: StateWriter;
   readonly selection: Selection;
+  readonly keyFiles?: SecretsKeyFiles | undefined;
 }
 
 export interface FollowedTopic {
@@ -85,6 +81,7 @@ export class Follower {
         `${source.address} and ${target.address} have the same cluster id ${source.id}`,
         "name the standby with --bootstrap and its source with --from; a standby needs a cluster id of its own",
       );
+    requireKeyFile(parts.keyFiles?.source);
     this.#parts = parts;
     this.#sink = new StandbySink(
       target,
@@ -237,67 +234,29 @@ export class Follower {
     return commitGroups(this.#parts.target, groups, followsOf, waitMsMax);
   }
 
-  /**
-   * Returns the ACLs that the standby lacks, and those that it has copied but the source no longer has. The latter come
-   * with their keys in `state.tables.acl`, which records the copied ones. Returns a problem instead if ACLs cannot be
-   * copied.
-   */
-  async compareAcls(): Promise<{ missing: Acl[]; outdated: [string, Acl][] } | Problem> {
-    const { selection, source, state, target } = this.#parts;
-    const problem = (text: string, repair: string): Problem => ({
-      subject: "acls",
-      kind: "doubtful",
-      text,
-      repair: `${repair}, or start the standby with --no-acls`,
-    });
-    let sourceAcls: Acl[];
-    try {
-      sourceAcls = (await describeAcls(source)) ?? [];
-    } catch (error) {
-      if (!isRefusal(asKafkaError(error))) throw error;
-      return problem(
-        "This user may not read the source's ACLs, so they are not copied.",
-        "allow the user Describe on the source cluster",
-      );
-    }
-    const wanted = selectedAcls(sourceAcls, selection, [...this.topics.keys()]);
-    const present = await describeAcls(target);
-    if (present === null && wanted.length > 0)
-      return problem(
-        "The source has ACLs, but the standby has no authorizer. Everybody who reaches it can read the copies.",
-        "secure the standby",
-      );
-    const presentKeys = new Set(present?.map(aclKey));
-    const sourceKeys = new Set(sourceAcls.map((acl) => `${source.id} ${aclKey(acl)}`));
-    return {
-      missing: wanted.filter((acl) => !presentKeys.has(aclKey(acl))),
-      outdated: [...state.tables.acl].filter(([name]) => name.startsWith(`${source.id} `) && !sourceKeys.has(name)),
-    };
+  /** Copies the inventory's state that is not in topics, and returns what the standby has refused. */
+  syncState(copiesAcls: boolean): Promise<Problem[]> {
+    return syncState(this.#syncParts(copiesAcls));
   }
 
-  /**
-   * Creates the ACLs that the standby lacks, and deletes the copied ones that the source no longer has. ACLs that were
-   * made in the standby itself are left alone. Returns a problem if ACLs cannot be copied.
-   */
+  compareState(copiesAcls: boolean): Promise<Finding[]> {
+    return compareState(this.#syncParts(copiesAcls));
+  }
+
   async syncAcls(): Promise<Problem | null> {
-    const { source, state, target } = this.#parts;
-    const difference = await this.compareAcls();
-    if ("subject" in difference) return difference;
-    const { missing, outdated } = difference;
-    // An ACL is recorded as copied before it is created, so that a crash in between leaves none that is never deleted.
-    await state.write(
-      "acl",
-      missing.map((acl) => [`${source.id} ${aclKey(acl)}`, acl]),
-    );
-    if (missing.length > 0) throwFirst(await target.admin.createAcls(denialsFirst(missing)));
-    // Grants are deleted before denials, so that none is ever in force without the denials that limit it.
-    if (outdated.length > 0)
-      throwFirst(await target.admin.deleteAcls(denialsFirst(outdated.map(([, acl]) => acl)).reverse()));
-    await state.write(
-      "acl",
-      outdated.map(([name]) => [name, null]),
-    );
-    return null;
+    return (await this.syncState(true))[0] ?? null;
+  }
+
+  /** At the end of a planned fail-back, deletes the topics that were deleted meanwhile. Returns their names. */
+  async dropRemovedTopics(): Promise<string[]> {
+    const removed = await removedTopics(this.#parts, this.comparison.orphans);
+    for (const { id } of removed) await deleteTopic(this.#parts.target, id);
+    return removed.map(({ name }) => name);
+  }
+
+  #syncParts(copiesAcls: boolean): SyncParts {
+    const isTargetInUse = this.comparison.promoted.size > 0;
+    return { ...this.#parts, copiesAcls, topics: new Set(this.topics.keys()), isTargetInUse };
   }
 
   /** Raises a notice for each compacted topic whose copy was behind for so long that it may have missed tombstones. */
@@ -319,15 +278,15 @@ export class Follower {
     const names = pairs.map((pair) => pair.source.name);
     await state.withdraw(source.id, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
     for (const pair of pairs) this.#created.add(pair.source.id);
-    const replicasMax = await possibleReplicas(target.admin);
+    const shapeOf = await shapesOfCopies(this.#parts);
     const missing = pairs
       .filter(({ copy }) => copy === null)
-      .map((pair) => ({
-        name: pair.source.name,
-        partitions: pair.source.partitions.length,
-        replicationFactor: Math.min(replicasMax, pair.source.replicationFactor),
-        configs: { ...settingsOf(pair).own, [followsSetting]: this.followsOf(pair.source.id) },
-      }));
+      .map((pair) => {
+        const { id, name, partitions } = pair.source;
+        const { configs, replicationFactor } = shapeOf(pair);
+        configs[followsSetting] = this.followsOf(id);
+        return { name, partitions: partitions.length, replicationFactor, configs };
+      });
     const empty = pairs
       .filter(({ copy }) => copy !== null)
       .map(({ source: { id, name } }) => ({ name, follows: this.followsOf(id) }));

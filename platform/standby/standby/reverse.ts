@@ -11,6 +11,7 @@ import type { Cluster, ClusterTopic } from "../base/index.ts";
 import { CopyFailure, contradicts, partitionsOf, type TopicPartition, throwFirst } from "../base/index.ts";
 import { requireBlumfeld, setFollows } from "../copy/index.ts";
 import { type Promotion, StateWriter, sharedEndAfter } from "../state/index.ts";
+import { deleteTopic, isDeleted, noteReversal, noteShape } from "./fail-back.ts";
 import { Follower, type FollowerParts } from "./follower.ts";
 import { followedIn, followsText, replacedBy } from "./follows.ts";
 import { frozenEnds } from "./promote.ts";
@@ -34,6 +35,8 @@ export interface ReversedTopic {
   readonly ranges: readonly OldRange[];
   /** Whether the old cluster's topic is deleted and copied again. Otherwise it follows from its present end. */
   readonly isCopiedAnew: boolean;
+  /** Whether the promoted cluster has deleted the topic, so that the old one deletes it too. */
+  readonly isRemoved?: true;
 }
 
 /**
@@ -51,13 +54,25 @@ export async function planReversal(parts: FollowerParts): Promise<ReversedTopic[
   for (const [old, described] of await describedTopics(target, selection)) {
     const { name } = old;
     const promotion = promotions.get(name);
-    // The topic counts if it was promoted from this old cluster, has not been created again since, and is still
-    // writable.
-    const isPromoted =
-      promotion?.sourceId === target.id &&
-      promotion.topicId === source.topics.get(name)?.id &&
-      ofSource.get(name)?.follows === "";
-    if (!isPromoted || followedIn(described?.follows ?? "") !== null) continue;
+    if (promotion?.sourceId !== target.id || followedIn(described?.follows ?? "") !== null) continue;
+    const isRemoved = !source.topics.has(name) && (await isDeleted(source, name));
+    if (!isRemoved && ofSource.get(name)?.follows !== "") continue;
+    if (promotion.topicId !== source.topics.get(name)?.id) {
+      // The promoted topic is gone. The old one goes too, unless it is another, or has itself been promoted since.
+      const isLeftOver =
+        promotion.sourceTopicId === old.id && !old.ancestors?.some(({ id }) => id === promotion.topicId);
+      if (isLeftOver || described?.follows === replacedBy(source.id)) {
+        const ranges = await rangesBeyond(target, old, promotion);
+        topics.push({
+          name,
+          partitionCount: old.partitions.length,
+          ranges,
+          isCopiedAnew: true,
+          ...(isRemoved && { isRemoved }),
+        });
+      }
+      continue;
+    }
     const ranges = await oldRangesOf(parts, old, promotion);
     const hasMorePartitions = old.partitions.length > (source.topics.get(name)?.partitions.length ?? 0);
     topics.push({
@@ -69,6 +84,14 @@ export async function planReversal(parts: FollowerParts): Promise<ReversedTopic[
     });
   }
   return topics;
+}
+
+/** Returns the offsets that the promoted topic has never had, without reading it. */
+async function rangesBeyond(target: Cluster, old: ClusterTopic, promotion: Promotion): Promise<OldRange[]> {
+  return [...(await target.allOffsets(partitionsOf(old), "end"))].flatMap(([{ partition, topic }, endOffset]) => {
+    const sharedEnd = sharedEndAfter(promotion, { topicId: old.id, partition, offset: endOffset });
+    return sharedEnd < endOffset ? { topic, partition, fromOffset: sharedEnd, sharedEnd, endOffset } : [];
+  });
 }
 
 /**
@@ -158,12 +181,12 @@ export async function reverse(
   await frozenEnds(target, frozen);
   // Producers may have written since the plan was made. Now they cannot.
   const topics = (await planReversal(parts)).filter(({ name }) => frozen.some((topic) => topic.name === name));
+  await noteReversal(parts);
   for (const topic of topics.filter(({ isCopiedAnew }) => isCopiedAnew)) {
     await keep(topic);
-    const old = target.topics.get(topic.name);
-    const error = old && (await target.admin.deleteTopics([{ id: old.id }]))[0]?.error;
-    // The topic may be gone already, because the client repeats a request whose response was lost.
-    if (error && error.code !== "UNKNOWN_TOPIC_ID") throw error;
+    const old = target.topics.get(topic.name)!;
+    if (!topic.isRemoved) await noteShape(parts, old);
+    await deleteTopic(target, old.id);
   }
   const following = topics
     .filter(({ isCopiedAnew }) => !isCopiedAnew)
@@ -172,9 +195,10 @@ export async function reverse(
       follows: followsText({ phase: "cluster", clusterId: source.id, topicId: source.topics.get(name)?.id ?? "" }),
     }));
   throwFirst(await setFollows(target, following));
+  const kept = topics.filter(({ isRemoved }) => !isRemoved);
   await followAll(
-    { ...parts, selection: { topics: topics.map(({ name }) => name), excluded: selection.excluded } },
-    topics,
+    { ...parts, selection: { topics: kept.map(({ name }) => name), excluded: selection.excluded } },
+    kept,
   );
   return topics;
 }

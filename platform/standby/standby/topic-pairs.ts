@@ -22,7 +22,7 @@ import {
   unmatched,
 } from "../base/index.ts";
 import type { Promotion, StoredState } from "../state/index.ts";
-import { followedIn, type Phase } from "./follows.ts";
+import { followedIn, type Phase, replacedBy } from "./follows.ts";
 
 export interface TopicPair {
   readonly source: ClusterTopic;
@@ -99,6 +99,8 @@ export async function compareTopics(
     }
     // The standby has a topic of this name, but its settings could not be read.
     if (copy === null && target.topics.has(name)) continue;
+    // It was deleted here after a planned switch, and must not come back from the old cluster.
+    if (copy === null && settings?.follows === replacedBy(target.id)) continue;
     const isPromoted = copy?.follows === "" && promotion?.sourceId === source.id && promotion.topicId === copy.id;
     if (isPromoted) promoted.set(name, promotion);
     else if (copy === null || (await isUnused(target, copy, topic)))
