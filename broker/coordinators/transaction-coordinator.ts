@@ -20,6 +20,7 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { RequestError } from "../base/request-context.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BrokerParts } from "../parts.ts";
+import { CommitHolds } from "./commit-holds.ts";
 import { CoordinatorShards } from "./coordinator-shards.ts";
 import type { GroupCoordinator } from "./group-coordinator.ts";
 import { transactionConfigFrom } from "./transaction-config-source.ts";
@@ -36,6 +37,7 @@ export class TransactionCoordinator {
   readonly config: TransactionConfig;
   readonly markers: TransactionMarkers;
   readonly verifier: ProduceVerifier;
+  readonly holds: CommitHolds;
   private readonly parts: BrokerParts;
   private readonly sender: MarkerSender;
   private readonly completions: Completions;
@@ -60,6 +62,7 @@ export class TransactionCoordinator {
       },
       parts,
     );
+    this.holds = new CommitHolds(parts, () => [...this.host.shards()]);
     this.verifier = new ProduceVerifier(parts, this);
   }
 
@@ -79,6 +82,7 @@ export class TransactionCoordinator {
           ask.transactionalId,
           "EndTxn",
           (freshProducerId) => (shard, nowMs) => shard.endTransaction({ ...ask, freshProducerId }, nowMs),
+          ask.isCommit,
         ),
       ({ errorCode }) => errorCode,
     );
@@ -165,9 +169,11 @@ export class TransactionCoordinator {
     decide: (
       freshProducerId: bigint | null,
     ) => (shard: TransactionShard, nowMs: number) => Decision<ProducerAnswer, TransactionEntry>,
+    isCommit = false,
   ): Promise<ProducerOutcome> {
     let freshProducerId: bigint | null = null;
     for (;;) {
+      while (isCommit && this.holds.isHeld) await this.holds.released();
       const { errorCode, answer } = await this.write(transactionalId, what, decide(freshProducerId));
       if (answer === undefined) return { errorCode, producer: null };
       if (answer.kind === "refused") return { errorCode: answer.errorCode, producer: null };

@@ -1,15 +1,14 @@
 // OffsetCommit v2–10: stores a group's offsets. v2–4: the request can set how long they are kept. v7: static members. v9: member epochs of consumer groups
 // (KIP-848). v10: topics by id. A topic or partition that is missing or forbidden gets an error of its own; the others are committed.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
-import { configResourceType } from "@blumfeld/core/controller";
 import type { TopicToCommit } from "@blumfeld/core/coordinator";
-import { followsSetting } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode, type OffsetCommitResponseInit, type RequestOf } from "@blumfeld/core/protocol";
 import { answerAtTurnEnd, type Handler } from "../base/request-context.ts";
 import { AclOperation } from "../base/security-interfaces.ts";
 import {
   answeredTogether,
   type GroupHandlerParts,
+  isCopyFenced,
   knownPartitions,
   mayReadGroup,
   topicForGroups,
@@ -40,8 +39,7 @@ export function createOffsetCommitHandler(parts: GroupHandlerParts): Handler<typ
         refusals.push(withError(topic, found.errorCode));
         continue;
       }
-      // Without this, a standby that is slow to notice a promotion could set the group back.
-      if (topic.follows !== null && topic.follows !== followedBy(parts, found.name)) {
+      if (isCopyFenced(parts, found.name, topic.follows)) {
         refusals.push(withError(topic, ErrorCode.FENCED_STATE_EPOCH));
         continue;
       }
@@ -75,9 +73,6 @@ export function createOffsetCommitHandler(parts: GroupHandlerParts): Handler<typ
     return answerAtTurnEnd;
   };
 }
-
-const followedBy = ({ metadata }: GroupHandlerParts, topic: string): string | undefined =>
-  metadata.image.configs.of(configResourceType.topic, topic).get(followsSetting);
 
 function withError(
   topic: Pick<AskedTopic, "name"> & { readonly topicId?: AskedTopic["topicId"] } & {

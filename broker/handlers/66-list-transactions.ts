@@ -3,20 +3,18 @@
 
 import { type Transaction, transactionStates } from "@blumfeld/core/coordinator";
 import { LinearRegex, RegexProblem } from "@blumfeld/core/java";
-import {
-  type ApiKey,
-  ErrorCode,
-  type ListTransactionsRequest,
-  type ListTransactionsResponseInit,
-} from "@blumfeld/core/protocol";
+import { type ApiKey, ErrorCode, type ListTransactionsRequest } from "@blumfeld/core/protocol";
 import type { Handler } from "../base/request-context.ts";
 import { AclOperation, ResourceType, unnoted } from "../base/security-interfaces.ts";
+import { holdCommits } from "./hold-commits.ts";
 import type { TransactionHandlerParts } from "./transaction-rules.ts";
 
 const nothing = { throttleTimeMs: 0, unknownStateFilters: [], transactionStates: [] };
 
 export function createListTransactionsHandler(parts: TransactionHandlerParts): Handler<typeof ApiKey.ListTransactions> {
-  return (request, context): ListTransactionsResponseInit => {
+  return (request, context) => {
+    if (request.hold !== null)
+      return holdCommits(parts, request.hold, context).then((outcome) => ({ ...nothing, ...outcome }));
     const pattern = patternOf(request.transactionalIdPattern);
     if (pattern === "invalid") return { ...nothing, errorCode: ErrorCode.INVALID_REGULAR_EXPRESSION };
     const known: readonly string[] = transactionStates;

@@ -1,7 +1,7 @@
 // DescribeShareGroupOffsets v0–1 (KIP-932): the start offsets of share groups. v1: the lag, without completed records (KIP-1226). A missing group has no
 // offsets, which is not an error.
 import { uuidZero } from "@blumfeld/core/base";
-import type { ShareKey } from "@blumfeld/core/coordinator";
+import { type ShareKey, wireBatchOf } from "@blumfeld/core/coordinator";
 import { int64FromNumber } from "@blumfeld/core/model";
 import {
   type ApiKey,
@@ -33,7 +33,7 @@ export function createDescribeShareGroupOffsetsHandler(parts: Parts): Handler<ty
 async function describeGroup(
   parts: Parts,
   context: RequestContext,
-  { groupId, topics }: DescribeShareGroupOffsetsRequestGroup,
+  { groupId, topics, withDeliveries }: DescribeShareGroupOffsetsRequestGroup,
 ): Promise<Described> {
   const failed = (errorCode: number, errorMessage: string | null = null): Described => ({
     groupId,
@@ -62,6 +62,10 @@ async function describeGroup(
       const rows = partitions.map((partitionIndex) => ({ partitionIndex, ...unknown, errorCode }));
       return { topicName, topicId, partitions: rows };
     }
+    if (withDeliveries) {
+      const states = partitions.map((partition) => describeDeliveries(parts, { groupId, topicId, partition }));
+      return { topicName, topicId, partitions: await Promise.all(states) };
+    }
     const ends = logOffsets(parts, topicName, partitions, "highWatermark");
     const starts = logOffsets(parts, topicName, partitions, "logStartOffset");
     const rows = partitions.map((partition) => describePartition(parts, { groupId, topicId, partition }, starts, ends));
@@ -89,4 +93,15 @@ async function describePartition(
   const lostCount = BigInt(isKnown ? passed - startOffset - deliveryCompleteCount : 0);
   const offsets = { startOffset: int64FromNumber(startOffset), leaderEpoch, lag: BigInt(lag), lostCount };
   return { partitionIndex, ...offsets, errorCode: ErrorCode.NONE };
+}
+
+/** The whole stored state, for a standby or a backup. They need no lag. */
+async function describeDeliveries(parts: Parts, key: ShareKey): Promise<DescribedPartition> {
+  const row = { partitionIndex: key.partition, ...unknown };
+  // Without a leader epoch, the reading fences nobody.
+  const { errorCode, errorMessage, state } = await parts.coordinators.shares.anywhere.read(key, -1);
+  // The coordinator responds so if the partition has no state.
+  if (errorCode === ErrorCode.INVALID_REQUEST) return { ...row, errorCode: ErrorCode.NONE };
+  if (state == null) return { ...row, errorCode, errorMessage };
+  return { ...row, errorCode, startOffset: state.startOffset, deliveries: state.batches.map(wireBatchOf) };
 }

@@ -1,7 +1,7 @@
 // AlterShareGroupOffsets v0 (KIP-932): sets the start offsets of an empty share group, and creates the group if it is missing. The share state of these
 // partitions is reset.
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
-import type { SharedTopic } from "@blumfeld/core/coordinator";
+import { batchOf, type SharedTopic } from "@blumfeld/core/coordinator";
 import {
   type AlterShareGroupOffsetsRequest,
   type AlterShareGroupOffsetsResponseInit,
@@ -13,7 +13,7 @@ import { AclOperation } from "../base/security-interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 import type { ShareBroker } from "../share/share-broker.ts";
 import type { ShareGroupStates } from "../share/share-group-states.ts";
-import { type GroupHandlerParts, knownPartitions, mayReadGroup, topicForGroups } from "./group-rules.ts";
+import { type GroupHandlerParts, isCopyFenced, knownPartitions, mayReadGroup, topicForGroups } from "./group-rules.ts";
 
 type Parts = BrokerParts &
   GroupHandlerParts & { readonly shareBroker: ShareBroker; readonly shareStates: ShareGroupStates };
@@ -48,8 +48,8 @@ export function createAlterShareGroupOffsetsHandler(parts: Parts): Handler<typeo
       const { topicName } = topic;
       const named = { name: topicName, topicId: uuidZero };
       const found = topicForGroups(parts, context, AclOperation.Read, named, false);
-      if ("errorCode" in found) {
-        const { errorCode } = found;
+      if ("errorCode" in found || isCopyFenced(parts, topicName, topic.follows)) {
+        const errorCode = "errorCode" in found ? found.errorCode : ErrorCode.FENCED_STATE_EPOCH;
         const partitions = topic.partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }));
         responses.push({ topicName, topicId: uuidZero, partitions });
         continue;
@@ -100,9 +100,10 @@ async function alterTopic(
   { partitions, topicId }: AlteredTopic,
 ): Promise<Row[]> {
   const rows = await Promise.all(
-    partitions.map(async ({ partitionIndex, startOffset }) => {
+    partitions.map(async ({ deliveries, partitionIndex, startOffset }) => {
       const key = { groupId, topicId, partition: partitionIndex };
-      const { errorCode, errorMessage } = await parts.shareStates.reset(key, stateEpoch, Number(startOffset));
+      const batches = deliveries.map(batchOf);
+      const { errorCode, errorMessage } = await parts.shareStates.reset(key, stateEpoch, Number(startOffset), batches);
       return { partitionIndex, errorCode, errorMessage };
     }),
   );

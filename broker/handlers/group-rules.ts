@@ -1,5 +1,8 @@
 // Functions that the group handlers share: they check a client's rights on groups, and look up topics by name or id.
+
 import { type Uuid, uuidZero } from "@blumfeld/core/base";
+import { configResourceType } from "@blumfeld/core/controller";
+import { followsSetting } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { AclOperation, type RequestOrigin, ResourceType } from "../base/security-interfaces.ts";
 import type { Coordinators } from "../coordinators/coordinators.ts";
@@ -93,3 +96,10 @@ export function answeredTogether<Topic extends AnsweredPartitions>(topics: reado
   }
   return [...byTopic.values()];
 }
+
+/**
+ * Whether copied offsets are for another value of `blumfeld.follows` than the topic has. Without this check, a standby
+ * that is slow to notice a promotion could set a group back. `follows` is null for offsets that are no copies.
+ */
+export const isCopyFenced = ({ metadata }: GroupHandlerParts, topic: string, follows: string | null): boolean =>
+  follows !== null && follows !== metadata.image.configs.of(configResourceType.topic, topic).get(followsSetting);

@@ -4,7 +4,7 @@ import { AclOperation, type RequestOrigin, ResourceType } from "../base/security
 import type { Coordinators } from "../coordinators/coordinators.ts";
 import type { BrokerParts } from "../parts.ts";
 
-export type TransactionHandlerParts = Pick<BrokerParts, "authorizer" | "metadata"> & {
+export type TransactionHandlerParts = Pick<BrokerParts, "authorizer" | "metadata" | "partitions"> & {
   readonly coordinators: Coordinators;
 };
 

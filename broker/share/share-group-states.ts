@@ -1,14 +1,16 @@
 // Creates and deletes the share state of a share group's partitions. The share coordinator stores this state, and the group has a list of the partitions that
 // have some. The group lists a partition before the share coordinator creates its state, and removes it from the list only after the state has been deleted. So
 // an interruption never leaves state that is not in the list.
-import type { Uuid } from "@blumfeld/core/base";
+import { sum, type Uuid } from "@blumfeld/core/base";
 import {
+  deliveryStates,
   joinedTopics,
   type SharedTopic,
   ShareGroup,
   type ShareInitialization,
   type ShareKey,
   type ShareOutcome,
+  type StateBatch,
 } from "@blumfeld/core/coordinator";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import type { GroupCoordinator } from "../coordinators/group-coordinator.ts";
@@ -30,6 +32,22 @@ export interface AlterRefusal {
 
 /** The start offset that is sent for a group that has not consumed anything. It means that the group's settings decide where the group starts. */
 const startOffsetUnset = -1;
+
+const completeStates: readonly number[] = [deliveryStates.acknowledged, deliveryStates.archived];
+const storedStates: readonly number[] = [deliveryStates.available, deliveryStates.archiving, ...completeStates];
+/** The number of complete records is stored in 32 bits. */
+const deliveredCountMax = 2 ** 31 - 1;
+
+const areStorable = (batches: readonly StateBatch[], startOffset: number): boolean =>
+  batches.every(
+    ({ deliveryCount, deliveryState, firstOffset, lastOffset }, index) =>
+      startOffset >= 0 &&
+      firstOffset > (batches[index - 1]?.lastOffset ?? startOffset - 1) &&
+      lastOffset >= firstOffset &&
+      lastOffset - startOffset < deliveredCountMax &&
+      deliveryCount >= 0 &&
+      storedStates.includes(deliveryState),
+  );
 
 export class ShareGroupStates {
   private readonly groups: GroupCoordinator;
@@ -94,13 +112,28 @@ export class ShareGroupStates {
   }
 
   /** Replaces a partition's share state. State from an earlier group of this name may have a higher epoch than the group. */
-  reset(key: ShareKey, groupEpoch: number, startOffset: number): Promise<ShareOutcome> {
+  reset(
+    key: ShareKey,
+    groupEpoch: number,
+    startOffset: number,
+    stateBatches: readonly StateBatch[] = [],
+  ): Promise<ShareOutcome> {
+    if (!areStorable(stateBatches, startOffset)) {
+      const errorMessage =
+        "The deliveries must be ascending ranges from the start offset on, and none may be acquired.";
+      return Promise.resolve({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage });
+    }
+    const complete = stateBatches.filter(({ deliveryState }) => completeStates.includes(deliveryState));
+    const deliveryCompleteCount = sum(complete, ({ firstOffset, lastOffset }) => lastOffset - firstOffset + 1);
     return this.shares.persistently(async () => {
       const found = await this.shares.anywhere.summary(key);
       if (found.errorCode !== ErrorCode.NONE) return found;
       const storedEpoch = found.state?.stateEpoch ?? groupEpoch;
       const stateEpoch = storedEpoch > groupEpoch ? storedEpoch + 1 : groupEpoch;
-      return this.shares.anywhere.initialize(key, { stateEpoch, startOffset });
+      const outcome = await this.shares.anywhere.initialize(key, { stateEpoch, startOffset });
+      if (outcome.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return outcome;
+      const write = { stateEpoch, leaderEpoch: -1, startOffset, deliveryCompleteCount, stateBatches };
+      return this.shares.anywhere.write(key, write);
     });
   }
 

@@ -8,6 +8,7 @@ export interface ListTransactionsRequest {
   producerIdFilters: bigint[]; // 0+
   durationFilter: bigint; // 1+, default -1
   transactionalIdPattern: string | null; // 2+, default null
+  hold: ListTransactionsRequestHold | null; // 0+, tag 10040, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -16,6 +17,19 @@ export interface ListTransactionsRequestInit {
   readonly producerIdFilters: readonly (bigint | number)[];
   readonly durationFilter?: bigint | number;
   readonly transactionalIdPattern?: string | null;
+  readonly hold?: ListTransactionsRequestHoldInit | null;
+}
+
+/** Part of ListTransactionsRequest. */
+export interface ListTransactionsRequestHold {
+  action: string; // 0+
+  id: string; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface ListTransactionsRequestHoldInit {
+  readonly action: string;
+  readonly id: string;
 }
 
 export function decodeListTransactionsRequest(reader: ByteReader, version: number): ListTransactionsRequest {
@@ -26,8 +40,28 @@ export function decodeListTransactionsRequest(reader: ByteReader, version: numbe
   for (let left = reader.compactArrayCount(8); left > 0; left--) producerIdFilters.push(reader.int64());
   const durationFilter: bigint = version >= 1 ? reader.int64() : -1n;
   const transactionalIdPattern: string | null = version >= 2 ? reader.compactNullableString() : null;
+  let hold: ListTransactionsRequestHold | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10040:
+        hold = reader.taggedStructPresent() ? decodeListTransactionsRequestHold(reader, version) : null;
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern, hold };
+}
+
+function decodeListTransactionsRequestHold(reader: ByteReader, version: number): ListTransactionsRequestHold {
+  const action: string = reader.compactString();
+  const id: string = reader.compactString();
   reader.skipTaggedFields();
-  return { stateFilters, producerIdFilters, durationFilter, transactionalIdPattern };
+  return { action, id };
 }
 
 export function encodeListTransactionsRequest(writer: ByteWriter, message: ListTransactionsRequestInit, version: number): void {
@@ -44,6 +78,21 @@ export function encodeListTransactionsRequest(writer: ByteWriter, message: ListT
   const transactionalIdPattern = message.transactionalIdPattern ?? null;
   if (version < 2 && transactionalIdPattern !== null) throw new UnsupportedVersion("ListTransactionsRequest", version, "transactionalIdPattern");
   if (version >= 2) writer.compactNullableString(transactionalIdPattern);
+  const hold = message.hold ?? null;
+  const hasHold = hold !== null;
+  writer.unsignedVarint((hasHold ? 1 : 0));
+  if (hasHold) {
+    const begin = writer.taggedFieldBegin(10040);
+    if (hold === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeListTransactionsRequestHold(writer, hold, version); }
+    writer.taggedFieldEnd(begin);
+  }
+}
+
+function encodeListTransactionsRequestHold(writer: ByteWriter, message: ListTransactionsRequestHoldInit, version: number): void {
+  const action = message.action;
+  writer.compactString(action);
+  const id = message.id;
+  writer.compactString(id);
   writer.int8(0);
 }
 
@@ -53,6 +102,7 @@ export interface ListTransactionsResponse {
   errorCode: number; // 0+
   unknownStateFilters: string[]; // 0+
   transactionStates: ListTransactionsResponseTransactionState[]; // 0+
+  held: ListTransactionsResponseHeld | null; // 0+, tag 10040, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -61,6 +111,7 @@ export interface ListTransactionsResponseInit {
   readonly errorCode: number;
   readonly unknownStateFilters: readonly string[];
   readonly transactionStates: readonly ListTransactionsResponseTransactionStateInit[];
+  readonly held?: ListTransactionsResponseHeldInit | null;
 }
 
 /** Part of ListTransactionsResponse. */
@@ -77,6 +128,24 @@ export interface ListTransactionsResponseTransactionStateInit {
   readonly transactionState: string;
 }
 
+/** Part of ListTransactionsResponse. */
+export interface ListTransactionsResponseHeld {
+  isKept: boolean; // 0+
+  delayMs: number; // 0+
+  shardCount: number; // 0+
+  shards: number[]; // 0+
+  offsetProducers: bigint[]; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface ListTransactionsResponseHeldInit {
+  readonly isKept: boolean;
+  readonly delayMs: number;
+  readonly shardCount: number;
+  readonly shards: readonly number[];
+  readonly offsetProducers: readonly (bigint | number)[];
+}
+
 export function decodeListTransactionsResponse(reader: ByteReader, version: number): ListTransactionsResponse {
   if (version < 0 || version > 2) throw new UnsupportedVersion("ListTransactionsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -85,8 +154,21 @@ export function decodeListTransactionsResponse(reader: ByteReader, version: numb
   for (let left = reader.compactArrayCount(1); left > 0; left--) unknownStateFilters.push(reader.compactString());
   const transactionStates: ListTransactionsResponseTransactionState[] = [];
   for (let left = reader.compactArrayCount(11); left > 0; left--) transactionStates.push(decodeListTransactionsResponseTransactionState(reader, version));
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, unknownStateFilters, transactionStates };
+  let held: ListTransactionsResponseHeld | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10040:
+        held = reader.taggedStructPresent() ? decodeListTransactionsResponseHeld(reader, version) : null;
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, unknownStateFilters, transactionStates, held };
 }
 
 function decodeListTransactionsResponseTransactionState(reader: ByteReader, version: number): ListTransactionsResponseTransactionState {
@@ -95,6 +177,18 @@ function decodeListTransactionsResponseTransactionState(reader: ByteReader, vers
   const transactionState: string = reader.compactString();
   reader.skipTaggedFields();
   return { transactionalId, producerId, transactionState };
+}
+
+function decodeListTransactionsResponseHeld(reader: ByteReader, version: number): ListTransactionsResponseHeld {
+  const isKept: boolean = reader.bool();
+  const delayMs: number = reader.int32();
+  const shardCount: number = reader.int32();
+  const shards: number[] = [];
+  for (let left = reader.compactArrayCount(4); left > 0; left--) shards.push(reader.int32());
+  const offsetProducers: bigint[] = [];
+  for (let left = reader.compactArrayCount(8); left > 0; left--) offsetProducers.push(reader.int64());
+  reader.skipTaggedFields();
+  return { isKept, delayMs, shardCount, shards, offsetProducers };
 }
 
 export function encodeListTransactionsResponse(writer: ByteWriter, message: ListTransactionsResponseInit, version: number): void {
@@ -109,7 +203,14 @@ export function encodeListTransactionsResponse(writer: ByteWriter, message: List
   const transactionStates = message.transactionStates;
   writer.compactArrayCount(transactionStates.length);
   for (const element of transactionStates) encodeListTransactionsResponseTransactionState(writer, element, version);
-  writer.int8(0);
+  const held = message.held ?? null;
+  const hasHeld = held !== null;
+  writer.unsignedVarint((hasHeld ? 1 : 0));
+  if (hasHeld) {
+    const begin = writer.taggedFieldBegin(10040);
+    if (held === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeListTransactionsResponseHeld(writer, held, version); }
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeListTransactionsResponseTransactionState(writer: ByteWriter, message: ListTransactionsResponseTransactionStateInit, version: number): void {
@@ -119,5 +220,21 @@ function encodeListTransactionsResponseTransactionState(writer: ByteWriter, mess
   writer.int64(producerId);
   const transactionState = message.transactionState;
   writer.compactString(transactionState);
+  writer.int8(0);
+}
+
+function encodeListTransactionsResponseHeld(writer: ByteWriter, message: ListTransactionsResponseHeldInit, version: number): void {
+  const isKept = message.isKept;
+  writer.bool(isKept);
+  const delayMs = message.delayMs;
+  writer.int32(delayMs);
+  const shardCount = message.shardCount;
+  writer.int32(shardCount);
+  const shards = message.shards;
+  writer.compactArrayCount(shards.length);
+  for (const element of shards) writer.int32(element);
+  const offsetProducers = message.offsetProducers;
+  writer.compactArrayCount(offsetProducers.length);
+  for (const element of offsetProducers) writer.int64(element);
   writer.int8(0);
 }

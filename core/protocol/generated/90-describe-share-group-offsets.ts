@@ -16,12 +16,14 @@ export interface DescribeShareGroupOffsetsRequestInit {
 export interface DescribeShareGroupOffsetsRequestGroup {
   groupId: string; // 0+
   topics: DescribeShareGroupOffsetsRequestTopic[] | null; // 0+
+  withDeliveries: boolean; // 0+, tag 10040, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface DescribeShareGroupOffsetsRequestGroupInit {
   readonly groupId: string;
   readonly topics: readonly DescribeShareGroupOffsetsRequestTopicInit[] | null;
+  readonly withDeliveries?: boolean;
 }
 
 /** Part of DescribeShareGroupOffsetsRequest. */
@@ -55,8 +57,21 @@ function decodeDescribeShareGroupOffsetsRequestGroup(reader: ByteReader, version
       for (let left = count; left > 0; left--) topics.push(decodeDescribeShareGroupOffsetsRequestTopic(reader, version));
     }
   }
-  reader.skipTaggedFields();
-  return { groupId, topics };
+  let withDeliveries: boolean = false;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10040:
+        withDeliveries = reader.bool();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { groupId, topics, withDeliveries };
 }
 
 function decodeDescribeShareGroupOffsetsRequestTopic(reader: ByteReader, version: number): DescribeShareGroupOffsetsRequestTopic {
@@ -81,7 +96,10 @@ function encodeDescribeShareGroupOffsetsRequestGroup(writer: ByteWriter, message
   const topics = message.topics;
   writer.compactArrayCount(topics === null ? -1 : topics.length);
   if (topics !== null) for (const element of topics) encodeDescribeShareGroupOffsetsRequestTopic(writer, element, version);
-  writer.int8(0);
+  const withDeliveries = message.withDeliveries ?? false;
+  const hasWithDeliveries = withDeliveries;
+  writer.unsignedVarint((hasWithDeliveries ? 1 : 0));
+  if (hasWithDeliveries) { writer.unsignedVarint(10040); writer.unsignedVarint(1); writer.bool(withDeliveries); }
 }
 
 function encodeDescribeShareGroupOffsetsRequestTopic(writer: ByteWriter, message: DescribeShareGroupOffsetsRequestTopicInit, version: number): void {
@@ -144,6 +162,7 @@ export interface DescribeShareGroupOffsetsResponsePartition {
   errorCode: number; // 0+
   errorMessage: string | null; // 0+, default null
   lostCount: bigint; // 1+, tag 10030, default 0, ignorable
+  deliveries: DescribeShareGroupOffsetsResponseDelivery[] | null; // 0+, tag 10040, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -155,6 +174,23 @@ export interface DescribeShareGroupOffsetsResponsePartitionInit {
   readonly errorCode: number;
   readonly errorMessage?: string | null;
   readonly lostCount?: bigint | number;
+  readonly deliveries?: readonly DescribeShareGroupOffsetsResponseDeliveryInit[] | null;
+}
+
+/** Part of DescribeShareGroupOffsetsResponse. */
+export interface DescribeShareGroupOffsetsResponseDelivery {
+  firstOffset: bigint; // 0+
+  lastOffset: bigint; // 0+
+  deliveryState: number; // 0+
+  deliveryCount: number; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeShareGroupOffsetsResponseDeliveryInit {
+  readonly firstOffset: bigint | number;
+  readonly lastOffset: bigint | number;
+  readonly deliveryState: number;
+  readonly deliveryCount: number;
 }
 
 export function decodeDescribeShareGroupOffsetsResponse(reader: ByteReader, version: number): DescribeShareGroupOffsetsResponse {
@@ -193,6 +229,7 @@ function decodeDescribeShareGroupOffsetsResponsePartition(reader: ByteReader, ve
   const errorCode: number = reader.int16();
   const errorMessage: string | null = reader.compactNullableString();
   let lostCount: bigint = 0n;
+  let deliveries: DescribeShareGroupOffsetsResponseDelivery[] | null = null;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -204,12 +241,31 @@ function decodeDescribeShareGroupOffsetsResponsePartition(reader: ByteReader, ve
           lostCount = reader.int64();
         }
         break;
+      case 10040:
+        {
+          const count = reader.compactNullableArrayCount(20);
+          if (count < 0) deliveries = null;
+          else {
+            deliveries = [];
+            for (let left = count; left > 0; left--) deliveries.push(decodeDescribeShareGroupOffsetsResponseDelivery(reader, version));
+          }
+        }
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage, lostCount };
+  return { partitionIndex, startOffset, leaderEpoch, lag, errorCode, errorMessage, lostCount, deliveries };
+}
+
+function decodeDescribeShareGroupOffsetsResponseDelivery(reader: ByteReader, version: number): DescribeShareGroupOffsetsResponseDelivery {
+  const firstOffset: bigint = reader.int64();
+  const lastOffset: bigint = reader.int64();
+  const deliveryState: number = reader.int8();
+  const deliveryCount: number = reader.int16();
+  reader.skipTaggedFields();
+  return { firstOffset, lastOffset, deliveryState, deliveryCount };
 }
 
 export function encodeDescribeShareGroupOffsetsResponse(writer: ByteWriter, message: DescribeShareGroupOffsetsResponseInit, version: number): void {
@@ -260,7 +316,27 @@ function encodeDescribeShareGroupOffsetsResponsePartition(writer: ByteWriter, me
   const errorMessage = message.errorMessage ?? null;
   writer.compactNullableString(errorMessage);
   const lostCount = message.lostCount ?? 0n;
+  const deliveries = message.deliveries ?? null;
   const hasLostCount = version >= 1 && lostCount != 0n;
-  writer.unsignedVarint((hasLostCount ? 1 : 0));
+  const hasDeliveries = deliveries !== null;
+  writer.unsignedVarint((hasLostCount ? 1 : 0) + (hasDeliveries ? 1 : 0));
   if (hasLostCount) { writer.unsignedVarint(10030); writer.unsignedVarint(8); writer.int64(lostCount); }
+  if (hasDeliveries) {
+    const begin = writer.taggedFieldBegin(10040);
+    writer.compactArrayCount(deliveries === null ? -1 : deliveries.length);
+    if (deliveries !== null) for (const element of deliveries) encodeDescribeShareGroupOffsetsResponseDelivery(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
+}
+
+function encodeDescribeShareGroupOffsetsResponseDelivery(writer: ByteWriter, message: DescribeShareGroupOffsetsResponseDeliveryInit, version: number): void {
+  const firstOffset = message.firstOffset;
+  writer.int64(firstOffset);
+  const lastOffset = message.lastOffset;
+  writer.int64(lastOffset);
+  const deliveryState = message.deliveryState;
+  writer.int8(deliveryState);
+  const deliveryCount = message.deliveryCount;
+  writer.int16(deliveryCount);
+  writer.int8(0);
 }

@@ -18,24 +18,44 @@ export interface AlterShareGroupOffsetsRequestInit {
 export interface AlterShareGroupOffsetsRequestTopic {
   topicName: string; // 0+
   partitions: AlterShareGroupOffsetsRequestPartition[]; // 0+
+  follows: string | null; // 0+, tag 10040, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface AlterShareGroupOffsetsRequestTopicInit {
   readonly topicName: string;
   readonly partitions: readonly AlterShareGroupOffsetsRequestPartitionInit[];
+  readonly follows?: string | null;
 }
 
 /** Part of AlterShareGroupOffsetsRequest. */
 export interface AlterShareGroupOffsetsRequestPartition {
   partitionIndex: number; // 0+
   startOffset: bigint; // 0+
+  deliveries: AlterShareGroupOffsetsRequestDelivery[]; // 0+, tag 10040, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface AlterShareGroupOffsetsRequestPartitionInit {
   readonly partitionIndex: number;
   readonly startOffset: bigint | number;
+  readonly deliveries?: readonly AlterShareGroupOffsetsRequestDeliveryInit[];
+}
+
+/** Part of AlterShareGroupOffsetsRequest. */
+export interface AlterShareGroupOffsetsRequestDelivery {
+  firstOffset: bigint; // 0+
+  lastOffset: bigint; // 0+
+  deliveryState: number; // 0+
+  deliveryCount: number; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterShareGroupOffsetsRequestDeliveryInit {
+  readonly firstOffset: bigint | number;
+  readonly lastOffset: bigint | number;
+  readonly deliveryState: number;
+  readonly deliveryCount: number;
 }
 
 export function decodeAlterShareGroupOffsetsRequest(reader: ByteReader, version: number): AlterShareGroupOffsetsRequest {
@@ -51,15 +71,51 @@ function decodeAlterShareGroupOffsetsRequestTopic(reader: ByteReader, version: n
   const topicName: string = reader.compactString();
   const partitions: AlterShareGroupOffsetsRequestPartition[] = [];
   for (let left = reader.compactArrayCount(13); left > 0; left--) partitions.push(decodeAlterShareGroupOffsetsRequestPartition(reader, version));
-  reader.skipTaggedFields();
-  return { topicName, partitions };
+  let follows: string | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10040:
+        follows = reader.compactNullableString();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { topicName, partitions, follows };
 }
 
 function decodeAlterShareGroupOffsetsRequestPartition(reader: ByteReader, version: number): AlterShareGroupOffsetsRequestPartition {
   const partitionIndex: number = reader.int32();
   const startOffset: bigint = reader.int64();
+  let deliveries: AlterShareGroupOffsetsRequestDelivery[] = [];
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10040:
+        deliveries = [];
+        for (let left = reader.compactArrayCount(20); left > 0; left--) deliveries.push(decodeAlterShareGroupOffsetsRequestDelivery(reader, version));
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { partitionIndex, startOffset, deliveries };
+}
+
+function decodeAlterShareGroupOffsetsRequestDelivery(reader: ByteReader, version: number): AlterShareGroupOffsetsRequestDelivery {
+  const firstOffset: bigint = reader.int64();
+  const lastOffset: bigint = reader.int64();
+  const deliveryState: number = reader.int8();
+  const deliveryCount: number = reader.int16();
   reader.skipTaggedFields();
-  return { partitionIndex, startOffset };
+  return { firstOffset, lastOffset, deliveryState, deliveryCount };
 }
 
 export function encodeAlterShareGroupOffsetsRequest(writer: ByteWriter, message: AlterShareGroupOffsetsRequestInit, version: number): void {
@@ -78,7 +134,14 @@ function encodeAlterShareGroupOffsetsRequestTopic(writer: ByteWriter, message: A
   const partitions = message.partitions;
   writer.compactArrayCount(partitions.length);
   for (const element of partitions) encodeAlterShareGroupOffsetsRequestPartition(writer, element, version);
-  writer.int8(0);
+  const follows = message.follows ?? null;
+  const hasFollows = follows !== null;
+  writer.unsignedVarint((hasFollows ? 1 : 0));
+  if (hasFollows) {
+    const begin = writer.taggedFieldBegin(10040);
+    writer.compactNullableString(follows);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeAlterShareGroupOffsetsRequestPartition(writer: ByteWriter, message: AlterShareGroupOffsetsRequestPartitionInit, version: number): void {
@@ -86,6 +149,26 @@ function encodeAlterShareGroupOffsetsRequestPartition(writer: ByteWriter, messag
   writer.int32(partitionIndex);
   const startOffset = message.startOffset;
   writer.int64(startOffset);
+  const deliveries = message.deliveries ?? [];
+  const hasDeliveries = deliveries.length !== 0;
+  writer.unsignedVarint((hasDeliveries ? 1 : 0));
+  if (hasDeliveries) {
+    const begin = writer.taggedFieldBegin(10040);
+    writer.compactArrayCount(deliveries.length);
+    for (const element of deliveries) encodeAlterShareGroupOffsetsRequestDelivery(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
+}
+
+function encodeAlterShareGroupOffsetsRequestDelivery(writer: ByteWriter, message: AlterShareGroupOffsetsRequestDeliveryInit, version: number): void {
+  const firstOffset = message.firstOffset;
+  writer.int64(firstOffset);
+  const lastOffset = message.lastOffset;
+  writer.int64(lastOffset);
+  const deliveryState = message.deliveryState;
+  writer.int8(deliveryState);
+  const deliveryCount = message.deliveryCount;
+  writer.int16(deliveryCount);
   writer.int8(0);
 }
 

@@ -80,6 +80,7 @@ export class Cluster {
   readonly timeoutMs: number;
   /** Empty until the first `refresh`. */
   id = "";
+  nodeIds: readonly number[] = [];
   topics: ReadonlyMap<string, ClusterTopic> = new Map();
   /** Whether a request has failed since the last `refresh`, so that leaders may have changed. */
   isStale = true;
@@ -122,6 +123,7 @@ export class Cluster {
       });
     }
     this.id = id;
+    this.nodeIds = response.brokers.map(({ nodeId }) => nodeId);
     this.topics = topics;
     this.isStale = false;
   }

@@ -25,6 +25,10 @@ export function asKafkaError(error: unknown): KafkaError {
 /** Whether the user lacks a permission. */
 export const isRefusal = ({ code }: KafkaError): boolean => code.endsWith("AUTHORIZATION_FAILED");
 
+/** Whether an error may pass without a person. */
+export const isTransient = ({ failureClass, retriable }: KafkaError): boolean =>
+  retriable || failureClass === "unavailable";
+
 /** Throws the first error among the results of a call about several items. */
 export function throwFirst(results: readonly { readonly error: KafkaError | null }[]): void {
   const error = results.find((result) => result.error !== null)?.error;

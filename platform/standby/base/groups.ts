@@ -7,11 +7,25 @@ import { groupByTopic } from "@blumfeld/core/base";
 import { commitMetadataOf, topicIdOfCommit } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type Cluster, errorWithCode, type TopicPartition } from "./cluster.ts";
-import { asKafkaError, throwFirst } from "./failure.ts";
+import { asKafkaError } from "./failure.ts";
+import { commitShareGroup, readShareGroup } from "./share-groups.ts";
+
+/** A range of records with the same delivery state, which has Kafka's code. */
+export type Delivery = readonly [firstOffset: number, lastOffset: number, state: number, deliveryCount: number];
 
 export interface GroupPosition extends TopicPartition {
   readonly offset: number;
   readonly metadata: string;
+  /** What a share group has done from its start offset on. Missing if the cluster does not tell. */
+  readonly deliveries?: readonly Delivery[];
+}
+
+/** Limits a position to a copy's end. Other records will get the later offsets, and must not count as processed. */
+export function positionUpTo(position: GroupPosition, endOffset: number): GroupPosition {
+  const deliveries = position.deliveries
+    ?.filter(([first]) => first < endOffset)
+    .map(([first, last, state, count]): Delivery => [first, Math.min(last, endOffset - 1), state, count]);
+  return { ...position, offset: Math.min(position.offset, endOffset), ...(deliveries && { deliveries }) };
 }
 
 export interface Group {
@@ -35,7 +49,8 @@ const commitVersions = { versionMin: 8, versionMax: 9 };
  * Reads the committed offsets of all consumer groups and share groups in the wanted topics. Groups without any are
  * omitted.
  */
-export async function readGroups({ admin }: Cluster, isWanted: (topic: string) => boolean): Promise<ReadGroups> {
+export async function readGroups(cluster: Cluster, isWanted: (topic: string) => boolean): Promise<ReadGroups> {
+  const { admin } = cluster;
   const listed = await admin.listGroups();
   const idsOf = (isShare: boolean): string[] =>
     listed.filter(({ type }) => (type.toLowerCase() === "share") === isShare).map(({ groupId }) => groupId);
@@ -46,7 +61,13 @@ export async function readGroups({ admin }: Cluster, isWanted: (topic: string) =
     const error = wanted.find((position) => position.error !== null)?.error;
     const positions = wanted
       .filter(({ offset }) => offset >= 0)
-      .map(({ metadata, offset, partition, topic }) => ({ topic, partition, offset, metadata }));
+      .map(({ deliveries, metadata, offset, partition, topic }) => ({
+        topic,
+        partition,
+        offset,
+        metadata,
+        ...(deliveries && { deliveries }),
+      }));
     if (error) failures.set(id, error);
     else if (positions.length > 0) groups.push({ id, isShare, positions });
   };
@@ -58,14 +79,10 @@ export async function readGroups({ admin }: Cluster, isWanted: (topic: string) =
     const positions = offsets.map((one) => ({ ...one, metadata: one.metadata ?? "" }));
     add(groupId, false, positions);
   }
-  for (const id of idsOf(true)) {
-    try {
-      const offsets = await admin.describeShareGroupOffsets(id);
-      const positions = offsets.map((one) => ({ ...one, offset: one.startOffset, metadata: "" }));
-      add(id, true, positions);
-    } catch (error) {
-      failures.set(id, asKafkaError(error));
-    }
+  const readShare = async (id: string) => [id, await readShareGroup(cluster, id).catch(asKafkaError)] as const;
+  for (const [id, positions] of await Promise.all(idsOf(true).map(readShare))) {
+    if (Array.isArray(positions)) add(id, true, positions);
+    else failures.set(id, positions);
   }
   const active = listed.filter(({ state }) => !/^(empty|dead)$/i.test(state)).map(({ groupId }) => groupId);
   return { groups, failures, active: new Set(active) };
@@ -82,11 +99,7 @@ export async function commitGroup(
   followsOf: (topic: string) => string,
 ): Promise<KafkaError | null> {
   try {
-    if (isShare) {
-      const starts = positions.map(({ offset, partition, topic }) => ({ topic, partition, startOffset: offset }));
-      throwFirst(await target.admin.alterShareGroupOffsets(id, starts));
-      return null;
-    }
+    if (isShare) return await commitShareGroup(target, id, positions, followsOf);
     const topics = [...groupByTopic(positions)].map(([name, list]) => ({
       name,
       follows: followsOf(name),

@@ -1,6 +1,7 @@
 export * from "./acls.ts";
 export * from "./batches.ts";
 export * from "./cluster.ts";
+export * from "./cut-obstacles.ts";
 export * from "./failure.ts";
 export * from "./groups.ts";
 export * from "./selection.ts";

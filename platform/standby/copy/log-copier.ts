@@ -1,9 +1,7 @@
 // Copies batches from a cluster's partitions to a sink, which is a standby or a backup. Before it continues a copy in a
 // new leader epoch of the source, it compares the copy's last batch with the source's.
 //
-// A *cursor* tracks the copy of one partition. Its `endOffset` is where the copy ends, or -1 while that is unknown.
-// `agreedEpoch` is the source's leader epoch in which the two last matched, or null if they must be compared. A copy
-// has *diverged* if the source no longer has records that were copied. A *slice* is the batches that continue one copy.
+// A *cursor* tracks the copy of one partition, and cursor.ts has its states. A *slice* is the batches that continue one copy.
 import { KafkaError } from "@blumfeld/client";
 import { groupBy, mebibyte, rareBranch, sum } from "@blumfeld/core/base";
 import { DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
@@ -14,7 +12,15 @@ import {
   storedDamage,
   wholeSizeAt,
 } from "@blumfeld/core/model";
-import { type Cluster, contradicts, type Fetched, type Fingerprint, fingerprintOf, keyOf } from "../base/index.ts";
+import {
+  type Cluster,
+  contradicts,
+  type Fetched,
+  type Fingerprint,
+  fingerprintOf,
+  keyOf,
+  markerOf,
+} from "../base/index.ts";
 import type { Cursor } from "./cursor.ts";
 
 /** Batches that continue a copy. Without any, the copy's end moves over offsets that the source has deleted. */
@@ -24,6 +30,7 @@ export interface Slice {
   readonly endOffset: number;
   readonly lastBatch: Fingerprint | null;
   readonly hasTransactions: boolean;
+  readonly hasCommits: boolean;
 }
 
 export interface CopySink {
@@ -43,11 +50,6 @@ const partitionBytesMax = 4 * mebibyte;
 /** Enough for the last batch of most partitions. A larger one is read when its partition is the first of a request. */
 const comparedBytesMax = 16 * 1024;
 const convertedBytesMax = 256 * mebibyte;
-/**
- * How long the source may have fewer records than the copy before they count as lost. A replaced leader that does not
- * know it yet also reports fewer, but only for a short time.
- */
-const shorterMsMax = 30_000;
 /**
  * Kafka counts producer ids up from 0, but some other servers draw them at random. An id above this bound is such a
  * random one, with which no counted id will collide.
@@ -99,12 +101,11 @@ export class LogCopier {
    * Copies up to the ends that `readEnds` has read. Starts no further request after `untilMs` on the monotonic clock.
    */
   async copy(cursors: readonly Cursor[], untilMs: number): Promise<void> {
-    const ready: Cursor[] = [];
-    for (const cursor of cursors) {
-      if (cursor.endOffset < 0 || cursor.hasDiverged) continue;
-      const isInSource = this.#checkSourceEnd(cursor);
-      if (isInSource) ready.push(cursor);
-    }
+    const { clock, topics } = this.#source;
+    const nowMs = clock.monotonicMs();
+    const ready = cursors.filter(
+      (cursor) => topics.get(cursor.topic)?.id === cursor.topicId && cursor.checkEnds(nowMs),
+    );
     await this.#skipDeleted(ready);
     const due = this.#prepareFetches(ready);
     // Those that have waited longest go first, so that a long backlog starves nobody.
@@ -122,23 +123,6 @@ export class LogCopier {
       if (cursor.endOffset >= cursor.sourceStart) cursor.isNew = false;
       if (cursor.agreedEpoch === this.#source.leaderOf(cursor).leaderEpoch) cursor.noteProgress();
     }
-  }
-
-  /**
-   * Returns whether the source has the same topic, with at least as many records as the copy. If it stays shorter for
-   * `shorterMsMax`, the cursor is marked as diverged.
-   */
-  #checkSourceEnd(cursor: Cursor): boolean {
-    if (this.#source.topics.get(cursor.topic)?.id !== cursor.topicId) return false;
-    if (cursor.sourceEnd >= cursor.endOffset) {
-      cursor.shorterSinceMs = null;
-      return true;
-    }
-    const nowMs = this.#source.clock.monotonicMs();
-    cursor.shorterSinceMs ??= nowMs;
-    cursor.agreedEpoch = null;
-    cursor.hasDiverged = nowMs - cursor.shorterSinceMs >= shorterMsMax;
-    return false;
   }
 
   /**
@@ -175,10 +159,10 @@ export class LogCopier {
   #prepareFetches(cursors: readonly Cursor[]): Cursor[] {
     const due: Cursor[] = [];
     for (const cursor of cursors) {
-      if (cursor.endOffset < 0 || cursor.hasDiverged) continue;
+      if (cursor.state === "unlocated") continue;
       const { leaderEpoch } = this.#source.leaderOf(cursor);
       const hasNothingToCompare = cursor.lastBatch === null || cursor.endOffset <= cursor.sourceStart;
-      if (hasNothingToCompare) cursor.agreedEpoch = leaderEpoch;
+      if (hasNothingToCompare) cursor.agree(leaderEpoch);
       if (cursor.agreedEpoch !== leaderEpoch || cursor.behindCount > 0) due.push(cursor);
     }
     return due;
@@ -231,7 +215,7 @@ export class LogCopier {
   /** Notes a failed fetch in the cursor. In any case the copy is compared with the source before it continues. */
   #fail(cursor: Cursor, error: KafkaError): void {
     // The source has deleted or truncated records since its offsets were read. The next round finds out which.
-    if (error.code === "OFFSET_OUT_OF_RANGE") cursor.agreedEpoch = null;
+    if (error.code === "OFFSET_OUT_OF_RANGE") cursor.doubt();
     else cursor.fail(error, this.#source.clock.monotonicMs());
   }
 
@@ -252,10 +236,11 @@ export class LogCopier {
     const isStraddled = first.baseOffset < cursor.endOffset && first.nextOffset > cursor.endOffset;
     if (mustCompare) rareBranch("sim-standby", "a copy is compared with its source");
     const lastCopied = mustCompare ? cursor.lastBatch : null;
-    cursor.hasDiverged =
-      isStraddled || (lastCopied !== null && contradicts(lastCopied, fingerprintOf(first), cursor.mayBeCompacted));
-    if (cursor.hasDiverged) return null;
-    cursor.agreedEpoch = leaderEpoch;
+    if (isStraddled || (lastCopied !== null && contradicts(lastCopied, fingerprintOf(first), cursor.mayBeCompacted))) {
+      cursor.diverge();
+      return null;
+    }
+    cursor.agree(leaderEpoch);
     const newBatches = batches.filter(
       ({ baseOffset, nextOffset }) => nextOffset > cursor.endOffset && baseOffset < cursor.sourceEnd,
     );
@@ -284,6 +269,7 @@ export class LogCopier {
       endOffset: last.nextOffset,
       lastBatch: fingerprintOf(last),
       hasTransactions,
+      hasCommits: hasTransactions && newBatches.some((batch) => markerOf(batch) === "commit"),
     };
   }
 }
@@ -303,6 +289,7 @@ const gapSlice = (cursor: Cursor): Slice => ({
   endOffset: cursor.sourceEnd,
   lastBatch: null,
   hasTransactions: false,
+  hasCommits: false,
 });
 
 /** The batches up to the first incomplete or damaged one. Messages of the formats before Kafka 0.11 are converted. */

@@ -87,7 +87,8 @@ export function completeMsOf(cursors: readonly Cursor[], nowMs: number): number 
   return oldestMs;
 }
 
-export const behindCountOf = (cursors: readonly Cursor[]): number => sum(cursors, ({ behindCount }) => behindCount);
+export const behindCountOf = (cursors: readonly Cursor[]): number =>
+  sum(cursors, ({ behindCount, withheldCount }) => behindCount + withheldCount);
 
 /**
  * Returns one problem for all groups whose offsets could not be read or committed, or none if there are no such groups.

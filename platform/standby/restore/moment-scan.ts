@@ -5,7 +5,7 @@
 // judged by their timestamps. A *part* is what one transaction has written to one partition.
 import { batchOriginalProducerId, type RecordBatchView } from "@blumfeld/core/model";
 import { markerOf } from "../base/index.ts";
-import type { TransactionPart } from "./transaction-cut.ts";
+import type { ExactCheckpoint, TransactionPart } from "./transaction-cut.ts";
 
 /** The point in time that is restored, and the checkpoints around it. */
 export interface Moment {
@@ -14,6 +14,7 @@ export interface Moment {
   readonly checkpointIndex: number;
   /** The times of the checkpoints that are read, which reach up to two beyond `checkpointIndex`. */
   readonly checkpointsMs: readonly number[];
+  readonly exact?: ExactCheckpoint | null;
 }
 
 /** The allowance for clocks that differ, and for the time between a record's timestamp and its writing. */
@@ -140,7 +141,9 @@ export class MomentScan {
    * restored in any case. Only each producer's latest settled part is kept, to save memory.
    */
   #commit(part: TransactionPart, checkpointIndex: number, marker: RecordBatchView, partition: ScannedPartition): void {
-    const { checkpointsMs, checkpointIndex: lastCheckpoint } = this.#moment;
+    const { checkpointsMs, checkpointIndex: lastCheckpoint, exact } = this.#moment;
+    // What was committed by an exact checkpoint is whole, and needs no decision.
+    if (exact && checkpointIndex <= exact.checkpointIndex) return;
     const atMs = marker.maxTimestamp;
     const isBeforeMoment = checkpointIndex <= lastCheckpoint || partition.endOffset > marker.baseOffset;
     // The backup has all records of a transaction if another checkpoint follows, or if the marker was written long
@@ -156,7 +159,7 @@ export class MomentScan {
       atMs,
       epoch: marker.producerEpoch,
       isDue,
-      isSettled: isDue && atMs < this.#settledBeforeMs,
+      isSettled: isDue && atMs < this.#settledBeforeMs && !exact?.offsetProducers.has(part.producerId),
     };
     if (!part.commit.isSettled) this.#committed.push(part);
     else if (atMs >= (this.#settled.get(part.producerId)?.commit?.atMs ?? 0)) this.#settled.set(part.producerId, part);

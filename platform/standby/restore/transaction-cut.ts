@@ -4,6 +4,38 @@
 // *parts* (what one transaction has written to one partition) are sorted by the times of their markers, and are *cut*
 // where two transactions provably meet. Parts before the cut are restored as committed, and the others as aborted.
 import { groupBy } from "@blumfeld/core/base";
+import type { StoredCut } from "../copy/index.ts";
+
+/** A checkpoint at which no transaction was half committed, so that its groups' offsets belong to its records. */
+export interface ExactCheckpoint {
+  readonly checkpointIndex: number;
+  /** The producers whose later transactions are left out, because the groups' offsets make them do that work again. */
+  readonly offsetProducers: ReadonlySet<number>;
+}
+
+/** An older exact checkpoint would make all groups repeat too much. */
+const exactAgeMsMax = 300_000;
+
+/**
+ * Finds the last exact checkpoint up to `lastIndex`, or returns null. `hasGroups` says whether any group has offsets in
+ * the restored topics. If none has, no work would be done again, so none is left out for that.
+ */
+export function exactCheckpointOf(
+  checkpoints: readonly { readonly atMs: number; readonly cut?: StoredCut | null | undefined }[],
+  lastIndex: number,
+  hasGroups: boolean,
+): ExactCheckpoint | null {
+  const checkpointIndex = checkpoints.findLastIndex(({ cut }, index) => index <= lastIndex && cut?.isExact);
+  if (checkpointIndex < 0) return null;
+  const since = checkpoints.slice(checkpointIndex, lastIndex + 1);
+  if (since.some(({ atMs, cut }) => !cut || atMs - since[0]!.atMs > exactAgeMsMax)) return null;
+  const ids = checkpoints.slice(checkpointIndex).flatMap(({ cut }) => cut?.offsetProducers ?? []);
+  return { checkpointIndex, offsetProducers: new Set(hasGroups ? ids : []) };
+}
+
+/** What to tell the user if transactions and groups are restored without an exact checkpoint. */
+export const inexactRemark =
+  "Exactly-once programs may repeat the input of their last transactions, because the backup could not read offsets and transactions at one point. That needs brokers of this release, and Alter on the cluster.";
 
 /** What one transaction has written to one partition. */
 export interface TransactionPart {
@@ -52,14 +84,23 @@ const markerMs = ({ commit }: TransactionPart): number => commit?.atMs ?? Number
 
 /**
  * Divides the parts into those that are restored as committed and those that are not. Each epoch of each producer is
- * cut by itself, because no transaction spans two.
+ * cut by itself, because no transaction spans two. After a committed part that is left out, all later epochs are too.
  */
-export function cutTransactions(parts: readonly TransactionPart[], isSteady: IsSteady): TransactionCut {
-  const byEpoch = groupBy(parts, ({ epoch, producerId }) => `${producerId} ${epoch}`);
-  const cuts = [...byEpoch.values()].map((ofEpoch) => {
-    const sorted = ofEpoch.toSorted((one, other) => markerMs(one) - markerMs(other));
-    return cutOfEpoch(sorted, isSteady);
-  });
+export function cutTransactions(
+  parts: readonly TransactionPart[],
+  isSteady: IsSteady,
+  exact: ExactCheckpoint | null = null,
+): TransactionCut {
+  const sorted = parts.toSorted((one, other) => one.epoch - other.epoch || markerMs(one) - markerMs(other));
+  const ended = new Set(exact?.offsetProducers);
+  const cuts: TransactionCut[] = [];
+  for (const ofEpoch of groupBy(sorted, ({ epoch, producerId }) => `${producerId} ${epoch}`).values()) {
+    const { producerId } = ofEpoch[0]!;
+    const cut = ended.has(producerId) ? { taken: [], leftOut: ofEpoch, unproven: [] } : cutOfEpoch(ofEpoch, isSteady);
+    // An open part does not count: it may hang forever, or be in a partition that could not be copied.
+    if (cut.leftOut.some(({ commit }) => commit !== null)) ended.add(producerId);
+    cuts.push(cut);
+  }
   return {
     leftOut: cuts.flatMap(({ leftOut }) => leftOut),
     taken: cuts.flatMap(({ taken }) => taken),

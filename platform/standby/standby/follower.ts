@@ -17,6 +17,7 @@ import {
   keyOf,
   mayBeCompacted,
   type Problem,
+  positionUpTo,
   type Selection,
   settingChanges,
 } from "../base/index.ts";
@@ -68,7 +69,7 @@ export class Follower {
   /** What the standby has refused to create or change. */
   topicProblems: readonly Problem[] = [];
   readonly #parts: FollowerParts;
-  readonly #sink: StandbySink;
+  readonly sink: StandbySink;
   /** The ids of the topics that this process has created, and has not begun to copy. */
   readonly #created = new Set<string>();
   /** The standby cluster's lowest producer id, as far as this process knows. */
@@ -83,12 +84,12 @@ export class Follower {
       );
     requireKeyFile(parts.keyFiles?.source);
     this.#parts = parts;
-    this.#sink = new StandbySink(
+    this.sink = new StandbySink(
       target,
       ({ topicId }) => this.followsOf(topicId),
       (cursor) => state.raise(source.id, gapProblem(cursor, state.noticesOf(source.id))),
     );
-    this.copier = new LogCopier(source, this.#sink);
+    this.copier = new LogCopier(source, this.sink);
   }
 
   get cursors(): Cursor[] {
@@ -176,7 +177,7 @@ export class Follower {
         const stored = storedStatus?.topics.find((one) => one.name === name) ?? storedStatus;
         cursor.completeMs = isNew ? null : (stored?.completeMs ?? null);
         // A stored notice that the source has lost copied records keeps the partition stopped across restarts.
-        cursor.hasDiverged = noticed.has(divergedSubject(cursor));
+        if (noticed.has(divergedSubject(cursor))) cursor.diverge();
         topic.cursors.push(cursor);
       }
       for (const cursor of topic.cursors) cursor.mayBeCompacted = mayBeCompacted(settingsOf(pair));
@@ -192,12 +193,12 @@ export class Follower {
   async copy(budgetMs: number, withStarts: boolean): Promise<void> {
     const { source, state, target } = this.#parts;
     const { cursors } = this;
-    await this.#sink.locate(cursors);
+    await this.sink.locate(cursors);
     const reached = await this.copier.readEnds(cursors, withStarts);
     await this.#noticeTombstones();
     await this.copier.copy(reached, source.clock.monotonicMs() + budgetMs);
     await this.#noticeTombstones();
-    await this.#sink.followStarts(reached);
+    await this.sink.followStarts(reached);
     for (const cursor of cursors.filter(({ hasDiverged }) => hasDiverged))
       if (this.topics.get(cursor.topic)?.cursors.includes(cursor))
         await state.raise(source.id, divergedProblem(cursor));
@@ -208,7 +209,7 @@ export class Follower {
   /** Reads the ends of both clusters, and copies nothing. */
   async inspect(): Promise<void> {
     const { cursors } = this;
-    await this.#sink.locate(cursors);
+    await this.sink.locate(cursors);
     const withStarts = true;
     await this.copier.readEnds(cursors, withStarts);
   }
@@ -222,7 +223,7 @@ export class Follower {
       const positions = group.positions.flatMap((position) => {
         const cursor = this.topics.get(position.topic)?.cursors[position.partition];
         if (cursor === undefined || cursor.endOffset < 0 || cursor.isStopped) return [];
-        return { ...position, offset: Math.min(position.offset, cursor.endOffset) };
+        return positionUpTo(position, cursor.endOffset);
       });
       return positions.length === 0 ? [] : { ...group, positions };
     });

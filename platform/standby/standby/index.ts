@@ -4,6 +4,7 @@ export * from "./follows.ts";
 export * from "./inspection.ts";
 export * from "./old-cluster.ts";
 export * from "./promote.ts";
+export * from "./repeats.ts";
 export * from "./reverse.ts";
 export * from "./standby.ts";
 export * from "./topic-pairs.ts";

@@ -77,7 +77,7 @@ async function compareEnds(follower: Follower, source: Cluster, target: Cluster)
     for (const [cursor, found] of await lastBatches(source, compared)) {
       if (found instanceof KafkaError) cursor.fail(found, 0);
       else if (cursor.lastBatch !== null && contradicts(cursor.lastBatch, found, cursor.mayBeCompacted))
-        cursor.hasDiverged = true;
+        cursor.diverge();
       else if (cursor.sourceEnd < cursor.endOffset) {
         const message = `The source has fewer records of ${keyOf(cursor)} than the standby.`;
         cursor.fail(new KafkaError({ code: "OFFSET_OUT_OF_RANGE", message, retriable: true }), 0);

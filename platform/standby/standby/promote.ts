@@ -3,8 +3,8 @@
 // A planned promotion has four steps. First the source is made read-only, or has to be quiet. Then the standby's topics
 // go from the phase "cluster", in which the running standby copies, to "promoting", in which only this command may.
 // Then the last records, offsets and ACLs are copied, and at last the topics become writable. A failure before the last
-// step undoes the others. A forced promotion takes only the second and the last step. An interrupted one can be run
-// again.
+// step undoes the others. A forced promotion takes the second step, completes the standby's last cut, and takes the last
+// step. An interrupted promotion can be run again.
 //
 // The phase is part of the topic setting `blumfeld.follows`, which keeps a topic read-only and names the log that it
 // follows. Brokers take copied batches only from a sender that names the present value, so changing it *fences* the
@@ -14,8 +14,10 @@
 import { counted, sleep, sum } from "@blumfeld/core/base";
 import { ancestorsText } from "@blumfeld/core/model";
 import {
+  allTopics,
   type Cluster,
   CopyFailure,
+  cutObstacles,
   isSelected,
   keyOf,
   type Problem,
@@ -40,6 +42,7 @@ import type { Promotion, StateWriter } from "../state/index.ts";
 import { divergedProblem, type Follower, type FollowerParts } from "./follower.ts";
 import { type Followed, followedIn, followsText, replacedBy } from "./follows.ts";
 import { activeGroupsText, type Inspection, quietMs } from "./inspection.ts";
+import { completeLastCut, removeJournal } from "./last-cut.ts";
 import { oldClusterProblems } from "./old-cluster.ts";
 import { describedTopics } from "./topic-pairs.ts";
 
@@ -136,9 +139,9 @@ export async function promotePlanned(
   try {
     if (freezes) throwFirst(await setFollows(source, frozen));
     const ends = await (freezes ? frozenEnds(source, frozen) : quietEnds(source, partitions));
-    throwFirst(await setFollows(target, inPhase(topics, "promoting")));
-    // This waits until each leader knows the new value, and so refuses the running standby.
-    await appendAll(target, appendsOf(inPhase(topics, "promoting")));
+    await fence(target, state, topics);
+    // The last records are copied without a cut. A forced switch must know that if this command ends half-way.
+    await state.write("cut", [[source.id, null]]);
     await catchUp(parts, follower, live, ends, options);
     groupCount = await copyGroups(parts, follower);
     const aclProblem = options.copiesAcls ? await follower.syncAcls() : null;
@@ -153,7 +156,7 @@ export async function promotePlanned(
   // From here on the switch is not undone. Afterwards, the source is checked for records that came too late.
   const promotions = await finishPromotion(target, state, topics, follower.sourceEpochMax);
   await source.refresh();
-  problems.push(...(await oldClusterProblems(source, promotions)));
+  problems.push(...(await oldClusterProblems(source, promotions)), ...(await cleanUp(target, state, source.id)));
   return { topics: topics.map(({ name }) => name), groupCount, isSourceReadOnly: freezes, problems };
 }
 
@@ -165,10 +168,15 @@ export async function promoteForced(
 ): Promise<Promoted> {
   const sourceId = topics[0]?.followed.clusterId ?? "";
   const status = state.tables.standby.get(sourceId);
-  const fenced = inPhase(topics, "promoting");
-  throwFirst(await setFollows(target, fenced));
-  await appendAll(target, appendsOf(fenced));
+  const fenced = await fence(target, state, topics);
   const names = topics.map(({ name }) => name);
+  // An earlier attempt that has stored its ends has completed the cut, and may have written abort markers since.
+  const unfinished = fenced.filter((topic) => !isResumed(state, topic));
+  const cut = await completeLastCut(target, state, sourceId, unfinished);
+  const transactions =
+    cut.obstacle === null
+      ? ". Each transaction is there whole and with its offsets, or not at all"
+      : `, and transactions that it committed then may be incomplete or be repeated, because ${cutObstacles[cut.obstacle].reason}`;
   const since = status?.completeMs
     ? `after ${timeText(status.completeMs)}`
     : "at any time, since the first copy was not complete,";
@@ -176,9 +184,10 @@ export async function promoteForced(
     {
       subject: `forced:${names[0]}`,
       kind: "missing",
-      text: `The switch of ${someNames(names)} was forced. Records that the source got ${since} may be missing, and transactions that it committed then may be incomplete.`,
+      text: `The switch of ${someNames(names)} was forced. Records that the source got ${since} may be missing${transactions}.`,
       repair: "when the old cluster is back, `blum standby reverse` saves the records that only it has",
     },
+    ...cut.problems,
   ];
   const open = await withOpenTransactions(target, appendsOf(topics));
   if (open.length > 0)
@@ -190,7 +199,34 @@ export async function promoteForced(
   for (const problem of problems) await state.raise(sourceId, problem);
   // The new leader epochs must be above the source's, which may have risen since the standby's last report.
   await finishPromotion(target, state, topics, (status?.sourceEpochMax ?? 0) + unseenElectionsMax);
+  problems.push(...(await cleanUp(target, state, sourceId)));
   return { topics: names, groupCount: 0, isSourceReadOnly: false, problems };
+}
+
+/** Puts the topics into the phase "promoting", and waits until each leader refuses the running standby. */
+async function fence(target: Cluster, state: StateWriter, topics: readonly StandbyTopic[]): Promise<StandbyTopic[]> {
+  // A topic that follows again after a reversal has the record of its last promotion, which this one must not resume.
+  const outdated = topics.filter(
+    ({ followed, name }) => followed.phase === "cluster" && state.tables.promotion.has(name),
+  );
+  await state.write(
+    "promotion",
+    outdated.map(({ name }) => [name, null]),
+  );
+  const fenced = inPhase(topics, "promoting");
+  throwFirst(await setFollows(target, fenced));
+  await appendAll(target, appendsOf(fenced));
+  return fenced;
+}
+
+/** Whether an interrupted promotion has already stored where this topic ended. */
+const isResumed = (state: StateWriter, { followed, id, name }: StandbyTopic): boolean =>
+  followed.phase === "promoting" && state.tables.promotion.get(name)?.topicId === id;
+
+/** Removes the standby's journal once no topic follows its source. */
+async function cleanUp(target: Cluster, state: StateWriter, sourceId: string): Promise<Problem[]> {
+  const left = await standbyTopics(target, allTopics);
+  return left.some(({ followed }) => followed.clusterId === sourceId) ? [] : removeJournal(target, state, sourceId);
 }
 
 /** The names of the partitions that have an open transaction. */
@@ -215,11 +251,11 @@ async function finishPromotion(
   const ends = new Map([...committedEnds].map(([append, end]) => [keyOf(append), end]));
   const stableEnds = await endsOf(target, appendsOf(fenced), "stable");
   const promotions = new Map<string, Promotion>();
-  for (const { followed, id, name, partitionCount } of topics) {
-    const earlier = state.tables.promotion.get(name);
+  for (const topic of topics) {
+    const { followed, id, name, partitionCount } = topic;
     // A promotion that is run again keeps the ends that its first attempt has stored. The present ones may include
     // abort markers of that attempt, which the source does not have.
-    const isResumed = followed.phase === "promoting" && earlier?.topicId === id;
+    const earlier = isResumed(state, topic) ? state.tables.promotion.get(name) : undefined;
     const byPartition = (offsets: ReadonlyMap<string, number>): number[] =>
       Array.from({ length: partitionCount }, (_, partition) => offsets.get(keyOf({ topic: name, partition })) ?? 0);
     const promotion = {
@@ -230,7 +266,7 @@ async function finishPromotion(
       ends: byPartition(ends),
       stableEnds: byPartition(stableEnds),
     };
-    promotions.set(name, isResumed ? earlier : promotion);
+    promotions.set(name, earlier ?? promotion);
   }
   await state.write("promotion", [...promotions]);
   await makeWritable(target, fenced, sourceEpochMax, ancestorsAfter(target, promotions));
@@ -360,8 +396,8 @@ async function catchUp(
     const isFirstRound = progress.bytes < 0;
     if (isFirstRound || follower.topics.size !== topics.length) await follower.settleTopics();
     for (const cluster of [source, target]) if (cluster.isStale) await cluster.refresh();
-    // The running standby may have appended records until it was fenced. An end of -1 makes the follower read it again.
-    if (isFirstRound) for (const cursor of follower.cursors) cursor.endOffset = -1;
+    // The running standby may have appended records until it was fenced.
+    if (isFirstRound) for (const cursor of follower.cursors) cursor.forgetEnd();
     const withStarts = true;
     await follower.copy(roundMsMax, withStarts);
     const { cursors } = follower;
@@ -372,7 +408,7 @@ async function catchUp(
     if (cursors.length > ends.size)
       throw new CopyFailure("the source has got new topics or partitions during the switch", "run the command again");
     const left = cursors.filter(
-      (cursor) => cursor.agreedEpoch === null || cursor.endOffset < (ends.get(keyOf(cursor)) ?? 0),
+      (cursor) => cursor.state !== "agreed" || cursor.endOffset < (ends.get(keyOf(cursor)) ?? 0),
     );
     if (left.length === 0 && cursors.length === ends.size) return;
     const nowMs = target.clock.monotonicMs();

@@ -1,9 +1,8 @@
 // Appends copied batches to the standby, and finds out where its logs end.
 //
-// A *cursor* tracks the copy of one partition. Its `endOffset` is -1 while the copy's end is unknown, and its
-// `agreedEpoch` is null while the copy has to be compared with the source. A *slice* is the batches that continue one
-// copy. An *append* is a request that keeps the batches' offsets and returns the log's end. Without batches, it only
-// asks for that end or moves the log start offset.
+// A *cursor* tracks the copy of one partition. A *slice* is the batches that continue one copy. An *append* is a request
+// that keeps the batches' offsets and returns the log's end. Without batches, it only asks for that end or moves the log
+// start offset.
 import { KafkaError } from "@blumfeld/client";
 import { mebibyte, rareBranch, uuidZero } from "@blumfeld/core/base";
 import { type Cluster, type Fingerprint, fillerBatch, fingerprintOf, type TopicPartition } from "../base/index.ts";
@@ -15,11 +14,23 @@ import {
   targetFailureClass,
   wholeBatches,
 } from "../copy/index.ts";
+import type { WithheldSlice } from "./withheld-slices.ts";
 
+/** Decides what the standby may store already. */
+export interface SliceGate {
+  /** Returns the slices to append now, and withholds the others. */
+  pass(slices: readonly Slice[]): Promise<readonly Slice[]>;
+  /** The offset before which a copy's records may be deleted. */
+  startOf(cursor: Cursor): number;
+}
+
+/** Withheld slices are added to a request until it has this size. */
+const requestBytesUsual = 4 * mebibyte;
 const lastBatchBytesMax = 16 * 1024;
 const partitionsPerFetch = 250;
 
 export class StandbySink implements CopySink {
+  gate: SliceGate = { pass: async (slices) => slices, startOf: ({ sourceStart }) => sourceStart };
   readonly onGap: CopySink["onGap"];
   readonly #target: Cluster;
   readonly #followsOf: (cursor: Cursor) => string;
@@ -40,11 +51,11 @@ export class StandbySink implements CopySink {
    * offsets.
    */
   async append(slices: readonly Slice[]): Promise<void> {
-    const appends = slices.map((slice) => ({
+    const appends = (await this.gate.pass(slices)).map((slice) => ({
       ...this.#appendOf(slice.cursor),
       slice,
       batches: slice.batches.length > 0 ? slice.batches : [fillerBatch(slice.endOffset)],
-      logStartOffset: slice.cursor.sourceStart,
+      logStartOffset: this.gate.startOf(slice.cursor),
     }));
     for (const [{ cursor, logStartOffset, slice }, endOrError] of await appendCopies(this.#target, appends)) {
       if (endOrError === slice.endOffset) {
@@ -59,26 +70,52 @@ export class StandbySink implements CopySink {
     }
   }
 
+  /** Appends slices that were withheld, and returns whether all are stored. A cursor that fails fetches them again. */
+  async appendWithheld(slices: ReadonlyMap<Cursor, readonly WithheldSlice[]>): Promise<boolean> {
+    const queue = [...slices]
+      .filter(([, list]) => list.length > 0)
+      .map(([cursor, list]) => ({ cursor, left: [...list] }));
+    let isStored = true;
+    while (queue.length > 0) {
+      const appends = [];
+      for (let bytes = 0; queue.length > 0 && bytes < requestBytesUsual; ) {
+        const { cursor, left } = queue.shift()!;
+        const slice = left.shift()!;
+        bytes += slice.bytes.length;
+        appends.push({ ...this.#appendOf(cursor), batches: [slice.bytes], slice, left });
+      }
+      for (const [{ cursor, left, slice }, endOrError] of await appendCopies(this.#target, appends)) {
+        if (endOrError === slice.endOffset) {
+          cursor.withheldCount = cursor.endOffset - endOrError;
+          if (left.length > 0) queue.push({ cursor, left });
+        } else {
+          this.#forgetEnd(cursor, endOrError);
+          isStored = false;
+        }
+      }
+    }
+    return isStored;
+  }
+
   /**
    * Raises the copies' log start offsets to the source's, which deletes what the source has deleted. Appends of records
    * do that too, so this is for idle partitions. Each leader is told an offset only once: `#toldStarts` remembers it
    * together with the leader epoch.
    */
   async followStarts(cursors: readonly Cursor[]): Promise<void> {
-    const agreesWithSource = ({ agreedEpoch, hasDiverged }: Cursor): boolean => agreedEpoch !== null && !hasDiverged;
     const leaderKnowsStart = (cursor: Cursor): boolean =>
-      this.#toldStarts.get(cursor) === this.#startInEpoch(cursor, cursor.sourceStart);
+      this.#toldStarts.get(cursor) === this.#startInEpoch(cursor, this.gate.startOf(cursor));
     const due = cursors.filter(
-      (cursor) => agreesWithSource(cursor) && cursor.sourceStart > 0 && !leaderKnowsStart(cursor),
+      (cursor) => cursor.state === "agreed" && this.gate.startOf(cursor) > 0 && !leaderKnowsStart(cursor),
     );
     // The source may have deleted records that were never copied. The copy's start is not raised beyond its end,
     // because the copy would then jump over that gap before the loss is reported.
     const appends = due.map((cursor) => ({
       ...this.#appendOf(cursor),
-      logStartOffset: Math.min(cursor.sourceStart, cursor.endOffset),
+      logStartOffset: Math.min(this.gate.startOf(cursor), cursor.storedEnd),
     }));
     for (const [{ cursor, logStartOffset }, endOrError] of await appendCopies(this.#target, appends)) {
-      if (endOrError === cursor.endOffset) this.#toldStarts.set(cursor, this.#startInEpoch(cursor, logStartOffset));
+      if (endOrError === cursor.storedEnd) this.#toldStarts.set(cursor, this.#startInEpoch(cursor, logStartOffset));
       else this.#forgetEnd(cursor, endOrError);
     }
   }
@@ -99,7 +136,6 @@ export class StandbySink implements CopySink {
       }
       cursor.endOffset = endOffset;
       cursor.lastBatch = lastBatch;
-      cursor.agreedEpoch = null;
     }
   }
 
@@ -112,8 +148,8 @@ export class StandbySink implements CopySink {
    * Returns an append without batches for the cursor's partition. It names the end that the copy is believed to have.
    */
   #appendOf(cursor: Cursor) {
-    const { endOffset, partition, topic } = cursor;
-    return { cursor, topic, partition, endOffset, follows: this.#followsOf(cursor) };
+    const { partition, storedEnd, topic } = cursor;
+    return { cursor, topic, partition, endOffset: storedEnd, follows: this.#followsOf(cursor) };
   }
 
   /**
@@ -121,8 +157,7 @@ export class StandbySink implements CopySink {
    * not, and an unexpected end means that another process copies too.
    */
   #forgetEnd(cursor: Cursor, endOrError: number | KafkaError): void {
-    cursor.endOffset = -1;
-    cursor.agreedEpoch = null;
+    cursor.forgetEnd();
     if (!(endOrError instanceof KafkaError)) return;
     const error = new KafkaError({
       code: endOrError.code,

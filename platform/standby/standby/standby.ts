@@ -9,10 +9,11 @@ import {
   allTopics,
   asKafkaError,
   Cluster,
+  CopyFailure,
   type Group,
-  isSelected,
+  isRefusal,
+  isTransient,
   type Problem,
-  readGroups,
   type Selection,
   someNames,
 } from "../base/index.ts";
@@ -25,6 +26,7 @@ import {
   transientMsMax,
 } from "../copy/index.ts";
 import { type StandbyStatus, StateWriter, type StoredNotice, type TopicStatus } from "../state/index.ts";
+import { CutKeeper } from "./cut-keeper.ts";
 import { Follower } from "./follower.ts";
 import { oldClusterProblems } from "./old-cluster.ts";
 
@@ -48,10 +50,19 @@ const reportPauseMs = 1_000;
 const recommitMs = 3_600_000;
 const reportedTopicsMax = 200;
 const reportedProblemsMax = 100;
+const cures: Partial<Record<KafkaError["code"], string>> = {
+  INCONSISTENT_CLUSTER_ID:
+    "start the standby with addresses in --from and --bootstrap that lead to the same clusters as before",
+  TOPIC_AUTHORIZATION_FAILED:
+    "allow the user Read on the source's topics and Write on the standby's, and start the standby again",
+  CLUSTER_AUTHORIZATION_FAILED:
+    "allow the user Alter and AlterConfigs on the standby cluster, and start the standby again",
+};
 
 export class Standby {
   /**
-   * Resolves when the standby has been closed. Rejects at an error that does not come from a cluster, which is a bug.
+   * Resolves when the standby has been closed. Rejects with a CopyFailure if a wrong configuration keeps it from copying
+   * anything, and with any other error at a bug. It must be closed in both cases.
    */
   readonly ended: Promise<void>;
   readonly #source: Cluster;
@@ -62,8 +73,7 @@ export class Standby {
   readonly #stopping = new AbortController();
   /** What each loop has found in its last turn. */
   readonly #problems = new Map<string, readonly Problem[]>();
-  /** The groups' offsets that wait until the records that were written before them are copied. */
-  #waitingGroups: { readonly groups: readonly Group[]; readonly readMs: number } | null = null;
+  readonly #keeper: CutKeeper;
   /** The offsets that were last committed for each group, as a string to compare. */
   readonly #committed = new Map<string, string>();
   #recommittedMs = 0;
@@ -87,6 +97,7 @@ export class Standby {
     this.#state = state;
     this.#follower = follower;
     this.#options = options;
+    this.#keeper = new CutKeeper({ source, target, state, selection: options.selection }, follower);
     this.#groupsMs = state.tables.standby.get(source.id)?.groupsMs ?? null;
     // The first report is written before the loop of the topics has had a turn, and must not look healthy by mistake.
     this.#problems.set("topics", [...follower.comparison.problems, ...follower.topicProblems]);
@@ -163,6 +174,7 @@ export class Standby {
       isStopped: false,
       completeMs: isCreating ? null : completeMsOf(cursors, nowMs),
       groupsMs: this.#groupsMs,
+      knowsCuts: true,
       behindCount: behindCountOf(cursors),
       sourceEpochMax: Math.max(sourceEpochMax, this.#state.tables.standby.get(this.#source.id)?.sourceEpochMax ?? -1),
       topicCount: topics.size,
@@ -178,30 +190,41 @@ export class Standby {
     await this.#report(true).catch((error: unknown) =>
       this.#options.logger.warn({ err: error }, "the standby's end could not be reported"),
     );
-    await Promise.all([this.#target.close(), this.#state.close()]);
+    await Promise.all([this.#target.close(), this.#state.close(), this.#keeper.close()]);
     await Promise.allSettled([this.ended]);
   }
 
   /**
    * Runs a step again and again until the standby is closed, and keeps the problems that it returns. An error of a
-   * cluster becomes a problem if it is not transient, or lasts.
+   * cluster becomes a problem if it is not transient, or lasts. One of the configuration that prevents all copying ends
+   * the standby, but not at once, because new permissions and passwords take a moment to reach all brokers.
    */
   async #repeat(name: string, pauseMs: number, step: () => Promise<readonly Problem[]>): Promise<void> {
     const { clock, timers } = this.#target;
     const { signal } = this.#stopping;
     let failingSinceMs: number | null = null;
+    let refusedSinceMs: number | null = null;
     while (!signal.aborted) {
       const beganMs = clock.monotonicMs();
       try {
         this.#problems.set(name, await step());
         failingSinceMs = null;
+        refusedSinceMs = null;
       } catch (thrown) {
         if (signal.aborted) return;
         const error = asKafkaError(thrown);
         failingSinceMs ??= beganMs;
+        const repair = cures[error.code] ?? error.nextStep;
         const text = `The standby cannot copy or write the ${name}: ${error.message}`;
         if (!error.retriable || clock.monotonicMs() - failingSinceMs >= transientMsMax)
-          this.#problems.set(name, [{ subject: `failing:${name}`, kind: "doubtful", text }]);
+          this.#problems.set(name, [{ subject: `failing:${name}`, kind: "doubtful", text, repair }]);
+        refusedSinceMs = this.#preventsCopying(name, error) ? (refusedSinceMs ?? beganMs) : null;
+        if (refusedSinceMs !== null && beganMs - refusedSinceMs >= transientMsMax) {
+          this.#stopping.abort();
+          throw new CopyFailure(`the standby has stopped, because it cannot copy: ${error.message}`, repair, {
+            cause: error,
+          });
+        }
         await sleep(timers, groupsPauseMs, signal);
       }
       // In a large cluster the requests about topics and groups take long, and must not keep the brokers busy. That
@@ -212,9 +235,17 @@ export class Standby {
     }
   }
 
+  /** Whether an error of this loop needs a person, and no record is copied until then. */
+  #preventsCopying(loop: string, error: KafkaError): boolean {
+    if (isTransient(error)) return false;
+    const isIdle = this.#follower.topics.size === 0;
+    return loop === "records" || (loop === "topics" && (isIdle || error.code === "INCONSISTENT_CLUSTER_ID"));
+  }
+
   /**
    * Copies records for about `roundMsMax` at most, after refreshing the metadata if a request has failed. The source's
    * log start offsets are read only now and then. It returns no problems, because the cursors keep their own failures.
+   * If all of them lack a permission, it throws that error.
    */
   async #copyRecords(): Promise<Problem[]> {
     const { clock } = this.#target;
@@ -222,6 +253,11 @@ export class Standby {
     const withStarts = clock.monotonicMs() - this.#startsReadMs >= topicsPauseMs;
     if (withStarts) this.#startsReadMs = clock.monotonicMs();
     await this.#follower.copy(roundMsMax, withStarts);
+    await this.#keeper.store();
+    const { cursors } = this.#follower;
+    const error = cursors[0]?.failure?.error;
+    if (error !== undefined && cursors.every(({ failure }) => failure !== null && isRefusal(failure.error)))
+      throw error;
     return [];
   }
 
@@ -231,7 +267,9 @@ export class Standby {
    */
   async #copyTopics(): Promise<Problem[]> {
     const follower = this.#follower;
+    const { topics } = this.#source;
     await follower.settleTopics();
+    this.#keeper.settledTopics = topics;
     const { pairs, problems, promoted } = follower.comparison;
     const promoting = pairs.filter(({ phase }) => phase === "promoting").map(({ source }) => source.name);
     const nowMs = this.#target.clock.monotonicMs();
@@ -251,30 +289,16 @@ export class Standby {
     ];
   }
 
-  /**
-   * Commits the groups' offsets that the previous call has read, and reads the next ones. Offsets wait until all
-   * records from before they were read are copied. A program commits an offset after it has written its results, so if
-   * a switch loses those results, it must lose the offset too, or the input would never be processed again.
-   */
-  async #copyGroups(): Promise<Problem[]> {
-    const follower = this.#follower;
-    const { clock } = this.#target;
-    const waiting = this.#waitingGroups;
-    let failures = new Map<string, KafkaError>();
-    if (waiting !== null) {
-      const running = follower.cursors.filter(({ isStopped }) => !isStopped);
-      const completeMs = completeMsOf(running, clock.wallMs());
-      // Until the records are copied, nothing is committed, and the problems of the last call stay as they are.
-      if (completeMs === null || completeMs <= waiting.readMs)
-        return [...(this.#problems.get("groups' offsets") ?? [])];
-      failures = await this.#commitChanged(follower.copyable(waiting.groups));
-      if (failures.size === 0) this.#groupsMs = waiting.readMs;
-    }
-    this.#waitingGroups = null;
-    const read = await readGroups(this.#source, (topic) => isSelected(this.#options.selection, topic));
-    this.#waitingGroups = { groups: read.groups, readMs: clock.wallMs() };
+  /** Commits the groups' offsets of the last cut once its records are stored, and reads the next cut. */
+  async #copyGroups(): Promise<readonly Problem[]> {
+    const { cut } = this.#keeper;
+    if (cut === null) await this.#keeper.read();
+    if (cut?.state !== "stored") return this.#problems.get("groups' offsets") ?? [];
+    const failures = await this.#commitChanged(cut.groups);
+    if (failures.size === 0) this.#groupsMs = cut.readMs;
+    await this.#keeper.read();
     // FENCED_STATE_EPOCH only means that a topic is just beginning or ceasing to be a copy, as in a promotion.
-    const lasting = [...read.failures, ...failures].filter(
+    const lasting = [...cut.failures, ...failures].filter(
       ([, error]) => !error.retriable && error.code !== "FENCED_STATE_EPOCH",
     );
     return groupProblems(new Map(lasting));
@@ -293,9 +317,10 @@ export class Standby {
     // The compared string includes the copy's id. A topic that is copied again has lost its offsets, and its new id
     // makes them count as changed.
     const textOf = ({ positions }: Group): string =>
-      positions
-        .map(({ offset, partition, topic }) => `${this.#target.topics.get(topic)?.id} ${partition} ${offset}`)
-        .join();
+      JSON.stringify(positions.map((position) => [this.#target.topics.get(position.topic)?.id, position]));
+    // A group that the source has deleted may come back with the same offsets.
+    const ids = new Set(groups.map(({ id }) => id));
+    for (const id of this.#committed.keys()) if (!ids.has(id)) this.#committed.delete(id);
     const changed = new Map(
       groups
         .map((group) => [group, textOf(group)] as const)

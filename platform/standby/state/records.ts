@@ -1,7 +1,7 @@
 // The records of the topic `_standby`. A key is `KIND/NAME`, and a value is JSON.
 import type { Acl } from "@blumfeld/client";
 import { continuedOffset, type StoredLog } from "@blumfeld/core/model";
-import type { Problem, Selection } from "../base/index.ts";
+import type { CutObstacle, Problem, Selection } from "../base/index.ts";
 
 /** What a standby and a backup both report. */
 export interface CopyStatus {
@@ -35,6 +35,8 @@ export interface StandbyStatus extends CopyStatus {
   readonly copiesAcls: boolean;
   /** When the groups had the offsets that were last copied. */
   readonly groupsMs: number | null;
+  /** Missing if the process is of release 0.4, which copies on without renewing the record of the kind `cut`. */
+  readonly knowsCuts?: boolean;
   readonly sourceEpochMax: number;
   /** The topics that are furthest behind. */
   readonly topics: readonly TopicStatus[];
@@ -76,6 +78,8 @@ export function sharedEndAfter(
 export interface StateValues {
   /** By the id of the source cluster. */
   readonly standby: StandbyStatus;
+  /** By the id of the source cluster: why transactions and offsets are not copied at one point, or null if they are. */
+  readonly cut: { readonly obstacle: CutObstacle | null; readonly hasJournal: boolean };
   /** By place. */
   readonly backup: BackupStatus;
   /** By topic. */

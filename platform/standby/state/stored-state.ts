@@ -8,6 +8,7 @@ import { silentLogger } from "@blumfeld/host/logging";
 import { systemClock } from "@blumfeld/host/process";
 import { type NoticeEntry, NoticeStore, type NoticeStoreOptions } from "@blumfeld/service/notices";
 import { readTable } from "@blumfeld/service/read-table";
+import type { CutObstacle } from "../base/cut-obstacles.ts";
 import { stateTopic } from "../base/selection.ts";
 import { noticeKey, type StateRecord, type StateValues, type StoredNotice } from "./records.ts";
 
@@ -16,6 +17,7 @@ type Tables = { readonly [Kind in keyof StateValues]: Map<string, StateValues[Ki
 export class StoredState {
   readonly tables: Tables = {
     standby: new Map(),
+    cut: new Map(),
     backup: new Map(),
     promotion: new Map(),
     acl: new Map(),
@@ -107,3 +109,9 @@ function parseObject(text: string): object {
 }
 
 export const readState = (admin: Admin): Promise<StoredState> => new StoredState().update(admin);
+
+/** Why the copies of this source's topics are not at one cut; null if they are. */
+export function storedObstacle({ tables }: StoredState, sourceId: string): CutObstacle | null {
+  const cut = tables.cut.get(sourceId);
+  return cut !== undefined && tables.standby.get(sourceId)?.knowsCuts ? cut.obstacle : "behind";
+}

@@ -22,7 +22,8 @@ test("a copy whose time stands still has a problem, although its process counts 
 test("a partition that never reaches the latest end is complete up to the last one that it has passed", () => {
   const cursor = new Cursor("orders", "id" as never, 0);
   const timesMs = [9, 10, 19, 30].map((endOffset, round) => {
-    Object.assign(cursor, { agreedEpoch: 0, endOffset, sourceEnd: 10 * (round + 1), sourceEndMs: round + 1 });
+    cursor.agree(0);
+    Object.assign(cursor, { endOffset, sourceEnd: 10 * (round + 1), sourceEndMs: round + 1 });
     cursor.noteProgress();
     return cursor.completeMs;
   });

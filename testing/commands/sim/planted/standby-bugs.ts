@@ -31,7 +31,6 @@ export const standbyBugs: readonly PlantedBug[] = [
   },
   {
     name: "producer-ids-kept",
-    isNotFoundYet: true,
     what: "a log takes its own producers for the copied ones with the same ids",
     plant: () =>
       replaceMethod(

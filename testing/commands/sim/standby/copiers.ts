@@ -2,12 +2,13 @@
 import { Backup } from "@blumfeld/standby/backup";
 import { Standby } from "@blumfeld/standby/standby";
 import type { SimWorld } from "../world.ts";
+import { invoices } from "./invoices.ts";
 import { orders, payments } from "./shop.ts";
 import { Daemon, type Site, type Sites } from "./sites.ts";
 
 /** This topic is created while the standby runs, and loses its first records. */
 export const clicks = "clicks";
-export const topics = [orders, payments, clicks];
+export const topics = [orders, payments, invoices, clicks];
 export const selection = { topics, excluded: [] };
 
 export class Copiers {

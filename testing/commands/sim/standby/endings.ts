@@ -16,6 +16,7 @@ import { StateWriter } from "@blumfeld/standby/state";
 import type { ClusterProcess } from "../cluster/cluster-node.ts";
 import type { SimWorld } from "../world.ts";
 import { type Copiers, selection, topics } from "./copiers.ts";
+import { judgeInvoices } from "./invoices.ts";
 import { judgeBackup, restoreAs } from "./restores.ts";
 import { orders, payments, type Shop } from "./shop.ts";
 import type { Daemon, LoggedRecord, Site, Sites } from "./sites.ts";
@@ -28,6 +29,7 @@ import {
   requireEqual,
   requirePrefix,
   requireSeamless,
+  requireWhole,
   unequalOffsets,
 } from "./verdicts.ts";
 
@@ -71,10 +73,16 @@ export class Endings {
     const sites = this.#sites;
     const world = this.#world;
     await sites.sleep(world.between(3_000, 5_000));
-    // The link between the sites fails first, so that the east gets records which the west never sees.
-    for (const { name } of sites.east.nodes)
-      for (const standby of ["standby0", "standby1"]) sites.links.cutLink(name, standby);
+    // Either the standbys die in the middle of their work, or the link between the sites fails, or they go on copying.
+    const disaster = world.pick(["kills", "cuts off", "spares"] as const);
+    world.trace.add(`the disaster ${disaster} the standbys`);
+    for (const standby of ["standby0", "standby1"]) {
+      if (disaster === "cuts off") for (const { name } of sites.east.nodes) sites.links.cutLink(name, standby);
+      // Only some of the west's partitions get the markers of the last cut.
+      if (disaster === "kills") sites.links.cutLink(world.pick(sites.west.nodes)!.name, standby);
+    }
     await sites.sleep(world.between(0, 1_500));
+    if (disaster === "kills") for (const daemon of this.#copiers.daemons) if (daemon !== backup) daemon.end();
     await sites.runCommand("promote --force", async (process) => {
       const target = await sites.connect(sites.west, process);
       const following = await standbyTopics(target, allTopics);
@@ -97,6 +105,9 @@ export class Endings {
     }
     const uncommitted = firstStranger(copies.get(payments) ?? [], source.get(payments) ?? []);
     must(uncommitted === undefined, `the standby shows ${uncommitted}, which the source has not committed`);
+    requireWhole(copies.get(payments) ?? [], "the standby");
+    const { difference } = await judgeInvoices(sites, sites.west, orders);
+    must(difference === null, `after the forced switch, ${difference}`);
     const ends = [...(await offsetsOf(sites, sites.west, orders, "end")).values()];
     for (const [partition, offset] of await groupOffsets(sites, sites.west))
       must(offset <= (ends[partition] ?? 0), "the group would skip records");

@@ -1,6 +1,7 @@
 // The clients of the source: an idempotent producer, transactions over several partitions, and a group.
 import { Admin, Producer } from "@blumfeld/client";
 import type { ClusterProcess } from "../cluster/cluster-node.ts";
+import { writeInvoices } from "./invoices.ts";
 import { Daemon, type Sites } from "./sites.ts";
 
 export const orders = "orders";
@@ -41,6 +42,7 @@ export class Shop {
     };
     this.daemons = [
       daemon("orders", (process) => this.#order(process)),
+      daemon("invoicing", (process) => writeInvoices(sites, process, orders, () => this.#isFinishing)),
       ...["pay1", "pay2"].map((name) => daemon(name, (process) => this.#pay(process, hasEventTimes))),
     ];
   }

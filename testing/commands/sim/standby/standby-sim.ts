@@ -5,6 +5,7 @@ import type { Cluster } from "@blumfeld/standby/base";
 import { InvariantBroken, SimWorld } from "../world.ts";
 import { Copiers, clicks } from "./copiers.ts";
 import { Endings } from "./endings.ts";
+import { invoicePartitions, invoices } from "./invoices.ts";
 import { orders, payments, Shop } from "./shop.ts";
 import { type Daemon, Sites } from "./sites.ts";
 
@@ -62,8 +63,13 @@ class StandbySim {
     await east.admin.createTopics([
       { name: orders, partitions: 2 },
       { name: payments, partitions: 3 },
+      { name: invoices, partitions: invoicePartitions.length },
     ]);
-    // This producer has its id before the standby begins, and so has the same one as a producer in the east.
+    // The first producers of both clusters have the same id. The eastern one writes so little that the western one's
+    // first orders would look like repetitions of its batches.
+    const twin = new Producer(sites.optionsOf(sites.east));
+    for (const partition of [0, 1]) await twin.send({ topic: orders, partition, value: `first order ${partition}` });
+    await twin.close();
     const native = new Producer(sites.optionsOf(sites.west));
     await native.send({ topic: "native", value: "first" });
     const shop = new Shop(sites, world.chance(0.5));

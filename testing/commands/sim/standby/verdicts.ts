@@ -104,6 +104,11 @@ export async function requireSeamless(
   );
 }
 
+export function requireWhole(payments: readonly LoggedRecord[], copy: string): void {
+  for (const [id, records] of groupBy(payments, ({ value }) => transactionOf(value).id))
+    must(records.length === transactionOf(records[0]?.value ?? "").size, `${copy} has only a part of ${id}`);
+}
+
 export interface RestoredMoment {
   readonly atMs: number;
   /** The backup had reported, before that moment, that it had everything up to this time. */
@@ -133,9 +138,8 @@ export async function judgeRestore(
       `the restore as of ${atMs} lacks ${value}, acknowledged at ${ackedMs}, though it was complete at ${completeMs}`,
     );
   }
-  const transactions = groupBy(ofPayments, ({ value }) => transactionOf(value).id);
-  for (const [id, records] of transactions) {
-    must(records.length === transactionOf(records[0]?.value ?? "").size, `the restore has only a part of ${id}`);
+  requireWhole(ofPayments, "the restore");
+  for (const { id } of ofPayments.map(({ value }) => transactionOf(value))) {
     must((shop.commits.get(id)?.sentMs ?? 0) <= atMs, `the restore has ${id}, which was committed after its moment`);
   }
   const lacking = isFinal ? firstStranger(source.get(payments) ?? [], ofPayments) : undefined;
