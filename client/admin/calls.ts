@@ -1,7 +1,13 @@
 // Code that the parts of the admin client share. A failed call is retried as a whole. Each item of a call, such as one of several topics, gets an error of its
 // own.
 import { unlessAborted } from "@blumfeld/core/base";
-import type { ApiKey, RequestInitOf, ResponseOf, ResponseReader } from "@blumfeld/core/protocol";
+import {
+  type ApiKey,
+  ErrorCode,
+  type RequestInitOf,
+  type ResponseOf,
+  type ResponseReader,
+} from "@blumfeld/core/protocol";
 import { errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient, CoordinatorKind } from "../connection/cluster-client.ts";
 
@@ -24,6 +30,8 @@ export interface RequestForm<Key extends ApiKey> extends Versions {
   readonly readAnswer?: ResponseReader<Key>;
   /** For a request to a certain broker: reject at the first failure, for example to ask another leader. Default: try again until the timeout. */
   readonly isSentOnce?: boolean;
+  /** For a request to a group's coordinator: the response's error codes. If one says that the coordinator has moved or is loading, the request is sent again. */
+  readonly errorCodesOf?: (answer: ResponseOf<Key>) => readonly number[];
 }
 
 /** The result for one item of a call that is about several items. */
@@ -39,6 +47,12 @@ export function itemError(code: number, what: string, message?: string | null): 
 export function throwItem(result: ItemResult): void {
   if (result.error !== null) throw result.error;
 }
+
+const coordinatorCodes: readonly number[] = [
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+];
 
 export class AdminCalls {
   readonly cluster: ClusterClient;
@@ -99,14 +113,18 @@ export class AdminCalls {
     id: string,
     key: Key,
     body: RequestInitOf<Key>,
-    options: CallOptions & { readonly versionMax?: number },
+    options: CallOptions & Pick<RequestForm<Key>, "versionMax" | "errorCodesOf">,
     check?: (answer: ResponseOf<Key>) => void,
   ): Promise<ResponseOf<Key>> {
-    const { versionMax } = options;
+    const { errorCodesOf, versionMax } = options;
+    const checkCoordinator = (answer: ResponseOf<Key>): void => {
+      const code = errorCodesOf?.(answer).find((one) => coordinatorCodes.includes(one));
+      if (code !== undefined) throw errorFromCode(code, `coordinator of ${kind} ${id}`);
+    };
     return this.#repeat(
       options,
       (signal) => this.cluster.requestCoordinator(kind, id, key, body, { signal, versionMax }),
-      check,
+      check ?? checkCoordinator,
       () => this.cluster.forgetCoordinator(kind, id),
     );
   }

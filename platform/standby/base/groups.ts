@@ -5,7 +5,7 @@
 import type { KafkaError } from "@blumfeld/client";
 import { groupByTopic } from "@blumfeld/core/base";
 import { commitMetadataOf, topicIdOfCommit } from "@blumfeld/core/model";
-import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
+import { ApiKey, ErrorCode, type OffsetCommitResponse } from "@blumfeld/core/protocol";
 import { type Cluster, errorWithCode, type TopicPartition } from "./cluster.ts";
 import { asKafkaError } from "./failure.ts";
 import { commitShareGroup, readShareGroup } from "./share-groups.ts";
@@ -43,7 +43,9 @@ export interface ReadGroups {
   readonly active: ReadonlySet<string>;
 }
 
-const commitVersions = { versionMin: 8, versionMax: 9 };
+const errorCodesOf = ({ topics }: OffsetCommitResponse): number[] =>
+  topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
+const commitForm = { versionMin: 8, versionMax: 9, errorCodesOf };
 
 /**
  * Reads the committed offsets of all consumer groups and share groups in the wanted topics. Groups without any are
@@ -112,9 +114,8 @@ export async function commitGroup(
       })),
     }));
     const request = { groupId: id, generationIdOrMemberEpoch: -1, memberId: "", topics };
-    const response = await target.admin.request({ groupId: id }, ApiKey.OffsetCommit, request, commitVersions);
-    const codes = response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode));
-    const code = codes.find((one) => one !== ErrorCode.NONE);
+    const response = await target.admin.request({ groupId: id }, ApiKey.OffsetCommit, request, commitForm);
+    const code = errorCodesOf(response).find((one) => one !== ErrorCode.NONE);
     if (code === undefined) return null;
     const detail = code === ErrorCode.UNKNOWN_MEMBER_ID ? "it has members in this cluster" : null;
     return errorWithCode(code, `the group ${id}`, detail);

@@ -17,7 +17,12 @@ export async function readShareGroup(
   groupId: string,
 ): Promise<(GroupPosition & { error: KafkaError | null })[]> {
   const request = { groups: [{ groupId, topics: null, withDeliveries: true }] };
-  const { groups } = await admin.request({ groupId }, ApiKey.DescribeShareGroupOffsets, request);
+  const { groups } = await admin.request({ groupId }, ApiKey.DescribeShareGroupOffsets, request, {
+    errorCodesOf: (response) =>
+      response.groups
+        .flatMap((group) => [group, ...group.topics.flatMap(({ partitions }) => partitions)])
+        .map(({ errorCode }) => errorCode),
+  });
   return groups.flatMap((group) => {
     const error = errorIn(groupId, group);
     if (error !== null) throw error;
@@ -60,7 +65,12 @@ export async function commitShareGroup(
       })),
     })),
   }));
-  const response = await admin.request({ groupId }, ApiKey.AlterShareGroupOffsets, { groupId, topics });
+  const response = await admin.request(
+    { groupId },
+    ApiKey.AlterShareGroupOffsets,
+    { groupId, topics },
+    { errorCodesOf: ({ errorCode }) => [errorCode] },
+  );
   const outcomes = [response, ...response.responses.flatMap(({ partitions }) => partitions)];
   return outcomes.map((outcome) => errorIn(groupId, outcome)).find((error) => error !== null) ?? null;
 }
