@@ -2,6 +2,7 @@
 //
 //   ["namespace","shop"]         {"properties":{}}
 //   ["table","shop","orders"]    {"location":"s3://…","metadata-location":"s3://…/00007-….metadata.json"}
+//   ["outline","file:///…"]      {"metadata":"{…}"}
 //   ["signing-key","files"]      {"key":"BASE64"}
 import type { Properties } from "@blumfeld/iceberg/format";
 import type { TableRecord } from "@blumfeld/service";
@@ -13,7 +14,25 @@ interface Entries {
   namespace: { readonly properties: Properties };
   /** From it, all instances derive the secrets of the short-lived keys for served files. */
   "signing-key": { readonly key: string };
-  table: { readonly location: string; readonly "metadata-location": string };
+  table: {
+    readonly location: string;
+    readonly "metadata-location": string;
+    /** The id of the topic into which this entry was first written. Release 0.4 stored none of the optional members. */
+    readonly owner?: string;
+    /** The id of the current snapshot, or -1. */
+    readonly snapshot?: string;
+    /** The warehouse's folder, if the location is one that the catalog serves from it. */
+    readonly folder?: string | undefined;
+    /** Set until the first commit to a registered table, which may be another catalog's. */
+    readonly isRegistered?: boolean;
+    /** Set once the table has had rows that no sink connector can write again. */
+    readonly hasOtherWriters?: boolean;
+    /** The addresses of the owner's catalog, and those of earlier owners. */
+    readonly urls?: readonly string[];
+    readonly formerUrls?: readonly string[];
+  };
+  /** By the location of a table in a folder: the JSON of its metadata without any rows. */
+  outline: { readonly metadata: string };
 }
 type Kind = keyof Entries;
 export type TableEntry = Entries["table"];

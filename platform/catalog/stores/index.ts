@@ -1,9 +1,12 @@
 // The files of tables, in folders and in S3 buckets.
 export {
   bucketPlaceOf,
+  formerUrlsProperty,
   isBelow,
+  isInFolder,
   localPath,
   objectOf,
+  readOnlyProperty,
   servedBucket,
   servedFolderProperty,
   servesFilesProperty,

@@ -84,3 +84,12 @@ export function storedLocation(location: string, properties: Properties): string
 
 /** A catalog that serves files says so with this property of its configuration. */
 export const servesFilesProperty = "blumfeld.serves-files";
+
+/** Whether a location is in a folder, also if a catalog serves that. Such files are lost with their machine. */
+export const isInFolder = (location: string): boolean =>
+  localPath(location) !== null || location.startsWith(`s3://${servedBucket}/`);
+
+/** With this property of a loaded table, a catalog says why the table's files must not be changed. */
+export const readOnlyProperty = "blumfeld.read-only";
+/** The property of a catalog's configuration with the addresses of the catalogs of which it is a copy. */
+export const formerUrlsProperty = "blumfeld.former-urls";

@@ -17,6 +17,7 @@ export interface ContainerHeader {
   readonly schema: string;
   readonly codec: string;
   readonly marker: Buffer;
+  readonly properties: ReadonlyMap<string, Buffer>;
 }
 
 /**
@@ -28,7 +29,12 @@ export async function readHeader(bytes: ByteQueue, advice: string): Promise<Cont
   const properties = await readProperties(bytes);
   const schema = properties.get("avro.schema")?.toString();
   if (schema === undefined) throw new Error("has no schema in its header");
-  return { schema, codec: properties.get("avro.codec")?.toString() ?? "null", marker: await bytes.take(markerBytes) };
+  return {
+    schema,
+    codec: properties.get("avro.codec")?.toString() ?? "null",
+    marker: await bytes.take(markerBytes),
+    properties,
+  };
 }
 
 /** The codec of an Avro array whose items are the file's values. */

@@ -2,7 +2,7 @@
 import { RecentMap } from "@blumfeld/core/base";
 import { ByteQueue, ContainerWriter, readHeader, readValues } from "@blumfeld/file-formats/avro-container";
 import { type AvroCodec, parseAvro } from "@blumfeld/schemas";
-import { type Properties, type Store, TableProblem } from "../format/index.ts";
+import { type FileSource, type Properties, TableProblem } from "../format/index.ts";
 
 export const field = (id: number, name: string, type: unknown) => ({ name, type, "field-id": id });
 export const optional = (id: number, name: string, type: unknown) => ({
@@ -44,7 +44,26 @@ export async function encodeAvro(
 }
 
 /** Reads all values of an Avro container file. Throws a TableProblem if it is damaged. */
-export async function readAvro<Value>(store: Store, location: string): Promise<Value[]> {
+export async function readAvro<Value>(store: FileSource, location: string): Promise<Value[]> {
+  return (await readContainer<Value>(store, location)).values;
+}
+
+/** Returns the bytes of a file like this one, with its writer's schema and header, but with changed values. */
+export async function changedAvro<Value extends object>(
+  store: FileSource,
+  location: string,
+  change: (value: Value) => Promise<Value>,
+): Promise<Buffer> {
+  const { header, values } = await readContainer<Value>(store, location);
+  const properties = [...header.properties].flatMap(([name, value]) =>
+    name.startsWith("avro.") ? [] : [[name, String(value)]],
+  );
+  const changed: Value[] = [];
+  for (const value of values) changed.push(await change(value));
+  return encodeAvro(JSON.parse(header.schema), changed, location, Object.fromEntries(properties));
+}
+
+async function readContainer<Value>(store: FileSource, location: string) {
   const whole = await store.read(location);
   const bytes = new ByteQueue(
     (async function* () {
@@ -57,7 +76,7 @@ export async function readAvro<Value>(store: Store, location: string): Promise<V
     const codec = codecOf(`{"type":"array","items":${header.schema}}`);
     const blocks: (readonly unknown[])[] = [];
     while (await bytes.hasMore()) blocks.push(await readValues(bytes, header, codec));
-    return blocks.flat() as Value[];
+    return { header, values: blocks.flat() as Value[] };
   } catch (cause) {
     throw new TableProblem(`${location} ${(cause as Error).message}`, { cause });
   }

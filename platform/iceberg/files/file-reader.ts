@@ -11,8 +11,8 @@ import {
 import {
   childrenOf,
   type Field,
+  type FileSource,
   type Row,
-  type Store,
   type StructType,
   TableProblem,
   type Type,
@@ -104,7 +104,7 @@ export type IsWanted = (start: number, end: number) => boolean;
 
 /** Reads a file's footer. Throws a TableProblem unless it is a Parquet file with Iceberg's column ids and types. */
 export async function openFile(
-  store: Store,
+  store: FileSource,
   { file_format: format, file_path: path, file_size_in_bytes: byteLength }: ContentFile,
 ) {
   const unreadable = (why: string) =>
@@ -119,7 +119,7 @@ export async function openFile(
 }
 
 /** Yields the rows in parts, each with the position of its first row. `isWanted` lets it skip parts. */
-export async function* readRows(store: Store, file: ContentFile, schema: StructType, isWanted?: IsWanted): Parts {
+export async function* readRows(store: FileSource, file: ContentFile, schema: StructType, isWanted?: IsWanted): Parts {
   yield* readParts(await openFile(store, file), schema, isWanted);
 }
 

@@ -4,6 +4,7 @@ export * from "./metadata.ts";
 export * from "./metadata-file.ts";
 export * from "./names.ts";
 export * from "./new-table.ts";
+export * from "./outline.ts";
 export * from "./partitions.ts";
 export * from "./ports.ts";
 export * from "./requirements.ts";

@@ -48,3 +48,6 @@ export function parseMetadataFile(location: string, bytes: Buffer): unknown {
     throw new TableProblem(`${location} is not valid JSON; name a table's metadata file`, { cause });
   }
 }
+
+/** A metadata file's name begins with its version, as in `00007-….metadata.json`. */
+export const versionOf = (location: string): number => Number(/\/(\d+)-[^/]*$/.exec(location)?.[1] ?? -1);

@@ -211,3 +211,9 @@ export const marksPrefix = "blumfeld.marks.";
 /** The connectors, and the SQL jobs as `sql-JOB_ID-NUMBER`, that have ever committed to the table. */
 export const writersOf = ({ properties }: TableMetadata): string[] =>
   Object.keys(properties).flatMap((name) => (name.startsWith(offsetsPrefix) ? name.slice(offsetsPrefix.length) : []));
+
+/** The table property that says how a table has come through the last switch or restore of its cluster. */
+export const recoveryProperty = "blumfeld.recovery";
+
+/** How a table's state relates to the one that the copied catalog had. `rebuilt`: it began again without rows. */
+export type Recovery = "exact" | "earlier" | "later" | "rebuilt";

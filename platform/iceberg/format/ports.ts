@@ -61,6 +61,8 @@ export interface Store {
   list(folder: string, prefix: string): AsyncIterable<string>;
 }
 
+export type FileSource = Pick<Store, "read">;
+
 export interface Upload {
   write(pieces: readonly Uint8Array[]): Promise<void>;
   /** Resolves when the file is durable. */

@@ -14,6 +14,7 @@ import {
   columnsOf,
   historyOf,
   type Row,
+  recoveryProperty,
   type Snapshot,
   type StructType,
   selected,
@@ -115,7 +116,9 @@ export class KeyIndex {
    * another table or key, or if its snapshot is not an ancestor of the view's.
    */
   async catchUp(view: TableView): Promise<void> {
-    const subject = `${view.metadata["table-uuid"]} ${this.keyIds}`;
+    const { location, properties, "table-uuid": uuid } = view.metadata;
+    // A recovered table may have the same snapshots in another folder, and the index has the paths of its files.
+    const subject = `${uuid} ${this.keyIds}${recoveryProperty in properties ? ` ${location}` : ""}`;
     const headId = String(view.head?.["snapshot-id"]);
     // File numbers are never reused, so the index is also rebuilt when half of them are used up.
     const reusable =

@@ -1,0 +1,55 @@
+// Copies all lake tables of a running cluster from their folders, again and again.
+import { FileMissing, type FileSource } from "@blumfeld/iceberg/format";
+import type { Cluster, Problem } from "../base/index.ts";
+import { filesOf, type LocalTable, LocalTables, omission, reasonOf } from "./local-tables.ts";
+import { type CopiedTable, type FileTarget, TableCopier } from "./table-copier.ts";
+
+export interface TableOutcome {
+  readonly table: LocalTable;
+  /** With a problem, this is an earlier state of the table or null. */
+  readonly copied: CopiedTable | null;
+  readonly problem: Problem | null;
+}
+
+const attemptsMax = 5;
+
+export class WarehouseReader {
+  readonly #tables: LocalTables;
+  readonly #disk: FileSource;
+  #copiers = new Map<string, TableCopier>();
+
+  constructor(source: Cluster, disk: FileSource) {
+    this.#tables = new LocalTables(source);
+    this.#disk = disk;
+  }
+
+  async copyTo(target: FileTarget): Promise<TableOutcome[]> {
+    const outcomes: TableOutcome[] = [];
+    const used = new Map<string, TableCopier>();
+    for (const table of await this.#tables.read()) {
+      const key = `${table.folder} ${table.location}`;
+      const copier = this.#copiers.get(key) ?? new TableCopier(filesOf(table, this.#disk), table.location);
+      this.#copiers.set(key, copier);
+      used.set(key, copier);
+      const problem = await this.#copy(table, copier, target, attemptsMax);
+      outcomes.push({ table, copied: copier.copied, problem });
+    }
+    this.#copiers = used;
+    return outcomes;
+  }
+
+  async #copy(table: LocalTable, copier: TableCopier, target: FileTarget, attempts: number): Promise<Problem | null> {
+    try {
+      await copier.copy(table["metadata-location"], target);
+      return null;
+    } catch (error) {
+      if (!(error instanceof FileMissing)) return omission(table.name, reasonOf(error));
+    }
+    // The snapshot may have expired during a long copy. Its successor has most of the same files.
+    const next = (await this.#tables.read()).find(({ location }) => location === table.location) ?? table;
+    if (attempts > 1 && next["metadata-location"] !== table["metadata-location"])
+      return this.#copy(next, copier, target, attempts - 1);
+    // The text names no file, so that it stays the same from commit to commit.
+    return omission(table.name, `this machine does not have all of them in ${table.folder ?? table.location}`);
+  }
+}
