@@ -65,6 +65,7 @@ interface StartFlags extends ConnectionFlags, SelectionFlags, StoreFlags, Runnin
   readonly retention: string;
   readonly once?: boolean;
   readonly full?: boolean;
+  readonly secretsKeyFile?: string;
 }
 
 interface ReadFlags extends StoreFlags {
@@ -78,13 +79,14 @@ const heapGrowthPercent = 40;
 
 export function createBackupCommand(io: CliIo): Command {
   const backup = new Command("backup")
-    .description("Backups: records with their offsets, topics, groups' offsets and ACLs, in a folder or a bucket.")
+    .description("Backups: records with their offsets, topics, groups, settings and access, in a folder or a bucket.")
     .addHelpText("after", examples);
   const add = (name: string, description: string): Command =>
     withStore(backup.command(name).description(description).argument("<place>", "a folder, or s3://BUCKET/PREFIX"));
   withRunning(withSelection(withConnection(add("start", "copy the cluster until Ctrl+C"))))
     .option("--interval <duration>", "the time between two checkpoints, which is the most that a restore loses", "5s")
     .option("--retention <duration>", "how far back a restore can reach, or forever", "14d")
+    .option("--secrets-key-file <file>", "the keys of the secrets, if the cluster is not one of `blum start`")
     .option("--once", "copy what the cluster has now, and end")
     .option("--full", "begin a new full copy, for example because files are damaged")
     .action((place: string, flags: StartFlags) => start(io, place, flags));
@@ -114,6 +116,7 @@ async function start(io: CliIo, place: string, flags: StartFlags): Promise<void>
     source: await clientOptionsOf(io, flags),
     selection: selectionOf(flags),
     copiesAcls: flags.acls,
+    secretsKeyFile: flags.secretsKeyFile,
     intervalMs: durationOption("--interval", flags.interval, 100, 86_400_000, "from 100ms to 1d"),
     retentionMs:
       flags.retention === "forever"
@@ -175,19 +178,21 @@ async function once(io: CliIo, options: BackupOptions, flags: StartFlags): Promi
       show(totalCount - behindCount, totalCount);
     }),
   );
-  const { completeMs, problems: passing, topicCount } = backup.status;
+  const { problems: passing, topicCount } = backup.status;
   const problems = [...passing, ...backup.notices];
   const { place } = options.store;
-  const completeAt = timeText(completeMs ?? 0);
+  const completeAt = timeText(backup.checkpointMs ?? 0);
   const text = `${place} has ${counted(topicCount, "topic")} as of ${completeAt}. ${bytesText(backup.copiedBytes)} were new.\n`;
   report(
     io,
     flags,
-    { place, topicCount, completeAt, copiedBytes: backup.copiedBytes, notices: problems },
-    () => text + problems.map((one) => problemText(one)).join(""),
+    { place, topicCount, completeAt, copiedBytes: backup.copiedBytes, remarks: backup.omissions, notices: problems },
+    () => text + remarksText(backup.omissions) + problems.map((one) => problemText(one)).join(""),
   );
   exitIfProblems(problems);
 }
+
+const remarksText = (remarks: readonly string[]): string => remarks.map((text) => `${plainText(text)}\n`).join("");
 
 function status(io: CliIo, flags: ConnectionFlags): Promise<void> {
   return withState(io, flags, async (_, state) => {
@@ -255,24 +260,27 @@ async function list(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<vo
       topics: [...contents.topics.values()].map(topicOf),
       groupCount: contents.groups.size,
       aclCount: contents.acls.length,
+      remarks: contents.omissions,
       notices: [...contents.notices.values()],
     });
   }
   const loss = lostEnd(store, mark, latest);
   if (loss !== null) onDamage(loss);
-  const texts = generations.map(({ aclCount, exactTimes, from, generation, groupCount, notices, topics, until }) => {
-    const table = textTable<(typeof topics)[number]>(
-      [
-        { title: "TOPIC", cell: ({ name }) => name },
-        { title: "PARTITIONS", align: "right", cell: ({ partitionCount }) => partitionCount },
-        { title: "COPIED SINCE", cell: ({ since }) => since },
-        { title: "DELETED OR TRUNCATED", cell: ({ gone }) => gone ?? "-" },
-      ],
-      topics,
-    );
-    const reach = from === null ? "has not finished its first copy" : `reaches from ${from} to ${until}`;
-    return `Generation ${generation} ${reach}. It has ${counted(groupCount, "group")} and ${counted(aclCount, "ACL")}.\n${table}${exactTimesText(exactTimes, from)}${notices.map((one) => problemText(one)).join("")}`;
-  });
+  const texts = generations.map(
+    ({ aclCount, exactTimes, from, generation, groupCount, notices, remarks, topics, until }) => {
+      const table = textTable<(typeof topics)[number]>(
+        [
+          { title: "TOPIC", cell: ({ name }) => name },
+          { title: "PARTITIONS", align: "right", cell: ({ partitionCount }) => partitionCount },
+          { title: "COPIED SINCE", cell: ({ since }) => since },
+          { title: "DELETED OR TRUNCATED", cell: ({ gone }) => gone ?? "-" },
+        ],
+        topics,
+      );
+      const reach = from === null ? "has not finished its first copy" : `reaches from ${from} to ${until}`;
+      return `Generation ${generation} ${reach}. It has ${counted(groupCount, "group")} and ${counted(aclCount, "ACL")}.\n${table}${exactTimesText(exactTimes, from)}${remarksText(remarks)}${notices.map((one) => problemText(one)).join("")}`;
+    },
+  );
   report(io, flags, { place: store.place, isEncrypted: store.isEncrypted === true, generations }, () =>
     texts.join("\n"),
   );

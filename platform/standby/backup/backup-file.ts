@@ -7,6 +7,7 @@ import type { Acl } from "@blumfeld/client";
 import { mebibyte, sum, type Uuid } from "@blumfeld/core/base";
 import { crc32c, type LogAncestor } from "@blumfeld/core/model";
 import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Problem } from "../base/index.ts";
+import type { SavedState } from "../inventory/index.ts";
 import { isEncryptedFile } from "../stores/encrypted-store.ts";
 import { type BackupStore, DamagedFile, plainMagic } from "../stores/store.ts";
 
@@ -51,6 +52,13 @@ export type Chunk = readonly [
 /** A transaction without a marker in this partition. No file before `sequence` has a batch of it. */
 export type OpenTransaction = readonly [topic: number, partition: number, producerId: number, sequence: number];
 
+/** What the cluster stores outside of its topics. */
+export interface SavedInventory {
+  readonly state: SavedState;
+  /** All that will not come back from this backup. */
+  readonly omitted: readonly Problem[];
+}
+
 export interface FileHeader {
   readonly clusterId: string;
   /** The source's bootstrap and advertised addresses. Release 0.4 has written neither these nor the interval. */
@@ -81,6 +89,8 @@ export interface FileHeader {
   readonly groups: readonly Group[];
   /** Null if they have not changed. */
   readonly acls: readonly Acl[] | null;
+  /** Missing if it has not changed. Release 0.4 has saved none. */
+  readonly inventory?: SavedInventory | undefined;
   /** Losses that have been noticed. */
   readonly notices: readonly Problem[];
   readonly producerIdMax: number;

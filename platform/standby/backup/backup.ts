@@ -14,7 +14,6 @@ import type { ClientOptions } from "@blumfeld/client";
 import { housekeepingMs, type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
 import {
-  allTopics,
   asKafkaError,
   Cluster,
   CopyFailure,
@@ -24,6 +23,7 @@ import {
   stateTopic,
 } from "../base/index.ts";
 import { behindCountOf, failureProblems, producerIdMinOf, transientMsMax } from "../copy/index.ts";
+import { requireKeyFile } from "../inventory/index.ts";
 import { type BackupStatus, StateWriter } from "../state/index.ts";
 import { type BackupStore, DamagedFile, StoreFailure } from "../stores/store.ts";
 import { writtenBytes } from "./backup-file.ts";
@@ -49,6 +49,8 @@ export interface BackupOptions {
   readonly selection?: Selection;
   /** Default: true. */
   readonly copiesAcls?: boolean;
+  /** The file with the keys of the secrets, if the brokers do not serve it. It needs an encrypted store. */
+  readonly secretsKeyFile?: string | undefined;
   /** The time between two checkpoints. */
   readonly intervalMs: number;
   /** How far back a restore must be able to reach. Infinity keeps everything. */
@@ -130,6 +132,16 @@ export class Backup {
       this.#state?.noticesOf(this.#options.store.place) ??
       this.#recordedNotices.filter(({ text }) => !this.#inherited.has(text))
     );
+  }
+
+  /** Sentences that name what will not come back from this backup. */
+  get omissions(): string[] {
+    return this.#writers[0]?.contents.omissions ?? [];
+  }
+
+  /** The latest time that can be restored exactly. */
+  get checkpointMs(): number | null {
+    return this.#writers[0]?.contents.header?.lastCheckpointMs ?? null;
   }
 
   /** The progress and the problems of the current generation. A failure counts only when it has lasted for a while. */
@@ -236,7 +248,13 @@ export class Backup {
    * there is none, or one is damaged.
    */
   async #open(): Promise<void> {
-    const { beginsGeneration = false, logger, store } = this.#options;
+    const { beginsGeneration = false, logger, secretsKeyFile, store } = this.#options;
+    if (secretsKeyFile !== undefined && !store.isEncrypted)
+      throw new CopyFailure(
+        "keys go only into an encrypted backup",
+        "add --passphrase-file, or omit --secrets-key-file",
+      );
+    requireKeyFile(secretsKeyFile);
     const source = this.#source;
     await source.refresh();
     await store.prepareWriting().catch(async (error: unknown) => {
@@ -307,10 +325,15 @@ export class Backup {
    * the source's ends.
    */
   async #round(): Promise<boolean> {
-    const { copiesAcls = true, intervalMs, selection = allTopics } = this.#options;
+    const { copiesAcls, intervalMs, secretsKeyFile, selection, store } = this.#options;
     let isComplete = true;
     try {
-      const survey = await surveyOf(this.#source, selection, copiesAcls);
+      const survey = await surveyOf(this.#source, {
+        copiesAcls,
+        secretsKeyFile,
+        selection,
+        withKeys: store.isEncrypted === true,
+      });
       this.#surveyProblems = survey.problems;
       for (const writer of this.#writers) {
         const hasReachedEnds = await writer.round(survey, Math.min(intervalMs, transientMsMax));
@@ -433,6 +456,10 @@ export class Backup {
     const fresh = this.#recordedNotices.filter(({ text }) => !this.#reported.has(text));
     const unlogged = [...fresh, ...status.problems].filter(({ text }) => !this.#reported.has(text));
     for (const { repair, subject, text } of unlogged) logger.warn({ subject, repair }, text);
+    for (const text of this.omissions.filter((one) => !this.#reported.has(one))) {
+      logger.warn({}, text);
+      this.#reported.add(text);
+    }
     for (const { text } of status.problems) this.#reported.add(text);
     try {
       await this.#state?.read();

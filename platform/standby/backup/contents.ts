@@ -13,6 +13,7 @@ import {
   fileName,
   fullHeaderInterval,
   readHeader,
+  type SavedInventory,
 } from "./backup-file.ts";
 
 export interface Generation {
@@ -23,6 +24,8 @@ export interface Generation {
 
 export const partitionKey = (topic: number, partition: number): string => `${topic}-${partition}`;
 
+export const remarkOf = ({ repair, text }: Problem): string => (repair ? `${text} What to do: ${repair}.` : text);
+
 /** The state of the backed-up cluster, which results from applying the headers of a generation in their order. */
 export class Contents {
   readonly topics = new Map<number, BackupTopic>();
@@ -30,11 +33,17 @@ export class Contents {
   readonly groups = new Map<string, Group>();
   readonly notices = new Map<string, Problem>();
   acls: readonly Acl[] = [];
+  inventory: SavedInventory | undefined;
   /** The header that was applied last. */
   header: FileHeader | null = null;
 
   get liveTopics(): BackupTopic[] {
     return [...this.topics.values()].filter(({ goneMs }) => goneMs === null);
+  }
+
+  /** Sentences that name what will not come back from the backup. */
+  get omissions(): string[] {
+    return (this.inventory?.omitted ?? []).map(remarkOf);
   }
 
   /** Brings the state up to this file. A group without positions was deleted, and null ACLs have not changed. */
@@ -49,6 +58,7 @@ export class Contents {
       else this.groups.set(group.id, group);
     }
     this.acls = header.acls ?? this.acls;
+    this.inventory = header.inventory ?? this.inventory;
     this.header = header;
   }
 }

@@ -316,10 +316,13 @@ export class GenerationWriter implements CopySink {
     };
     const acls = checkpoint?.survey.acls ?? contents.acls;
     const areAclsSame = isSame(acls, contents.acls);
+    const inventory = checkpoint?.survey.inventory ?? contents.inventory;
+    const isInventorySame = isSame(inventory, contents.inventory);
     // Without changes, a checkpoint is still written if a restore needs one more, or to show that the backup has run.
     const isCheckpointDue =
       checkpoint !== null && (this.#owedCheckpoints > 0 || atMs - (previous?.atMs ?? 0) >= idleMsMax);
-    if (!isCheckpointDue && areAclsSame && Object.values(changed).every(({ length }) => length === 0)) return null;
+    const isStateSame = areAclsSame && isInventorySame;
+    if (!isCheckpointDue && isStateSame && Object.values(changed).every(({ length }) => length === 0)) return null;
     const everything = () => ({
       topics: [...contents.topics.values(), ...changed.topics],
       partitions,
@@ -345,6 +348,7 @@ export class GenerationWriter implements CopySink {
       isFull,
       ...(isFull ? everything() : changed),
       acls: isFull || !areAclsSame ? acls : null,
+      inventory: isFull || !isInventorySame ? inventory : undefined,
       producerIdMax: Math.max(this.copier.producerIdMax, previous?.producerIdMax ?? -1),
       leaderEpochMax: this.cursors.reduce(
         (highest, cursor) => Math.max(highest, source.leaderOf(cursor).leaderEpoch),

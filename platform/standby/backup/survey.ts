@@ -4,6 +4,7 @@ import { groupBy } from "@blumfeld/core/base";
 import { originalProducerId } from "@blumfeld/core/model";
 import { ApiKey } from "@blumfeld/core/protocol";
 import {
+  allTopics,
   asKafkaError,
   type Cluster,
   type ClusterTopic,
@@ -16,9 +17,12 @@ import {
   readGroups,
   type Selection,
   selectedAcls,
+  someNames,
 } from "../base/index.ts";
 import { groupProblems } from "../copy/index.ts";
+import { notInInventory, type SaveOptions, saveState } from "../inventory/index.ts";
 import { describedTopics, selectionProblems, settingsProblems } from "../standby/topic-pairs.ts";
+import type { SavedInventory } from "./backup-file.ts";
 
 export interface Survey {
   /** The bootstrap addresses, and those that the brokers advertise. */
@@ -30,6 +34,9 @@ export interface Survey {
   readonly groupFailures: ReadonlyMap<string, KafkaError>;
   /** Null if they could not be read. */
   readonly acls: readonly Acl[] | null;
+  /** Missing if it could not be read. The backup keeps the earlier one. */
+  readonly inventory: SavedInventory | undefined;
+  readonly selection: Selection;
   readonly problems: readonly Problem[];
 }
 
@@ -37,13 +44,14 @@ export interface Survey {
  * Reads the source's groups, topics and ACLs. What this user may not read becomes a problem instead of a failure. A
  * problem is a warning in the backup's status. Null stands for settings or ACLs that may not be read.
  */
-export async function surveyOf(source: Cluster, selection: Selection, copiesAcls: boolean): Promise<Survey> {
+export async function surveyOf(source: Cluster, options: SaveOptions): Promise<Survey> {
+  const { copiesAcls = true, selection = allTopics } = options;
   // The groups are read before the records are copied, so that no saved offset is ahead of the saved records.
   const { failures, groups } = await readGroups(source, (topic) => isSelected(selection, topic));
   await source.refresh();
   const topics = new Map<ClusterTopic, CopiedSettings | null>();
   for (const [topic, described] of await describedTopics(source, selection))
-    topics.set(topic, described && { own: described.own, inherited: described.inherited });
+    topics.set(topic, described && { own: described.own, inherited: described.inherited, storage: described.storage });
   const problems = [
     ...settingsProblems([...topics].filter(([, settings]) => settings === null).map(([{ name }]) => name)),
     ...selectionProblems(source, selection),
@@ -64,7 +72,28 @@ export async function surveyOf(source: Cluster, selection: Selection, copiesAcls
       repair,
     });
   }
-  return { addresses: await addressesOf(source), topics, groups, groupFailures: failures, acls, problems };
+  let inventory: SavedInventory | undefined;
+  try {
+    const { omitted, state } = await saveState(source, options);
+    const unsaved = unselectedProblems(source, selection);
+    inventory = { state: { ...state, omitted: [...state.omitted, ...unsaved] }, omitted: [...omitted, ...unsaved] };
+  } catch (error) {
+    // The records are still worth copying.
+    const text = `Users, quotas, settings and keys are not being saved: ${asKafkaError(error).message}`;
+    problems.push({ subject: "inventory", kind: "doubtful", text });
+  }
+  const addresses = await addressesOf(source);
+  return { addresses, topics, groups, groupFailures: failures, acls, inventory, selection, problems };
+}
+
+/** Names the topics that are not copied, apart from those that every cluster has for itself. */
+function unselectedProblems({ topics }: Cluster, selection: Selection): Problem[] {
+  const isMissed = (name: string): boolean =>
+    isSelected(allTopics, name) || notInInventory({ topics: [name] }).length > 0;
+  const names = [...topics.keys()].filter((name) => !isSelected(selection, name) && isMissed(name)).sort();
+  if (names.length === 0) return [];
+  const text = `These topics are not in the backup, so work that needs them cannot continue after a restore: ${someNames(names)}.`;
+  return [{ subject: "topics", kind: "doubtful", text }];
 }
 
 async function addressesOf({ address, admin }: Cluster): Promise<string[]> {

@@ -117,7 +117,7 @@ async function verifyGeneration(
     firstCheckpointMs: contents.header?.firstCheckpointMs ?? null,
     intactUntilMs,
     damages,
-    remarks: contents.header === null ? [] : markRemarks(store, mark, contents.header),
+    remarks: contents.header === null ? [] : [...markRemarks(store, mark, contents.header), ...contents.omissions],
     notices: [...contents.notices.values()],
   };
 }

@@ -62,7 +62,7 @@ export function missingMoment(topics: readonly PlannedTopic[], around: Surroundi
   // A backup writes no file while the cluster is idle, so it may have run somewhat longer than its files show.
   if (atMs > newest.atMs + idleMsMax + (newest.intervalMs ?? 0))
     return `its last file before that is from ${timeText(newest.atMs)}`;
-  if (before.header === null && after.header?.isCheckpoint === true) {
+  if (before.header === null && after.header?.isCheckpoint === true && atMs < (after.header.completeMs ?? 0)) {
     const empty = topics.filter(({ partitions }) => partitions.every((one) => one.endOffset === one.startOffset));
     const wasWritten = ({ number, partitions }: PlannedTopic): boolean =>
       partitions.some((_, partition) => (after.partitions.get(partitionKey(number, partition))?.endOffset ?? 0) > 0);

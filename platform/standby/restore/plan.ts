@@ -7,6 +7,7 @@
 // The backup numbers its topics in the order in which it finds them, so a topic that is created again has a new number.
 import type { Acl } from "@blumfeld/client";
 import { counted, groupBy } from "@blumfeld/core/base";
+import { keysText, parseKeys } from "@blumfeld/service/key-file";
 import {
   type BackupTopic,
   Contents,
@@ -17,6 +18,7 @@ import {
 } from "../backup/index.ts";
 import { CopyFailure, type Group, matchesAny, type Problem, someNames, timeText, unmatched } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
+import type { SavedState } from "../inventory/index.ts";
 import type { BackupStore } from "../stores/store.ts";
 import { boundedFiles, type FileReading, listFiles, readFiles } from "./file-check.ts";
 import { type History, type PlannedFile, readHistory } from "./history.ts";
@@ -53,6 +55,14 @@ export interface RestorePlan extends Generation {
   readonly files: readonly PlannedFile[];
   readonly groups: readonly Group[];
   readonly acls: readonly Acl[];
+  /** Whether the whole cluster is restored. Named topics come without users, quotas and keys. */
+  readonly isWhole: boolean;
+  /** Null for a backup of release 0.4. */
+  readonly state: SavedState | null;
+  /** What the backup lacks, for a preview. The restore itself names what the cluster still lacks at its end. */
+  readonly omissions: readonly string[];
+  /** The topics that the backup has at the moment, but that the user has not chosen. */
+  readonly unchosenTopics: readonly string[];
   readonly producerIdMax: number;
   readonly leaderEpochMax: number;
   /** What the restored data lacks or may lack. */
@@ -137,6 +147,8 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     ...reading,
     isNeeded,
   });
+  const isWhole = request.topics.length === 0;
+  const atMoment = checkpointIndex < 0 ? after : before;
   return {
     ...generation,
     clusterId: latest.clusterId,
@@ -147,7 +159,11 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     topics,
     files,
     groups,
-    acls: request.topics.length > 0 ? [] : (checkpointIndex < 0 ? after : before).acls,
+    acls: isWhole ? atMoment.acls : [],
+    isWhole,
+    state: stateOf(atMoment, after),
+    omissions: isWhole ? atMoment.omissions : [],
+    unchosenTopics: atMoment.liveTopics.map(({ name }) => name).filter((name) => !isWanted(name)),
     producerIdMax: history.last?.producerIdMax ?? -1,
     leaderEpochMax: newest.leaderEpochMax,
     problems: [
@@ -157,6 +173,16 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     ],
     remarks,
   };
+}
+
+/** A secret from just before the moment may have a key that only the next checkpoint has saved. */
+function stateOf({ inventory }: Contents, after: Contents): SavedState | null {
+  if (inventory === undefined) return null;
+  const { state } = inventory;
+  const keys = [state, after.inventory?.state].flatMap((one) => parseKeys(one?.files["secrets.key"] ?? ""));
+  if (keys.length === 0) return state;
+  const distinct = [...new Map(keys.map((key) => [key.id, key])).values()];
+  return { ...state, files: { ...state.files, "secrets.key": keysText(distinct) } };
 }
 
 /** Throws if the user has named a moment that the backup does not have. Otherwise returns what the moment lacks. */

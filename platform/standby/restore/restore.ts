@@ -4,20 +4,20 @@
 // A topic *follows* the backup while its setting `blumfeld.follows` names this restore. It is then read-only, and takes
 // only *appends*: batches that keep their offsets. An append without batches asks for the log's end.
 
-import type { Acl } from "@blumfeld/client";
 import { sleep, someOf } from "@blumfeld/core/base";
 import { ancestorsSetting, ancestorsText, followsSetting, restoringPrefix } from "@blumfeld/core/model";
 import { textCharsMax } from "@blumfeld/service/notices";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
-import { type Generation, partitionKey } from "../backup/index.ts";
+import { type Generation, partitionKey, remarkOf } from "../backup/index.ts";
 import {
   aclKey,
   type Cluster,
   type CopiedSettings,
   CopyFailure,
-  denialsFirst,
+  creationSettings,
   describeAcls,
   describeSettings,
+  hasTieredStorage,
   keyOf,
   type Problem,
   settingChanges,
@@ -25,6 +25,8 @@ import {
   someNames,
   throwFirst,
   timeText,
+  untieredProblems,
+  usesBucket,
 } from "../base/index.ts";
 import {
   appendAll,
@@ -36,11 +38,13 @@ import {
   raiseProducerIds,
   requireBlumfeld,
 } from "../copy/index.ts";
+import { loadAcls, loadState } from "../inventory/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
 import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 import { damageFailure } from "./moment.ts";
 import { damageProblem, type PlannedTopic, type RestorePlan } from "./plan.ts";
+import { strandedRemarks } from "./stranded-work.ts";
 
 export interface RestoreTarget extends FollowingTopic {
   readonly topic: PlannedTopic;
@@ -54,6 +58,10 @@ export interface RestoreTarget extends FollowingTopic {
 
 export interface RestoreOptions {
   readonly acceptsLoss: boolean;
+  /** The file that gets the keys of the secrets, if the brokers do not keep them. */
+  readonly secretsKeyFile?: string | undefined;
+  /** Called with a sentence for each thing that has not come back, or that cannot continue. */
+  readonly onRemark?: (remark: string) => void;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
 }
 
@@ -171,10 +179,10 @@ export async function restore(
   targets: readonly RestoreTarget[],
   options: RestoreOptions,
 ): Promise<Problem[]> {
+  const formerAcls = plan.acls.length === 0 ? null : await describeAcls(cluster);
   const state = new StateWriter(cluster);
   const names = targets.map(({ name }) => name);
   const subject = `unfinished:${names[0]}:${plan.atMs}`;
-  const createdAcls: Acl[] = [];
   try {
     await state.read();
     await state.raise(restoreOwner, {
@@ -184,7 +192,7 @@ export async function restore(
       repair: "if that command has ended, run it again",
     });
     // Records must not be readable before the ACLs that protect them are there.
-    const aclProblems = await restoreAcls(cluster, plan, createdAcls);
+    const aclProblems = await loadAcls(cluster, plan.acls);
     const found = [...plan.problems, ...aclProblems, ...(await restoreData(store, cluster, plan, targets, options))];
     // The plan and the copy may have met the same damage.
     const problems = [...new Map(found.map((problem) => [problem.subject, problem])).values()];
@@ -204,6 +212,8 @@ export async function restore(
     // The same command would fail again, and the topics would be in the way of a restore of another moment.
     throwFirst(await cluster.admin.deleteTopics(names));
     await state.withdraw(restoreOwner, (one) => one === subject);
+    const kept = new Set((formerAcls ?? plan.acls).map(aclKey));
+    const createdAcls = plan.acls.filter((acl) => !kept.has(aclKey(acl)));
     if (createdAcls.length > 0) throwFirst(await cluster.admin.deleteAcls(createdAcls));
     throw damageFailure(`${error.message}, so the restore has removed the topics and ACLs that it had created`);
   } finally {
@@ -211,7 +221,7 @@ export async function restore(
   }
 }
 
-/** Restores topics, records and groups, in this order. Each log continues where it ends. Returns the problems. */
+/** Restores topics, records, other state and groups, in this order. Each log continues where it ends. */
 async function restoreData(
   store: BackupStore,
   cluster: Cluster,
@@ -220,7 +230,10 @@ async function restoreData(
   options: RestoreOptions,
 ): Promise<Problem[]> {
   const problems: Problem[] = [];
-  await createTopics(cluster, targets);
+  const hasTiering = await hasTieredStorage(cluster);
+  const untiered = targets.filter(({ topic }) => !hasTiering && usesBucket(topic.settings));
+  for (const problem of untieredProblems(untiered.map(({ name }) => name))) options.onRemark?.(remarkOf(problem));
+  await createTopics(cluster, targets, hasTiering);
   const logs = new Map<string, RestoredLog>();
   const byName = new Map(targets.map((one) => [one.name, one.topic]));
   for (const [append, sentOffset] of await appendAll(cluster, appendsOf(targets))) {
@@ -234,26 +247,27 @@ async function restoreData(
   await finishLogs(cluster, [...logs.values()]);
   // New producers must not get the ids of those that wrote the restored records.
   await raiseProducerIds(cluster, 0, plan.producerIdMax);
+  problems.push(...(await restoreState(cluster, plan, targets, options)));
   return [...problems, ...(await restoreGroups(cluster, plan, targets))];
 }
 
-/** Creates the ACLs that the cluster lacks, and adds them to `created`. Returns a problem if it has no authorizer. */
-async function restoreAcls(cluster: Cluster, { acls }: RestorePlan, created: Acl[]): Promise<Problem[]> {
-  if (acls.length === 0) return [];
-  const present = await describeAcls(cluster);
-  if (present === null)
-    return [
-      {
-        subject: "acls",
-        kind: "doubtful",
-        text: "The backup has ACLs, but this cluster has no authorizer. Everybody who reaches it can read the topics.",
-      },
-    ];
-  const keys = new Set(present.map(aclKey));
-  const missing = acls.filter((acl) => !keys.has(aclKey(acl)));
-  if (missing.length > 0) throwFirst(await cluster.admin.createAcls(denialsFirst(missing)));
-  for (const acl of missing) created.push(acl);
-  return [];
+/** Restores what lies outside of topics, and tells the caller what has not come back. */
+async function restoreState(
+  cluster: Cluster,
+  plan: RestorePlan,
+  targets: readonly RestoreTarget[],
+  { onRemark, secretsKeyFile }: RestoreOptions,
+): Promise<Problem[]> {
+  // A topic under a new name is only a copy to look at, and must not change the groups that use the original.
+  const names = targets.filter(({ name, topic }) => name === topic.name).map(({ name }) => name);
+  const groups = names.length === 0 ? [] : plan.groups.map(({ id }) => id);
+  const { problems, remarks } = await loadState(cluster, plan.state, {
+    groups: plan.isWhole ? undefined : groups,
+    secretsKeyFile,
+  });
+  const absent = plan.unchosenTopics.filter((name) => !cluster.topics.has(name));
+  for (const remark of [...remarks.map(remarkOf), ...strandedRemarks(names, groups, absent)]) onRemark?.(remark);
+  return problems;
 }
 
 /**
@@ -269,7 +283,7 @@ function wantedSettings({ ancestors, retentionMs, topic: { settings } }: Restore
 }
 
 /** Creates the topics that do not exist yet as read-only ones, waits for their leaders, and adjusts their settings. */
-async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[]): Promise<void> {
+async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[], hasTiering: boolean): Promise<void> {
   const replicasMax = await possibleReplicas(cluster.admin);
   const topics = targets
     .filter(({ state }) => state === "new")
@@ -277,7 +291,7 @@ async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[])
       name: one.name,
       partitions: one.partitionCount,
       replicationFactor: Math.min(replicasMax, one.topic.replicationFactor),
-      configs: { ...wantedSettings(one).own, [followsSetting]: one.follows },
+      configs: { ...creationSettings(wantedSettings(one), hasTiering), [followsSetting]: one.follows },
     }));
   // TOPIC_ALREADY_EXISTS is ignored, because the client repeats a request whose response was lost. If the topic really
   // is somebody else's, it will refuse the copies.

@@ -1,0 +1,32 @@
+// Names the work that cannot continue where it was, because a restore has brought back only some of its topics.
+import { defaultSecretsTopic } from "@blumfeld/core/security";
+import { someNames } from "../base/index.ts";
+
+/** The topic with a service's work, and the others on which that work depends. */
+const services = [
+  { work: "Connectors", topic: "connect-configs", needs: ["connect-offsets", defaultSecretsTopic] },
+  { work: "SQL jobs", topic: "_sql_jobs", needs: ["_sql_checkpoints", defaultSecretsTopic] },
+];
+
+/** `absent` has the topics that the source had, and that the cluster still lacks after the restore. */
+export function strandedRemarks(
+  restored: readonly string[],
+  groups: readonly string[],
+  absent: readonly string[],
+): string[] {
+  const ofServices = services
+    .filter(({ topic }) => restored.includes(topic))
+    .map(({ needs, work }) => ({ work, lacking: needs.filter((name) => absent.includes(name)) }));
+  // Streams and ksqlDB name their own topics after their group.
+  const internal = absent.filter((name) => /-(changelog|repartition)$/.test(name));
+  const ofGroups = groups.map((id) => ({
+    work: `The application ${id}`,
+    lacking: internal.filter((name) => name.startsWith(`${id}-`)),
+  }));
+  return [...ofServices, ...ofGroups]
+    .filter(({ lacking }) => lacking.length > 0)
+    .map(
+      ({ lacking, work }) =>
+        `${work} cannot continue correctly without ${someNames(lacking)}, which this restore leaves out.`,
+    );
+}
