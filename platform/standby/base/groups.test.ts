@@ -1,3 +1,4 @@
+import { checkpointCommitMetadata } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
 import { planReversal, reverse } from "../standby/index.ts";
 import { inLab } from "../test-support/lab.ts";
@@ -15,6 +16,7 @@ test("a position claims no offset beyond the end of a copy", () => {
   expect(upTo(6)).toEqual({ ...position, deliveries: [deliveries[0], [5, 5, 4, 2]] });
   expect(upTo(5).deliveries).toEqual([deliveries[0]]);
   expect(positionUpTo(position, 0)).toStrictEqual({ ...position, offset: 0 });
+  expect(positionUpTo({ ...position, metadata: checkpointCommitMetadata }, 0).offset).toBe(1);
 });
 
 test("a queue neither repeats nor skips work after a switch and a fail-back", () =>

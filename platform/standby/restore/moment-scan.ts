@@ -15,6 +15,8 @@ export interface Moment {
   /** The times of the checkpoints that are read, which reach up to two beyond `checkpointIndex`. */
   readonly checkpointsMs: readonly number[];
   readonly exact?: ExactCheckpoint | null;
+  /** The partitions in which jobs keep their positions. Whoever writes there counts as committing offsets. */
+  readonly positionLogs?: ReadonlySet<string>;
 }
 
 /** The allowance for clocks that differ, and for the time between a record's timestamp and its writing. */
@@ -42,10 +44,18 @@ export class MomentScan {
   /** Each producer's latest part among those that were committed long before the moment. */
   readonly #settled = new Map<number, TransactionPart>();
   readonly #settledBeforeMs: number;
+  readonly #offsetProducers: Set<number>;
 
   constructor(moment: Moment) {
     this.#moment = moment;
+    this.#offsetProducers = new Set(moment.exact?.offsetProducers);
     this.#settledBeforeMs = Math.min(moment.atMs, moment.checkpointsMs.at(-1) ?? moment.atMs) - lookBackMs;
+  }
+
+  /** The moment's exact checkpoint, with the producers that were found to store positions. */
+  get exact(): ExactCheckpoint | null {
+    const { exact } = this.#moment;
+    return exact ? { ...exact, offsetProducers: this.#offsetProducers } : null;
   }
 
   /**
@@ -89,6 +99,7 @@ export class MomentScan {
       this.#extendRestoredRange(partition, batch, marker !== null);
     if (!batch.isTransactional) return;
     const producerId = batchOriginalProducerId(batch.buffer, batch.position);
+    if (this.#moment.exact && this.#moment.positionLogs?.has(name)) this.#offsetProducers.add(producerId);
     const part = partition.open.get(producerId);
     if (marker !== null) {
       partition.open.delete(producerId);
@@ -159,7 +170,7 @@ export class MomentScan {
       atMs,
       epoch: marker.producerEpoch,
       isDue,
-      isSettled: isDue && atMs < this.#settledBeforeMs && !exact?.offsetProducers.has(part.producerId),
+      isSettled: isDue && atMs < this.#settledBeforeMs && !this.#offsetProducers.has(part.producerId),
     };
     if (!part.commit.isSettled) this.#committed.push(part);
     else if (atMs >= (this.#settled.get(part.producerId)?.commit?.atMs ?? 0)) this.#settled.set(part.producerId, part);

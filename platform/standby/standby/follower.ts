@@ -244,10 +244,6 @@ export class Follower {
     return compareState(this.#syncParts(copiesAcls));
   }
 
-  async syncAcls(): Promise<Problem | null> {
-    return (await this.syncState(true))[0] ?? null;
-  }
-
   /** At the end of a planned fail-back, deletes the topics that were deleted meanwhile. Returns their names. */
   async dropRemovedTopics(): Promise<string[]> {
     const removed = await removedTopics(this.#parts, this.comparison.orphans);

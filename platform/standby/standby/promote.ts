@@ -2,7 +2,7 @@
 //
 // A planned promotion has four steps. First the source is made read-only, or has to be quiet. Then the standby's topics
 // go from the phase "cluster", in which the running standby copies, to "promoting", in which only this command may.
-// Then the last records, offsets and ACLs are copied, and at last the topics become writable. A failure before the last
+// Then the last records, offsets and other state are copied, and at last the topics become writable. A failure before the last
 // step undoes the others. A forced promotion takes the second step, completes the standby's last cut, and takes the last
 // step. An interrupted promotion can be run again.
 //
@@ -61,6 +61,8 @@ export interface PlannedOptions {
 
 export interface Promoted {
   readonly topics: readonly string[];
+  /** The topics that a fail-back has deleted, because the source had. */
+  readonly removedTopics: readonly string[];
   readonly groupCount: number;
   readonly isSourceReadOnly: boolean;
   readonly problems: readonly Problem[];
@@ -144,8 +146,7 @@ export async function promotePlanned(
     await state.write("cut", [[source.id, null]]);
     await catchUp(parts, follower, live, ends, options);
     groupCount = await copyGroups(parts, follower);
-    const aclProblem = options.copiesAcls ? await follower.syncAcls() : null;
-    if (aclProblem !== null) problems.push(aclProblem);
+    problems.push(...(await follower.syncState(options.copiesAcls)));
     requireSameEnds(ends, await endsOf(source, partitions, "end"));
   } catch (error) {
     throw await rollBack(error, [
@@ -157,7 +158,9 @@ export async function promotePlanned(
   const promotions = await finishPromotion(target, state, topics, follower.sourceEpochMax);
   await source.refresh();
   problems.push(...(await oldClusterProblems(source, promotions)), ...(await cleanUp(target, state, source.id)));
-  return { topics: topics.map(({ name }) => name), groupCount, isSourceReadOnly: freezes, problems };
+  const removedTopics = await follower.dropRemovedTopics();
+  const names = topics.map(({ name }) => name).filter((name) => !removedTopics.includes(name));
+  return { topics: names, removedTopics, groupCount, isSourceReadOnly: freezes, problems };
 }
 
 /** Makes the topics writable with what the standby has, without the source. Raises notices about what may be lost. */
@@ -200,7 +203,7 @@ export async function promoteForced(
   // The new leader epochs must be above the source's, which may have risen since the standby's last report.
   await finishPromotion(target, state, topics, (status?.sourceEpochMax ?? 0) + unseenElectionsMax);
   problems.push(...(await cleanUp(target, state, sourceId)));
-  return { topics: names, groupCount: 0, isSourceReadOnly: false, problems };
+  return { topics: names, removedTopics: [], groupCount: 0, isSourceReadOnly: false, problems };
 }
 
 /** Puts the topics into the phase "promoting", and waits until each leader refuses the running standby. */

@@ -25,6 +25,7 @@ import {
   requireBlumfeld,
   transientMsMax,
 } from "../copy/index.ts";
+import type { SecretsKeyFiles } from "../inventory/index.ts";
 import { type StandbyStatus, StateWriter, type StoredNotice, type TopicStatus } from "../state/index.ts";
 import { CutKeeper } from "./cut-keeper.ts";
 import { Follower } from "./follower.ts";
@@ -36,6 +37,7 @@ export interface StandbyOptions {
   readonly selection?: Selection;
   /** Default: true. */
   readonly copiesAcls?: boolean;
+  readonly keyFiles?: SecretsKeyFiles;
   readonly logger: Logger;
 }
 
@@ -44,7 +46,7 @@ const recordsPauseMs = 100;
 const roundMsMax = 1_000;
 const topicsPauseMs = 2_000;
 const groupsPauseMs = 500;
-const aclsPauseMs = 5_000;
+const statePauseMs = 5_000;
 const reportPauseMs = 1_000;
 /** A cluster forgets the offsets of a group without members unless they are committed again. */
 const recommitMs = 3_600_000;
@@ -106,7 +108,9 @@ export class Standby {
       this.#repeat("records", recordsPauseMs, () => this.#copyRecords()),
       this.#repeat("topics", housekeepingMs(this.#target.timers, topicsPauseMs), () => this.#copyTopics()),
       this.#repeat("groups' offsets", groupsPauseMs, () => this.#copyGroups()),
-      this.#repeat("ACLs", housekeepingMs(this.#target.timers, aclsPauseMs), () => this.#copyAcls()),
+      this.#repeat("ACLs, users and settings", housekeepingMs(this.#target.timers, statePauseMs), () =>
+        this.#copyState(),
+      ),
       this.#repeat("status", reportPauseMs, () => this.#report(false)),
     ];
     this.ended = Promise.all(loops).then(() => {});
@@ -117,13 +121,19 @@ export class Standby {
    * reached, or if the target is not a Blumfeld cluster, which alone can keep the offsets of copied records.
    */
   static async start(given: StandbyOptions): Promise<Standby> {
-    const options = { selection: allTopics, copiesAcls: true, ...given };
+    const options = { selection: allTopics, copiesAcls: true, keyFiles: {}, ...given };
     const source = new Cluster(options.source);
     const target = new Cluster(options.target);
     const state = new StateWriter(target, options.logger);
     try {
       await Promise.all([source.refresh(), target.refresh()]);
-      const follower = new Follower({ source, target, state, selection: options.selection });
+      const follower = new Follower({
+        source,
+        target,
+        state,
+        selection: options.selection,
+        keyFiles: options.keyFiles,
+      });
       await requireBlumfeld(target);
       await follower.settleTopics();
       return new Standby(source, target, state, follower, options);
@@ -331,12 +341,10 @@ export class Standby {
     return failures;
   }
 
-  /** Copies the source's ACLs, and returns a problem if that is not possible. */
-  async #copyAcls(): Promise<Problem[]> {
-    // Once all topics are promoted, this cluster's ACLs are its own.
-    if (!this.#options.copiesAcls || this.#follower.topics.size === 0) return [];
-    const problem = await this.#follower.syncAcls();
-    return problem === null ? [] : [problem];
+  /** Copies the state that is not in topics, and returns what cannot be copied. */
+  async #copyState(): Promise<Problem[]> {
+    // Once all topics are promoted, this cluster's state is its own.
+    return this.#follower.topics.size === 0 ? [] : this.#follower.syncState(this.#options.copiesAcls);
   }
 
   /** Logs the problems that are new, and writes the status to the topic `_standby`. */
