@@ -8,6 +8,7 @@ import {
   checkpointTimes,
   contentsAt,
   lostEnd,
+  type OnDamage,
   planRemoval,
   readMark,
   removeGeneration,
@@ -233,7 +234,7 @@ function status(io: CliIo, flags: ConnectionFlags): Promise<void> {
 const timeOrNull = (ms: number | null | undefined) => (ms === null || ms === undefined ? null : timeText(ms));
 
 async function list(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<void> {
-  const onDamage = ({ message }: Error): void => {
+  const onDamage: OnDamage = ({ message }) => {
     io.error(`${plainText(message)}, so this list may be incomplete\n`);
     process.exitCode = exitCode.failed;
   };

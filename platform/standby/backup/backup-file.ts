@@ -7,9 +7,11 @@ import type { Acl } from "@blumfeld/client";
 import { mebibyte, sum, type Uuid } from "@blumfeld/core/base";
 import { crc32c, type LogAncestor } from "@blumfeld/core/model";
 import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Problem } from "../base/index.ts";
+import type { StoredCut } from "../copy/index.ts";
 import type { SavedState } from "../inventory/index.ts";
 import { isEncryptedFile } from "../stores/encrypted-store.ts";
 import { type BackupStore, DamagedFile, plainMagic } from "../stores/store.ts";
+import type { SavedWarehouse } from "../warehouse/index.ts";
 
 /**
  * One lifetime of a topic: from its first copy until the source deletes it or loses records of it. A topic that is then
@@ -89,8 +91,11 @@ export interface FileHeader {
   readonly groups: readonly Group[];
   /** Null if they have not changed. */
   readonly acls: readonly Acl[] | null;
-  /** Missing if it has not changed. Release 0.4 has saved none. */
+  /** This and the next field are missing if they have not changed. Release 0.4 has saved neither. */
   readonly inventory?: SavedInventory | undefined;
+  readonly warehouse?: SavedWarehouse | undefined;
+  /** Whether this checkpoint's offsets and transactions are from one point, if the source can tell. */
+  readonly cut?: StoredCut | null | undefined;
   /** Losses that have been noticed. */
   readonly notices: readonly Problem[];
   readonly producerIdMax: number;

@@ -13,6 +13,7 @@
 import type { ClientOptions } from "@blumfeld/client";
 import { housekeepingMs, type Logger, type Random, rareBranch, sleep } from "@blumfeld/core/base";
 import { systemRandom } from "@blumfeld/host/process";
+import type { FileSource } from "@blumfeld/iceberg/format";
 import {
   asKafkaError,
   Cluster,
@@ -22,7 +23,7 @@ import {
   type Selection,
   stateTopic,
 } from "../base/index.ts";
-import { behindCountOf, failureProblems, producerIdMinOf, transientMsMax } from "../copy/index.ts";
+import { behindCountOf, CutReader, failureProblems, producerIdMinOf, transientMsMax } from "../copy/index.ts";
 import { requireKeyFile } from "../inventory/index.ts";
 import { type BackupStatus, StateWriter } from "../state/index.ts";
 import { type BackupStore, DamagedFile, StoreFailure } from "../stores/store.ts";
@@ -51,6 +52,8 @@ export interface BackupOptions {
   readonly copiesAcls?: boolean;
   /** The file with the keys of the secrets, if the brokers do not serve it. It needs an encrypted store. */
   readonly secretsKeyFile?: string | undefined;
+  /** Where the files of a local warehouse are read. Default: this machine's disk. */
+  readonly warehouseFiles?: FileSource;
   /** The time between two checkpoints. */
   readonly intervalMs: number;
   /** How far back a restore must be able to reach. Infinity keeps everything. */
@@ -98,6 +101,8 @@ export class Backup {
     this.#parts = {
       source: this.#source,
       store: options.store,
+      warehouseFiles: options.warehouseFiles,
+      cuts: new CutReader(this.#source),
       writer: random.bytes(8).toString("hex"),
       intervalMs: () => (this.#isOnce ? null : options.intervalMs),
       onStoreFailure,

@@ -5,6 +5,7 @@
 import type { Acl } from "@blumfeld/client";
 import { CopyFailure, type Group, type Problem } from "../base/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import type { SavedWarehouse } from "../warehouse/index.ts";
 import {
   type BackupPartition,
   type BackupTopic,
@@ -34,6 +35,7 @@ export class Contents {
   readonly notices = new Map<string, Problem>();
   acls: readonly Acl[] = [];
   inventory: SavedInventory | undefined;
+  warehouse: SavedWarehouse | undefined;
   /** The header that was applied last. */
   header: FileHeader | null = null;
 
@@ -43,7 +45,7 @@ export class Contents {
 
   /** Sentences that name what will not come back from the backup. */
   get omissions(): string[] {
-    return (this.inventory?.omitted ?? []).map(remarkOf);
+    return [this.inventory, this.warehouse].flatMap((saved) => saved?.omitted ?? []).map(remarkOf);
   }
 
   /** Brings the state up to this file. A group without positions was deleted, and null ACLs have not changed. */
@@ -59,6 +61,7 @@ export class Contents {
     }
     this.acls = header.acls ?? this.acls;
     this.inventory = header.inventory ?? this.inventory;
+    this.warehouse = header.warehouse ?? this.warehouse;
     this.header = header;
   }
 }
@@ -90,7 +93,7 @@ export async function requireGenerations(store: BackupStore): Promise<Generation
   throw new CopyFailure(`there is no backup in ${store.place}`, "name the place that `blum backup start` writes to");
 }
 
-export type OnDamage = (damage: DamagedFile) => void;
+export type OnDamage = (damage: Pick<DamagedFile, "message">) => void;
 
 export const failAtDamage: OnDamage = (damage) => {
   throw damage;

@@ -6,18 +6,31 @@
 // tracks how far one partition is copied, and a topic's `row` is its entry in the headers, where a number identifies
 // it.
 import { mebibyte, OneAtATimeUntilFailure, rareBranch, sleep, sum } from "@blumfeld/core/base";
+import type { FileSource } from "@blumfeld/iceberg/format";
 import {
+  asKafkaError,
   type Cluster,
   CopyFailure,
   type Group,
+  isSelected,
   keyOf,
   mayBeCompacted,
   type Problem,
   timeText,
   unknownSettings,
 } from "../base/index.ts";
-import { type CopySink, Cursor, gapProblem, LogCopier, type Slice, takeTombstoneProblem } from "../copy/index.ts";
+import {
+  type CopySink,
+  Cursor,
+  type CutReader,
+  gapProblem,
+  LogCopier,
+  type Slice,
+  type StoredCut,
+  takeTombstoneProblem,
+} from "../copy/index.ts";
 import { type BackupStore, StoreFailure } from "../stores/store.ts";
+import { catalogTopic, type SavedWarehouse, WarehouseBackup } from "../warehouse/index.ts";
 import {
   type BackupPartition,
   type BackupTopic,
@@ -26,6 +39,7 @@ import {
   encodeHeader,
   type FileHeader,
   fileName,
+  folderOf,
   fullHeaderInterval,
   idleMsMax,
   readHeader,
@@ -37,6 +51,8 @@ import { type Survey, steadyProducersDuring } from "./survey.ts";
 export interface WriterParts {
   readonly source: Cluster;
   readonly store: BackupStore;
+  readonly warehouseFiles: FileSource | undefined;
+  readonly cuts: CutReader;
   /** A random id of this process, which each of its headers has. */
   readonly writer: string;
   /** The time between two checkpoints. Null for a single run. */
@@ -67,6 +83,7 @@ export class GenerationWriter implements CopySink {
   /** The files have all that the source had at this time. Null before the first checkpoint. */
   completeMs: number | null;
   readonly #parts: WriterParts;
+  readonly #warehouse: WarehouseBackup;
   readonly #topics = new Map<string, CopiedTopic>();
   /** This field and the next four collect what the next file will have. */
   readonly #changedTopics = new Map<number, BackupTopic>();
@@ -98,6 +115,7 @@ export class GenerationWriter implements CopySink {
     this.#parts = parts;
     this.generation = generation;
     this.contents = contents;
+    this.#warehouse = new WarehouseBackup(parts.source, parts.store, folderOf(generation), parts.warehouseFiles);
     this.copier = new LogCopier(parts.source, this);
     this.completeMs = contents.header?.completeMs ?? null;
     // An earlier process has left files without a checkpoint. They may have transactions, which a restore takes only if
@@ -129,19 +147,18 @@ export class GenerationWriter implements CopySink {
    * `survey` has the source's topics, groups and ACLs, as they were read just before.
    */
   async round(survey: Survey, budgetMs: number): Promise<boolean> {
-    const { source } = this.#parts;
+    const { cuts, source } = this.#parts;
     const { clock } = source;
     this.#syncTopics(survey);
     this.#sourceAddresses = survey.addresses;
     const { cursors } = this;
     const beganMs = clock.wallMs();
-    let reached: Cursor[] = [];
     // A producer is steady if it stays in one transaction while the ends are read. It has then written no marker
     // meanwhile, which helps a restore to tell its transactions apart.
-    const steadyProducers = await steadyProducersDuring(source, async () => {
-      const withStarts = true;
-      reached = await this.copier.readEnds(cursors, withStarts);
-    });
+    const { result, steadyProducers } = await steadyProducersDuring(source, () =>
+      cuts.readCheckpoint(this.copier, cursors, (topic) => isSelected(survey.selection, topic)),
+    );
+    const { cut, groups, reached } = result;
     this.#endsReadMs = clock.wallMs();
     this.#noteTombstones();
     // The checks before and after the copy warn if compaction may have removed tombstones that the backup lacks.
@@ -152,9 +169,27 @@ export class GenerationWriter implements CopySink {
     const isCaughtUp = ({ completeMs, hasDiverged, isStopped }: Cursor): boolean =>
       !hasDiverged && (isStopped || (completeMs ?? 0) >= beganMs);
     const isComplete = survey.topics.size === this.#topics.size && cursors.every(isCaughtUp);
-    await this.#write(isComplete ? { survey, steadyProducers, beganMs } : null);
-    if (isComplete) this.completeMs = beganMs;
-    return isComplete;
+    if (!isComplete) {
+      await this.#write(null);
+      return false;
+    }
+    const atCut = groups === null ? survey : { ...survey, groups: groups.groups, groupFailures: groups.failures };
+    await this.#write({ survey: atCut, steadyProducers, beganMs, cut, warehouse: await this.#saveWarehouse() });
+    this.completeMs = beganMs;
+    return true;
+  }
+
+  /** Call this after the records are copied, so that the files are at least as new as the catalog's topic. */
+  async #saveWarehouse(): Promise<SavedWarehouse> {
+    if (!this.#topics.has(catalogTopic)) return { tables: [], omitted: [] };
+    const former = this.contents.warehouse;
+    try {
+      return await this.#retrying(() => this.#warehouse.save(former));
+    } catch (error) {
+      // The records are still worth a checkpoint.
+      const text = `The lake's newest files are not in the backup, because its catalog cannot be read (${asKafkaError(error).code}).`;
+      return { tables: former?.tables ?? [], omitted: [{ subject: "lake", kind: "doubtful", text }] };
+    }
   }
 
   /**
@@ -284,8 +319,9 @@ export class GenerationWriter implements CopySink {
       this.#bytes = 0;
       // This counts the checkpoints that must still follow before a restore can take all that is copied.
       if (checkpoint !== null) this.#owedCheckpoints = Math.max(0, this.#owedCheckpoints - 1);
-      else this.#owedCheckpoints = Math.max(1, this.#owedCheckpoints);
-      await this.#store(header, pieces);
+      if (checkpoint === null || checkpoint.cut?.isExact === false)
+        this.#owedCheckpoints = Math.max(1, this.#owedCheckpoints);
+      await this.#retrying(() => this.#store(header, pieces));
       this.contents.apply(header);
       if (this.#storedBytes !== undefined) this.#storedBytes += sum(pieces, ({ length }) => length);
     });
@@ -318,10 +354,12 @@ export class GenerationWriter implements CopySink {
     const areAclsSame = isSame(acls, contents.acls);
     const inventory = checkpoint?.survey.inventory ?? contents.inventory;
     const isInventorySame = isSame(inventory, contents.inventory);
+    const warehouse = checkpoint?.warehouse ?? contents.warehouse;
+    const isWarehouseSame = isSame(warehouse, contents.warehouse);
     // Without changes, a checkpoint is still written if a restore needs one more, or to show that the backup has run.
     const isCheckpointDue =
       checkpoint !== null && (this.#owedCheckpoints > 0 || atMs - (previous?.atMs ?? 0) >= idleMsMax);
-    const isStateSame = areAclsSame && isInventorySame;
+    const isStateSame = areAclsSame && isInventorySame && isWarehouseSame;
     if (!isCheckpointDue && isStateSame && Object.values(changed).every(({ length }) => length === 0)) return null;
     const everything = () => ({
       topics: [...contents.topics.values(), ...changed.topics],
@@ -349,6 +387,8 @@ export class GenerationWriter implements CopySink {
       ...(isFull ? everything() : changed),
       acls: isFull || !areAclsSame ? acls : null,
       inventory: isFull || !isInventorySame ? inventory : undefined,
+      warehouse: isFull || !isWarehouseSame ? warehouse : undefined,
+      cut: checkpoint?.cut,
       producerIdMax: Math.max(this.copier.producerIdMax, previous?.producerIdMax ?? -1),
       leaderEpochMax: this.cursors.reduce(
         (highest, cursor) => Math.max(highest, source.leaderOf(cursor).leaderEpoch),
@@ -391,22 +431,29 @@ export class GenerationWriter implements CopySink {
   }
 
   /**
-   * Creates the file, and tries again while the store fails. If the file exists, it is either from an attempt whose
-   * response was lost, or from another backup, which ends this one.
+   * Creates the file. If it exists, it is either from an attempt whose response was lost, or from another backup, which
+   * ends this one.
    */
   async #store(header: FileHeader, pieces: readonly Buffer[]): Promise<void> {
-    const { onStoreFailure, source, store, writer } = this.#parts;
+    const { store, writer } = this.#parts;
+    const isCreated = await store.create(fileName(header), pieces);
+    if (isCreated) return;
+    if ((await readHeader(store, header)).writer !== writer)
+      throw new CopyFailure(
+        `another backup is writing to ${store.place}, so this one has stopped`,
+        "give each backup a place of its own",
+      );
+    rareBranch("sim-standby", "a backup finds the file whose response was lost");
+  }
+
+  /** Tries again while the store fails. */
+  async #retrying<Result>(write: () => Promise<Result>): Promise<Result> {
+    const { onStoreFailure, source } = this.#parts;
     for (;;) {
       try {
-        const isCreated = await store.create(fileName(header), pieces);
-        if (isCreated) break;
-        if ((await readHeader(store, header)).writer !== writer)
-          throw new CopyFailure(
-            `another backup is writing to ${store.place}, so this one has stopped`,
-            "give each backup a place of its own",
-          );
-        rareBranch("sim-standby", "a backup finds the file whose response was lost");
-        break;
+        const result = await write();
+        onStoreFailure(null);
+        return result;
       } catch (error) {
         if (!(error instanceof StoreFailure)) throw error;
         const triesAgain = onStoreFailure(error);
@@ -415,7 +462,6 @@ export class GenerationWriter implements CopySink {
         await this.#parts.makeRoom();
       }
     }
-    onStoreFailure(null);
   }
 }
 
@@ -423,5 +469,7 @@ export class GenerationWriter implements CopySink {
 interface Checkpoint {
   readonly beganMs: number;
   readonly survey: Survey;
+  readonly cut: StoredCut | null;
+  readonly warehouse: SavedWarehouse;
   readonly steadyProducers: readonly number[];
 }

@@ -109,7 +109,10 @@ const lookUpMsMax = 2_000;
  * cannot have written a commit or abort marker meanwhile. A restore uses this to prove where one transaction ends and
  * the next begins. It has other proofs too, so errors of the cluster only make the list shorter.
  */
-export async function steadyProducersDuring(source: Cluster, work: () => Promise<void>): Promise<number[]> {
+export async function steadyProducersDuring<Result>(
+  source: Cluster,
+  work: () => Promise<Result>,
+): Promise<{ result: Result; steadyProducers: number[] }> {
   const { admin } = source;
   const options = { timeoutMs: lookUpMsMax };
   const orEmptyOnError = <Item>(call: Promise<Item[]>): Promise<Item[]> =>
@@ -143,7 +146,8 @@ export async function steadyProducersDuring(source: Cluster, work: () => Promise
     return new Map((await Promise.all(lists)).flat());
   };
   const before = await readOpenTransactions();
-  await work();
+  const result = await work();
   const after = before.size === 0 ? before : await readOpenTransactions();
-  return [...before].filter(([transaction]) => after.has(transaction)).map(([, producerId]) => producerId);
+  const steady = [...before].filter(([transaction]) => after.has(transaction));
+  return { result, steadyProducers: steady.map(([, producerId]) => producerId) };
 }

@@ -2,10 +2,12 @@
 //
 // A backup has *generations*: folders of numbered files, each beginning with a full copy of the cluster. A *chunk* is
 // the batches of one partition in a file. A *checkpoint* is a file with which the backup had caught up with its source.
+import { gunzipSync } from "node:zlib";
 import type { Problem } from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
-import { type BackupStore, DamagedFile } from "../stores/store.ts";
-import { fileName, type ReadChunk, readFile } from "./backup-file.ts";
+import { type BackupStore, DamagedFile, fileBytesMax } from "../stores/store.ts";
+import { checkWarehouse } from "../warehouse/index.ts";
+import { fileName, folderOf, type ReadChunk, readFile } from "./backup-file.ts";
 import {
   Contents,
   type Generation,
@@ -56,6 +58,21 @@ export async function verifyBackup(
     const loss = lostEnd(store, mark, { generation: one.generation, lastSequence: one.fileCount - 1 });
     return loss === null ? one : { ...one, damageCount: one.damageCount + 1, damages: [...one.damages, loss.message] };
   });
+}
+
+/** This also covers the files that only earlier moments need. Each is in gzip, which has a checksum. */
+async function* damagedLakeFiles(store: BackupStore, folder: string): AsyncGenerator<DamagedFile> {
+  const check = async (name: string): Promise<void> => {
+    const bytes = await store.read(name);
+    try {
+      gunzipSync(bytes ?? "", { maxOutputLength: fileBytesMax });
+    } catch (error) {
+      throw new DamagedFile(store, name, `is damaged: ${(error as Error).message}`);
+    }
+  };
+  const names = (await store.files(folder)).filter((name) => name.endsWith(".lake"));
+  for await (const outcome of readAhead(names, filesAhead, (name) => orDamage(check(`${folder}/${name}`))))
+    if (outcome instanceof DamagedFile) yield outcome;
 }
 
 /**
@@ -110,12 +127,17 @@ async function verifyGeneration(
     }
     if (header.isCheckpoint && totals.damageCount === 0) intactUntilMs = header.atMs;
   }
+  const folder = folderOf(generation);
+  const lostTables = contents.warehouse === undefined ? [] : await checkWarehouse(store, folder, contents.warehouse);
+  for (const { text } of lostTables) noteDamage(text);
+  for await (const { message } of damagedLakeFiles(store, folder)) noteDamage(message);
   return {
     generation,
     fileCount: lastSequence + 1,
     ...totals,
     firstCheckpointMs: contents.header?.firstCheckpointMs ?? null,
-    intactUntilMs,
+    // Which earlier moments need the same lake files is not known.
+    intactUntilMs: lostTables.length === 0 ? intactUntilMs : null,
     damages,
     remarks: contents.header === null ? [] : [...markRemarks(store, mark, contents.header), ...contents.omissions],
     notices: [...contents.notices.values()],

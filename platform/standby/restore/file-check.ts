@@ -12,7 +12,10 @@ import {
   sequencesBetween,
 } from "../backup/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { checkWarehouse } from "../warehouse/index.ts";
 import type { History, PlannedFile } from "./history.ts";
+import type { RestoreRequest } from "./moment.ts";
+import type { PlannedTopic, RestorePlan } from "./plan.ts";
 
 const checkedBytesMax = 256 * mebibyte;
 const checkedFilesMax = 1024;
@@ -20,14 +23,44 @@ const filesAhead = 2;
 /** Room for a file of the usual size. New memory for each file would keep the garbage collector busy. */
 export const reusedBytes = 16 * mebibyte;
 
-export interface ListedFiles {
+/** Checks and returns the files with the records of a plan. Those in `scanned` have been read already. */
+export async function checkedFiles(
+  store: BackupStore,
+  { atMs, generation, topics, warehouse }: Pick<RestorePlan, "atMs" | "generation" | "topics" | "warehouse">,
+  history: History,
+  scanned: ReadonlySet<PlannedFile>,
+  options: Omit<FileReading, "isNeeded"> & Pick<RestoreRequest, "acceptsLoss" | "checksAll">,
+): Promise<PlannedFile[]> {
+  const { checkpointIndex, checkpoints } = history;
+  // Unless the moment is exactly a checkpoint, some of its records are in the files of the next one.
+  const lastNeededCheckpoint = checkpoints[checkpointIndex]?.atMs === atMs ? checkpointIndex : checkpointIndex + 1;
+  const { earlier, hasOtherSize } = await listFiles(store, generation, history, options.onDamage);
+  const files = [...earlier, ...history.files.filter((file) => file.checkpointIndex <= lastNeededCheckpoint)];
+  const unchecked = files.filter((file) => !scanned.has(file));
+  const checksAll = options.checksAll === true || (hasOtherSize && !options.acceptsLoss);
+  const reading = { ...options, isNeeded: neededChunks(topics) };
+  await readFiles(store, generation, checksAll ? unchecked : boundedFiles(unchecked), reading);
+  if (warehouse !== null)
+    for (const { text } of await checkWarehouse(store, folderOf(generation), warehouse))
+      options.onDamage({ message: text });
+  return files;
+}
+
+/** Records that the source had deleted by the moment are not restored, so damage in them does no harm. */
+function neededChunks(topics: readonly PlannedTopic[]): FileReading["isNeeded"] {
+  const partitions = new Map(topics.map((topic) => [topic.number, topic.partitions]));
+  return ({ endOffset, partition, topic }) =>
+    endOffset > (partitions.get(topic)?.[partition]?.startOffset ?? endOffset);
+}
+
+interface ListedFiles {
   /** The files before the history, whose headers have not been read. */
   readonly earlier: readonly PlannedFile[];
   /** Whether the files are not as large as they were written. Only reading them shows if the restore is affected. */
   readonly hasOtherSize: boolean;
 }
 
-export async function listFiles(
+async function listFiles(
   store: BackupStore,
   generation: number,
   { firstSequence, last }: History,

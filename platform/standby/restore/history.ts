@@ -28,6 +28,7 @@ interface Checkpoint {
   readonly sequence: number;
   readonly atMs: number;
   readonly steadyProducers: readonly number[];
+  readonly cut: FileHeader["cut"];
 }
 
 export interface History {
@@ -146,7 +147,12 @@ export async function readHistory(
       });
     if (!header.isCheckpoint) continue;
     if (header.atMs <= atMs) checkpointIndex = checkpoints.length;
-    checkpoints.push({ sequence: header.sequence, atMs: header.atMs, steadyProducers: header.steadyProducers });
+    checkpoints.push({
+      sequence: header.sequence,
+      atMs: header.atMs,
+      steadyProducers: header.steadyProducers,
+      cut: header.cut,
+    });
     if (checkpoints.length > checkpointIndex + 2) break;
   }
   return { firstSequence, checkpoints, checkpointIndex, files, last };

@@ -10,6 +10,7 @@ import {
   withFlippedBit,
 } from "../test-support/written-backup.ts";
 import { boundedFiles } from "./file-check.ts";
+import { inexactRemark } from "./transaction-cut.ts";
 
 /** Checkpoints at 1 s and 9 s. The first has offset 0, and the second has these batches. */
 async function twoRuns(policy: string, ...batches: Buffer[]): Promise<WrittenBackup> {
@@ -157,6 +158,20 @@ test("a topic or partition from between the checkpoints is restored only with a 
   expect(endsOf(await backup.plan(9_000))).toEqual([1, 1, 0, 0]);
 });
 
+test("the state is that of the checkpoint before the moment, with the keys of the next one too", async () => {
+  const backup = new WrittenBackup();
+  const keys = (...bytes: number[]) => bytes.map((byte) => `${Buffer.alloc(32, byte).toString("base64")}\n`).join("");
+  const stateWith = (quota: string, text: string) => ({
+    items: { quotas: [["app", quota] as const] },
+    files: { "secrets.key": text },
+    omitted: [],
+  });
+  await backup.add(1_000, [], { inventory: { state: stateWith("1", keys(1)), omitted: [] } });
+  await backup.add(2_000);
+  await backup.add(3_000, [], { inventory: { state: stateWith("2", keys(2, 1)), omitted: [] } });
+  expect((await backup.plan(2_500)).state).toEqual(stateWith("1", keys(1, 2)));
+});
+
 test("a transaction with a marker after the moment is aborted, and the groups come from before it", async () => {
   const backup = new WrittenBackup();
   await backup.add(1_000, [[batchOf(0, 500)]], groupAt(0));
@@ -177,8 +192,8 @@ test("a transaction with a marker after the moment is aborted, and the groups co
         ],
       },
     ],
-    remarks: [expect.stringContaining("since 1970-01-01T00:00:02.900Z are restored as aborted")],
+    remarks: [inexactRemark, expect.stringContaining("since 1970-01-01T00:00:02.900Z are restored as aborted")],
     ...groupAt(1),
   });
-  expect(await backup.plan()).toMatchObject({ remarks: [], ...groupAt(3) });
+  expect(await backup.plan()).toMatchObject({ remarks: [inexactRemark], ...groupAt(3) });
 });

@@ -16,16 +16,32 @@ import {
   type OnDamage,
   partitionKey,
 } from "../backup/index.ts";
-import { CopyFailure, type Group, matchesAny, type Problem, someNames, timeText, unmatched } from "../base/index.ts";
+import {
+  CopyFailure,
+  type Group,
+  matchesAny,
+  type Problem,
+  positionUpTo,
+  someNames,
+  timeText,
+  unmatched,
+} from "../base/index.ts";
 import { wholeBatches } from "../copy/index.ts";
 import type { SavedState } from "../inventory/index.ts";
 import type { BackupStore } from "../stores/store.ts";
-import { boundedFiles, type FileReading, listFiles, readFiles } from "./file-check.ts";
+import { catalogTopic, type SavedWarehouse } from "../warehouse/index.ts";
+import { checkedFiles, type FileReading, readFiles } from "./file-check.ts";
 import { type History, type PlannedFile, readHistory } from "./history.ts";
 import { exactTimesOf, gapProblems, Holes, missingMoment, type Surroundings } from "./missing-moment.ts";
 import { chooseMoment, damageFailure, type RestoreRequest } from "./moment.ts";
 import { MomentScan } from "./moment-scan.ts";
-import { cutTransactions, type TransactionPart } from "./transaction-cut.ts";
+import {
+  cutTransactions,
+  type ExactCheckpoint,
+  exactCheckpointOf,
+  inexactRemark,
+  type TransactionPart,
+} from "./transaction-cut.ts";
 
 export interface PlannedPartition {
   readonly startOffset: number;
@@ -59,6 +75,8 @@ export interface RestorePlan extends Generation {
   readonly isWhole: boolean;
   /** Null for a backup of release 0.4. */
   readonly state: SavedState | null;
+  /** Null for a backup of release 0.4, and if the catalog's topic is not restored. */
+  readonly warehouse: SavedWarehouse | null;
   /** What the backup lacks, for a preview. The restore itself names what the cluster still lacks at its end. */
   readonly omissions: readonly string[];
   /** The topics that the backup has at the moment, but that the user has not chosen. */
@@ -106,20 +124,23 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const candidates = candidatesOf(before, after, isWanted);
   const around = { atMs, before, after, newest, holes: new Holes(before, after) };
   const reading = { topics: new Set(candidates.map(({ number }) => number)), onDamage, onProgress: request.onProgress };
-  const { scan, scanned } = await scanMoment(store, history, around, reading);
+  const exact = exactCheckpointOf(checkpoints, checkpointIndex, hasGroupsIn(candidates, around));
+  const { scan, scanned } = await scanMoment(store, history, around, exact, reading);
   // A producer is steady at a checkpoint if it stayed in one transaction while that read the partitions' ends.
   const isSteady = (producerId: number, first: number, last: number): boolean =>
     checkpoints.slice(first, last + 1).some(({ steadyProducers }) => steadyProducers.includes(producerId));
-  const cut = cutTransactions(scan.parts, isSteady);
+  const cut = cutTransactions(scan.parts, isSteady, exact);
   const aborted = groupBy(cut.leftOut, ({ partition }) => partition);
   const topics = candidates.flatMap((topic) => plannedTopic(topic, before, after, scan, aborted, checkpointIndex < 0));
   requireTopics(request.topics, topics, atMs);
   const momentProblems = requireMoment(request, topics, around);
   // A transaction that is left out may have committed offsets too, so the groups come from a checkpoint before it.
-  const groupsCheckpoint = cut.leftOut.reduce(
-    (lowest, part) => Math.min(lowest, lastCheckpointBefore(part, checkpoints.length)),
-    checkpointIndex,
-  );
+  const groupsCheckpoint =
+    exact?.checkpointIndex ??
+    cut.leftOut.reduce(
+      (lowest, part) => Math.min(lowest, lastCheckpointBefore(part, checkpoints.length)),
+      checkpointIndex,
+    );
   // If no checkpoint is early enough, the first one has to serve, and a remark says so.
   const isEarlyEnough = groupsCheckpoint >= 0;
   const contentsForGroups =
@@ -131,21 +152,16 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     );
   if (!isEarlyEnough && groups.length > 0)
     remarks.push("The groups get their offsets from the first checkpoint, but none beyond the restored records.");
+  if (exact === null && scan.parts.length > 0 && groups.length > 0) remarks.push(inexactRemark);
   remarks.push(...abortRemarks(cut.leftOut, atMs), ...deletionRemarks(before, topics, isWanted));
   if (atMs > newest.atMs)
     remarks.push(
       `The backup's last file is from ${timeText(newest.atMs)}. It has nothing that the source got after its last round.`,
     );
-  // Unless the moment is exactly a checkpoint, some of its records are in the files of the next one.
-  const lastNeededCheckpoint = checkpoints[checkpointIndex]?.atMs === atMs ? checkpointIndex : checkpointIndex + 1;
-  const { earlier, hasOtherSize } = await listFiles(store, generation.generation, history, onDamage);
-  const files = [...earlier, ...history.files.filter((file) => file.checkpointIndex <= lastNeededCheckpoint)];
-  const unchecked = files.filter((file) => !scanned.has(file));
-  const checksAll = request.checksAll === true || (hasOtherSize && !request.acceptsLoss);
-  const isNeeded = neededChunks(topics);
-  await readFiles(store, generation.generation, checksAll ? unchecked : boundedFiles(unchecked), {
+  const warehouse = warehouseOf(topics, around);
+  const files = await checkedFiles(store, { ...generation, atMs, topics, warehouse }, history, scanned, {
+    ...request,
     ...reading,
-    isNeeded,
   });
   const isWhole = request.topics.length === 0;
   const atMoment = checkpointIndex < 0 ? after : before;
@@ -161,6 +177,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     groups,
     acls: isWhole ? atMoment.acls : [],
     isWhole,
+    warehouse,
     state: stateOf(atMoment, after),
     omissions: isWhole ? atMoment.omissions : [],
     unchosenTopics: atMoment.liveTopics.map(({ name }) => name).filter((name) => !isWanted(name)),
@@ -173,6 +190,20 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     ],
     remarks,
   };
+}
+
+function hasGroupsIn(topics: readonly BackupTopic[], { after, before }: Surroundings): boolean {
+  const names = new Set(topics.map(({ name }) => name));
+  const groups = [...before.groups.values(), ...after.groups.values()];
+  return groups.some(({ positions }) => positions.some(({ topic }) => names.has(topic)));
+}
+
+/** Between two checkpoints, the catalog may name files that only the later one has, or a table that it has dropped. */
+function warehouseOf(topics: readonly PlannedTopic[], { after, atMs, before }: Surroundings): SavedWarehouse | null {
+  if (!topics.some(({ name }) => name === catalogTopic)) return null;
+  if (before.header?.atMs === atMs || after.warehouse === undefined) return before.warehouse ?? null;
+  const tables = [...(before.warehouse?.tables ?? []), ...after.warehouse.tables];
+  return { ...after.warehouse, tables: [...new Map(tables.map((table) => [table.metadataFile, table])).values()] };
 }
 
 /** A secret from just before the moment may have a key that only the next checkpoint has saved. */
@@ -196,13 +227,6 @@ function requireMoment(request: RestoreRequest, topics: readonly PlannedTopic[],
     `the backup does not have the moment ${timeText(around.atMs)}: ${reason}`,
     `restore an exact time with --at ${exactTimesOf(around).join(" or ")}, or what there is with --accept-loss; \`blum backup list\` shows more times`,
   );
-}
-
-/** Records that the source had deleted by the moment are not restored, so damage in them does no harm. */
-function neededChunks(topics: readonly PlannedTopic[]): FileReading["isNeeded"] {
-  const partitions = new Map(topics.map((topic) => [topic.number, topic.partitions]));
-  return ({ endOffset, partition, topic }) =>
-    endOffset > (partitions.get(topic)?.[partition]?.startOffset ?? endOffset);
 }
 
 /** Throws if there is nothing to restore, or if one of the user's patterns names no topic. */
@@ -266,11 +290,13 @@ async function scanMoment(
   store: BackupStore,
   { checkpoints, files, checkpointIndex }: History,
   { atMs, holes, newest }: Surroundings,
+  exact: ExactCheckpoint | null,
   reading: Omit<FileReading, "isNeeded">,
 ): Promise<{ scan: MomentScan; scanned: Set<PlannedFile> }> {
   const scan = new MomentScan({
     atMs,
     checkpointIndex,
+    exact,
     checkpointsMs: checkpoints.map((checkpoint) => checkpoint.atMs),
   });
   const isExact = checkpoints[checkpointIndex]?.atMs === atMs;
@@ -356,7 +382,7 @@ function restorableGroups(contents: Contents, topics: readonly PlannedTopic[]): 
   return [...contents.groups.values()].flatMap((group) => {
     const positions = group.positions.flatMap((position) => {
       const partition = liveByName.get(position.topic)?.partitions[position.partition];
-      return partition === undefined ? [] : { ...position, offset: Math.min(position.offset, partition.endOffset) };
+      return partition === undefined ? [] : positionUpTo(position, partition.endOffset);
     });
     return positions.length === 0 ? [] : { ...group, positions };
   });

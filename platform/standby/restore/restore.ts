@@ -8,7 +8,7 @@ import { sleep, someOf } from "@blumfeld/core/base";
 import { ancestorsSetting, ancestorsText, followsSetting, restoringPrefix } from "@blumfeld/core/model";
 import { textCharsMax } from "@blumfeld/service/notices";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
-import { type Generation, partitionKey, remarkOf } from "../backup/index.ts";
+import { folderOf, type Generation, partitionKey, remarkOf } from "../backup/index.ts";
 import {
   aclKey,
   type Cluster,
@@ -41,6 +41,7 @@ import {
 import { loadAcls, loadState } from "../inventory/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
 import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { catalogTopic, loadWarehouse } from "../warehouse/index.ts";
 import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 import { damageFailure } from "./moment.ts";
 import { damageProblem, type PlannedTopic, type RestorePlan } from "./plan.ts";
@@ -247,12 +248,13 @@ async function restoreData(
   await finishLogs(cluster, [...logs.values()]);
   // New producers must not get the ids of those that wrote the restored records.
   await raiseProducerIds(cluster, 0, plan.producerIdMax);
-  problems.push(...(await restoreState(cluster, plan, targets, options)));
+  problems.push(...(await restoreState(store, cluster, plan, targets, options)));
   return [...problems, ...(await restoreGroups(cluster, plan, targets))];
 }
 
 /** Restores what lies outside of topics, and tells the caller what has not come back. */
 async function restoreState(
+  store: BackupStore,
   cluster: Cluster,
   plan: RestorePlan,
   targets: readonly RestoreTarget[],
@@ -265,6 +267,13 @@ async function restoreState(
     groups: plan.isWhole ? undefined : groups,
     secretsKeyFile,
   });
+  if (names.includes(catalogTopic)) {
+    const { generation, warehouse } = plan;
+    for (const problem of await loadWarehouse(store, folderOf(generation), warehouse, cluster)) {
+      const wasOmitted = warehouse?.omitted.includes(problem) ?? true;
+      (wasOmitted ? remarks : problems).push(problem);
+    }
+  }
   const absent = plan.unchosenTopics.filter((name) => !cluster.topics.has(name));
   for (const remark of [...remarks.map(remarkOf), ...strandedRemarks(names, groups, absent)]) onRemark?.(remark);
   return problems;
