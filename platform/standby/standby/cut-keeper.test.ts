@@ -3,7 +3,7 @@ import { expect, test, vi } from "vitest";
 import { errorWithCode } from "../base/index.ts";
 import { behindCountOf } from "../copy/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
-import { countedInTarget, intercept, startCounter } from "../test-support/programs.ts";
+import { countedInTarget, intercept, leap, startCounter } from "../test-support/programs.ts";
 import { CutJournal, journalTopicOf } from "./cut-journal.ts";
 import { CutKeeper } from "./cut-keeper.ts";
 import { Follower } from "./follower.ts";
@@ -24,13 +24,7 @@ async function stepwise(lab: Lab, withheldBytesMax?: number) {
   };
   const cut = () => keeper.read().then(round);
   const obstacle = () => parts.state.tables.cut.get(lab.source.id)?.obstacle;
-  const leap = (ms: number): void => {
-    for (const { clock } of [lab.source, lab.target]) {
-      const { monotonicMs } = clock;
-      Object.assign(clock, { monotonicMs: () => monotonicMs() + ms });
-    }
-  };
-  return { count, cut, follower, keeper, leap, obstacle, round };
+  return { count, cut, follower, keeper, obstacle, round };
 }
 
 test("a forced switch completes the cut in which the standby died, and takes no later transaction", () =>
@@ -94,14 +88,14 @@ test("a cut waits for a new topic, and keeps the input that the source deletes a
 
 test("too many bytes or too long a wait end the withholding, which a forced switch reports", () =>
   inLab(async (lab) => {
-    const { count, cut, leap, obstacle, round } = await stepwise(lab, 1_000);
+    const { count, cut, obstacle, round } = await stepwise(lab, 1_000);
     await count("x".repeat(500));
     await round();
     expect([obstacle(), await countedInTarget(lab)]).toEqual(["behind", "11 at 0"]);
     await cut();
     await count();
     await round();
-    leap(30_001);
+    leap(lab, 30_001);
     await round();
     expect([obstacle(), await countedInTarget(lab)]).toEqual([null, "11 at 0"]);
     await count();
@@ -114,16 +108,16 @@ test("too many bytes or too long a wait end the withholding, which a forced swit
 
 test("without cuts the records and offsets are still copied, but a source that is gone leaves the last cut", () =>
   inLab(async (lab) => {
-    const { count, cut, keeper, leap, obstacle } = await stepwise(lab);
+    const { count, cut, keeper, obstacle } = await stepwise(lab);
     const outage = errorWithCode(ErrorCode.REQUEST_TIMED_OUT, "test");
     const undo = intercept(lab.source, ApiKey.ListTransactions, () => Promise.reject(outage));
     await count();
     expect(await cut()).toBeUndefined();
-    leap(30_000);
+    leap(lab, 30_000);
     vi.spyOn(lab.source, "refresh").mockRejectedValueOnce(outage);
     await expect(cut()).rejects.toBe(outage);
     expect([await cut(), obstacle()]).toEqual([undefined, null]);
-    leap(30_000);
+    leap(lab, 30_000);
     await keeper.read();
     await keeper.store();
     expect(keeper.cut?.state).toBe("fetching");
@@ -134,7 +128,7 @@ test("without cuts the records and offsets are still copied, but a source that i
     vi.spyOn(lab.target.admin, "createTopics").mockRejectedValueOnce(outage).mockRejectedValueOnce(refusal);
     await expect(cut()).rejects.toBe(outage);
     expect([await cut(), await cut(), obstacle()]).toEqual(["fetching", "stored", "journal"]);
-    leap(60_000);
+    leap(lab, 60_000);
     expect([await cut(), obstacle()]).toEqual(["stored", null]);
     await lab.target.admin.deleteTopics([journalTopicOf(lab.source.id)]);
     expect((await lab.promoteByForce()).problems[0]?.text).toContain("may be incomplete");

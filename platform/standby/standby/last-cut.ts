@@ -1,5 +1,5 @@
 // What a promotion does with the standby's last cut: it completes it from the journal, and removes the journal.
-import { groupBy } from "@blumfeld/core/base";
+import { groupBy, rareBranch } from "@blumfeld/core/base";
 import { asKafkaError, type Cluster, type CutObstacle, isRefusal, keyOf, type Problem } from "../base/index.ts";
 import { appendAll, commitGroups, type FollowingTopic, groupProblems } from "../copy/index.ts";
 import { type StateWriter, storedObstacle } from "../state/index.ts";
@@ -60,6 +60,7 @@ async function completeLog(
     if (endOffset < slice.startOffset) return false;
     const lacking = sliceBetween(slice, endOffset, slice.endOffset);
     if (lacking === null) continue;
+    rareBranch("sim-standby", "a promotion completes a cut from the journal");
     [endOffset = 0] = (await appendAll(target, [{ ...log, endOffset, batches: [lacking.bytes] }])).values();
   }
   return true;

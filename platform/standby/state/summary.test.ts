@@ -1,7 +1,8 @@
 // Tests up to when a copy counts as complete, and when that is too long ago.
 import { expect, test } from "vitest";
 import { Cursor } from "../copy/cursor.ts";
-import { summariesOf } from "./summary.ts";
+import { StoredState } from "./stored-state.ts";
+import { dismissCommand, restoreOwner, summariesOf } from "./summary.ts";
 
 test("a copy whose time stands still has a problem, although its process counts as running", () => {
   const summaryAt = (nowMs: number, more: object = {}) => {
@@ -28,4 +29,39 @@ test("a partition that never reaches the latest end is complete up to the last o
     return cursor.completeMs;
   });
   expect(timesMs).toEqual([null, 1, 1, 3]);
+});
+
+test("a standby that has stopped or is silent has a problem, unless it has nothing to copy", async () => {
+  const state = new StoredState();
+  const problem = { subject: "own", kind: "missing", text: "Lost." } as const;
+  const subjectsAt = (nowMs: number, more: object = {}) => {
+    const status = {
+      sourceAddress: "east",
+      intervalMs: 1_000,
+      updatedMs: 1,
+      completeMs: 0,
+      topicCount: 1,
+      problems: [problem],
+    };
+    state.tables.standby.set("id", { ...status, ...more } as never);
+    return summariesOf(state, nowMs).map(({ problems }) => problems.map(({ subject }) => subject).join());
+  };
+  expect([subjectsAt(15_000), subjectsAt(30_000, { intervalMs: 10_000 })].flat()).toEqual(["own", "own"]);
+  for (const found of [
+    subjectsAt(15_001),
+    subjectsAt(30_001, { intervalMs: 10_000 }),
+    subjectsAt(1, { isStopped: true }),
+  ])
+    expect(found).toEqual(["not-running,own"]);
+  await state.notices.boardOf(restoreOwner).raise(problem);
+  expect(subjectsAt(15_001, { topicCount: 0 })).toEqual(["", "own"]);
+  const summaries = summariesOf(state, 20_000);
+  expect(summaries).toMatchObject([
+    { title: "the standby of east", lagSeconds: 20 },
+    { kind: "restore", isRunning: false },
+  ]);
+  expect(summaries.map((one) => dismissCommand(one, problem))).toEqual([
+    "blum standby dismiss own",
+    "blum backup dismiss own",
+  ]);
 });

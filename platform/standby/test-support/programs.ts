@@ -1,7 +1,7 @@
 // Programs whose work must survive a switch or a restore, and faults for them, in the clusters of `inLab`.
-import { Producer, ShareConsumer } from "@blumfeld/client";
+import { type Acl, Producer, ShareConsumer } from "@blumfeld/client";
 import type { ApiKey, RequestInitOf, ResponseOf } from "@blumfeld/core/protocol";
-import { type Cluster, readGroups } from "../base/index.ts";
+import { type Cluster, readGroups, throwFirst } from "../base/index.ts";
 import type { Lab } from "./lab.ts";
 
 /** Creates the topics `in` and `out`. Returns a step that writes to both partitions of `out`, and commits its input. */
@@ -63,4 +63,30 @@ export function intercept<Key extends ApiKey>(
   };
   Object.assign(admin, { request });
   return () => void Object.assign(admin, { request: real });
+}
+
+/** The brokers' settings for `deny`. */
+export const withAuthorizer = {
+  "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+  "allow.everyone.if.no.acl.found": "true",
+};
+
+/** Denies everybody one operation on a topic, or without a topic on the cluster. */
+export async function deny({ admin }: Cluster, operation: Acl["operation"], topic?: string): Promise<void> {
+  const resource = { resourceType: topic ? "topic" : "cluster", resourceName: topic ?? "kafka-cluster" } as const;
+  const acl = { ...resource, patternType: "literal", principal: "User:*", host: "*" } as const;
+  throwFirst(
+    await admin.createAcls([
+      { ...acl, operation: "all", permission: "allow" },
+      { ...acl, operation, permission: "deny" },
+    ]),
+  );
+}
+
+/** Moves the monotonic clocks of the lab's two connections, and of whatever was started with their options. */
+export function leap({ source, target }: Lab, ms: number): void {
+  for (const { clock } of [source, target]) {
+    const { monotonicMs } = clock;
+    Object.assign(clock, { monotonicMs: () => monotonicMs() + ms });
+  }
 }

@@ -105,9 +105,14 @@ export class Endings {
     }
     const uncommitted = firstStranger(copies.get(payments) ?? [], source.get(payments) ?? []);
     must(uncommitted === undefined, `the standby shows ${uncommitted}, which the source has not committed`);
-    requireWhole(copies.get(payments) ?? [], "the standby");
-    const { difference } = await judgeInvoices(sites, sites.west, orders);
-    must(difference === null, `after the forced switch, ${difference}`);
+    const { notices } = await new StateWriter(await sites.connect(sites.west)).read();
+    const texts = notices.owners.flatMap((owner) => notices.of(owner).map(({ text }) => text));
+    // Long faults make a standby copy without cuts, which the switch must then have said.
+    if (!texts.some((text) => text.includes("may be incomplete"))) {
+      requireWhole(copies.get(payments) ?? [], "the standby");
+      const { difference } = await judgeInvoices(sites, sites.west, orders);
+      must(difference === null, `after the forced switch, ${difference}`);
+    }
     const ends = [...(await offsetsOf(sites, sites.west, orders, "end")).values()];
     for (const [partition, offset] of await groupOffsets(sites, sites.west))
       must(offset <= (ends[partition] ?? 0), "the group would skip records");

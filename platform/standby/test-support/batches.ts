@@ -1,0 +1,21 @@
+// Builds single batches for tests.
+import { controlKey, endTxnMarkerValue, RecordBatchBuilder, RecordBatchView } from "@blumfeld/core/model";
+
+export interface BatchShape {
+  readonly atMs?: number;
+  readonly value?: string;
+  /** With this, the batch is transactional. */
+  readonly producerId?: number;
+  readonly marker?: "commit" | "abort";
+}
+
+export function batchAt(
+  baseOffset: number,
+  { atMs = 0, marker, producerId, value = "v" }: BatchShape = {},
+): RecordBatchView {
+  const builder = new RecordBatchBuilder();
+  if (marker === undefined) builder.append(atMs, null, Buffer.from(value));
+  else builder.append(atMs, controlKey(marker), endTxnMarkerValue(0));
+  const producer = producerId !== undefined && { transactional: true, producerId, producerEpoch: 0, baseSequence: 0 };
+  return new RecordBatchView(builder.build({ baseOffset, control: marker !== undefined, ...producer }), 0);
+}
