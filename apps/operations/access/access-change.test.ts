@@ -11,6 +11,7 @@ import {
   granting,
   protecting,
   protectionNote,
+  readAccess,
   revoking,
   settingTeam,
 } from "./access-change.ts";
@@ -257,4 +258,23 @@ test("a deletion names only the entries that still exist", () => {
   const { created } = cluster.setTeam("red", ana);
   cluster.apply({ created: [], deleted: created.slice(-1), quotas: [] });
   expect(deletingTeam(cluster.access, "red").deleted).toEqual(created.slice(0, -1));
+});
+
+test("setting a team again brings back its members' missing quotas, and no others", async () => {
+  const cluster = new AccessAdmin();
+  const red = { members: ["User:ana", "User:ben"], quotas: { producer_byte_rate: 5 } };
+  await cluster.setTeam("red", red);
+  await cluster.setTeam("blue", { ...red, members: ["User:eve"] });
+  cluster.quotas = [
+    { entity: { user: "ben" }, values: { producer_byte_rate: 9 } },
+    { entity: { user: "ana", clientId: "web" }, values: { producer_byte_rate: 9 } },
+  ];
+  const access = await readAccess(cluster.admin);
+  const change = settingTeam(access, { ...emptyTeam("red"), ...red });
+  expect(change.quotas).toEqual([{ user: "ana", values: red.quotas }]);
+  const after = accessAfter(access, change);
+  expect(after.teams.map((team) => settingTeam(after, team).quotas)).toEqual([
+    [{ user: "eve", values: red.quotas }],
+    [],
+  ]);
 });

@@ -1,6 +1,6 @@
 // Turns a change of roles or teams into the ACLs and quotas that have to be created and deleted. Roles and teams may
 // need the same entry, so each change compares what all of them need before and after it.
-import type { Acl, Admin } from "@blumfeld/client";
+import { type Acl, type Admin, KafkaError } from "@blumfeld/client";
 import type { ServiceResource } from "@blumfeld/core/security";
 import { OperationFailure } from "../base/failure.ts";
 import { throwRefused } from "../base/refused-items.ts";
@@ -19,6 +19,8 @@ export interface Grants {
 export interface ClusterAccess extends Grants {
   readonly acls: readonly Acl[];
   readonly protectedResources: readonly ServiceResource[];
+  /** The users' quotas that are in force, if they were read. */
+  readonly userQuotas?: ReadonlyMap<string, AccessChange["quotas"][number]["values"]> | undefined;
 }
 
 export interface AccessChange {
@@ -39,7 +41,20 @@ export const accessIn = (acls: readonly Acl[], resources: readonly ServiceResour
 
 export async function readAccess(admin: Admin): Promise<ClusterAccess> {
   const acls = await admin.describeAcls({}, options);
-  return accessIn(acls, await protectedResources(admin, acls));
+  const access = accessIn(acls, await protectedResources(admin, acls));
+  const hasQuotas = access.teams.some(({ quotas }) => Object.keys(quotas).length > 0);
+  return hasQuotas ? { ...access, userQuotas: await readUserQuotas(admin) } : access;
+}
+
+async function readUserQuotas(admin: Admin): Promise<ClusterAccess["userQuotas"]> {
+  try {
+    const ofUsers = (await admin.describeQuotas(options)).filter(({ entity }) => entity.clientId === undefined);
+    return new Map(ofUsers.flatMap(({ entity: { user }, values }) => (user ? [[user, values]] : [])));
+  } catch (error) {
+    // Teams can be listed without the permission to see quotas.
+    if (error instanceof KafkaError && error.code === "CLUSTER_AUTHORIZATION_FAILED") return undefined;
+    throw error;
+  }
 }
 
 const keyOf = (acl: Acl): string =>
@@ -119,7 +134,11 @@ function changeTo(access: ClusterAccess, next: Grants, renewed: readonly Acl[]):
     created.push(...without(needed, access.acls));
     deleted.push(...without(protectionOf(principal, access, before), needed));
   }
-  return { created, deleted: deleted.filter((acl) => existing.has(keyOf(acl))), quotas: quotaChanges(access, next) };
+  return {
+    created,
+    deleted: deleted.filter((acl) => existing.has(keyOf(acl))),
+    quotas: quotaChanges(access, next, []),
+  };
 }
 
 /** An entry that denies `User:*` would also lock out the services and the administrators. */
@@ -145,13 +164,16 @@ function quotasOf({ teams }: Grants): Map<string, Record<string, number>> {
   return quotas;
 }
 
-function quotaChanges(access: Grants, next: Grants): AccessChange["quotas"] {
+/** `renewed`: the members who also get those of their quotas that are recorded but not in force, as after a restore. */
+function quotaChanges(access: ClusterAccess, next: Grants, renewed: readonly string[]): AccessChange["quotas"] {
   const before = quotasOf(access);
   const after = quotasOf(next);
   return [...new Set([...before.keys(), ...after.keys()])].flatMap((user) => {
     const had = before.get(user) ?? {};
     const gets = after.get(user) ?? {};
-    const names = Object.keys({ ...had, ...gets }).filter((name) => had[name] !== gets[name]);
+    const isRenewed = access.userQuotas !== undefined && renewed.includes(`User:${user}`);
+    const inForce = isRenewed ? (access.userQuotas.get(user) ?? {}) : had;
+    const names = Object.keys({ ...had, ...gets }).filter((name) => had[name] !== gets[name] || !(name in inForce));
     return names.length === 0
       ? []
       : [{ user, values: Object.fromEntries(names.map((name) => [name, gets[name] ?? null])) }];
@@ -174,7 +196,8 @@ export function settingTeam(access: ClusterAccess, team: Team): AccessChange {
   const others = access.teams.filter(({ name }) => name !== team.name);
   checkTeam(team, others);
   const entries = [...teamMarkers(team), ...team.members.flatMap((member) => memberEntries(team, member))];
-  return changeTo(access, { ...access, teams: [...others, team] }, entries);
+  const next = { ...access, teams: [...others, team] };
+  return { ...changeTo(access, next, entries), quotas: quotaChanges(access, next, team.members) };
 }
 
 /** The team's topics and its other work stay. */
@@ -197,10 +220,13 @@ export function protecting(
 }
 
 /** The cluster as it is after a change. */
-export const accessAfter = (
-  { acls, protectedResources: resources }: ClusterAccess,
-  change: AccessChange,
-): ClusterAccess => accessIn([...without(acls, change.deleted), ...change.created], resources);
+export function accessAfter(access: ClusterAccess, change: AccessChange): ClusterAccess {
+  const after = accessIn([...without(access.acls, change.deleted), ...change.created], access.protectedResources);
+  if (access.userQuotas === undefined) return after;
+  const userQuotas = new Map(access.userQuotas);
+  for (const { user, values } of change.quotas) userQuotas.set(user, { ...userQuotas.get(user), ...values });
+  return { ...after, userQuotas };
+}
 
 /** The entries come last, because they record the change: after a failure, the same command makes the rest. */
 export async function applyAccessChange(admin: Admin, { created, deleted, quotas }: AccessChange): Promise<void> {
