@@ -53,6 +53,7 @@ export function produceCopies(
   });
 
   function response(): ProduceResponseInit {
+    if (mayCopy && !hasNamedQuota(parts, context)) return { responses, throttleTimeMs: 0 };
     return { responses, throttleTimeMs: parts.quotas.onProduce(context as RequestContext, context.requestBytes) };
   }
 
@@ -126,4 +127,17 @@ function abortMarkers({ leaderLog: log }: Partition, nowMs: number): Buffer {
     return batch;
   });
   return Buffer.concat(markers);
+}
+
+/**
+ * A standby gets its source's default quota, which is meant for one producer, and has to write as much as all of them.
+ * So copies are throttled only by a quota that names their user or their client id.
+ */
+function hasNamedQuota({ metadata }: BrokerParts, { clientId, principal }: Context): boolean {
+  const user = ["user", principal.name] as const;
+  const client = ["client-id", clientId ?? ""] as const;
+  const entities = [[user], [client], [user, client], [user, ["client-id", null]], [["user", null], client]] as const;
+  return entities.some((entity) =>
+    metadata.image.quotas.get(new Map<string, string | null>(entity))?.has("producer_byte_rate"),
+  );
 }
