@@ -26,6 +26,7 @@ export * from "./control-records.ts";
 export * from "./errors.ts";
 export * from "./frame.ts";
 export * from "./generated/index.ts";
+export { metadataRecordTypes } from "./generated/metadata-records.ts";
 export * from "./murmur2.ts";
 export * from "./principal.ts";
 export * from "./record-registry.ts";

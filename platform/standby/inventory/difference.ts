@@ -68,13 +68,15 @@ export const namesOf = (kind: ItemKind, keys: readonly string[]): string =>
 /** One remark for each reason. `outcome` is a predicate, such as "are not restored". */
 export function heldRemarks(
   kind: ItemKind,
-  held: readonly Pick<HeldChange, "key" | "reason">[],
+  held: readonly (Pick<HeldChange, "key" | "reason"> & Partial<Change>)[],
   outcome: string,
 ): Problem[] {
   return [...groupBy(held, ({ reason }) => reason)].map(([reason, list], at) => {
     const keys = list.map(({ key }) => key);
     const text = `The ${namesOf(kind, keys)} ${outcome}: ${reason.replace(/\.$/, "")}.`;
-    return { subject: at === 0 ? kind.id : `${kind.id}:${at}`, kind: "doubtful", text, repair: kind.command };
+    const isKept = list.every(({ present }) => typeof present === "string");
+    const repair = (isKept && kind.ifKept) || kind.command;
+    return { subject: at === 0 ? kind.id : `${kind.id}:${at}`, kind: "doubtful", text, repair };
   });
 }
 

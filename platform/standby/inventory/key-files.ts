@@ -1,15 +1,16 @@
 // Copies what is kept in files beside a cluster: the secrets' keys, and the authority and passwords of `--secure`.
 // A broker of `--secure` serves them over TLS. Otherwise the secrets' key file must be on this command's machine.
 import { X509Certificate } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { KafkaError } from "@blumfeld/client";
+import { counted } from "@blumfeld/core/base";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
 import { keysText, mergeKeys, parseKeys, readKeys } from "@blumfeld/service/key-file";
-import { readTable } from "@blumfeld/service/read-table";
 import { type Cluster, CopyFailure, isSelected, type Problem, someNames } from "../base/index.ts";
 import { readBrokerKeys, writeBrokerKeys } from "./broker-keys.ts";
 import { ifWithoutLogins, orRefusal, type Scope } from "./kind.ts";
+import { tableReader } from "./table-reader.ts";
 
 export interface KeyTexts {
   readonly "secrets.key"?: string;
@@ -22,13 +23,22 @@ export interface KeyTexts {
   readonly "serve-lake-files"?: string;
 }
 
+const jobsTopic = "_sql_jobs";
 /** The topics whose records the secrets' keys encrypt. */
-const sealedTopics = [defaultSecretsTopic, "_sql_jobs"];
+export const sealedTopics = [defaultSecretsTopic, jobsTopic];
+
+const readKeyIds = tableReader(defaultSecretsTopic, (_, value) => JSON.parse(value).key);
+const readSealedJobs = tableReader(jobsTopic, (key, value) => ("sealed" in JSON.parse(value) ? key : null));
+
+/** Brokers are asked only once, because one that has just died would hold up the response. */
+const dataDirectories = new WeakMap<Cluster, readonly { readonly path: string }[]>();
 
 /** The file that `blum start` gives to the cluster's services, if its data is on this machine. It may not exist yet. */
-async function localKeyFile({ admin, id }: Cluster): Promise<string | null> {
-  const directories = await orRefusal(admin.describeLogDirs(null, { topics: [] }));
+async function localKeyFile(cluster: Cluster): Promise<string | null> {
+  const { admin, id } = cluster;
+  const directories = dataDirectories.get(cluster) ?? (await orRefusal(admin.describeLogDirs(null, { topics: [] })));
   if (directories instanceof KafkaError) return null;
+  dataDirectories.set(cluster, directories);
   const files = directories.flatMap(({ path }) => {
     const meta = join(path, "meta.properties");
     if (!existsSync(meta) || !readFileSync(meta, "utf8").includes(`cluster.id=${id}`)) return [];
@@ -81,13 +91,15 @@ export const lacksKeys = (wanted: KeyTexts, present: KeyTexts): boolean =>
 /** Names the secrets in the cluster's topic that none of these keys opens. `place` is where the keys are missing. */
 export async function secretsWithoutKey(cluster: Cluster, texts: KeyTexts, place: string): Promise<Problem[]> {
   const ids = keyIdsIn(texts);
-  const names = new Set<string>();
-  await readTable(cluster.admin, defaultSecretsTopic, (name, value) => {
-    if (value === null || ids.includes(JSON.parse(value).key)) names.delete(String(name));
-    else names.add(String(name));
-  });
-  if (names.size === 0) return [];
-  const text = `The key of the secrets ${someNames([...names].sort())} (secrets.key) was not found in ${place}. Work that uses them fails without it.`;
+  const secrets = [...(await readKeyIds(cluster)).items].filter(([, id]) => !ids.includes(id)).map(([name]) => name);
+  // These records do not say which key they need.
+  const jobCount = ids.length > 0 ? 0 : (await readSealedJobs(cluster)).items.size;
+  const locked = [
+    ...(secrets.length > 0 ? [`the secrets ${someNames(secrets.sort())}`] : []),
+    ...(jobCount > 0 ? [`${counted(jobCount, "SQL job or catalog", "SQL jobs or catalogs")} with passwords`] : []),
+  ];
+  if (locked.length === 0) return [];
+  const text = `The key of ${locked.join(" and of ")} (secrets.key) was not found in ${place}. Work that uses them fails without it.`;
   const repair =
     "copy that file yourself, or name it with --secrets-key-file; a backup needs a passphrase to keep it (docs/secrets.md)";
   return [{ subject: "secrets-key", kind: "doubtful", text, repair }];
@@ -128,12 +140,22 @@ async function mergeLocally(target: Cluster, text: string, file: string | undefi
   try {
     const path = file ?? (await localKeyFile(target));
     if (path === null) return null;
-    // The services may never have run here.
-    if (file === undefined) mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    if (file === undefined) createServicesFolder(dirname(path));
     mergeKeys(path, parseKeys(text));
     return null;
   } catch (error) {
     if (error instanceof KafkaError) throw error;
     return error as Error;
   }
+}
+
+/** The services may never have run. They will run as the owner of the data, even if this command runs as root. */
+function createServicesFolder(folder: string): void {
+  if (existsSync(folder)) return;
+  const root = dirname(folder);
+  const ignored = join(root, ".gitignore");
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(ignored, "*\n");
+  const { gid, uid } = statSync(root.replace(/-services$/, ""));
+  if (process.getuid?.() === 0) for (const path of [root, folder, ignored]) chownSync(path, uid, gid);
 }

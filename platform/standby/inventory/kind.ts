@@ -38,6 +38,8 @@ export interface ItemKind {
   readonly title: string;
   /** How people set such an item. */
   readonly command: string;
+  /** What people do instead if the target keeps an item of its own. */
+  readonly ifKept?: string;
   /** Whether a backup has these items in another form than `SavedState`. */
   readonly isSavedElsewhere?: boolean;
   /** Whether something else creates the items, so that they are only removed here. */

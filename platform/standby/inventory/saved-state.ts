@@ -1,6 +1,5 @@
 // Saves the inventory's state for a backup, and loads it in a restore.
 import { type Acl, KafkaError } from "@blumfeld/client";
-import { defaultSecretsTopic } from "@blumfeld/core/security";
 import {
   allTopics,
   type Cluster,
@@ -18,6 +17,7 @@ import {
   lacksTrust,
   mergeKeyTexts,
   readKeyTexts,
+  sealedTopics,
   secretsWithoutKey,
   selectedTexts,
 } from "./key-files.ts";
@@ -97,7 +97,7 @@ export async function saveState(
     if (option === null) items[kind.id] = entries;
   }
   const files = withKeys ? selectedTexts(await readKeyTexts(source, secretsKeyFile), scope) : {};
-  if (isSelected(selection, defaultSecretsTopic))
+  if (sealedTopics.some((name) => isSelected(selection, name)))
     incomplete.push(...(await secretsWithoutKey(source, files, "the backup")));
   if (ifWithoutLogins(scope) === null) {
     unsaved.push(...(await tokenRemarks(source)));

@@ -1,12 +1,19 @@
 // Keeps the inventory's state of a standby equal to its source's, and compares the two for the drill.
 import { KafkaError } from "@blumfeld/client";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
-import { defaultSecretsTopic } from "@blumfeld/core/security";
 import { type Cluster, describeAcls, type Problem } from "../base/index.ts";
 import type { StateWriter, StoredState } from "../state/index.ts";
 import { aclKind } from "./acl-kind.ts";
 import { applyChanges, type Difference, differenceOf, heldRemarks, namesOf, type Sides } from "./difference.ts";
-import { lacksKeys, lacksTrust, mergeKeyTexts, readKeyTexts, secretsWithoutKey, selectedTexts } from "./key-files.ts";
+import {
+  lacksKeys,
+  lacksTrust,
+  mergeKeyTexts,
+  readKeyTexts,
+  sealedTopics,
+  secretsWithoutKey,
+  selectedTexts,
+} from "./key-files.ts";
 import { type Change, type ItemKind, type Items, orRefusal, type Scope, unknownValue } from "./kind.ts";
 import { itemKinds } from "./rows.ts";
 import { tokenRemarks } from "./saved-state.ts";
@@ -153,7 +160,7 @@ async function compareKeys(parts: SyncParts): Promise<Finding[]> {
   const wanted = await readKeyTexts(source, keyFiles?.source);
   const present = await readKeyTexts(target, keyFiles?.target);
   const findings = warnings("tokens", await tokenRemarks(source));
-  if (topics.has(defaultSecretsTopic)) {
+  if (sealedTopics.some((name) => topics.has(name))) {
     const remarks = await secretsWithoutKey(source, present, "the standby");
     const isCopyable = Object.keys(present).length > 0 && lacksKeys(wanted, present);
     if (remarks[0] === undefined) findings.push(ok("secrets", "The standby has the keys of all secrets."));

@@ -46,6 +46,7 @@ export const userKind: ItemKind = {
   id: "users",
   title: "users",
   command: "blum user set NAME",
+  ifKept: "log in there with that cluster's own password or login file",
   isVital: true,
   whyUnknown:
     "password hashes come only from Blumfeld 0.5 or later, over TLS and for an administrator, and a backup of them needs a passphrase",

@@ -5,6 +5,7 @@
 
 import { counted } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
+import { coversName, serviceResources } from "@blumfeld/core/security";
 import {
   allTopics,
   type Cluster,
@@ -20,13 +21,21 @@ import { removedTopics } from "./fail-back.ts";
 import type { FollowerParts } from "./follower.ts";
 import { activeGroupsText, type Inspection, inspect } from "./inspection.ts";
 import { canFreeze } from "./promote.ts";
+import { checkRepeats } from "./repeats.ts";
 import { settingsOf } from "./topic-pairs.ts";
 
 const failed = (check: string, problems: readonly Problem[]): Finding[] =>
   problems.map(({ repair, text }) => problem(check, text, repair ?? null));
 
-/** Runs all checks, and returns their findings. One that several checks make is listed once. */
-export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<Finding[]> {
+/**
+ * Runs all checks, and returns their findings. One that several checks make is listed once. `groupsToStop` picks the
+ * active groups that the switch does not stop by itself.
+ */
+export async function drill(
+  parts: FollowerParts,
+  copiesAcls: boolean,
+  groupsToStop = async (_: FollowerParts, { activeGroups }: Inspection): Promise<readonly string[]> => activeGroups,
+): Promise<Finding[]> {
   const inspection = await inspect(parts);
   const { follower } = inspection;
   const results = [
@@ -35,9 +44,11 @@ export async function drill(parts: FollowerParts, copiesAcls: boolean): Promise<
     ...(await checkOtherTopics(parts, inspection)),
     ...checkRecords(inspection),
     await checkGroups(parts, inspection),
+    ...(await checkRepeats(parts, inspection)),
     ...(await follower.compareState(copiesAcls)),
     ...(await checkPromotion(parts, [...follower.topics.keys()], follower.sourceEpochMax)),
-    ...(await checkSource(parts, inspection)),
+    ...(await checkRole(parts, inspection)),
+    ...(await checkSource(parts, { ...inspection, activeGroups: await groupsToStop(parts, inspection) })),
   ];
   return [...new Map(results.map((result) => [result.text, result])).values()];
 }
@@ -132,6 +143,15 @@ async function checkOtherTopics(parts: FollowerParts, { follower: { comparison }
     ...about(leftOut, "These topics are not copied", "check --topics and --exclude"),
     ...about(thinner, "These topics have fewer replicas in the standby", "add brokers and replicas if it is to last"),
   ];
+}
+
+async function checkRole({ target }: FollowerParts, { follower }: Inspection): Promise<Finding[]> {
+  const ofServices = [...follower.topics.keys()].filter((name) =>
+    serviceResources.some((resource) => resource.resourceType === "topic" && coversName(resource, name)),
+  );
+  if (ofServices.length === 0 || (await target.admin.describeCluster()).role === "standby") return [];
+  const text = `The standby has the services' topics ${someNames(ofServices)}, but not the role standby. So its services do not wait for the switch.`;
+  return [warning("role", text, "start them after the switch, or run `blum standby role standby --yes`")];
 }
 
 /**

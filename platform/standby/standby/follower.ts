@@ -11,8 +11,10 @@ import type { Finding } from "@blumfeld/core/base/findings";
 import { followsSetting } from "@blumfeld/core/model";
 import { divergedSubject } from "@blumfeld/service/notices";
 import {
+  allTopics,
   type Cluster,
   CopyFailure,
+  describeSettings,
   type Group,
   keyOf,
   mayBeCompacted,
@@ -32,8 +34,9 @@ import {
 } from "../copy/index.ts";
 import { compareState, requireKeyFile, type SecretsKeyFiles, type SyncParts, syncState } from "../inventory/index.ts";
 import type { StateWriter } from "../state/index.ts";
+import { catalogTopic, WarehouseCopy } from "../warehouse/index.ts";
 import { deleteTopic, removedTopics, shapesOfCopies } from "./fail-back.ts";
-import { followsText, type Phase } from "./follows.ts";
+import { followedIn, followsText, type Phase } from "./follows.ts";
 import { StandbySink } from "./standby-sink.ts";
 import { type Comparison, compareTopics, settingsOf, type TopicPair } from "./topic-pairs.ts";
 
@@ -51,6 +54,8 @@ export interface FollowedTopic {
 }
 
 const settlingAttemptsMax = 30;
+/** A running standby copies files only for this long at a time, so that ACLs and users do not wait for them. */
+const warehouseMsMax = 2_000;
 const settlingPauseMs = 100;
 
 /**
@@ -68,6 +73,9 @@ export class Follower {
   comparison: Comparison = { pairs: [], orphans: [], promoted: new Map(), problems: [] };
   /** What the standby has refused to create or change. */
   topicProblems: readonly Problem[] = [];
+  /** The lake tables whose files the last `syncState` could not copy. */
+  warehouseRemarks: readonly Problem[] = [];
+  readonly #warehouse: WarehouseCopy;
   readonly #parts: FollowerParts;
   readonly sink: StandbySink;
   /** The ids of the topics that this process has created, and has not begun to copy. */
@@ -84,6 +92,7 @@ export class Follower {
       );
     requireKeyFile(parts.keyFiles?.source);
     this.#parts = parts;
+    this.#warehouse = new WarehouseCopy(source, target);
     this.sink = new StandbySink(
       target,
       ({ topicId }) => this.followsOf(topicId),
@@ -236,12 +245,18 @@ export class Follower {
   }
 
   /** Copies the inventory's state that is not in topics, and returns what the standby has refused. */
-  syncState(copiesAcls: boolean): Promise<Problem[]> {
-    return syncState(this.#syncParts(copiesAcls));
+  async syncState(copiesAcls: boolean): Promise<Problem[]> {
+    const parts = await this.#syncParts(copiesAcls);
+    const problems = await syncState(parts);
+    const msMax = this.phase === "promoting" ? Number.POSITIVE_INFINITY : warehouseMsMax;
+    if (await this.#followsCatalog(parts)) this.warehouseRemarks = await this.#warehouse.sync(msMax);
+    return problems;
   }
 
-  compareState(copiesAcls: boolean): Promise<Finding[]> {
-    return compareState(this.#syncParts(copiesAcls));
+  async compareState(copiesAcls: boolean): Promise<Finding[]> {
+    const parts = await this.#syncParts(copiesAcls);
+    const findings = await compareState(parts);
+    return (await this.#followsCatalog(parts)) ? [...findings, ...(await this.#warehouse.compare())] : findings;
   }
 
   /** At the end of a planned fail-back, deletes the topics that were deleted meanwhile. Returns their names. */
@@ -251,8 +266,18 @@ export class Follower {
     return removed.map(({ name }) => name);
   }
 
-  #syncParts(copiesAcls: boolean): SyncParts {
-    const isTargetInUse = this.comparison.promoted.size > 0;
+  /** Once a promotion has begun, only that may send the lake's files. */
+  async #followsCatalog({ target, topics }: SyncParts): Promise<boolean> {
+    if (!topics.has(catalogTopic)) return false;
+    const described = (await describeSettings(target, [catalogTopic])).get(catalogTopic)!;
+    return "follows" in described && (this.phase === "promoting" || followedIn(described.follows)?.phase === "cluster");
+  }
+
+  async #syncParts(copiesAcls: boolean): Promise<SyncParts> {
+    const { source, state, target } = this.#parts;
+    // Another process may have promoted the topics since they were last compared.
+    const hasPromotions = (await state.read()).tables.promotion.size > 0;
+    const isTargetInUse = hasPromotions && (await compareTopics(source, target, allTopics, state)).promoted.size > 0;
     return { ...this.#parts, copiesAcls, topics: new Set(this.topics.keys()), isTargetInUse };
   }
 
