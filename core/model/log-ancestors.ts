@@ -1,7 +1,7 @@
 // How a copy stores its ancestors: in a topic setting such as `PARENT_ID:120,80;GRANDPARENT_ID:100,80`, whose numbers
 // are the offsets at which the histories of the partitions part. In `120/110`, the copy has aborted transactions
 // from offset 110 on. A last entry `?` stands for further partitions, whose offsets did not fit.
-import { uuidZero } from "../base/index.ts";
+import { type Uuid, uuidZero } from "../base/index.ts";
 import { followsSetting, promotedEpochSetting } from "./copied-log.ts";
 import { idOfCopy, type LogAncestor, sharedEndOf } from "./log-identity.ts";
 
@@ -62,9 +62,9 @@ export function ancestorsText(
 }
 
 /** Returns the id for a topic that is created with these settings. That of a copy shows its family. */
-export function newTopicId(settings: ReadonlyMap<string, string>, randomId: string): string {
+export function newTopicId(settings: ReadonlyMap<string, string>, randomId: Uuid): Uuid {
   const sourceId = /^\w[\w-]{21}/.exec(shownAncestors(settings))?.[0] ?? uuidZero;
-  return sourceId === uuidZero ? randomId : idOfCopy(sourceId, randomId);
+  return sourceId === uuidZero ? randomId : (idOfCopy(sourceId, randomId) as Uuid);
 }
 
 /** What a broker tells about a topic with these settings. A standby's topic has not parted from its source yet. */

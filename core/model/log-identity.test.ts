@@ -1,6 +1,6 @@
 // Tests where a stored position continues, and how copies store their ancestors.
 import { expect, test } from "vitest";
-import { uuidZero } from "../base/index.ts";
+import { type Uuid, uuidZero } from "../base/index.ts";
 import {
   ancestorsCharsMax,
   ancestorsProperty,
@@ -106,7 +106,7 @@ test.each([
 });
 
 const originalId = "0123456789abcdefghijkw";
-const randomId = "RRRRRRRRRRRRRRRRRRRRRQ";
+const randomId = "RRRRRRRRRRRRRRRRRRRRRQ" as Uuid;
 const copyId = "01234567copyRRRRRRRRRQ";
 
 test.each([

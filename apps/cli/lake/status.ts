@@ -16,6 +16,7 @@ import { clientOf } from "../connect/worker-flags.ts";
 import { freshnessColumn, heldBackLines } from "../freshness/freshness-text.ts";
 import { surveyPipelines } from "../freshness/survey-pipelines.ts";
 import { catalogOf, type LakeFlags } from "./lake-flags.ts";
+import { recoveryProblem } from "./recovery-problem.ts";
 import { sourceNoticesOf, sourcesOf } from "./source-of.ts";
 import { sourceStateOf, stalledOf } from "./source-state.ts";
 import { refusedCell, statusNotes } from "./status-notes.ts";
@@ -70,12 +71,16 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
   const pipelines = sinks.length === 0 ? null : await surveyPipelines(io, flags, "connect");
   const surveyedMs = Date.now();
   const describe = async (admin: Admin, table: string) => {
-    const metadata = existing.includes(table) ? (await catalog.load(table))?.metadata : undefined;
+    // One table whose files are missing must not hide the state of the others.
+    const orUnavailable = (error: Error) => (error.name === "LakeUnavailable" ? error : Promise.reject(error));
+    const loaded = existing.includes(table) ? await catalog.load(table).catch(orUnavailable) : null;
+    const metadata = loaded instanceof Error ? undefined : loaded?.metadata;
     const sink = sinks.find(
       (one) => one.tables.includes(table) || (metadata && writersOf(metadata).includes(one.name)),
     );
     const { deadLetters = null, name: connector = null, problem = null, state = null } = sink ?? {};
     const totals = metadata === undefined ? { rows: 0, files: 0, bytes: 0, newestRowMs: null } : totalsOf(metadata);
+    const damage = loaded instanceof Error ? loaded.message : recoveryProblem(metadata, sink !== undefined);
     const row = {
       table,
       ...totals,
@@ -86,6 +91,18 @@ export async function showStatus(io: CliIo, flags: LakeFlags): Promise<void> {
       problem,
       sources: sink?.sources ?? [],
       notices: [
+        ...(damage === null
+          ? []
+          : [
+              {
+                subject: `files ${table}`,
+                kind: "missing" as const,
+                text: damage,
+                table,
+                connector: connector ?? "",
+                sinceMs: surveyedMs,
+              },
+            ]),
         ...(sink?.notices.filter((one) => one.table === table || !tables.includes(one.table ?? "")) ?? []),
         ...(sink?.sourceNotices.filter(({ copy }) => (copy ?? table) === table).map(({ notice }) => notice) ?? []),
       ],

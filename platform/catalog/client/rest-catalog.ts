@@ -14,6 +14,7 @@ import {
   type TableMetadata,
   TableProblem,
 } from "@blumfeld/iceberg/format";
+import { formerUrlsProperty } from "../stores/locations.ts";
 import { CatalogLogin } from "./login.ts";
 import { TableResponses } from "./table-responses.ts";
 
@@ -145,6 +146,18 @@ export class RestCatalog {
     const names = shortNames.map((name) => [...namespace, name].join("."));
     for await (const inner of this.#children(namespace)) names.push(...(await this.tables(inner)));
     return names.sort();
+  }
+
+  /** The tables of a writer in a catalog of Blumfeld that is a copy of another. Any other catalog has none. */
+  async recoveredTables(writer: string): Promise<string[]> {
+    if ((await this.properties())[formerUrlsProperty] === undefined) return [];
+    const names: string[] = [];
+    for (const namespace of await this.namespaces()) {
+      const path = `${await this.#namespacePath(namespace)}/tables?writer=${encodeURIComponent(writer)}&`;
+      for await (const { identifiers = [] } of this.#pages(path))
+        names.push(...identifiers.map(({ name }) => [...namespace, name].join(".")));
+    }
+    return names;
   }
 
   /** The names of the tables that are directly in a namespace, without the namespace in front. */

@@ -11,12 +11,16 @@ import {
 } from "@blumfeld/service";
 import { refusal } from "./errors.ts";
 import type { FileAccess } from "./file-access.ts";
+import type { Inheritance } from "./owner/inheritance.ts";
+import type { TableOwners } from "./owner/table-owners.ts";
 import { type CatalogState, checkedName, dottedName, type Name } from "./state.ts";
 import type { Warehouse } from "./warehouse.ts";
 
 export interface CatalogParts extends Pick<ServiceContext, "audit" | "rights" | "clock" | "random" | "logger"> {
   readonly state: CatalogState;
   readonly warehouse: Warehouse;
+  readonly tableOwners: TableOwners;
+  readonly inheritance: Inheritance;
   readonly fileAccess: FileAccess;
   /** Stores all of these records or none. */
   write(records: readonly TableRecord[]): Promise<void>;

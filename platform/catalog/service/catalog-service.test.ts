@@ -6,8 +6,9 @@ import { forwardHeader } from "@blumfeld/service";
 import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, test, vi } from "vitest";
 import { RestCatalog } from "../client/index.ts";
-import { startCatalog } from "../index.ts";
+import { catalogService, startCatalog } from "../index.ts";
 import { CatalogLab, failing, orders, schema, setting } from "../test-support/catalog-lab.ts";
+import { MemoryTopics } from "../test-support/memory-topics.ts";
 import { Parts } from "../test-support/parts.ts";
 
 const unavailable = "503 ServiceUnavailableException";
@@ -22,7 +23,10 @@ const responding = (status: number, body: string): Awaited<ReturnType<HttpFetch>
 test("the client creates, changes and lists a table over HTTP", async () => {
   await using cluster = await startHttpServer(() => expect.unreachable("the parts stand in for the cluster"));
   const options = { bootstrapServers: new URL(cluster.url).host, port: 0, properties: { warehouse: "file:///lake" } };
-  await using catalog = await new Parts().during(() => startCatalog(options));
+  const { start } = catalogService;
+  const ofCluster = { admin: new MemoryTopics().adminWith("_catalog", { id: "a" }), isRehearsal: async () => false };
+  const spy = vi.spyOn(catalogService, "start").mockImplementation((context) => start({ ...context, ...ofCluster }));
+  await using catalog = await new Parts().during(() => startCatalog(options)).finally(() => spy.mockRestore());
   const client = new RestCatalog({ uri: catalog.url }, plainFetch);
   const name = "a b.c+d.orders";
   expect(await client.load(name)).toBeNull();

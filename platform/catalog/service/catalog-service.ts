@@ -1,6 +1,6 @@
 // The catalog as a service. Every instance answers reads; one is elected to write, and fences those before it.
 
-import { assert, OneAtATime, unlessAborted } from "@blumfeld/core/base";
+import { assert, OneAtATime, sleep, unlessAborted } from "@blumfeld/core/base";
 import { TableProblem } from "@blumfeld/iceberg/format";
 import {
   defineService,
@@ -16,12 +16,14 @@ import {
   type TableRecord,
   TopicTable,
 } from "@blumfeld/service";
-import { servesFilesProperty } from "../stores/index.ts";
+import { formerUrlsProperty, servesFilesProperty } from "../stores/index.ts";
 import { Call, type CatalogParts } from "./call.ts";
 import { catalogErrorOf, errorBody, refusal } from "./errors.ts";
 import { FileAccess } from "./file-access.ts";
 import { declareFileRoutes } from "./files/file-routes.ts";
 import { namespaceRoutes } from "./namespace-routes.ts";
+import { Inheritance } from "./owner/inheritance.ts";
+import { type CatalogIdentity, TableOwners } from "./owner/table-owners.ts";
 import { catalogSettings } from "./settings.ts";
 import { CatalogState } from "./state.ts";
 import { hasSigningKey, signingKeyRecord } from "./table-keys.ts";
@@ -46,6 +48,7 @@ type Context = ServiceContext<typeof catalogSettings>;
 
 const routes = [...namespaceRoutes, ...tableRoutes];
 const endpoints = routes.map(([method, path]) => `${method} /v1/{prefix}${path.replace(/:(\w+)/g, "{$1}")}`);
+const describeRetryMs = 100;
 const clusterMsMax = 20_000;
 
 /** Waits for work on the catalog's topic. If it fails or takes too long, rejects with an error of this type. */
@@ -75,6 +78,18 @@ async function start(context: Context): Promise<StartedService> {
     onError,
   });
   const changes = new ChangeQueue(context, topic);
+  const identity = await identityOf(context).catch((error: unknown) => topic.close().then(() => Promise.reject(error)));
+  const tableOwners = new TableOwners(identity, state, warehouse);
+  const { admin, timers } = context;
+  const inheritance = new Inheritance({
+    admin,
+    logger,
+    timers,
+    state,
+    tableOwners,
+    warehouse,
+    change: (plan) => changes.store(plan),
+  });
   const [url] = context.remoteUrls;
   assert(url !== undefined, "a service has a listener");
   const { hostname, port, protocol } = new URL(url);
@@ -85,12 +100,17 @@ async function start(context: Context): Promise<StartedService> {
     address,
     sessionTimeoutMs: 10_000,
     onError,
-    onLeader: (leader) => changes.leadership.change(leader),
+    onLeader(leader) {
+      changes.leadership.change(leader);
+      if (leader?.isSelf) inheritance.begin(leader.signal);
+    },
   });
   joining.catch(onError);
-  const fileAccess = new FileAccess({ clock, owners: context.owners, rights, state, warehouse });
+  const fileAccess = new FileAccess({ clock, owners: context.owners, rights, state, tableOwners, warehouse });
   const parts: CatalogParts = {
     fileAccess,
+    inheritance,
+    tableOwners,
     audit: context.audit,
     clock,
     logger,
@@ -102,7 +122,14 @@ async function start(context: Context): Promise<StartedService> {
   };
   const servesFiles = warehouse.servedBucket !== null;
   const defaults = { ...warehouse.addresses, ...(servesFiles && { [servesFilesProperty]: "true" }) };
-  http.route("GET", "/v1/config", () => ({ defaults, overrides: {}, endpoints }));
+  http.route("GET", "/v1/config", () => {
+    const formerUrls = tableOwners.formerUrls.join();
+    return {
+      defaults: { ...defaults, ...((identity.isCopy || formerUrls !== "") && { [formerUrlsProperty]: formerUrls }) },
+      overrides: {},
+      endpoints,
+    };
+  });
   serveClusterId(context);
   declareFileRoutes(http, { access: fileAccess, warehouse, random });
   const needsSigningKey = (): boolean => servesFiles && !hasSigningKey(state);
@@ -124,6 +151,7 @@ async function start(context: Context): Promise<StartedService> {
   return {
     trouble: () => (changes.leadership.leader === null ? "no instance leads, so nothing can be committed" : null),
     async close() {
+      await inheritance.close();
       await joining.then(
         (election) => election.close(),
         () => {},
@@ -132,6 +160,29 @@ async function start(context: Context): Promise<StartedService> {
       warehouse.close();
     },
   };
+}
+
+async function identityOf({
+  admin,
+  isRehearsal,
+  remoteUrls,
+  settings,
+  timers,
+  urls,
+}: Context): Promise<CatalogIdentity> {
+  for (let attempt = 1; ; attempt++) {
+    const { ancestors, error, id } = (await admin.describeTopics([settings.get("storage.topic")]))[0]!;
+    if (error === null)
+      return {
+        topicId: id,
+        isCopy: ancestors !== undefined,
+        isRehearsal: await isRehearsal(),
+        urls: [...new Set([...urls, ...remoteUrls])],
+      };
+    // Not every broker knows a new topic at once.
+    if (!error.retriable || attempt * describeRetryMs >= clusterMsMax) throw error;
+    await sleep(timers, describeRetryMs);
+  }
 }
 
 /** Opens the folder or bucket that holds the tables. An invalid location refuses the start of the service. */
@@ -168,7 +219,7 @@ class ChangeQueue {
     const extraHeaderNames: readonly string[] = [];
     let leader = await this.leadership.current();
     while (leader !== null) {
-      if (leader.isSelf) return this.#enqueue(request, run);
+      if (leader.isSelf) return this.#enqueue(run, request.signal);
       if (request.headers[forwardHeader] !== undefined) break;
       const response = await forward(
         this.#context.peerFetch,
@@ -196,11 +247,19 @@ class ChangeQueue {
     this.#claimedGeneration = claimed;
   }
 
+  /** Makes a change that no request has asked for. */
+  async store(plan: () => readonly TableRecord[]): Promise<void> {
+    await this.#enqueue(async () => {
+      const records = plan();
+      if (records.length > 0) await this.write(records);
+    });
+  }
+
   /** Calls `run` after all earlier changes have ended, and after this instance has fenced the other writers. */
-  #enqueue({ signal }: HttpRequest, run: () => Promise<unknown>): Promise<unknown> {
+  #enqueue(run: () => Promise<unknown>, signal?: AbortSignal): Promise<unknown> {
     const turn = async (): Promise<unknown> => {
       const { leader } = this.leadership;
-      if (leader?.isSelf !== true || signal.aborted) throw noLeader();
+      if (leader?.isSelf !== true || signal?.aborted) throw noLeader();
       if (this.#claimedGeneration !== leader.generation)
         await withClusterTimeout(this.#topic.claimWrites(), "ServiceUnavailable");
       this.#claimedGeneration = leader.generation;

@@ -30,6 +30,7 @@ async function lab(...given: readonly string[]) {
     clock: time,
     state,
     warehouse: { servedBucket },
+    tableOwners: { requireOwn: async () => {} },
     owners: { of: async () => ({ name: "ana" }), userOf: () => ({ admin: async () => null }) },
     rights: {
       of: async () => ({ allows, verdict: () => "none" }),

@@ -6,12 +6,14 @@ import { HttpError, type HttpRequest, type ServiceContext } from "@blumfeld/serv
 import { isBelow, servedBucket } from "../stores/index.ts";
 import { S3Error } from "./files/s3-error.ts";
 import { signingKeyId } from "./files/signature.ts";
+import type { TableOwners } from "./owner/table-owners.ts";
 import { type CatalogState, dottedName, type Name } from "./state.ts";
 import { hasSigningKey, keyIdOf, keyIn, keyLifetimeMs, secretOf, type TableKey } from "./table-keys.ts";
 import type { Warehouse } from "./warehouse.ts";
 
 export interface FileAccessParts extends Pick<ServiceContext, "clock" | "owners" | "rights"> {
   readonly state: CatalogState;
+  readonly tableOwners: Pick<TableOwners, "requireOwn">;
   readonly warehouse: Warehouse;
 }
 
@@ -83,7 +85,7 @@ export class FileAccess {
     if (!isBelow(location, key.location) || /[\\\p{Cc}]/u.test(location))
       throw denied(`The key opens only the files of the table ${name}.`);
     // The catalog trusts what metadata files say, such as the table's location, so clients must not write them.
-    if (operation === "write" && /\.metadata\.json(\.gz)?[/.]*$/i.test(location))
+    if (operation === "write" && /(\.metadata\.json(\.gz)?|\/_owner)[/.]*$/i.test(location))
       throw denied("Only the catalog writes the metadata files of a table.");
     if (operation === "write" && !key.mayWrite) throw denied(`The key only reads the table ${name}.`);
     const isStillAtLocation = state.has("table", key.table) && state.get("table", key.table).location === key.location;
@@ -93,6 +95,7 @@ export class FileAccess {
     // rename, the location belongs to a name with other permissions.
     const mayBeInCreation = (): boolean => key.mayWrite && !isLocationTaken();
     if (!isStillAtLocation && !mayBeInCreation()) throw denied(`The table ${name} was dropped or renamed.`);
+    if (operation === "write" && isStillAtLocation) await this.#parts.tableOwners.requireOwn(key.table);
     if (key.owner === null) return;
     const user = owners.userOf(key.owner);
     // This rejects if the user has been deleted.

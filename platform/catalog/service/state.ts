@@ -25,6 +25,8 @@ interface Entries {
     readonly folder?: string | undefined;
     /** Set until the first commit to a registered table, which may be another catalog's. */
     readonly isRegistered?: boolean;
+    /** The sink connectors that have committed to the table. */
+    readonly writers?: readonly string[];
     /** Set once the table has had rows that no sink connector can write again. */
     readonly hasOtherWriters?: boolean;
     /** The addresses of the owner's catalog, and those of earlier owners. */

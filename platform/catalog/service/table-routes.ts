@@ -16,7 +16,7 @@ import {
   type TableMetadata,
 } from "@blumfeld/iceberg/format";
 import { answer } from "@blumfeld/service";
-import { isBelow } from "../stores/index.ts";
+import { isBelow, readOnlyProperty } from "../stores/index.ts";
 import type { Call, CatalogParts, Route } from "./call.ts";
 import { refusal } from "./errors.ts";
 import { visibleNamespace } from "./namespace-routes.ts";
@@ -29,18 +29,17 @@ async function tableResponse(
   { fileAccess, warehouse }: CatalogParts,
   name: Name,
   { location, metadata, text }: Omit<MetadataFile, "location"> & { readonly location?: string },
+  readOnlyReason?: string,
 ) {
   const config = {
     ...warehouse.addressesOf(metadata.location),
     ...(await fileAccess.keysFor(call.request, name, metadata.location)),
+    [readOnlyProperty]: readOnlyReason,
   };
   // The metadata is JSON already, and may be large. So it is appended in place of the closing brace.
   const start = JSON.stringify({ "metadata-location": location, config }).slice(0, -1);
   return answer({ headers: { "content-type": "application/json" }, body: `${start},"metadata":${text}}` });
 }
-
-const recordOf = (name: Name, { location, metadata }: MetadataFile) =>
-  stateRecord("table", name, { location: metadata.location, "metadata-location": location });
 
 /** Throws a 404 if the table's namespace does not exist, and a 409 if it has a table with this name. */
 function requireUnusedName(state: CatalogState, name: Name): void {
@@ -65,7 +64,7 @@ async function storeTable(
   metadata: TableMetadata,
   former: MetadataFile | null,
 ) {
-  const { logger, state, warehouse } = parts;
+  const { logger, state, tableOwners, warehouse } = parts;
   const { location, "table-uuid": uuid } = metadata;
   // The location needs no administrator if it is the unused one that the catalog assigns, or if it stays the same.
   const needsNoAdministrator =
@@ -73,8 +72,11 @@ async function storeTable(
       ? location === warehouse.locationFor(name, uuid) && tableCountAt(state, location) === 0
       : location === former.metadata.location;
   if (!needsNoAdministrator) await call.requireAdministrator("choose the location of a table");
+  if (!needsNoAdministrator && tableOwners.identity.isRehearsal)
+    throw refusal("Forbidden", `this cluster is a rehearsal, and does not write to ${location}; omit the location`);
   const file = await warehouse.write(metadata, former);
-  await parts.write([recordOf(name, file)]);
+  await tableOwners.confirm(name, location);
+  await parts.write(tableOwners.recordsOf(name, file));
   if (former !== null)
     await warehouse
       .removeOutdated(former.metadata, file.metadata)
@@ -86,10 +88,13 @@ async function storeTable(
 const newUuid = ({ random }: CatalogParts): string =>
   hyphenated(Buffer.from(randomUuid(random), "base64url").toString("hex"));
 
-/** Lists the tables of a namespace that the user may read. */
+/** Lists the tables of a namespace that the user may read. With `writer`, only those that it has committed to. */
 async function list(call: Call, parts: CatalogParts) {
   const { namespace } = await visibleNamespace(call, parts, call.namespace);
-  const names = parts.state.children("table", namespace).filter((await call.visibility()).seesTable);
+  const writer = call.request.query.get("writer");
+  const isWritten = (name: Name) => writer === null || parts.state.get("table", name).writers?.includes(writer);
+  const { seesTable } = await call.visibility();
+  const names = parts.state.children("table", namespace).filter(seesTable).filter(isWritten);
   return { identifiers: names.map((name) => ({ namespace, name: name.at(-1) })) };
 }
 
@@ -115,10 +120,15 @@ async function create(call: Call, parts: CatalogParts) {
 
 /** Returns a table's current metadata and the means to reach its files, and notes the access in the audit log. */
 async function load(call: Call, parts: CatalogParts) {
-  const { audit, logger, state, warehouse } = parts;
+  const { audit, inheritance, logger, state, tableOwners, warehouse } = parts;
   await call.require("read", call.table);
   const { name: user } = call.request.user;
   if (user !== null) audit.access(user, { operation: "read", type: "table", name: dottedName(call.table) }, true);
+  const standing = await inheritance.settled(call.table);
+  if (standing !== "own") {
+    const reason = tableOwners.refusalText(call.table, standing);
+    return tableResponse(call, parts, call.table, await inheritance.view(call.table), reason);
+  }
   const file = await warehouse.read(state.get("table", call.table)["metadata-location"]);
   const { location } = file;
   const isCurrent = () =>
@@ -150,6 +160,7 @@ async function commit(call: Call, parts: CatalogParts) {
     const blank = { ...blankMetadata, "table-uuid": uuid, location: warehouse.locationFor(name, uuid) };
     return storeTable(call, parts, name, applyUpdates(blank, updates, clock.wallMs()), null);
   }
+  await parts.tableOwners.requireOwn(name);
   const former = await warehouse.read(state.get("table", name)["metadata-location"]);
   checkRequirements(former.metadata, requirements);
   const metadata = applyUpdates(former.metadata, updates, clock.wallMs());
@@ -160,14 +171,15 @@ async function commit(call: Call, parts: CatalogParts) {
 
 /**
  * Drops a table. Its files are purged only on request, and only if they are in a folder of its own that the catalog has
- * chosen.
+ * chosen. Those of another cluster's table always stay.
  */
-async function drop(call: Call, { logger, state, warehouse, write }: CatalogParts) {
+async function drop(call: Call, { logger, state, tableOwners, warehouse, write }: CatalogParts) {
   const name = call.table;
-  const isPurged = call.request.query.get("purgeRequested")?.toLowerCase() === "true";
-  call.announce("delete", "table", name, isPurged ? "with its files" : "without its files");
+  const asksForPurge = call.request.query.get("purgeRequested")?.toLowerCase() === "true";
+  call.announce("delete", "table", name, asksForPurge ? "with its files" : "without its files");
   await call.require("delete", name);
   const { location, "metadata-location": file } = state.get("table", name);
+  const isPurged = asksForPurge && (await tableOwners.standingOf(state.get("table", name))) === "own";
   if (isPurged) {
     const { metadata } = await warehouse.read(file);
     const hasOwnFolder =
@@ -178,7 +190,7 @@ async function drop(call: Call, { logger, state, warehouse, write }: CatalogPart
         `others may use the files in ${location}; drop the table without purging, and remove them yourself`,
       );
   }
-  await write([stateRecord("table", name, null)]);
+  await write([stateRecord("table", name, null), ...tableOwners.outlineRecords(location, null)]);
   if (isPurged)
     await warehouse
       .purge(location)
@@ -198,7 +210,8 @@ async function register(call: Call, parts: CatalogParts) {
   if (body.overwrite !== true || !state.has("table", name)) requireUnusedName(state, name);
   const file = await warehouse.read(String(body["metadata-location"]));
   checkMetadata(file.metadata);
-  await write([recordOf(name, file)]);
+  const isRegistered = true;
+  await write(parts.tableOwners.recordsOf(name, file, isRegistered));
   return tableResponse(call, parts, name, file);
 }
 

@@ -14,6 +14,7 @@ import {
   type Store,
   type TableMetadata,
   TableProblem,
+  versionOf,
   writeWhole,
 } from "@blumfeld/iceberg/format";
 import {
@@ -47,7 +48,7 @@ export class Warehouse {
   readonly #stores = new Stores();
   readonly #properties: Properties;
   /** Null if the warehouse is a bucket. */
-  readonly #folder: string | null;
+  readonly folder: string | null;
   readonly #random: Random;
   readonly #fileBytesMax: number;
   readonly #recent = new RecentMap<string, MetadataFile>(16);
@@ -63,7 +64,7 @@ export class Warehouse {
     const isServed = settings["serve.files"]?.toLowerCase() === "true";
     const folder = localPath(root) === null ? null : root.replace(/\/+$/, "");
     this.root = isServed && folder !== null ? `s3://${servedBucket}` : root.replace(/\/+$/, "");
-    this.#folder = folder;
+    this.folder = folder;
     this.servedBucket = isServed ? objectOf(this.root).bucket : null;
     this.#random = random;
     this.#fileBytesMax = fileBytesMax;
@@ -84,15 +85,28 @@ export class Warehouse {
     if (settings["s3.share-keys"] === "true") this.keys = only(/^s3\.(access-key-id|secret-access-key)$/);
   }
 
+  get hasEndpoint(): boolean {
+    return Boolean(this.#properties["s3.endpoint"]);
+  }
+
+  /** Like `files`, but a new file appears whole, and replaces one with its name. */
+  get replacingFiles(): Store {
+    const { files } = this;
+    return {
+      ...files,
+      create: (location) => files.create(location, `.draft-${this.#random.bytes(8).toString("hex")}`),
+    };
+  }
+
   /** What a client needs to know to reach the files below this location without the catalog. */
   addressesOf(location: string): Properties {
     const isMapped = storedLocation(`${location}/`, this.#properties) !== `${location}/`;
-    return { ...this.addresses, ...this.keys, ...(isMapped && { [servedFolderProperty]: this.#folder ?? "" }) };
+    return { ...this.addresses, ...this.keys, ...(isMapped && { [servedFolderProperty]: this.folder ?? "" }) };
   }
 
   /** Whether a location is inside the warehouse. A served folder has its files under two names, and both count. */
   contains(location: string): boolean {
-    return isBelow(storedLocation(location, this.#properties), this.#folder ?? this.root);
+    return isBelow(storedLocation(location, this.#properties), this.folder ?? this.root);
   }
 
   sizeOf(location: string): Promise<number | null> {
@@ -119,14 +133,16 @@ export class Warehouse {
   }
 
   /** Writes the next metadata file of a table, with the following version number and with `former` in its log. */
-  async write(next: TableMetadata, former: MetadataFile | null): Promise<MetadataFile> {
+  async write(
+    next: TableMetadata,
+    former: MetadataFile | null,
+    number = versionOf(former?.location ?? "") + 1,
+  ): Promise<MetadataFile> {
     const keptCount = Math.max(1, numberProperty(next.properties, "write.metadata.previous-versions-max", 100));
     const newLogEntries =
       former === null ? [] : [{ "timestamp-ms": former.metadata["last-updated-ms"], "metadata-file": former.location }];
     const metadata = { ...next, "metadata-log": [...next["metadata-log"], ...newLogEntries].slice(-keptCount) };
-    // A file's name begins with its version, as in `00007-….metadata.json`. A table's first file gets 0.
-    const formerVersion = Number(/\/(\d+)-[^/]*$/.exec(former?.location ?? "")?.[1] ?? -1);
-    const version = String(formerVersion + 1).padStart(5, "0");
+    const version = String(number).padStart(5, "0");
     const location = `${next.location}/metadata/${version}-${this.#random.bytes(16).toString("hex")}.metadata.json`;
     const file = { location, metadata, text: metadataText(metadata) };
     if (file.text.length > this.#fileBytesMax)

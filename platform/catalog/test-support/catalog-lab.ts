@@ -1,5 +1,5 @@
 // The catalog's service without sockets: requests go straight to its routes, and real rights read a list of ACLs.
-import { assert, seededRandom } from "@blumfeld/core/base";
+import { assert, seededRandom, uuidZero } from "@blumfeld/core/base";
 import { parseExact, writeExact } from "@blumfeld/core/json";
 import { storedPattern } from "@blumfeld/core/security";
 import type { HttpFetch } from "@blumfeld/host/http";
@@ -10,6 +10,7 @@ import { type HttpRequest, httpErrorOf, httpSettings, readSettings, type Started
 import { isAnswer } from "@blumfeld/service/http/route.ts";
 import { Rights, type RightsParts } from "@blumfeld/service/rights/rights.ts";
 import { catalogService } from "../service/catalog-service.ts";
+import { MemoryTopics } from "./memory-topics.ts";
 import { Parts } from "./parts.ts";
 
 /** The members of all responses. Each has only some of them. */
@@ -51,7 +52,12 @@ export class CatalogLab extends Parts {
   readonly gauges = new Map<string, () => number>();
   /** Who sends the next requests. Only `admin` is an administrator. */
   user = "admin";
+  seed = 1;
   peerFetch: HttpFetch = () => Promise.reject(new Error("there is no other instance"));
+  /** The catalog's topic. Without an id, tables have no owners. */
+  topic: { id: string; ancestors?: readonly object[] } = { id: uuidZero };
+  isRehearsal = false;
+  readonly otherTopics = new MemoryTopics();
   service!: StartedService;
   readonly #routes: Route[] = [];
   readonly #acls: object[] = [];
@@ -71,7 +77,7 @@ export class CatalogLab extends Parts {
       { properties: { "bootstrap.servers": "127.0.0.1:1", warehouse: "file:///lake", ...properties } },
     );
     const logger = { ...silentLogger, warn: (_: object, message: string) => void this.warnings.push(message) };
-    const ports = { clock: this.time, timers: this.time, random: seededRandom(1), logger };
+    const ports = { clock: this.time, timers: this.time, random: seededRandom(this.seed), logger };
     const rights = new Rights({
       ...ports,
       service: { describeAcls: async () => this.#acls },
@@ -86,6 +92,9 @@ export class CatalogLab extends Parts {
       owners: { of: async () => null },
       http: { route: this.#route.bind(this) },
       meter: { gauge: (name: string, _: string, read: () => number) => this.gauges.set(name, read) },
+      admin: this.otherTopics.adminWith(settings.get("storage.topic"), this.topic),
+      isRehearsal: async () => this.isRehearsal,
+      urls: [],
       remoteUrls: ["https://127.0.0.1:8181"],
       peerFetch: ((url, init) => this.peerFetch(url, init)) satisfies HttpFetch,
       fail: (error: unknown) => this.failures.push(error),

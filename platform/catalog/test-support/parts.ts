@@ -15,7 +15,8 @@ import { Stores } from "../stores/index.ts";
 type Step = "claim" | "write" | "confirm" | "read" | "join" | "store write" | "store read" | "store remove";
 
 export class Parts {
-  readonly files = new Map<string, Buffer>();
+  /** Two catalogs may be given the same map before they start. */
+  files = new Map<string, Buffer>();
   /** The transactions in the topic. A test may add those of another instance. */
   readonly log: (readonly TableRecord[])[] = [];
   readonly steps: string[] = [];

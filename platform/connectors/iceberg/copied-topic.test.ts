@@ -1,5 +1,6 @@
 // Tests where a table continues when its topic is replaced by a standby's or a restored copy.
 import { parseAncestors } from "@blumfeld/core/model";
+import { outlineOf, recoveryProperty } from "@blumfeld/iceberg";
 import { expect, test } from "vitest";
 import { SinkLab } from "./test-support/sink-lab.ts";
 
@@ -75,4 +76,21 @@ test("a table that another copy has filled says so once, and takes no record twi
   await runOn(lab, "originalcopyD", "originalcopyC:3;original:2", [5]);
   expect(await lab.ids()).toEqual([1, 2, 3, 4, 5]);
   expect(lab.divergences).toMatchObject([{ offset: 3, nextOffset: 2, isUncertain: true }]);
+});
+
+test("a table that has lost its files is filled again, although no new record names it", async () => {
+  const lab = new SinkLab();
+  const dynamic = {
+    "iceberg.tables": "",
+    "iceberg.tables.dynamic-enabled": "true",
+    "iceberg.tables.route-field": "to",
+  };
+  for (const [id, to] of ["a.x", "a.y", "a.x"].entries()) lab.produce({ id, to });
+  await runOn(lab, "a", "", [], dynamic);
+  lab.groupOffsets[0] = 3;
+  const outline = outlineOf(lab.metadata("a.x"));
+  const properties = { ...outline.properties, [recoveryProperty]: "rebuilt" };
+  lab.lake.tables.set("a.x", { ...outline, location: "/new", properties });
+  await runOn(lab, "b", "a:3", [], dynamic);
+  expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([[0, 2], [1]]);
 });

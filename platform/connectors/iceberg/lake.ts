@@ -2,25 +2,29 @@
 // so each such location is checked against the permissions of the writer's owner before it is used.
 import { posix } from "node:path";
 import { type CatalogTable, RestCatalog } from "@blumfeld/catalog/client";
-import { bucketPlaceOf, isBelow, localPath, Stores, storedLocation } from "@blumfeld/catalog/stores";
+import { bucketPlaceOf, isBelow, localPath, readOnlyProperty, Stores, storedLocation } from "@blumfeld/catalog/stores";
 import { type Config, hostPlace, type Place, type SinkWorker } from "@blumfeld/connect";
 import type { Logger } from "@blumfeld/core/base";
-import { HttpClient, type HttpFetch } from "@blumfeld/host/http";
+import { HttpClient } from "@blumfeld/host/http";
 import { systemClock, systemRandom, systemTimers } from "@blumfeld/host/process";
 import {
   expiryProperty,
+  LakeUnavailable,
   type Properties,
   snapshotsMaxProperty,
   type TablePorts,
   TableProblem,
 } from "@blumfeld/iceberg";
 import { tlsFrom } from "../base/tls.ts";
+import { fetchAs, normalizedAddress, writersCatalogUrl } from "./catalog-address.ts";
 import { type IndexStore, openIndexStore } from "./index-store.ts";
 import { optionsBelow } from "./settings.ts";
 
 export interface Lake extends TablePorts {
   /** `name` is unique for the table and its writer. */
   openIndex(name: string): IndexStore;
+  /** The writer's tables that have come through a switch or a restore, and so may lack what its group has passed. */
+  recoveredTables?(writer: string): Promise<string[]>;
   close(): void;
 }
 
@@ -57,8 +61,6 @@ const machineKeys: Place = {
   kind: "config-provider",
   name: "aws:credentials",
 };
-/** Writes a URL so that two spellings of one address are equal. */
-const normalizedAddress = (url: string): string => url.replace("//localhost:", "//127.0.0.1:").replace(/\/+$/, "");
 
 /**
  * Connects to the catalog that the configuration names, or else to the one that the worker offers. Returns the
@@ -73,7 +75,8 @@ export async function openLake(
 ): Promise<OpenedLake> {
   const options = optionsBelow(config, "iceberg.catalog.");
   const offered = worker?.catalog() ?? null;
-  const uri = options.uri || offered?.url;
+  const mayBeFormer = use === "write" && options.uri && offered !== null;
+  const uri = mayBeFormer ? await writersCatalogUrl(options.uri!, offered, config) : options.uri || offered?.url;
   if (uri === undefined)
     throw new TableProblem(
       `there is no catalog; set ${setting}, or start one beside this service: blum start --with connect,catalog`,
@@ -95,21 +98,24 @@ export async function openLake(
     ? tlsFrom({ "ssl.truststore.location": workerCatalog.truststore }, "")
     : tlsFrom(config, "iceberg.catalog.");
   const client = new HttpClient({ tls: () => tls });
-  const fetch: HttpFetch = async (url, init) => {
-    const authorization = await workerCatalog?.authorization();
-    return client.fetch(url, authorization ? { ...init, headers: { ...init.headers, authorization } } : init);
-  };
-  const rest = new RestCatalog({ ...options, uri: workerCatalog?.url ?? uri }, fetch);
+  const rest = new RestCatalog({ ...options, uri: workerCatalog?.url ?? uri }, fetchAs(workerCatalog, client));
   const stores = new Stores();
   const isWorkerCatalog = workerCatalog !== null;
   const storeOf = (table: CatalogTable) => checkedStore(stores, table, { options, isWorkerCatalog, worker, use });
   return {
     catalog: {
-      load: (name) => rest.load(name).then((table) => table && { metadata: table.metadata, store: storeOf(table) }),
+      async load(name) {
+        const table = await rest.load(name);
+        // Writers and their maintenance reach the files without the catalog, but load the table before each change.
+        const reason = table?.propertiesFor("")[readOnlyProperty];
+        if (reason !== undefined && use === "write") throw new LakeUnavailable(reason);
+        return table && { metadata: table.metadata, store: storeOf(table) };
+      },
       create: (name, table) => rest.create(name, table),
       commit: (name, commit) => rest.commit(name, commit),
     },
     names: rest,
+    recoveredTables: (writer) => rest.recoveredTables(writer),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,

@@ -5,9 +5,9 @@
 // warning that operators see until it is withdrawn.
 import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
-import { type Batch, type Offsets, snapshotsMaxProperty } from "@blumfeld/iceberg";
+import { type Batch, type Offsets, recoveryProperty, snapshotsMaxProperty } from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
-import { type Input, knownPartitions, positionsIn } from "./input.ts";
+import { type Input, knownPartitions, parseInputName, positionsIn } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
 
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
@@ -72,6 +72,15 @@ export class TargetTable {
   /** The offset at which the table once began to read an input or its ancestors. A rollback may go back to there. */
   startOf(input: Pick<Input, "ancestors" | "name">): number | null {
     return positionsIn(this.#starts, input).at(-1)?.nextOffset ?? null;
+  }
+
+  /**
+   * Whether the group's offsets of these partitions hold for the table. They may not if a recovery has set it back. With
+   * dynamic routing, no further record may ever name such a table, so the task has to open it by itself.
+   */
+  isLevelWith(partitions: readonly Pick<Input, "topic">[]): boolean {
+    const topics = new Set([...this.offsets.keys()].map((name) => parseInputName(name).topic));
+    return !partitions.some(({ topic }) => topics.has(topic)) || (this.sink.metadata.properties[recoveryProperty] ?? "exact") === "exact";
   }
 
   /** Whether the table has had records of the input's topic. */

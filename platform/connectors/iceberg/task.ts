@@ -241,6 +241,10 @@ export class IcebergSinkTask implements SinkTask {
   async #rewind(unread: readonly SinkRecord[]): Promise<void> {
     const { settings, worker } = this.#context;
     const partitions = this.#context.assignment();
+    if (this.#inputs.size === 0 && settings.get("iceberg.tables.dynamic-enabled"))
+      for (const name of (await this.#lake.recoveredTables?.(this.#context.connector)) ?? [])
+        if (!this.#targets.has(name) && (await this.#addTarget(name)).isLevelWith(partitions))
+          this.#targets.delete(name);
     const targets = [...this.#targets.values()];
     for (const target of targets) {
       await target.reset(this.#lake.clock.wallMs());

@@ -199,7 +199,7 @@ class Files {
 
   /** Resolves with the file's size when it is durable. An existing file is replaced only by a whole one. */
   async #write(location: string, chunks: AsyncIterable<Uint8Array>): Promise<number> {
-    const upload = await this.#warehouse.files.create(location, `.draft-${this.#random.bytes(8).toString("hex")}`);
+    const upload = await this.#warehouse.replacingFiles.create(location);
     let size = 0;
     try {
       for await (const chunk of chunks) {

@@ -134,7 +134,8 @@ export class Worker {
     };
     const close = async (isTrusted: boolean): Promise<void> => void lab.closedIndexes.push(isTrusted);
     const openIndex = () => ({ store: new MemoryStore(), close });
-    this.task = new IcebergSinkTask(context, { ...lab.ports, openIndex, close: nothing });
+    const recoveredTables = async () => [...lab.lake.tables.keys()];
+    this.task = new IcebergSinkTask(context, { ...lab.ports, openIndex, recoveredTables, close: nothing });
   }
 
   async open(): Promise<void> {

@@ -12,6 +12,7 @@ import {
   mayExpire,
   type NewTable,
   partitionSpec,
+  recoveryProperty,
   selected,
   Table,
   TableProblem,
@@ -89,7 +90,14 @@ export class CheckpointedTable {
         `the table ${name} has ${stored} commits of this job, and the job's checkpoint has ${count}, so rows would be repeated or lost; roll the table to the checkpoint's snapshot, or write into a new table`,
       );
     this.#count = count;
-    this.#batches.push(...batches.slice(batches.length - (count - stored)));
+    const pending = batches.slice(batches.length - (count - stored));
+    const folder = `${table.view.folder("data")}/`;
+    const stray = pending.flatMap(({ files }) => files).find(({ file_path: path }) => !path.startsWith(folder));
+    if (stray !== undefined && recoveryProperty in metadata.properties)
+      throw new TableProblem(
+        `the table ${name} was copied from another cluster without ${stray.file_path}, which the job's checkpoint has yet to commit; restore another moment, or write into a new table`,
+      );
+    this.#batches.push(...pending);
     await this.commit();
   }
 

@@ -1,0 +1,173 @@
+// The tables that a catalog has from another cluster. The elected instance adopts them one after another, beside the
+// commits to other tables, because a copy can take long.
+import { sleep } from "@blumfeld/core/base";
+import { metadataText, recoveryProperty } from "@blumfeld/iceberg/format";
+import type { ServiceContext, TableRecord } from "@blumfeld/service";
+import { readTable } from "@blumfeld/service/read-table";
+import { Delivery, deliveryTopic } from "../../delivery/delivery.ts";
+import { refusal } from "../errors.ts";
+import { type CatalogState, dottedName, type Name, type TableEntry } from "../state.ts";
+import type { MetadataFile, Warehouse } from "../warehouse.ts";
+import type { AdoptionParts } from "./adopt.ts";
+import type { Standing, TableOwners } from "./table-owners.ts";
+
+export interface InheritanceParts extends Pick<ServiceContext, "admin" | "logger" | "timers"> {
+  readonly state: CatalogState;
+  readonly tableOwners: TableOwners;
+  readonly warehouse: Warehouse;
+  /** Stores what `plan` returns, in turn with all other changes. Rejects unless this instance leads. */
+  change(plan: () => readonly TableRecord[]): Promise<void>;
+}
+
+const retryMs = 10_000;
+const pollMs = 50;
+const waitMsMax = 15_000;
+
+export class Inheritance {
+  readonly #parts: InheritanceParts;
+  readonly #closing = new AbortController();
+  /** By the locations of the tables that were not adopted: the reason, or null if a rehearsal reads it in place. */
+  readonly #left = new Map<string, string | null>();
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(parts: InheritanceParts) {
+    this.#parts = parts;
+  }
+
+  /** Adopts tables until all are done, or until `leading` aborts. */
+  begin(leading: AbortSignal): void {
+    const { logger, tableOwners, timers } = this.#parts;
+    if (!tableOwners.isEnabled) return;
+    const signal = AbortSignal.any([leading, this.#closing.signal]);
+    this.#running = this.#running.then(async () => {
+      while (!signal.aborted) {
+        try {
+          if (await this.#adoptAll(signal)) return;
+        } catch (err) {
+          if (!signal.aborted) logger.warn({ err }, "the owners of the tables cannot be checked now");
+        }
+        await sleep(timers, retryMs, signal);
+      }
+    });
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#running;
+  }
+
+  /** The table's standing, after a short wait for its adoption. Rejects if that has failed or takes longer. */
+  async settled(name: Name): Promise<Standing> {
+    const { state, tableOwners, timers, warehouse } = this.#parts;
+    for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += pollMs) {
+      const entry = state.get("table", name);
+      const standing = await tableOwners.standingOf(entry);
+      const reason = this.#left.get(entry.location);
+      if (standing !== "inherited" || reason === null) return standing;
+      if (reason !== undefined)
+        throw refusal("ServiceUnavailable", `the table ${dottedName(name)} cannot be recovered: ${reason}`);
+      // An instance that does not lead has to find out by itself what a rehearsal leaves in place.
+      const mayStay = waitedMs === 0 && tableOwners.identity.isRehearsal && warehouse.contains(entry.location);
+      if (mayStay && (await this.#inPlace(entry)) !== null) return standing;
+      await sleep(timers, pollMs);
+    }
+    throw refusal(
+      "ServiceUnavailable",
+      `the files of the table ${dottedName(name)} are not recovered yet; see the catalog's log`,
+    );
+  }
+
+  /** The state in which another cluster's table can be read. Its owner may have expired the one that the entry names. */
+  async view(name: Name): Promise<MetadataFile> {
+    const entry = this.#parts.state.get("table", name);
+    const { metadata, newestFile, recovery } = (await this.#inPlace(entry)) ?? {};
+    if (metadata === undefined) throw refusal("ServiceUnavailable", `the files in ${entry.location} are missing`);
+    return {
+      location: recovery === "exact" ? entry["metadata-location"] : newestFile!,
+      metadata,
+      text: metadataText(metadata),
+    };
+  }
+
+  async #inPlace(entry: TableEntry) {
+    return (await import("./adopt.ts")).stateInPlace(this.#parts.warehouse, entry);
+  }
+
+  /** Resolves with whether nothing is left to try again. */
+  async #adoptAll(signal: AbortSignal): Promise<boolean> {
+    const { admin, logger, state, tableOwners, warehouse } = this.#parts;
+    const { isCopy, topicId } = tableOwners.identity;
+    const isDue = (name: Name): boolean => state.has("table", name) && state.get("table", name).owner !== topicId;
+    if (!isCopy && !state.names("table").some(isDue)) return true;
+    // This fences the instance that has led before, and reads all that it has stored.
+    await this.#parts.change(() => []);
+    const delivery = isCopy ? await new Delivery(admin).update() : new Delivery(admin);
+    if (delivery.presence === "hidden")
+      logger.warn({ topic: deliveryTopic }, "the catalog may not read the topic with the copied files");
+    const isSuccessor = delivery.allowsTakeOver || (isCopy && (await this.#isPromoted()));
+    let isDone = true;
+    for (const name of state.names("table").filter(isDue)) {
+      signal.throwIfAborted();
+      const isSettled =
+        isDue(name) && (await this.#adopt({ delivery, isSuccessor, signal, tableOwners, warehouse }, name));
+      isDone &&= isSettled;
+    }
+    if (isDone && delivery.presence === "present" && ![...this.#left.values()].includes(null)) {
+      const { error } = (await admin.deleteTopics([deliveryTopic]))[0]!;
+      if (error !== null)
+        logger.warn({ topic: deliveryTopic, err: error }, "this topic is no longer needed; delete it");
+    }
+    return isDone;
+  }
+
+  async #adopt(parts: AdoptionParts, name: Name): Promise<boolean> {
+    const { logger, state, tableOwners } = this.#parts;
+    const entry = state.get("table", name);
+    const about = { table: dottedName(name), from: entry.location };
+    try {
+      const isInherited = (await tableOwners.standingOf(entry)) === "inherited";
+      // Only a copy needs Iceberg's file formats.
+      const file = await (isInherited ? (await import("./adopt.ts")).adopt(parts, name, entry) : this.#claimed(entry));
+      if (file === null) {
+        if (isInherited) this.#left.set(entry.location, null);
+        return true;
+      }
+      let isUnchanged = false;
+      await this.#parts.change(() => {
+        isUnchanged = state.has("table", name) && state.get("table", name) === entry;
+        return isUnchanged ? tableOwners.recordsOf(name, file) : [];
+      });
+      const { location: to, properties } = file.metadata;
+      if (isInherited) logger.info({ ...about, to, state: properties[recoveryProperty] }, "a table is recovered");
+      return isUnchanged;
+    } catch (error) {
+      parts.signal.throwIfAborted();
+      const { message } = error as Error;
+      if (this.#left.get(entry.location) !== message)
+        logger.warn({ ...about, error: message }, "a table cannot be given its owner");
+      this.#left.set(entry.location, message);
+      return false;
+    }
+  }
+
+  /** Claims a table of release 0.4. One that may be another catalog's is claimed only by a commit. */
+  async #claimed(entry: TableEntry): Promise<MetadataFile | null> {
+    const { tableOwners, warehouse } = this.#parts;
+    if (entry.isRegistered || !warehouse.contains(entry.location)) return null;
+    const file = await warehouse.read(entry["metadata-location"]);
+    await tableOwners.claim(entry.location);
+    return file;
+  }
+
+  /** A switch records the topics that it has promoted in the topic `_standby`. */
+  async #isPromoted(): Promise<boolean> {
+    const { admin, tableOwners } = this.#parts;
+    let isPromoted = false;
+    const { presence } = await readTable(admin, "_standby", (key, value) => {
+      if (key?.startsWith("promotion/"))
+        isPromoted ||= JSON.parse(value ?? "{}").topicId === tableOwners.identity.topicId;
+    });
+    if (presence === "offline") throw refusal("ServiceUnavailable", "the topic _standby has no leader");
+    return isPromoted;
+  }
+}
