@@ -1,12 +1,13 @@
 // Tests a process that cannot use the operating system's lock. It has to tell from the lock file alone whether another process holds the lock. This must also
 // work if the other process does use the operating system's lock.
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { fstatSync, mkdtempSync, openSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { takeLock } from "./file-lock.ts";
+import { takeKernelLock } from "./kernel-lock.ts";
 
-vi.mock("./kernel-lock.ts", () => ({ takeKernelLock: () => "unsupported", kernelLockPid: () => 0 }));
+vi.mock("./kernel-lock.ts", () => ({ takeKernelLock: vi.fn(() => "unsupported"), kernelLockPid: () => 0 }));
 
 let root: string;
 beforeEach(() => {
@@ -15,6 +16,15 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true }));
 
 const elsewhere = `${process.pid} 12345 another-boot/pid:[1]`;
+
+test("the system's lock is given up if the file cannot be written", () => {
+  const path = join(root, ".lock");
+  writeFileSync(path, "");
+  const descriptor = openSync(path, "r");
+  vi.mocked(takeKernelLock).mockReturnValueOnce({ descriptor });
+  expect(() => takeLock(path)).toThrow(".lock");
+  expect(() => fstatSync(descriptor)).toThrow("EBADF");
+});
 
 test("a holder of the system's lock that died in another container is found dead", () => {
   const path = join(root, ".lock");

@@ -61,8 +61,14 @@ export function takeLock(path: string, silentMs?: number): DiskLock | null {
       closeSync(descriptor);
       return null;
     }
-    ftruncateSync(descriptor, 0);
-    writeSync(descriptor, ownText(true), 0);
+    try {
+      ftruncateSync(descriptor, 0);
+      writeSync(descriptor, ownText(true), 0);
+    } catch (error) {
+      // Otherwise the next attempt would find the lock held, even after a full disk has got room.
+      closeSync(descriptor);
+      throw error;
+    }
     return held(path, () => {
       // When the lock is released, its file is not deleted, as in Kafka: otherwise one process could lock the old file and another a new one.
       ftruncateSync(descriptor, 0);
