@@ -197,3 +197,16 @@ test("a transaction with a marker after the moment is aborted, and the groups co
   });
   expect(await backup.plan()).toMatchObject({ remarks: [inexactRemark], ...groupAt(3) });
 });
+
+test.each([
+  ["_sql_checkpoints", 0],
+  ["orders", 2],
+])("between two checkpoints, %s is committed up to offset %i", async (name, stableEnd) => {
+  const backup = new WrittenBackup();
+  backup.topic = { ...backup.topic, name };
+  const cut = { isExact: true, offsetProducers: [] };
+  await backup.add(1_000, [], { cut });
+  await backup.add(3_000, [[], [batchOf(0, 1_500, inTransaction), batchOf(1, 1_600, asCommit)]], { cut });
+  await backup.add(4_000, [], { cut });
+  expect((await backup.plan(2_000)).topics[0]?.partitions[1]).toMatchObject({ endOffset: 2, stableEnd });
+});

@@ -129,7 +129,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   // A producer is steady at a checkpoint if it stayed in one transaction while that read the partitions' ends.
   const isSteady = (producerId: number, first: number, last: number): boolean =>
     checkpoints.slice(first, last + 1).some(({ steadyProducers }) => steadyProducers.includes(producerId));
-  const cut = cutTransactions(scan.parts, isSteady, exact);
+  const cut = cutTransactions(scan.parts, isSteady, scan.exact);
   const aborted = groupBy(cut.leftOut, ({ partition }) => partition);
   const topics = candidates.flatMap((topic) => plannedTopic(topic, before, after, scan, aborted, checkpointIndex < 0));
   requireTopics(request.topics, topics, atMs);
@@ -289,14 +289,21 @@ function candidatesOf(before: Contents, after: Contents, isWanted: (name: string
 async function scanMoment(
   store: BackupStore,
   { checkpoints, files, checkpointIndex }: History,
-  { atMs, holes, newest }: Surroundings,
+  { after, atMs, holes, newest }: Surroundings,
   exact: ExactCheckpoint | null,
   reading: Omit<FileReading, "isNeeded">,
 ): Promise<{ scan: MomentScan; scanned: Set<PlannedFile> }> {
+  // SQL jobs keep their positions in these topics, and not in groups.
+  const positionLogs = [...after.topics.values()]
+    .filter(({ name }) => name.startsWith("_sql_"))
+    .flatMap(({ number, partitionCount }) =>
+      Array.from({ length: partitionCount }, (_, at) => partitionKey(number, at)),
+    );
   const scan = new MomentScan({
     atMs,
     checkpointIndex,
     exact,
+    positionLogs: new Set(positionLogs),
     checkpointsMs: checkpoints.map((checkpoint) => checkpoint.atMs),
   });
   const isExact = checkpoints[checkpointIndex]?.atMs === atMs;
