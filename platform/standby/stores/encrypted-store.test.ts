@@ -10,7 +10,7 @@ import { DamagedFile, EncryptedStore, FolderStore } from "./index.ts";
 
 function newPlace() {
   const plain = new FolderStore(new MemoryDisk(), "/backup");
-  const open = (passphrase = "caf\u00e9") => new EncryptedStore(plain, passphrase, systemRandom, 1);
+  const open = (passphrase = "caf\u00e9 noir") => new EncryptedStore(plain, passphrase, systemRandom, 1);
   const replace = async (name: string, bytes: Buffer): Promise<void> => {
     await plain.remove(name);
     await plain.create(name, [bytes]);
@@ -24,7 +24,9 @@ test.each([0, 1, 65_535, 65_536, 65_537, 131_072, 200_000])("%i bytes come back,
   expect(await store.create("a/file", [bytes.subarray(0, 7), bytes.subarray(7)])).toBe(true);
   expect(await store.create("a/file", [bytes])).toBe(false);
   for (const bytesMax of [undefined, 1, 65_536, 65_537, 300_000])
-    expect((await open("cafe\u0301").read("a/file", bytesMax))?.equals(bytes.subarray(0, bytesMax))).toBe(true);
+    expect((await open("cafe\u0301\u00a0noir").read("a/file", bytesMax))?.equals(bytes.subarray(0, bytesMax))).toBe(
+      true,
+    );
   expect([...(await store.sizes("a"))]).toEqual([["file", size]]);
 });
 
@@ -32,7 +34,7 @@ test("the documented construction decrypts a file, and a header needs only its f
   const { plain, store } = newPlace();
   await store.create("a/file", [Buffer.alloc(65_536), Buffer.from("the end")]);
   const stored = new Uint8Array((await plain.read("a/file"))!);
-  const derived = new Uint8Array(scryptSync("caf\u00e9", stored.subarray(9, 25), 48, { N: 2, r: 8, p: 1 }));
+  const derived = new Uint8Array(scryptSync("caf\u00e9 noir", stored.subarray(9, 25), 48, { N: 2, r: 8, p: 1 }));
   expect(stored.subarray(25, 41)).toEqual(derived.subarray(32));
   const secret = await subtle.importKey("raw", derived.subarray(0, 32), "HKDF", false, ["deriveKey"]);
   const hkdf = { name: "HKDF", hash: "SHA-256", salt: stored.subarray(0, 65), info: Buffer.from("a/file") };

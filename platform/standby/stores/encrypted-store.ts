@@ -51,8 +51,8 @@ export class EncryptedStore implements BackupStore {
   constructor(inner: BackupStore, passphrase: string, random: Random, cost = costMax) {
     this.place = inner.place;
     this.#inner = inner;
-    // Systems differ in how they encode a letter with an accent.
-    this.#passphrase = passphrase.normalize("NFC");
+    // Systems differ in how they encode a letter with an accent, and a pasted space may be a non-breaking one.
+    this.#passphrase = passphrase.normalize("NFKC");
     this.#random = random;
     this.#cost = cost;
   }
