@@ -3,3 +3,4 @@ export * from "./byte-stream.ts";
 export * from "./tcp-limits.ts";
 export * from "./tcp-network.ts";
 export { dialOptions } from "./tls-context.ts";
+export { findServer } from "./find-server.ts";

@@ -9,7 +9,7 @@ import { defineService, startService } from "./index.ts";
 import { RoleWatch } from "./role-watch.ts";
 
 function watched(role: ClusterRole | "away") {
-  const cluster = { role };
+  const cluster = { role, hasData: false };
   const onChange = vi.fn();
   const describeCluster = async () => {
     if (cluster.role === "away") throw new Error("no broker");
@@ -17,7 +17,7 @@ function watched(role: ClusterRole | "away") {
     return { clusterId: "c", controllerId: 1, nodes: [], authorizedOperations: null, ...own };
   };
   const timers = { ...systemTimers, after: (_: number, callback: () => void) => systemTimers.after(1, callback) };
-  const watch = new RoleWatch({ admin: { describeCluster }, timers, logger: silentLogger, onChange });
+  const watch = new RoleWatch({ admin: { describeCluster }, hasData: async () => cluster.hasData, timers, logger: silentLogger, onChange });
   onTestFinished(() => watch.close());
   return { cluster, onChange, watch };
 }
@@ -27,7 +27,7 @@ test.each([
   ["rehearsal", true, "primary"],
 ] as const)("a service that has started in a %s learns of the next role", async (first, isRehearsal, next) => {
   const { cluster, onChange, watch } = watched(first);
-  expect(await watch.roleAtStart(1)).toBe(first);
+  expect(await watch.mustWait(1)).toBe(false);
   expect(await watch.isRehearsal()).toBe(isRehearsal);
   cluster.role = next;
   await expect.poll(() => onChange.mock.calls).toEqual([[next]]);
@@ -35,11 +35,18 @@ test.each([
 
 test("a service starts without its cluster, but acts only when it knows the role", async () => {
   const { cluster, onChange, watch } = watched("away");
-  expect(await watch.roleAtStart(1)).toBe("primary");
+  expect(await watch.mustWait(1)).toBe(false);
   const asking = watch.isRehearsal();
   cluster.role = "rehearsal";
   expect(await asking).toBe(true);
   expect(onChange.mock.calls).toEqual([["rehearsal"]]);
+});
+
+test("a service that can serve a standby's readers starts when its data has come", async () => {
+  const { cluster, onChange, watch } = watched("standby");
+  expect(await watch.mustWait(1)).toBe(true);
+  cluster.hasData = true;
+  await expect.poll(() => onChange.mock.calls).toEqual([["standby"]]);
 });
 
 test("the close ends the wait for the role", async () => {

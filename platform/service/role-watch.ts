@@ -6,7 +6,7 @@ import {
   type Logger,
   sleep,
   type Timers,
-  timedOut,
+ 
   unlessAborted,
   within,
 } from "@blumfeld/core/base";
@@ -14,6 +14,8 @@ import { type ClusterRole, roleCheckMs } from "@blumfeld/core/model";
 
 export interface RoleWatchParts {
   readonly admin: Pick<Admin, "describeCluster">;
+  /** For a service that can serve a standby's readers: whether its data is there. Default: it always waits. */
+  readonly hasData?: (() => Promise<boolean>) | undefined;
   readonly timers: Timers;
   readonly logger: Logger;
   /** Called at most once. */
@@ -28,6 +30,7 @@ export class RoleWatch {
   readonly #first: Promise<ClusterRole>;
   /** The role in which the service runs. Null until the cluster has responded, or the service has stopped waiting. */
   #role: ClusterRole | null = null;
+  #waits = false;
 
   constructor(parts: RoleWatchParts) {
     this.#parts = parts;
@@ -35,13 +38,13 @@ export class RoleWatch {
   }
 
   /**
-   * The role in which to start. A cluster that does not respond in time counts as a primary, so that the service itself
+   * Whether the service has to wait instead of starting. A cluster that does not respond in time counts as a primary, so that the service itself
    * can wait for it, or say why it cannot start.
    */
-  async roleAtStart(waitMs: number): Promise<ClusterRole> {
-    const role = await within(this.#parts.timers, waitMs, this.#first);
-    this.#role ??= role === timedOut ? "primary" : role;
-    return this.#role;
+  async mustWait(waitMs: number): Promise<boolean> {
+    await within(this.#parts.timers, waitMs, this.#first);
+    this.#role ??= "primary";
+    return this.#waits;
   }
 
   /** Waits until the cluster has told its role, because nothing may act on an assumption. Rejects at the close. */
@@ -54,14 +57,16 @@ export class RoleWatch {
   }
 
   async #watch(onRole: (role: ClusterRole) => void): Promise<void> {
-    const { admin, logger, onChange, timers } = this.#parts;
+    const { admin, hasData, logger, onChange, timers } = this.#parts;
     const { signal } = this.#stop;
     while (!signal.aborted) {
       try {
         const { role = "primary" } = await admin.describeCluster({ signal });
+        const waits = role === "standby" && !(await hasData?.());
+        if (this.#role === null) this.#waits = waits;
         this.#role ??= role;
         onRole(role);
-        if (role !== this.#role) return onChange(role);
+        if (role !== this.#role || waits !== this.#waits) return onChange(role);
         await sleep(timers, housekeepingMs(timers, roleCheckMs), signal);
       } catch (err) {
         logger.debug({ err }, "the cluster has not told its role");
@@ -70,4 +75,13 @@ export class RoleWatch {
       }
     }
   }
+}
+
+/** Whether a topic with one partition exists, and has ever had a record. */
+export async function hasRecords(admin: Admin, topic: string): Promise<boolean> {
+  const [described] = await admin.describeTopics([topic]);
+  if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return false;
+  const { error, offset } = (await admin.listOffsets([{ topic, partition: 0, spec: "latest" }]))[0]!;
+  if (error !== null) throw error;
+  return offset > 0;
 }

@@ -53,6 +53,8 @@ export interface Service<D extends ServiceDefinitions = ServiceDefinitions> {
   readonly groupId?: string;
   /** Whether the service stores state in its cluster. It then waits while the cluster is a standby. */
   readonly followsRole?: boolean;
+  /** For a service that serves the readers of a standby: the setting that names its topic. It waits only while that is empty. */
+  readonly copiedTopicSetting?: string;
   /** The media types of JSON responses, the default first. Default: application/json. */
   readonly mediaTypes?: MediaTypes;
   /** Returns the body of the response to a request that has failed. Default: `{"error_code": 404, "message": "…"}`. */

@@ -22,7 +22,7 @@ import { Logins } from "./login/logins.ts";
 import { Audit } from "./rights/audit.ts";
 import { Owners } from "./rights/owners.ts";
 import { Rights } from "./rights/rights.ts";
-import { RoleWatch } from "./role-watch.ts";
+import { hasRecords, RoleWatch } from "./role-watch.ts";
 import type { Service, ServiceContext, StartedService } from "./service.ts";
 import {
   auditFrom,
@@ -178,7 +178,9 @@ async function startInstance<D extends ServiceDefinitions>(
       change.role = role;
       if (!change.isStarting) onRoleChange(role);
     };
-    const roles = service.followsRole === true ? new RoleWatch({ ...ports, admin, onChange }) : null;
+    const copiedTopic = service.copiedTopicSetting && settings.formatValue(service.copiedTopicSetting);
+    const hasData = copiedTopic ? () => hasRecords(admin, copiedTopic) : undefined;
+    const roles = service.followsRole === true ? new RoleWatch({ ...ports, admin, hasData, onChange }) : null;
     closers.push(() => roles?.close());
     const certificates = new CertificateWatch(certificateUsersOf(listeners, cluster, ports), {
       ...ports,
@@ -283,7 +285,7 @@ async function startInstance<D extends ServiceDefinitions>(
       fail,
       end,
     };
-    isWaiting = (await roles?.roleAtStart(roleMsMax[beside === undefined ? "alone" : "beside"])) === "standby";
+    isWaiting = (await roles?.mustWait(roleMsMax[beside === undefined ? "alone" : "beside"])) === true;
     if (isWaiting) logger.warn({ urls }, `${service.title} ${waitingText}`);
     else {
       state.started = await service.start(context);

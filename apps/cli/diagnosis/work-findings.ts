@@ -24,6 +24,7 @@ import {
   servicesOf,
   survey,
 } from "../notices/notice-services.ts";
+import { rehearsalFinding, standbyFinding } from "./role-findings.ts";
 import { certificatesOf } from "./service-certificates.ts";
 import { absenceOf, silenceAtAll, silenceOf, uncalledServices } from "./service-findings.ts";
 
@@ -35,7 +36,9 @@ export interface WorkReport {
 const titleOf = ({ kind }: NoticeService): string => calledServices[serviceOfHolder[kind]].title;
 
 export async function checkWork(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<WorkReport> {
-  const findings: Finding[] = [];
+  const { role } = await admin.describeCluster();
+  if (role === "standby") return { findings: [await standbyFinding(admin)], outputs: [] };
+  const findings: Finding[] = role === "rehearsal" ? [rehearsalFinding] : [];
   const found = await servicesIn(admin).catch((error: Error) => {
     findings.push(
       warning("notices", `the services were not looked for: ${error.message}`, "name them with --worker and --ksql"),

@@ -1,4 +1,5 @@
 // `blum standby promote` and `blum standby drill`.
+import { groupsToStop, movesServices, promoteWithServices, resumeServices, roleOf } from "@blumfeld/standby/role";
 import { counted } from "@blumfeld/core/base";
 import {
   allTopics,
@@ -19,7 +20,6 @@ import {
   inspect,
   type Promoted,
   promoteForced,
-  promotePlanned,
   standbyTopics,
   withOpenTransactions,
 } from "@blumfeld/standby/standby";
@@ -118,10 +118,14 @@ export function runDrill(io: CliIo, flags: PromoteFlags): Promise<void> {
 
 export function runPromote(io: CliIo, flags: PromoteFlags): Promise<void> {
   return withState(io, flags, async (target, state) => {
+    if (isConfirmed(flags) && (await finishesPromotion(target, state)))
+      return report(io, flags, { executed: true, topics: [], problems: [], role: "primary" }, () => `${startingText}\n`);
     const promoted = await (flags.force === true
       ? forced(io, flags, target, state)
       : withParts(io, flags, target, state, (parts, copiesAcls) => planned(io, flags, parts, copiesAcls)));
     if (promoted === null) return;
+    const hasResumed = await resumeServices(target);
+    const role = await roleOf(target);
     const { groupCount, isSourceReadOnly, problems, topics } = promoted;
     const lines = [
       `${counted(topics.length, "topic is", "topics are")} writable at ${target.address}: ${someNames(topics)}.`,
@@ -130,17 +134,27 @@ export function runPromote(io: CliIo, flags: PromoteFlags): Promise<void> {
       isSourceReadOnly
         ? "The source's topics are read-only now."
         : "The source's topics are still writable. Make sure that no producer writes there again.",
+      hasResumed && startingText,
+      role === "standby" && "The services wait until their topics are promoted too.",
       `Start the clients with bootstrap.servers=${target.address}.`,
     ];
     report(
       io,
       flags,
-      { executed: true, ...promoted },
+      { executed: true, ...promoted, role },
       () => `${lines.filter(Boolean).join("\n")}\n${problems.map((one) => problemText(one)).join("")}`,
     );
     // The loss of a forced switch is what was asked for.
     if (flags.force !== true) exitIfProblems(problems.filter(({ kind }) => kind === "missing"));
   });
+}
+
+const startingText = "The cluster is the primary now, and its services start.";
+
+/** Takes the last step of a promotion that was interrupted after its topics had become writable. */
+async function finishesPromotion(target: Cluster, state: StateWriter): Promise<boolean> {
+  const isWritable = state.tables.promotion.size > 0 && (await standbyTopics(target, allTopics)).length === 0;
+  return isWritable && (await resumeServices(target));
 }
 
 const unconfirmed = "Nothing was changed. Add --yes to switch.\n";
@@ -153,20 +167,23 @@ async function planned(
   copiesAcls: boolean,
 ): Promise<Promoted | null> {
   const inspection = await inspect(parts);
-  const { activeGroups, cursors, follower, groups, obstacles } = inspection;
+  const { cursors, follower, groups, obstacles } = inspection;
   const behindCount = behindCountOf(cursors);
   if (isConfirmed(flags))
     return await withProgress(io, "copying the last records", (show) =>
-      promotePlanned(parts, inspection, {
+      promoteWithServices(parts, inspection, {
         copiesAcls,
         ignoresConsumers: flags.ignoreConsumers === true,
         onProgress: (leftCount) => show(Math.max(0, behindCount - leftCount), behindCount),
       }),
     );
   const topics = follower.comparison.pairs.map(({ source }) => source.name);
+  const activeGroups = await groupsToStop(parts, inspection);
+  const stopsServices = await movesServices(parts);
   const freezesSource = await canFreeze(parts.source, topics, parts.target.id);
   const lines = [
     `A planned switch of ${counted(topics.length, "topic")} (${someNames(topics)}) would`,
+    ...(stopsServices ? [`  stop the services at ${parts.source.address},`] : []),
     freezesSource
       ? `  make them read-only at ${parts.source.address},`
       : `  check that nobody writes to them at ${parts.source.address}, which cannot be made read-only,`,
@@ -179,6 +196,7 @@ async function planned(
     topics,
     lagRecords: behindCount,
     freezesSource,
+    stopsServices,
     activeGroups,
     problems: obstacles,
   };

@@ -1,4 +1,5 @@
 // `blum standby reverse`: shows and saves what only the old cluster has, and lets it follow the promoted one.
+import { isServiceTopic, stopOldServices } from "@blumfeld/standby/role";
 import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
@@ -42,11 +43,7 @@ export function runReverse(io: CliIo, flags: ReverseFlags): Promise<void> {
           "name the old cluster with --bootstrap and the promoted one with --from; if the old one has no such topics, `blum standby start` suffices",
         );
       const executed = isConfirmed(flags);
-      const kept: KeptFile[] = [];
-      const keep = async (topic: ReversedTopic): Promise<void> => {
-        if (topic.ranges.length > 0) kept.push(await keepRecords(parts, topic, resolve(flags.keep)));
-      };
-      const topics = executed ? await reverse(parts, planned, keep) : planned;
+      const { kept, topics } = executed ? await reverseKeeping(parts, planned, flags.keep) : { kept: [], topics: planned };
       const onlyOld = [...target.topics.keys()].filter(
         (name) => isSelected(parts.selection, name) && !source.topics.has(name),
       );
@@ -62,6 +59,26 @@ export function runReverse(io: CliIo, flags: ReverseFlags): Promise<void> {
       await source.close();
     }
   });
+}
+
+/** Carries out a reversal, and saves the records that only the old cluster has in `folder`. */
+export async function reverseKeeping(parts: FollowerParts, planned: readonly ReversedTopic[], folder: string) {
+  const kept: KeptFile[] = [];
+  await stopOldServices(parts, planned.map(({ name }) => name));
+  const topics = await reverse(parts, planned, async (topic) => {
+    if (topic.ranges.length > 0) kept.push(await keepRecords(parts, topic, resolve(folder)));
+  });
+  return { kept, topics };
+}
+
+/** What services have written for themselves must not be sent again, so their files get no such command. */
+export function keptText(kept: readonly KeptFile[], primary: Cluster): string {
+  const lines = kept.map(({ path, recordCount, topic }) =>
+    isServiceTopic(topic) && topic !== "mqtt-messages"
+      ? `Saved ${counted(recordCount, "record")} of a service in ${path}\n`
+      : `Saved ${counted(recordCount, "record")}. To send them again: blum produce ${topic} --input json -b ${primary.address} < ${path}\n`,
+  );
+  return lines.join("");
 }
 
 /** Writes the committed records in the form of `blum consume --json`, into a new file. */
@@ -84,7 +101,7 @@ async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic
   return { topic: name, path, recordCount };
 }
 
-function rangesText(topics: readonly ReversedTopic[], onlyOld: readonly string[]): string {
+export function rangesText(topics: readonly ReversedTopic[], onlyOld: readonly string[]): string {
   const ranges = topics.flatMap((topic) => topic.ranges);
   const ofTopics =
     onlyOld.length === 0
@@ -127,12 +144,8 @@ function doneText(
   target: Cluster,
 ): string {
   const lines = [
-    ...kept.map(
-      ({ path, recordCount, topic }) =>
-        `Saved ${counted(recordCount, "record")}. To send them again: blum produce ${topic} --input json -b ${source.address} < ${path}`,
-    ),
     `${counted(topics.length, "topic")} of ${target.address} can now follow ${source.address}. Start the copy:`,
     `  blum standby start --from ${source.address} -b ${target.address}`,
   ];
-  return `${lines.join("\n")}\n`;
+  return `${keptText(kept, source)}${lines.join("\n")}\n`;
 }

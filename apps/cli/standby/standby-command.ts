@@ -1,12 +1,17 @@
 // `blum standby`: follows another cluster at the same offsets, and switches to this one. In every subcommand, --bootstrap
 // names the cluster that is or becomes the standby, and --from the other one.
+import { type ClusterRole, clusterRoles } from "@blumfeld/core/model";
+import { Cluster } from "@blumfeld/standby/base";
+import { prepareStandby } from "@blumfeld/standby/role";
+import { type RoleFlags, runRole } from "./run-role.ts";
+import { runSwitch, type SwitchFlags } from "./run-switch.ts";
 import { counted, version } from "@blumfeld/core/base";
 import { limitHeapGrowth } from "@blumfeld/host/process";
 import { Standby } from "@blumfeld/standby/standby";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { withYes } from "@blumfeld/terminal/connection/flags";
 import type { CliIo } from "@blumfeld/terminal/io";
-import { Command } from "commander";
+import { Argument, Command } from "commander";
 import { runUntilStopped } from "../services/run-until-stopped.ts";
 import {
   type SelectionFlags,
@@ -30,6 +35,7 @@ Examples:
   blum standby promote -b new1:9092 --yes               switches without loss
   blum standby promote -b new1:9092 --force --yes       switches although the source is gone
   blum standby reverse --from new1:9092 -b old1:9092    old1 becomes the standby of new1
+  blum standby switch --from new1:9092 -b old1:9092     old1 catches up, and becomes the primary again
 
 --bootstrap always names the cluster that is or becomes the standby. Status and drill have the exit code 1 at a problem.`;
 
@@ -66,6 +72,13 @@ export function createStandbyCommand(io: CliIo): Command {
   withYes(withSelection(add("reverse", "let the old cluster follow the one that was promoted", "the promoted cluster")))
     .option("--keep <folder>", "where to save the records that only the old cluster has", "only-in-old-cluster")
     .action((flags: ReverseFlags) => runReverse(io, flags));
+  withYes(withSelection(add("switch", "copy what is missing, and make this cluster the primary; also the way back", "the present primary"), "the standby's"))
+    .option("--ignore-consumers", "switch although groups have members in the source; they read some records twice")
+    .option("--keep <folder>", "where to save the records that only this cluster has", "only-in-old-cluster")
+    .action((flags: SwitchFlags) => runSwitch(io, flags));
+  withYes(withConnection(standby.command("role").description("show or change whether the cluster's services may act")))
+    .addArgument(new Argument("[role]", "the new role").choices(clusterRoles))
+    .action((role: ClusterRole | undefined, flags: RoleFlags) => runRole(io, role, flags));
   addStateCommands(standby, io, "standby");
   return standby;
 }
@@ -84,6 +97,9 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
   try {
     await runUntilStopped(io, {
       async start(fail) {
+        const source = new Cluster(options.source);
+        const target = new Cluster(options.target);
+        await prepareStandby({ ...options, source, target }).finally(() => Promise.all([source.close(), target.close()]));
         const standby = await Standby.start(options);
         standby.ended.catch(fail);
         page?.show("standby", standby);

@@ -38,6 +38,7 @@ export const registryService = defineService({
   groupSetting: "schema.registry.group.id",
   environmentPrefix: "SCHEMA_REGISTRY_",
   followsRole: true,
+  copiedTopicSetting: "kafkastore.topic",
   mediaTypes: [registryMediaType, "application/vnd.schemaregistry+json", "application/json"],
   start,
 });

@@ -1,0 +1,73 @@
+// Finds out whether the cluster from which a backup was taken still runs. No login is sent to its addresses, because
+// they may belong to somebody else by now.
+import { sleep } from "@blumfeld/core/base";
+import { formatHostAndPort } from "@blumfeld/core/model/settings";
+import { newestHeader, requireGenerations } from "../backup/index.ts";
+import { asKafkaError, Cluster } from "../base/index.ts";
+import type { RestorePlan } from "../restore/index.ts";
+import type { BackupStore } from "../stores/index.ts";
+
+/**
+ * Connects to `host:port`. Returns the IP address and port of the server, or null if none keeps the connection open.
+ * All addresses of this machine count as one.
+ */
+export type FindServer = (address: string) => Promise<string | null>;
+
+const responseMsMax = 3_000;
+const checkpointMsMax = 12_000;
+const pauseMs = 500;
+
+/** Says why the original seems to run, by its addresses. Null if nothing but other clusters responds there. */
+export async function signAtAddresses(
+  { clusterId, sourceAddresses }: Pick<RestorePlan, "clusterId" | "sourceAddresses">,
+  target: Cluster,
+  findServer: FindServer,
+): Promise<string | null> {
+  const { nodes } = await target.admin.describeCluster();
+  const ownAddresses = [...target.address.split(","), ...nodes.map(({ host, port }) => formatHostAndPort(host, port))];
+  const ownServers = Promise.all(ownAddresses.map(findServer));
+  const asking = sourceAddresses.map(async (address) => {
+    const server = await findServer(address);
+    if (server === null || (await ownServers).includes(server)) return null;
+    const id = await clusterIdAt(address, target);
+    if (id === null) return `a server that may be its original listens at ${address}`;
+    return id === clusterId ? `its original still runs at ${address}` : null;
+  });
+  return (await Promise.all(asking)).find((sign) => sign !== null) ?? null;
+}
+
+/** Null if the server needs TLS or a login, or hangs. */
+async function clusterIdAt(address: string, { options: { ports } }: Cluster): Promise<string | null> {
+  const cluster = new Cluster({ bootstrapServers: address, ...(ports && { ports }) });
+  try {
+    await cluster.refresh(responseMsMax);
+    return cluster.id;
+  } catch (error) {
+    asKafkaError(error);
+    return null;
+  } finally {
+    await cluster.close();
+  }
+}
+
+/**
+ * Says why the original seems to run, by its backup, and waits for a checkpoint that is about to be due. This finds an
+ * original that cannot be reached from here.
+ */
+export async function signInBackup(
+  { clusterId, intervalMs, newestMs }: Pick<RestorePlan, "clusterId" | "intervalMs" | "newestMs">,
+  store: BackupStore,
+  { clock, timers }: Pick<Cluster, "clock" | "timers">,
+): Promise<string | null> {
+  const dueMs = intervalMs === null ? 0 : newestMs + 2 * intervalMs + pauseMs;
+  const untilMs = clock.monotonicMs() + Math.min(checkpointMsMax, dueMs - clock.wallMs());
+  for (;;) {
+    const generations = await requireGenerations(store);
+    const headers = await Promise.all(generations.slice(-2).map((generation) => newestHeader(store, generation)));
+    // A backup's process can outlive its source, but then gets no further than it was.
+    if (headers.some((header) => header?.clusterId === clusterId && (header.completeMs ?? 0) > newestMs))
+      return "its original is still being backed up";
+    if (clock.monotonicMs() >= untilMs) return null;
+    await sleep(timers, pauseMs);
+  }
+}

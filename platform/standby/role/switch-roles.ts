@@ -1,0 +1,101 @@
+// Moves the services along with the topics: they wait on a standby, and stop on a source before it is replaced.
+import { errorMessage } from "@blumfeld/core/base";
+import { takeOverCommand } from "@blumfeld/core/model";
+import { type Cluster, CopyFailure, type DescribedTopic, describeSettings, isSelected, type Selection } from "../base/index.ts";
+import {
+  canFreeze,
+  type FollowerParts,
+  type Inspection,
+  inspect,
+  type PlannedOptions,
+  type Promoted,
+  promotePlanned,
+} from "../standby/index.ts";
+import { canSetRole, makeRoomForCopies, roleOf, setRole, stopServices } from "./cluster-role.ts";
+import { activeServiceGroups, isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
+
+type Pair = Pick<FollowerParts, "selection" | "source" | "target">;
+
+/** Whether all that the cluster's services store is copied. A copy of some topics changes no role. */
+function carriesServices(selection: Selection, { topics }: Cluster): boolean {
+  const names = [...topics.keys()].filter(isServiceTopic);
+  const isMeant = selection.topics.length === 0 || names.some(isWorkTopic);
+  return isMeant && names.every((name) => isSelected(selection, name));
+}
+
+const hasServices = ({ topics }: Cluster): boolean => [...topics.keys()].some(isServiceTopic);
+
+/**
+ * Makes the target a standby if it is to get the source's services. A cluster whose own services are in use stays as it
+ * is, and so does one that has been promoted.
+ */
+export async function prepareStandby({ selection, source, target }: Pair): Promise<void> {
+  await Promise.all([source.refresh(), target.refresh()]);
+  if (source.id === target.id || !carriesServices(selection, source) || !(await canSetRole(target))) return;
+  const { unused, used } = await serviceTopicsOf(target);
+  const isCopied = (name: string): boolean => isSelected(selection, name);
+  if ((await roleOf(target)) === "standby") {
+    if (unused.some(isCopied)) await makeRoomForCopies(target, isCopied);
+    return;
+  }
+  const isPromoted = await hasTopic(target, (topic) => topic.isPromoted && topic.follows === "");
+  // The user may have confused the two clusters.
+  const isFollowed = await hasTopic(source, ({ follows }) => follows.includes(target.id));
+  if (used.length > 0 || isPromoted || isFollowed) return;
+  await ([source, target].some(hasServices) ? makeRoomForCopies(target, isCopied) : setRole(target, "standby"));
+}
+
+async function hasTopic(cluster: Cluster, isWanted: (topic: DescribedTopic) => boolean): Promise<boolean> {
+  const described = await describeSettings(cluster, [...cluster.topics.keys()]);
+  return [...described.values()].some((topic) => "follows" in topic && isWanted(topic));
+}
+
+/** Lets the services of a standby start, unless their topics are still read-only. Returns whether it has done so. */
+export async function resumeServices(cluster: Cluster): Promise<boolean> {
+  if ((await roleOf(cluster)) !== "standby") return false;
+  if ((await serviceTopicsOf(cluster)).readOnly.some(isWorkTopic)) return false;
+  await setRole(cluster, "primary");
+  return true;
+}
+
+/** Whether a planned switch stops the source's services. */
+export async function movesServices({ selection, source, target }: Pair): Promise<boolean> {
+  if (!hasServices(source) || !carriesServices(selection, source) || (await roleOf(source)) === "rehearsal") return false;
+  const names = [...source.topics.keys()].filter((name) => isSelected(selection, name));
+  return (await canFreeze(source, names, target.id)) && (await canSetRole(source));
+}
+
+/** The active groups that a person has to stop before a planned switch. */
+export async function groupsToStop(pair: Pair, { activeGroups }: Pick<Inspection, "activeGroups">): Promise<string[]> {
+  const stopped = (await movesServices(pair)) ? await activeServiceGroups(pair.source) : [];
+  return activeGroups.filter((id) => !stopped.includes(id));
+}
+
+/** A planned promotion, before which the source's services stop. They start there again if it is undone. */
+export async function promoteWithServices(parts: FollowerParts, inspection: Inspection, options: PlannedOptions): Promise<Promoted> {
+  const activeGroups = await groupsToStop(parts, inspection);
+  const isRefused = inspection.obstacles.length > 0 || (activeGroups.length > 0 && !options.ignoresConsumers);
+  // A switch that is going to be refused must not interrupt production.
+  if (isRefused || !(await movesServices(parts))) return await promotePlanned(parts, { ...inspection, activeGroups }, options);
+  try {
+    await stopServices(parts.source);
+    return await promotePlanned(parts, await inspect(parts), options);
+  } catch (error) {
+    await resumeServices(parts.source).catch(() => {
+      throw new CopyFailure(
+        `the switch has failed, and the services at ${parts.source.address} still wait: ${errorMessage(error)}`,
+        `run the command again, or give up the switch with \`${takeOverCommand} -b ${parts.source.address}\``,
+        { cause: error },
+      );
+    });
+    throw error;
+  }
+}
+
+/** Before a reversal: stops the services of the old cluster, which after a forced switch still believe that it is the primary. */
+export async function stopOldServices({ selection, target }: Pair, reversed: readonly string[]): Promise<void> {
+  const hasMoved = selection.topics.length === 0 ? reversed.some(isServiceTopic) : reversed.some(isWorkTopic);
+  const staying = [...target.topics.keys()].filter((name) => isWorkTopic(name) && !reversed.includes(name));
+  const keepsWork = staying.length > 0 && !reversed.some(isWorkTopic);
+  if (hasMoved && !keepsWork && (await canSetRole(target))) await stopServices(target);
+}
