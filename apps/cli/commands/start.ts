@@ -1,4 +1,5 @@
 // `blum start`: runs one node in this process until a signal stops it. With --brokers or --cores it runs several nodes, each in a process of its own.
+
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { collect, parsePairs } from "@blumfeld/terminal/connection/flags";
@@ -19,6 +20,8 @@ import type { SecureFolder } from "../secure/secure-folder.ts";
 import type { ServiceProcesses } from "../services/service-processes.ts";
 import { type ServiceRow, serviceTable } from "../services/service-table.ts";
 import { isLoopback, type Surroundings } from "../services/surroundings.ts";
+import { withRestore } from "../standby/restore-options.ts";
+import type { StartRestore } from "../standby/start-restore.ts";
 
 interface StartFlags {
   readonly config?: string;
@@ -34,6 +37,7 @@ interface StartFlags {
   readonly cores?: string;
   readonly with?: string;
   readonly demo?: boolean;
+  readonly restore?: string;
   readonly servicesHost?: string;
   readonly console?: boolean;
   /** The settings from `--set` that are for the web console, which starts later than the broker. */
@@ -52,6 +56,7 @@ Examples:
   blum start --brokers 3                       three brokers, each a process: ports 9092, 9093, 9094
   blum start -c server.properties --cores all  a broker for each core of this machine
   blum start --with all                        with every service but the balancer
+  blum start --with all --restore /mnt/backup  everything from a backup, on an empty machine
   blum start --demo                            a shop's events flow through a schema, connectors, SQL and Streams
   blum start --set log.retention.hours=24 --metrics :9400
 
@@ -68,7 +73,7 @@ const consolePrefix = "console.";
 const startMsLeftMax = 3_000;
 
 export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = serviceTable): Command {
-  return new Command("start")
+  const command = new Command("start")
     .description("Start a broker on this machine: a single node, or the node that --config describes.")
     .option("-c, --config <file>", "a server.properties file, as for Apache Kafka")
     .option(
@@ -97,6 +102,10 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
     .option("--no-console", "no address for the web console, which starts when a browser first asks for it")
     .option("--log-level <level>", "debug, info, warn, error or silent", "warn")
     .option("--json", "print the ready line as JSON")
+    .addOption(
+      new Option("--restore <place>", "first restore this backup: a folder, or s3://BUCKET/PREFIX").conflicts("demo"),
+    );
+  return withRestore(command)
     .addHelpText("after", examples)
     .action(async (typed: StartFlags) => {
       const flags = typed.demo === true ? (await import("../demo/shop/demo-flags.ts")).withDemo(typed) : typed;
@@ -114,8 +123,18 @@ export function createStartCommand(io: CliIo, services: readonly ServiceRow[] = 
       const given = { ...flags, set: flags.set.filter((text) => !forConsole.includes(text)), forConsole };
       const beside = await servicesOf(io, given, services);
       const own = beside === null ? given : { ...given, set: beside.brokerSettings };
-      await ((flags.brokers ?? flags.cores) === undefined ? start(io, own, beside) : startNodes(io, own, beside));
+      const restore = await restoreOf(io, flags);
+      await ((flags.brokers ?? flags.cores) === undefined ? start : startNodes)(io, own, beside, restore);
     });
+}
+
+/** Reads the backup that --restore names. Without this option, returns null and loads no code for backups. */
+async function restoreOf(io: CliIo, flags: StartFlags): Promise<StartRestore | null> {
+  if (flags.restore !== undefined)
+    return (await import("../standby/start-restore.ts")).StartRestore.open(io, flags.restore, flags);
+  const idle = withRestore(new Command()).options.find((option) => option.attributeName() in flags);
+  if (idle === undefined) return null;
+  throw new CliFailure(`${idle.long} has no effect without --restore`, "add --restore PLACE", exitCode.usage);
 }
 
 /** Returns the services that --with names. Without this option, returns null and loads no code for services. */
@@ -168,11 +187,17 @@ async function machine(flags: StartFlags, supervision: SupervisorOptions): Promi
 }
 
 /** Runs a process for each broker, until a signal arrives. */
-async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcesses | null): Promise<void> {
+async function startNodes(
+  io: CliIo,
+  flags: StartFlags,
+  services: ServiceProcesses | null,
+  restore: StartRestore | null,
+): Promise<void> {
   const supervision = { io, logLevel: flags.logLevel, registryUrl: services?.addressOf("registry") };
   const nodes = await (flags.cores === undefined ? localCluster : machine)(flags, supervision);
   let door: ConsoleDoor | null = null;
   const stop = async (): Promise<void> => {
+    restore?.stop();
     await Promise.all([services?.stop(), door?.stop()]);
     await nodes.stop();
   };
@@ -190,11 +215,13 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   try {
     const started = await nodes.start();
     if (started === null) return await stopped;
+    await restore?.into(started);
     door = await consoleBeside(io, flags, started, services);
     announce(io, flags, { ...started, brokers: nodes.processes.length }, null, door);
     await services?.start(started, () => {
       for (const one of nodes.processes) one.tellRegistry();
     });
+    await restore?.showWork(started, services);
   } catch (error) {
     await stop();
     throw error;
@@ -202,15 +229,44 @@ async function startNodes(io: CliIo, flags: StartFlags, services: ServiceProcess
   await stopped;
 }
 
-async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | null): Promise<void> {
+/** The options of a single node, with what --secure creates for it. */
+async function nodeOf(io: CliIo, flags: StartFlags, server: Server, restore: StartRestore | null) {
+  const plain = withAdvertised(flags, await withVariables(io, flags, optionsOf(flags, server)));
+  if (flags.secure !== true) return { node: plain, secure: null };
+  const place = securePlaceOf(flags, server);
+  const secure = await secureFolderOf(flags, plain, place, server, restore);
+  return { node: securedBy(secure, { ...plain, dataDirectory: place.data }), secure };
+}
+
+/**
+ * Restores through a port that nobody knows. At the real address, the lost machine's clients would create topics and
+ * join groups before the restore does. Returns false for a node that cannot be started like that.
+ */
+async function restoreAside(io: CliIo, flags: StartFlags, server: Server, restore: StartRestore): Promise<boolean> {
+  const hasOwnListeners =
+    flags.config !== undefined || flags.env === true || flags.set.some((text) => text.startsWith("listeners="));
+  if (hasOwnListeners || flags.memory === true) return false;
+  const set = flags.set.filter((text) => !text.startsWith("advertised.listeners="));
+  const { node, secure } = await nodeOf(io, { ...flags, set, listen: "127.0.0.1:0" }, server, restore);
+  const logger = server.createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
+  const broker = await server.startBroker({ ...node, logger, metrics: null });
+  await restore.into(surroundingsOf(broker, node, secure)).finally(() => broker.close());
+  return true;
+}
+
+async function start(
+  io: CliIo,
+  flags: StartFlags,
+  services: ServiceProcesses | null,
+  restore: StartRestore | null,
+): Promise<void> {
   const server = await loadServer();
   const { createProcessLogger, startBroker } = server;
   const logger = createProcessLogger({ level: flags.logLevel, isTerminal: io.isTerminal });
-  const plain = withAdvertised(flags, await withVariables(io, flags, optionsOf(flags, server)));
-  const place = flags.secure === true ? securePlaceOf(flags, server) : null;
-  const secure = place === null ? null : await secureFolderOf(flags, plain, place, server);
+  const isRestoredAside = restore !== null && (await restoreAside(io, flags, server, restore));
+  const { node, secure } = await nodeOf(io, flags, server, restore);
   const options: StartOptions = {
-    ...(secure === null || place === null ? plain : securedBy(secure, { ...plain, dataDirectory: place.data })),
+    ...node,
     logger,
     loggers: logger.loggers,
     schemaRegistryUrl: services?.addressOf("registry") ?? registryOfSupervisor(io),
@@ -229,6 +285,7 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
       io.exit(exitCode.ok);
     };
     const close = async (): Promise<void> => {
+      restore?.stop();
       await Promise.all([services?.stop(), door?.stop()]);
       await broker?.close();
     };
@@ -267,10 +324,12 @@ async function start(io: CliIo, flags: StartFlags, services: ServiceProcesses | 
         if (flags.memory !== true && io.environment[supervisedVariable] !== "1") refuseFewerCores(started.settings, 1);
         secure?.nameBootstrap(started.bootstrap);
         const surroundings = surroundingsOf(started, options, secure);
+        if (!isRestoredAside) await restore?.into(surroundings);
         door = await consoleBeside(io, flags, surroundings, services);
         announce(io, flags, started, secure, door);
         if (isStopWanted) return stop();
-        services?.start(surroundings).catch(onFailure);
+        await services?.start(surroundings);
+        await restore?.showWork(surroundings, services);
       }, reject)
       .catch(onFailure);
   });
@@ -330,6 +389,7 @@ async function secureFolderOf(
   { host, port }: StartOptions,
   { data, folder }: SecurePlace,
   { defaultHost, defaultPort }: Server,
+  restore: StartRestore | null,
 ): Promise<SecureFolder> {
   if (flags.config !== undefined)
     throw new CliFailure(
@@ -341,7 +401,13 @@ async function secureFolderOf(
   const hasData = flags.memory !== true && existsSync(join(data, "meta.properties"));
   return openSecureFolder(
     folder,
-    { host: host ?? defaultHost, port: port ?? defaultPort, hasData, servicesHost: flags.servicesHost },
+    {
+      host: host ?? defaultHost,
+      port: port ?? defaultPort,
+      hasData,
+      servicesHost: flags.servicesHost,
+      restored: restore?.plan.state,
+    },
     Date.now(),
   );
 }

@@ -1,7 +1,9 @@
 // `blum restore`: brings back a cluster or some topics from a backup. Without --yes it only shows what it would do.
+
 import { counted } from "@blumfeld/core/base";
+import { findServer } from "@blumfeld/host/transport";
 import { durationText } from "@blumfeld/operations/base/duration-text";
-import { Cluster, matchesAny, type Selection, timeText } from "@blumfeld/standby/base";
+import { Cluster, matchesAny, type Problem, type Selection, someNames, timeText } from "@blumfeld/standby/base";
 import {
   type InterruptedRestore,
   interruptedRestores,
@@ -11,6 +13,7 @@ import {
   restore,
   restoreTargets,
 } from "@blumfeld/standby/restore";
+import { planRole, type RoleRequest, restoreInRole } from "@blumfeld/standby/role";
 import type { BackupStore } from "@blumfeld/standby/stores";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
@@ -22,7 +25,9 @@ import { plainText } from "@blumfeld/terminal/plain-text";
 import { textTable } from "@blumfeld/terminal/text-table";
 import { Command } from "commander";
 import { withProgress } from "../base/progress-bar.ts";
-import { type SelectionFlags, type StoreFlags, selectionOf, withSelection, withStore, withStoreAt } from "./flags.ts";
+import { type SelectionFlags, type StoreFlags, selectionOf, withSelection, withStoreAt } from "./flags.ts";
+import { withRestore } from "./restore-options.ts";
+import { roleText } from "./run-role.ts";
 import { exitIfProblems, problemText } from "./stored-status.ts";
 
 const examples = `
@@ -33,33 +38,44 @@ Examples:
 
 A restore never overwrites a topic. If it is interrupted, the same command continues it.`;
 
-interface RestoreFlags extends ConnectionFlags, SelectionFlags, StoreFlags, PlanFlags {
+export interface RestoreFlags extends ConnectionFlags, SelectionFlags, StoreFlags, PlanFlags {
   readonly at?: string;
   readonly as?: string;
   readonly acceptLoss?: boolean;
+  readonly verify?: boolean;
+  readonly secretsKeyFile?: string;
+  readonly rehearsal?: boolean;
+  readonly takeOver?: boolean;
 }
 
 export function createRestoreCommand(io: CliIo): Command {
   const command = new Command("restore")
     .description("Bring back a cluster or topics from a backup, with their offsets and those of their groups.")
     .argument("<place>", "the backup's folder, or s3://BUCKET/PREFIX");
-  return withYes(withStore(withSelection(withConnection(command), "all, with the ACLs")))
-    .option(
-      "--at <time>",
-      "the moment to restore, such as 2026-03-01T09:30:00Z (default: the last at which the topics existed)",
-    )
+  return withYes(withRestore(withSelection(withConnection(command), "all, with the ACLs")))
     .option("--as <name>", "another name for the one topic that --topics names")
-    .option("--accept-loss", "restore what is left of a damaged or unfinished backup")
     .addHelpText("after", examples)
     .action((place: string, flags: RestoreFlags) =>
       withStoreAt(io, place, flags, async (store) => {
         const target = new Cluster(await clientOptionsOf(io, flags));
-        await run(io, store, target, flags).finally(() => target.close());
+        const problems = await runRestore(io, store, target, flags).finally(() => target.close());
+        exitIfProblems(flags.acceptLoss === true ? [] : problems);
       }),
     );
 }
 
-async function run(io: CliIo, store: BackupStore, target: Cluster, flags: RestoreFlags): Promise<void> {
+export async function runRestore(
+  io: CliIo,
+  store: BackupStore,
+  target: Cluster,
+  flags: RestoreFlags,
+): Promise<readonly Problem[]> {
+  const { askedMs, selection } = choiceOf(flags);
+  const begun = await begunRestore(target, selection, flags, askedMs);
+  return await carryOut(io, store, target, flags, await planFor(io, store, flags, begun));
+}
+
+function choiceOf(flags: RestoreFlags): { readonly askedMs: number | null; readonly selection: Selection } {
   const selection = selectionOf(flags);
   const askedMs = flags.at === undefined ? null : timeOption("--at", flags.at);
   if (askedMs !== null && askedMs > Date.now())
@@ -70,23 +86,62 @@ async function run(io: CliIo, store: BackupStore, target: Cluster, flags: Restor
     );
   if (flags.as !== undefined && (selection.topics.length !== 1 || selection.topics[0]?.includes("*")))
     throw new CliFailure("--as needs exactly one topic", "add --topics NAME", exitCode.usage);
-  const acceptsLoss = flags.acceptLoss === true;
-  const begun = await begunRestore(target, selection, flags, askedMs);
-  const request = { ...selection, acceptsLoss, atMs: begun?.atMs ?? askedMs, within: begun?.within };
-  const plan = await withProgress(io, "reading the backup", (onProgress) =>
-    planRestore(store, { ...request, onProgress }),
-  );
-  const targets = await restoreTargets(target, plan, (name) => flags.as ?? name);
+  return { askedMs, selection };
+}
+
+export function planFor(
+  io: CliIo,
+  store: BackupStore,
+  flags: RestoreFlags,
+  begun?: InterruptedRestore,
+): Promise<RestorePlan> {
+  const { askedMs, selection } = choiceOf(flags);
+  const request = {
+    ...selection,
+    acceptsLoss: flags.acceptLoss === true,
+    checksAll: flags.verify === true,
+    atMs: begun?.atMs ?? askedMs,
+    within: begun?.within,
+  };
+  return withProgress(io, "reading the backup", (onProgress) => planRestore(store, { ...request, onProgress }));
+}
+
+export const roleRequestOf = (flags: RestoreFlags, { topics }: RestorePlan): RoleRequest => ({
+  names: topics.map(({ name }) => flags.as ?? name),
+  isWhole: flags.topics === undefined,
+  wanted: flags.rehearsal === true ? "rehearsal" : flags.takeOver === true ? "primary" : null,
+  findServer,
+});
+
+/** Restores by the plan, or without --yes shows it. Returns what the restored data lacks or may lack. */
+export async function carryOut(
+  io: CliIo,
+  store: BackupStore,
+  target: Cluster,
+  flags: RestoreFlags,
+  plan: RestorePlan,
+): Promise<readonly Problem[]> {
+  const nameOf = (name: string): string => flags.as ?? name;
+  const role = await planRole(target, plan, store, roleRequestOf(flags, plan));
+  const targets = await restoreTargets(target, plan, nameOf, role.replaced);
+  const options = { acceptsLoss: flags.acceptLoss === true, secretsKeyFile: flags.secretsKeyFile };
+  const write = async () => {
+    // This refuses a service's topic that somebody has used since the plan was made.
+    const free = await restoreTargets(target, plan, nameOf);
+    return await withProgress(io, "restoring", (onProgress) =>
+      restore(store, target, plan, free, { ...options, onProgress }),
+    );
+  };
   const executed = isConfirmed(flags);
-  const problems = executed
-    ? await withProgress(io, "restoring", (onProgress) =>
-        restore(store, target, plan, targets, { acceptsLoss, onProgress }),
-      )
-    : plan.problems;
+  const problems = executed ? await restoreInRole(target, role, write) : plan.problems;
   const remarks = [
     ...plan.remarks,
     ...retentionRemarks(targets),
-    ...(begun ? ["This continues a restore that was interrupted."] : []),
+    ...(role.replaced.length > 0
+      ? [`The backup replaces ${someNames(role.replaced)}, which nobody has used here.`]
+      : []),
+    ...(role.role === "rehearsal" ? [roleText(role.role, executed ? "is" : "would be", role.reason)] : []),
+    ...(targets.some(({ state }) => state === "begun") ? ["This continues a restore that was interrupted."] : []),
   ];
   const topics = targets.map(({ name, retentionMs, topic }) => ({
     name,
@@ -105,6 +160,7 @@ async function run(io: CliIo, store: BackupStore, target: Cluster, flags: Restor
     topics,
     groups,
     aclCount: plan.acls.length,
+    role: role.role,
     remarks,
     notices: problems,
   };
@@ -116,7 +172,7 @@ async function run(io: CliIo, store: BackupStore, target: Cluster, flags: Restor
       outcomeText(plan, executed),
     ].join(""),
   );
-  exitIfProblems(acceptsLoss ? [] : problems);
+  return problems;
 }
 
 /** The interrupted restore of these topics. A command whose --at names another moment does not continue it. */
