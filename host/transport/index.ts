@@ -1,6 +1,6 @@
 export { AddressRanges, addressesOf, isAddress } from "./addresses.ts";
 export * from "./byte-stream.ts";
+export { findServer } from "./find-server.ts";
 export * from "./tcp-limits.ts";
 export * from "./tcp-network.ts";
 export { dialOptions } from "./tls-context.ts";
-export { findServer } from "./find-server.ts";

@@ -17,7 +17,13 @@ function watched(role: ClusterRole | "away") {
     return { clusterId: "c", controllerId: 1, nodes: [], authorizedOperations: null, ...own };
   };
   const timers = { ...systemTimers, after: (_: number, callback: () => void) => systemTimers.after(1, callback) };
-  const watch = new RoleWatch({ admin: { describeCluster }, hasData: async () => cluster.hasData, timers, logger: silentLogger, onChange });
+  const watch = new RoleWatch({
+    admin: { describeCluster },
+    hasData: async () => cluster.hasData,
+    timers,
+    logger: silentLogger,
+    onChange,
+  });
   onTestFinished(() => watch.close());
   return { cluster, onChange, watch };
 }

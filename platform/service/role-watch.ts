@@ -6,7 +6,6 @@ import {
   type Logger,
   sleep,
   type Timers,
- 
   unlessAborted,
   within,
 } from "@blumfeld/core/base";

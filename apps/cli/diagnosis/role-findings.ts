@@ -16,6 +16,7 @@ export async function standbyFinding(admin: Admin): Promise<Finding> {
   const text = "the cluster is a standby, so its services wait";
   const topics = await admin.describeTopics((await admin.listTopics()).map(({ name }) => name));
   if (topics.some(({ ancestors }) => ancestors?.[0]?.ends === null)) return ok(check, text);
-  const nextStep = "run an interrupted switch or restore again, or let it follow the primary with `blum standby reverse`";
+  const nextStep =
+    "run an interrupted switch or restore again, or let it follow the primary with `blum standby reverse`";
   return warning(check, `${text}, but it follows no other cluster`, nextStep);
 }

@@ -1,5 +1,5 @@
 // `blum standby promote` and `blum standby drill`.
-import { groupsToStop, movesServices, promoteWithServices, resumeServices, roleOf } from "@blumfeld/standby/role";
+
 import { counted } from "@blumfeld/core/base";
 import {
   allTopics,
@@ -12,6 +12,7 @@ import {
   unmatched,
 } from "@blumfeld/standby/base";
 import { appendsOf, behindCountOf } from "@blumfeld/standby/copy";
+import { groupsToStop, movesServices, promoteWithServices, resumeServices, roleOf } from "@blumfeld/standby/role";
 import {
   activeGroupsText,
   canFreeze,
@@ -119,7 +120,12 @@ export function runDrill(io: CliIo, flags: PromoteFlags): Promise<void> {
 export function runPromote(io: CliIo, flags: PromoteFlags): Promise<void> {
   return withState(io, flags, async (target, state) => {
     if (isConfirmed(flags) && (await finishesPromotion(target, state)))
-      return report(io, flags, { executed: true, topics: [], problems: [], role: "primary" }, () => `${startingText}\n`);
+      return report(
+        io,
+        flags,
+        { executed: true, topics: [], problems: [], role: "primary" },
+        () => `${startingText}\n`,
+      );
     const promoted = await (flags.force === true
       ? forced(io, flags, target, state)
       : withParts(io, flags, target, state, (parts, copiesAcls) => planned(io, flags, parts, copiesAcls)));

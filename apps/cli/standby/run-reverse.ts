@@ -1,10 +1,11 @@
 // `blum standby reverse`: shows and saves what only the old cluster has, and lets it follow the promoted one.
-import { isServiceTopic, stopOldServices } from "@blumfeld/standby/role";
+
 import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
 import { syncDirectoryAsync } from "@blumfeld/host/disk";
 import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
+import { isServiceTopic, stopOldServices } from "@blumfeld/standby/role";
 import {
   type FollowerParts,
   type OldRange,
@@ -43,7 +44,9 @@ export function runReverse(io: CliIo, flags: ReverseFlags): Promise<void> {
           "name the old cluster with --bootstrap and the promoted one with --from; if the old one has no such topics, `blum standby start` suffices",
         );
       const executed = isConfirmed(flags);
-      const { kept, topics } = executed ? await reverseKeeping(parts, planned, flags.keep) : { kept: [], topics: planned };
+      const { kept, topics } = executed
+        ? await reverseKeeping(parts, planned, flags.keep)
+        : { kept: [], topics: planned };
       const onlyOld = [...target.topics.keys()].filter(
         (name) => isSelected(parts.selection, name) && !source.topics.has(name),
       );
@@ -64,7 +67,10 @@ export function runReverse(io: CliIo, flags: ReverseFlags): Promise<void> {
 /** Carries out a reversal, and saves the records that only the old cluster has in `folder`. */
 export async function reverseKeeping(parts: FollowerParts, planned: readonly ReversedTopic[], folder: string) {
   const kept: KeptFile[] = [];
-  await stopOldServices(parts, planned.map(({ name }) => name));
+  await stopOldServices(
+    parts,
+    planned.map(({ name }) => name),
+  );
   const topics = await reverse(parts, planned, async (topic) => {
     if (topic.ranges.length > 0) kept.push(await keepRecords(parts, topic, resolve(folder)));
   });

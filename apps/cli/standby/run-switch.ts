@@ -61,7 +61,13 @@ async function catchUp(io: CliIo, parts: FollowerParts): Promise<void> {
   await prepareStandby(parts);
   const copiesAcls = state.tables.standby.get(source.id)?.copiesAcls ?? true;
   const startedMs = target.clock.wallMs();
-  const standby = await Standby.start({ ...parts, source: source.options, target: target.options, copiesAcls, logger: silentLogger });
+  const standby = await Standby.start({
+    ...parts,
+    source: source.options,
+    target: target.options,
+    copiesAcls,
+    logger: silentLogger,
+  });
   try {
     await withProgress(io, "copying", async (show) => {
       let totalCount = 0;

@@ -1,12 +1,11 @@
 // `blum standby`: follows another cluster at the same offsets, and switches to this one. In every subcommand, --bootstrap
 // names the cluster that is or becomes the standby, and --from the other one.
+
+import { counted, version } from "@blumfeld/core/base";
 import { type ClusterRole, clusterRoles } from "@blumfeld/core/model";
+import { limitHeapGrowth } from "@blumfeld/host/process";
 import { Cluster } from "@blumfeld/standby/base";
 import { prepareStandby } from "@blumfeld/standby/role";
-import { type RoleFlags, runRole } from "./run-role.ts";
-import { runSwitch, type SwitchFlags } from "./run-switch.ts";
-import { counted, version } from "@blumfeld/core/base";
-import { limitHeapGrowth } from "@blumfeld/host/process";
 import { Standby } from "@blumfeld/standby/standby";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { withYes } from "@blumfeld/terminal/connection/flags";
@@ -23,6 +22,8 @@ import {
 } from "./flags.ts";
 import { type PromoteFlags, runDrill, runPromote } from "./run-promote.ts";
 import { type ReverseFlags, runReverse } from "./run-reverse.ts";
+import { type RoleFlags, runRole } from "./run-role.ts";
+import { runSwitch, type SwitchFlags } from "./run-switch.ts";
 import { loggerOf, type RunningFlags, serveMetrics, watchCertificates, withRunning } from "./running.ts";
 import { showStatus } from "./standby-status.ts";
 import { addStateCommands } from "./stored-status.ts";
@@ -72,7 +73,16 @@ export function createStandbyCommand(io: CliIo): Command {
   withYes(withSelection(add("reverse", "let the old cluster follow the one that was promoted", "the promoted cluster")))
     .option("--keep <folder>", "where to save the records that only the old cluster has", "only-in-old-cluster")
     .action((flags: ReverseFlags) => runReverse(io, flags));
-  withYes(withSelection(add("switch", "copy what is missing, and make this cluster the primary; also the way back", "the present primary"), "the standby's"))
+  withYes(
+    withSelection(
+      add(
+        "switch",
+        "copy what is missing, and make this cluster the primary; also the way back",
+        "the present primary",
+      ),
+      "the standby's",
+    ),
+  )
     .option("--ignore-consumers", "switch although groups have members in the source; they read some records twice")
     .option("--keep <folder>", "where to save the records that only this cluster has", "only-in-old-cluster")
     .action((flags: SwitchFlags) => runSwitch(io, flags));
@@ -99,7 +109,9 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
       async start(fail) {
         const source = new Cluster(options.source);
         const target = new Cluster(options.target);
-        await prepareStandby({ ...options, source, target }).finally(() => Promise.all([source.close(), target.close()]));
+        await prepareStandby({ ...options, source, target }).finally(() =>
+          Promise.all([source.close(), target.close()]),
+        );
         const standby = await Standby.start(options);
         standby.ended.catch(fail);
         page?.show("standby", standby);

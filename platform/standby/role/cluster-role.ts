@@ -42,7 +42,11 @@ export async function stopServices(cluster: Cluster, withRegistry = false): Prom
     // A service that has no work yet may be in no group, and must notice the role before it gets any.
     await sleep(cluster.timers, roleCheckMs + pauseMs);
   }
-  return await becomesTrue(cluster, stopMsMax, async () => (await activeServiceGroups(cluster, withRegistry)).length === 0);
+  return await becomesTrue(
+    cluster,
+    stopMsMax,
+    async () => (await activeServiceGroups(cluster, withRegistry)).length === 0,
+  );
 }
 
 /** Stops the services, and deletes those of their topics that nobody has used and that copies are about to replace. */

@@ -31,7 +31,12 @@ export interface RolePlan {
 const untouched: RolePlan = { role: null, reason: null, stopsServices: false, replaced: [] };
 
 /** Changes nothing. Throws if restored work would act although it must not. */
-export async function planRole(target: Cluster, plan: RestorePlan, store: BackupStore, request: RoleRequest): Promise<RolePlan> {
+export async function planRole(
+  target: Cluster,
+  plan: RestorePlan,
+  store: BackupStore,
+  request: RoleRequest,
+): Promise<RolePlan> {
   const { findServer, isWhole, names, wanted } = request;
   const bringsWork = names.some(isWorkTopic);
   if (wanted === null && !bringsWork && !isWhole) return untouched;
@@ -52,7 +57,13 @@ export async function planRole(target: Cluster, plan: RestorePlan, store: Backup
     : role === "rehearsal" && present === "primary" && own.length > 0
       ? `its own services are in use, as ${someNames(own)} shows`
       : null;
-  if (obstacle === null) return { role, reason, stopsServices: names.some(isServiceTopic), replaced: unused.filter((name) => names.includes(name)) };
+  if (obstacle === null)
+    return {
+      role,
+      reason,
+      stopsServices: names.some(isServiceTopic),
+      replaced: unused.filter((name) => names.includes(name)),
+    };
   if (role !== "rehearsal" || (wanted === null && !bringsWork)) return untouched;
   const why = reason === null ? "" : `the copy must not act, because ${reason}; but `;
   throw new CopyFailure(
@@ -62,7 +73,11 @@ export async function planRole(target: Cluster, plan: RestorePlan, store: Backup
 }
 
 /** Runs a restore while the services wait. After a failure they keep waiting as long as topics are half restored. */
-export async function restoreInRole<Result>(target: Cluster, { replaced, role, stopsServices }: RolePlan, restore: () => Promise<Result>): Promise<Result> {
+export async function restoreInRole<Result>(
+  target: Cluster,
+  { replaced, role, stopsServices }: RolePlan,
+  restore: () => Promise<Result>,
+): Promise<Result> {
   if (role === null) return await restore();
   const before = await roleOf(target);
   let result: Result;
@@ -80,6 +95,8 @@ export async function restoreInRole<Result>(target: Cluster, { replaced, role, s
 
 async function undo(target: Cluster, role: ClusterRole): Promise<void> {
   const isBegun = (await interruptedRestores(target)).size > 0;
-  const hasCopies = [...target.topics.values()].some(({ ancestors, name }) => isWorkTopic(name) && ancestors !== undefined);
+  const hasCopies = [...target.topics.values()].some(
+    ({ ancestors, name }) => isWorkTopic(name) && ancestors !== undefined,
+  );
   if (!isBegun && !hasCopies) await setRole(target, role);
 }

@@ -1,7 +1,14 @@
 // Moves the services along with the topics: they wait on a standby, and stop on a source before it is replaced.
 import { errorMessage } from "@blumfeld/core/base";
 import { takeOverCommand } from "@blumfeld/core/model";
-import { type Cluster, CopyFailure, type DescribedTopic, describeSettings, isSelected, type Selection } from "../base/index.ts";
+import {
+  type Cluster,
+  CopyFailure,
+  type DescribedTopic,
+  describeSettings,
+  isSelected,
+  type Selection,
+} from "../base/index.ts";
 import {
   canFreeze,
   type FollowerParts,
@@ -60,7 +67,8 @@ export async function resumeServices(cluster: Cluster): Promise<boolean> {
 
 /** Whether a planned switch stops the source's services. */
 export async function movesServices({ selection, source, target }: Pair): Promise<boolean> {
-  if (!hasServices(source) || !carriesServices(selection, source) || (await roleOf(source)) === "rehearsal") return false;
+  if (!hasServices(source) || !carriesServices(selection, source) || (await roleOf(source)) === "rehearsal")
+    return false;
   const names = [...source.topics.keys()].filter((name) => isSelected(selection, name));
   return (await canFreeze(source, names, target.id)) && (await canSetRole(source));
 }
@@ -72,11 +80,16 @@ export async function groupsToStop(pair: Pair, { activeGroups }: Pick<Inspection
 }
 
 /** A planned promotion, before which the source's services stop. They start there again if it is undone. */
-export async function promoteWithServices(parts: FollowerParts, inspection: Inspection, options: PlannedOptions): Promise<Promoted> {
+export async function promoteWithServices(
+  parts: FollowerParts,
+  inspection: Inspection,
+  options: PlannedOptions,
+): Promise<Promoted> {
   const activeGroups = await groupsToStop(parts, inspection);
   const isRefused = inspection.obstacles.length > 0 || (activeGroups.length > 0 && !options.ignoresConsumers);
   // A switch that is going to be refused must not interrupt production.
-  if (isRefused || !(await movesServices(parts))) return await promotePlanned(parts, { ...inspection, activeGroups }, options);
+  if (isRefused || !(await movesServices(parts)))
+    return await promotePlanned(parts, { ...inspection, activeGroups }, options);
   try {
     await stopServices(parts.source);
     return await promotePlanned(parts, await inspect(parts), options);
