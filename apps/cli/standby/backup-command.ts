@@ -1,4 +1,5 @@
 // `blum backup`: copies a cluster into a folder or a bucket, and shows and checks what is there.
+
 import { counted, version } from "@blumfeld/core/base";
 import { holdYoungGeneration, limitHeapGrowth } from "@blumfeld/host/process";
 import {
@@ -34,9 +35,9 @@ import {
   selectionOf,
   storeAt,
   withSelection,
-  withStore,
   withStoreAt,
 } from "./flags.ts";
+import { withStore } from "./restore-options.ts";
 import { loggerOf, type RunningFlags, serveMetrics, watchCertificates, withRunning } from "./running.ts";
 import {
   addStateCommands,

@@ -52,6 +52,19 @@ export function sourceOptionsOf(io: CliIo, flags: SourceFlags, address?: string)
   return clientOptionsOf(sourceIo, sourceFlags);
 }
 
+export interface KeyFileFlags {
+  readonly secretsKeyFile?: string;
+  readonly fromSecretsKeyFile?: string;
+}
+
+export function withKeyFiles(command: Command): Command {
+  return command
+    .option("--secrets-key-file <file>", "the secrets' key of the standby's services, if they are started on their own")
+    .option("--from-secrets-key-file <file>", "that of the source's services");
+}
+
+export const keyFilesOf = (flags: KeyFileFlags) => ({ source: flags.fromSecretsKeyFile, target: flags.secretsKeyFile });
+
 export interface SelectionFlags {
   readonly topics?: readonly string[];
   readonly exclude?: readonly string[];
@@ -91,14 +104,6 @@ export interface StoreFlags {
   readonly s3Endpoint?: string;
   readonly s3Region?: string;
   readonly s3DefaultCredentials?: boolean;
-}
-
-export function withStore(command: Command): Command {
-  return command
-    .option("--passphrase-file <file>", "a file with the passphrase that encrypts the backup ($BLUM_BACKUP_PASSPHRASE)")
-    .option("--s3-endpoint <url>", "the server of an s3:// place, if it is not Amazon's ($AWS_ENDPOINT_URL)")
-    .option("--s3-region <region>", "the bucket's region ($AWS_REGION; default us-east-1)")
-    .option("--s3-default-credentials", "use the AWS profile or the machine's role instead of $AWS_ACCESS_KEY_ID");
 }
 
 export function storeAt(io: CliIo, place: string, flags: StoreFlags): BackupStore {

@@ -30,11 +30,19 @@ import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { withProgress } from "../base/progress-bar.ts";
 import { findingLine } from "../diagnosis/sample-output.ts";
-import { namesSource, type SelectionFlags, type SourceFlags, selectionOf, sourceOptionsOf } from "./flags.ts";
+import {
+  type KeyFileFlags,
+  keyFilesOf,
+  namesSource,
+  type SelectionFlags,
+  type SourceFlags,
+  selectionOf,
+  sourceOptionsOf,
+} from "./flags.ts";
 import { lossText } from "./standby-status.ts";
 import { exitIfProblems, problemsText, problemText, summariesOfKind, withState } from "./stored-status.ts";
 
-export interface PromoteFlags extends SourceFlags, SelectionFlags, PlanFlags {
+export interface PromoteFlags extends SourceFlags, KeyFileFlags, SelectionFlags, PlanFlags {
   readonly force?: boolean;
   readonly ignoreConsumers?: boolean;
 }
@@ -97,7 +105,13 @@ async function withParts<Result>(
     await chosenTopics(target, flags, source.id);
     const status = state.tables.standby.get(source.id);
     return await work(
-      { source, target, state, selection: narrowed(flags, status?.selection ?? allTopics) },
+      {
+        source,
+        target,
+        state,
+        keyFiles: keyFilesOf(flags),
+        selection: narrowed(flags, status?.selection ?? allTopics),
+      },
       status?.copiesAcls ?? true,
     );
   } finally {

@@ -109,10 +109,16 @@ async function keepRecords(parts: FollowerParts, { name, ranges }: ReversedTopic
 
 export function rangesText(topics: readonly ReversedTopic[], onlyOld: readonly string[]): string {
   const ranges = topics.flatMap((topic) => topic.ranges);
-  const ofTopics =
-    onlyOld.length === 0
+  const removed = topics.filter(({ isRemoved }) => isRemoved).map(({ name }) => name);
+  const staying = onlyOld.filter((name) => !removed.includes(name));
+  const ofTopics = [
+    staying.length === 0
       ? ""
-      : `Only the old cluster has the topics ${someNames(onlyOld)}. They stay there as they are.\n`;
+      : `Only the old cluster has the topics ${someNames(staying)}. They stay there as they are.\n`,
+    removed.length === 0
+      ? ""
+      : `The promoted cluster has deleted ${someNames(removed)}, so a reversal deletes the old cluster's too.\n`,
+  ].join("");
   if (ranges.length === 0) return ofTopics || "The old cluster has no record that the promoted one lacks.\n";
   const table = textTable<OldRange>(
     [
@@ -127,7 +133,7 @@ export function rangesText(topics: readonly ReversedTopic[], onlyOld: readonly s
 }
 
 const recopiedNames = (topics: readonly ReversedTopic[]): string[] =>
-  topics.filter(({ isCopiedAnew }) => isCopiedAnew).map(({ name }) => name);
+  topics.filter(({ isCopiedAnew, isRemoved }) => isCopiedAnew && !isRemoved).map(({ name }) => name);
 
 function previewText(topics: readonly ReversedTopic[], flags: ReverseFlags, target: Cluster): string {
   const recopied = recopiedNames(topics);

@@ -7,7 +7,7 @@ import { type FollowerParts, planReversal, Standby, standbyTopics } from "@blumf
 import { isConfirmed } from "@blumfeld/terminal/connection/flags";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { withProgress } from "../base/progress-bar.ts";
-import { selectionOf, sourceOptionsOf } from "./flags.ts";
+import { keyFilesOf, selectionOf, sourceOptionsOf } from "./flags.ts";
 import { type PromoteFlags, runPromote } from "./run-promote.ts";
 import { keptText, type ReverseFlags, rangesText, reverseKeeping } from "./run-reverse.ts";
 import { summariesOfKind, withState } from "./stored-status.ts";
@@ -23,7 +23,7 @@ export async function runSwitch(io: CliIo, flags: SwitchFlags): Promise<void> {
       await source.refresh();
       const isChosen = (flags.topics ?? flags.exclude) !== undefined;
       const selection = isChosen ? selectionOf(flags) : (state.tables.standby.get(source.id)?.selection ?? allTopics);
-      return await follow(io, flags, { source, target, state, selection });
+      return await follow(io, flags, { source, target, state, selection, keyFiles: keyFilesOf(flags) });
     } finally {
       await source.close();
     }

@@ -13,10 +13,13 @@ import type { CliIo } from "@blumfeld/terminal/io";
 import { Argument, Command } from "commander";
 import { runUntilStopped } from "../services/run-until-stopped.ts";
 import {
+  type KeyFileFlags,
+  keyFilesOf,
   type SelectionFlags,
   type SourceFlags,
   selectionOf,
   sourceOptionsOf,
+  withKeyFiles,
   withSelection,
   withSource,
 } from "./flags.ts";
@@ -40,7 +43,7 @@ Examples:
 
 --bootstrap always names the cluster that is or becomes the standby. Status and drill have the exit code 1 at a problem.`;
 
-interface StartFlags extends ConnectionFlags, SourceFlags, SelectionFlags, RunningFlags {}
+interface StartFlags extends ConnectionFlags, SourceFlags, KeyFileFlags, SelectionFlags, RunningFlags {}
 
 const closeMsMax = 10_000;
 /** V8 counts the copied batches as growth of the small heap, and by default collects all garbage three times a second. */
@@ -89,6 +92,8 @@ export function createStandbyCommand(io: CliIo): Command {
   withYes(withConnection(standby.command("role").description("show or change whether the cluster's services may act")))
     .addArgument(new Argument("[role]", "the new role").choices(clusterRoles))
     .action((role: ClusterRole | undefined, flags: RoleFlags) => runRole(io, role, flags));
+  for (const command of standby.commands)
+    if (["start", "drill", "promote", "switch"].includes(command.name())) withKeyFiles(command);
   addStateCommands(standby, io, "standby");
   return standby;
 }
@@ -98,6 +103,7 @@ async function start(io: CliIo, flags: StartFlags): Promise<void> {
     source: await sourceOptionsOf(io, flags),
     target: await clientOptionsOf(io, flags),
     selection: selectionOf(flags),
+    keyFiles: keyFilesOf(flags),
     copiesAcls: flags.acls,
     logger: loggerOf(io, flags),
   };
