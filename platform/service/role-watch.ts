@@ -80,7 +80,6 @@ export class RoleWatch {
 export async function hasRecords(admin: Admin, topic: string): Promise<boolean> {
   const [described] = await admin.describeTopics([topic]);
   if (described?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return false;
-  const { error, offset } = (await admin.listOffsets([{ topic, partition: 0, spec: "latest" }]))[0]!;
-  if (error !== null) throw error;
+  const { offset } = (await admin.listOffsets([{ topic, partition: 0, spec: "latest" }]))[0]!;
   return offset > 0;
 }

@@ -413,8 +413,8 @@ async function secureFolderOf(
 }
 
 /** Adds the users and settings that --secure creates. Settings that the user has set override them. */
-function securedBy({ firstAccess, properties }: SecureFolder, plain: StartOptions): StartOptions {
-  return { ...plain, firstAccess, properties: { ...properties, ...plain.properties } };
+function securedBy({ firstAccess, keyFiles, properties }: SecureFolder, plain: StartOptions): StartOptions {
+  return { ...plain, firstAccess, keyFiles, properties: { ...properties, ...plain.properties } };
 }
 
 function optionsOf(flags: StartFlags, { parseAddress }: Server): StartOptions {

@@ -37,9 +37,13 @@ export async function blumStart(...args: string[]) {
     return ended;
   };
   onTestFinished(async () => void (await end()), 60_000);
+  const lines: string[] = [];
   const line = await new Promise<string>((resolve, reject) => {
-    createInterface({ input: child.stdout }).once("line", resolve);
+    createInterface({ input: child.stdout }).on("line", (text) => {
+      lines.push(text);
+      if (text.includes('"ready":true')) resolve(text);
+    });
     void ended.then(() => reject(new Error(errors.join("\n"))));
   });
-  return { ...(JSON.parse(line) as { bootstrap: string; metricsUrl: string }), errors, end };
+  return { ...(JSON.parse(line) as { bootstrap: string; metricsUrl: string }), errors, lines, end };
 }
