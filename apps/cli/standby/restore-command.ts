@@ -15,6 +15,7 @@ import {
 } from "@blumfeld/standby/restore";
 import { planRole, type RoleRequest, restoreInRole } from "@blumfeld/standby/role";
 import type { BackupStore } from "@blumfeld/standby/stores";
+import { allowLakeTakeOver } from "@blumfeld/standby/warehouse";
 import { bytesText } from "@blumfeld/terminal/bytes-text";
 import { type ConnectionFlags, clientOptionsOf, withConnection } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags, withYes } from "@blumfeld/terminal/connection/flags";
@@ -124,18 +125,26 @@ export async function carryOut(
   const nameOf = (name: string): string => flags.as ?? name;
   const role = await planRole(target, plan, store, roleRequestOf(flags, plan));
   const targets = await restoreTargets(target, plan, nameOf, role.replaced);
-  const options = { acceptsLoss: flags.acceptLoss === true, secretsKeyFile: flags.secretsKeyFile };
+  const omissions: string[] = [];
+  const options = {
+    onRemark: (text: string) => void omissions.push(text),
+    acceptsLoss: flags.acceptLoss === true,
+    secretsKeyFile: flags.secretsKeyFile,
+  };
   const write = async () => {
     // This refuses a service's topic that somebody has used since the plan was made.
     const free = await restoreTargets(target, plan, nameOf);
-    return await withProgress(io, "restoring", (onProgress) =>
+    const found = await withProgress(io, "restoring", (onProgress) =>
       restore(store, target, plan, free, { ...options, onProgress }),
     );
+    if (flags.takeOver === true) await allowLakeTakeOver(target);
+    return found;
   };
   const executed = isConfirmed(flags);
   const problems = executed ? await restoreInRole(target, role, write) : plan.problems;
   const remarks = [
     ...plan.remarks,
+    ...(executed ? omissions : plan.omissions),
     ...retentionRemarks(targets),
     ...(role.replaced.length > 0
       ? [`The backup replaces ${someNames(role.replaced)}, which nobody has used here.`]

@@ -12,6 +12,7 @@ import {
   unmatched,
 } from "@blumfeld/standby/base";
 import { appendsOf, behindCountOf } from "@blumfeld/standby/copy";
+import type { Switched } from "@blumfeld/standby/role";
 import { groupsToStop, movesServices, promoteWithServices, resumeServices, roleOf } from "@blumfeld/standby/role";
 import {
   activeGroupsText,
@@ -19,7 +20,6 @@ import {
   drill,
   type FollowerParts,
   inspect,
-  type Promoted,
   promoteForced,
   standbyTopics,
   withOpenTransactions,
@@ -28,6 +28,7 @@ import type { StateWriter } from "@blumfeld/standby/state";
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
+import { plainText } from "@blumfeld/terminal/plain-text";
 import { withProgress } from "../base/progress-bar.ts";
 import { findingLine } from "../diagnosis/sample-output.ts";
 import {
@@ -121,7 +122,9 @@ async function withParts<Result>(
 
 export function runDrill(io: CliIo, flags: PromoteFlags): Promise<void> {
   return withState(io, flags, async (target, state) => {
-    const findings = await withParts(io, flags, target, state, drill);
+    const findings = await withParts(io, flags, target, state, (parts, copiesAcls) =>
+      drill(parts, copiesAcls, groupsToStop),
+    );
     const wouldWork = findings.every(({ level }) => level !== "problem");
     const verdict = wouldWork
       ? "A switch would work. Nothing was changed."
@@ -146,7 +149,7 @@ export function runPromote(io: CliIo, flags: PromoteFlags): Promise<void> {
     if (promoted === null) return;
     const hasResumed = await resumeServices(target);
     const role = await roleOf(target);
-    const { groupCount, isSourceReadOnly, problems, topics } = promoted;
+    const { groupCount, isSourceReadOnly, problems, remarks = [], removedTopics = [], topics } = promoted;
     const lines = [
       `${counted(topics.length, "topic is", "topics are")} writable at ${target.address}: ${someNames(topics)}.`,
       flags.force !== true &&
@@ -154,6 +157,9 @@ export function runPromote(io: CliIo, flags: PromoteFlags): Promise<void> {
       isSourceReadOnly
         ? "The source's topics are read-only now."
         : "The source's topics are still writable. Make sure that no producer writes there again.",
+      removedTopics.length > 0 &&
+        `The source had deleted ${someNames(removedTopics)}, so their copies are deleted too.`,
+      ...remarks.map(({ text }) => plainText(text)),
       hasResumed && startingText,
       role === "standby" && "The services wait until their topics are promoted too.",
       `Start the clients with bootstrap.servers=${target.address}.`,
@@ -185,7 +191,7 @@ async function planned(
   flags: PromoteFlags,
   parts: FollowerParts,
   copiesAcls: boolean,
-): Promise<Promoted | null> {
+): Promise<Switched | null> {
   const inspection = await inspect(parts);
   const { cursors, follower, groups, obstacles } = inspection;
   const behindCount = behindCountOf(cursors);
@@ -230,7 +236,7 @@ async function planned(
   return null;
 }
 
-async function forced(io: CliIo, flags: PromoteFlags, target: Cluster, state: StateWriter): Promise<Promoted | null> {
+async function forced(io: CliIo, flags: PromoteFlags, target: Cluster, state: StateWriter): Promise<Switched | null> {
   const { sourceId, topics } = await chosenTopics(target, flags);
   if (isConfirmed(flags)) return await promoteForced(target, state, topics);
   const names = topics.map(({ name }) => name);

@@ -21,6 +21,11 @@ import {
 import { canSetRole, makeRoomForCopies, roleOf, setRole, stopServices } from "./cluster-role.ts";
 import { activeServiceGroups, isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
 
+export interface Switched extends Promoted {
+  /** The lake tables whose files were not copied. */
+  readonly remarks?: readonly Problem[];
+}
+
 type Pair = Pick<FollowerParts, "selection" | "source" | "target">;
 
 /** Whether all that the cluster's services store is copied. A copy of some topics changes no role. */
@@ -84,15 +89,18 @@ export async function promoteWithServices(
   parts: FollowerParts,
   inspection: Inspection,
   options: PlannedOptions,
-): Promise<Promoted> {
+): Promise<Switched> {
+  const promote = async (found: Inspection): Promise<Switched> => {
+    const promoted = await promotePlanned(parts, found, options);
+    return { ...promoted, remarks: found.follower.warehouseRemarks };
+  };
   const activeGroups = await groupsToStop(parts, inspection);
   const isRefused = inspection.obstacles.length > 0 || (activeGroups.length > 0 && !options.ignoresConsumers);
   // A switch that is going to be refused must not interrupt production.
-  if (isRefused || !(await movesServices(parts)))
-    return await promotePlanned(parts, { ...inspection, activeGroups }, options);
+  if (isRefused || !(await movesServices(parts))) return await promote({ ...inspection, activeGroups });
   try {
     await stopServices(parts.source);
-    return await promotePlanned(parts, await inspect(parts), options);
+    return await promote(await inspect(parts));
   } catch (error) {
     await resumeServices(parts.source).catch(() => {
       throw new CopyFailure(
