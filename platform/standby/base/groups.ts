@@ -4,7 +4,7 @@
 // take copied offsets for it only from a sender that names the same value.
 import type { KafkaError } from "@blumfeld/client";
 import { groupByTopic } from "@blumfeld/core/base";
-import { checkpointCommitMetadata, commitMetadataOf, topicIdOfCommit } from "@blumfeld/core/model";
+import { commitMetadataOf, isCheckpointCommit, topicIdOfCommit } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type OffsetCommitResponse } from "@blumfeld/core/protocol";
 import { type Cluster, errorWithCode, type TopicPartition } from "./cluster.ts";
 import { asKafkaError } from "./failure.ts";
@@ -23,7 +23,7 @@ export interface GroupPosition extends TopicPartition {
 /** Limits a position to a copy's end. Other records will get the later offsets, and must not count as processed. */
 export function positionUpTo(position: GroupPosition, endOffset: number): GroupPosition {
   // Such an offset is the number of a SQL job's checkpoint, and no place in the log.
-  if (position.metadata === checkpointCommitMetadata) return position;
+  if (isCheckpointCommit(position)) return position;
   const deliveries = position.deliveries
     ?.filter(([first]) => first < endOffset)
     .map(([first, last, state, count]): Delivery => [first, Math.min(last, endOffset - 1), state, count]);

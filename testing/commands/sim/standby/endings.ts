@@ -110,7 +110,7 @@ export class Endings {
     // Long faults make a standby copy without cuts, which the switch must then have said.
     if (!texts.some((text) => text.includes("may be incomplete"))) {
       requireWhole(copies.get(payments) ?? [], "the standby");
-      const { difference } = await judgeInvoices(sites, sites.west, orders);
+      const difference = await judgeInvoices(sites, sites.west, orders);
       must(difference === null, `after the forced switch, ${difference}`);
     }
     const ends = [...(await offsetsOf(sites, sites.west, orders, "end")).values()];

@@ -41,13 +41,8 @@ export async function writeInvoices(
   }
 }
 
-/** Returns the group's offset, and how the invoices differ from it, or null. Restored topics have a suffix. */
-export async function judgeInvoices(
-  sites: Sites,
-  site: Site,
-  input: string,
-  suffix = "",
-): Promise<{ offset: number; difference: string | null }> {
+/** Returns how the invoices differ from the group's offset, or null. Restored topics have a suffix. */
+export async function judgeInvoices(sites: Sites, site: Site, input: string, suffix = ""): Promise<string | null> {
   const admin = new Admin(sites.optionsOf(site));
   const offset = await committedOffset(admin, input + suffix);
   await admin.close();
@@ -56,7 +51,7 @@ export async function judgeInvoices(
   for (const partition of invoicePartitions) {
     const found = records.filter((record) => record.partition === partition).map(({ value }) => value);
     if (found.join() !== expected)
-      return { offset, difference: `the offset is ${offset}, but ${invoices + suffix}-${partition} has [${found}]` };
+      return `the offset is ${offset}, but ${invoices + suffix}-${partition} has [${found}]`;
   }
-  return { offset, difference: null };
+  return null;
 }

@@ -5,7 +5,9 @@ import { iterateBatches } from "@blumfeld/core/model";
 import { verifyBackup } from "@blumfeld/standby/backup";
 import { markerOf, partitionsOf } from "@blumfeld/standby/base";
 import { interruptedRestores, planRestore, restore, restoreTargets } from "@blumfeld/standby/restore";
+import { inexactRemark } from "@blumfeld/standby/restore/transaction-cut.ts";
 import type { Copiers } from "./copiers.ts";
+import { invoices, judgeInvoices } from "./invoices.ts";
 import { orders, payments, type Shop } from "./shop.ts";
 import type { Daemon, LoggedRecord, Sites } from "./sites.ts";
 import { groupOffsets, judgeRestore, must } from "./verdicts.ts";
@@ -34,10 +36,10 @@ export async function judgeBackup(
     const claim = sites.world.pick(claims);
     if (claim === undefined) break;
     const atMs = claim.atMs + sites.world.between(0, 500);
-    await restoreAs(sites, suffix, atMs);
+    await restoreExactly(sites, suffix, atMs);
     await judgeRestore(sites, shop, source, { atMs, completeMs: claim.completeMs, isFinal: false, suffix });
   }
-  await restoreAs(sites, "-last", null);
+  await restoreExactly(sites, "-last", null);
   await judgeRestore(sites, shop, source, {
     atMs: sites.wallMs,
     completeMs: sites.wallMs,
@@ -53,7 +55,7 @@ export async function judgeBackup(
   const claimAt = (atMs: number) => claims.findLast((claim) => claim.atMs <= atMs);
   const atMs = sites.world.pick((await momentsInsideCommits(sites)).filter((moment) => claimAt(moment) !== undefined));
   if (atMs === undefined) return;
-  await restoreAs(sites, "-commit", atMs);
+  await restoreExactly(sites, "-commit", atMs);
   await judgeRestore(sites, shop, source, {
     atMs,
     completeMs: claimAt(atMs)!.completeMs,
@@ -91,21 +93,34 @@ async function momentsInsideCommits(sites: Sites): Promise<number[]> {
     .map(({ atMs }) => atMs);
 }
 
-/** Restores the shop's topics into the west, with a suffix on their names. A null time means the backup's end. */
-export function restoreAs(sites: Sites, suffix: string, atMs: number | null): Promise<void> {
-  return sites.runCommand(`restore as ${suffix} at ${atMs}`, async (process) => {
+/** Restores, and requires the invoices to agree with their offset, unless the restore has said that they may not. */
+async function restoreExactly(sites: Sites, suffix: string, atMs: number | null): Promise<void> {
+  if ((await restoreAs(sites, suffix, atMs)).includes(inexactRemark)) return;
+  const difference = await judgeInvoices(sites, sites.west, orders, suffix);
+  must(difference === null, `after the restore as of ${atMs}, ${difference}`);
+}
+
+/**
+ * Restores the shop's topics into the west, with a suffix on their names, and returns the remarks. A null time means the
+ * backup's end.
+ */
+export async function restoreAs(sites: Sites, suffix: string, atMs: number | null): Promise<readonly string[]> {
+  let remarks: readonly string[] = [];
+  await sites.runCommand(`restore as ${suffix} at ${atMs}`, async (process) => {
     const target = await sites.connect(sites.west, process);
     const begun = (await interruptedRestores(target)).get(orders + suffix);
     if (begun === undefined && target.topics.has(orders + suffix)) return;
     const store = sites.storeOf(process);
     const plan = await planRestore(store, {
-      topics: [orders, payments],
+      topics: [orders, payments, invoices],
       atMs: begun?.atMs ?? atMs,
       within: begun?.within,
       acceptsLoss: false,
     });
+    remarks = plan.remarks;
     await restore(store, target, plan, await restoreTargets(target, plan, (name) => name + suffix), {
       acceptsLoss: false,
     });
   });
+  return remarks;
 }
