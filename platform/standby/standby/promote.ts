@@ -155,7 +155,7 @@ export async function promotePlanned(
     ]);
   }
   // From here on the switch is not undone. Afterwards, the source is checked for records that came too late.
-  const promotions = await finishPromotion(target, state, topics, follower.sourceEpochMax);
+  const promotions = await finishPromotion(target, state, topics, follower.sourceEpochMax, { isComplete: true });
   await source.refresh();
   problems.push(...(await oldClusterProblems(source, promotions)), ...(await cleanUp(target, state, source.id)));
   const removedTopics = await follower.dropRemovedTopics();
@@ -248,6 +248,7 @@ async function finishPromotion(
   state: StateWriter,
   topics: readonly StandbyTopic[],
   sourceEpochMax: number,
+  { isComplete = false } = {},
 ): Promise<Map<string, Promotion>> {
   const fenced = inPhase(topics, "promoting");
   const committedEnds = await appendAll(target, appendsOf(fenced));
@@ -272,17 +273,21 @@ async function finishPromotion(
     promotions.set(name, earlier ?? promotion);
   }
   await state.write("promotion", [...promotions]);
-  await makeWritable(target, fenced, sourceEpochMax, ancestorsAfter(target, promotions));
+  await makeWritable(target, fenced, sourceEpochMax, ancestorsAfter(target, promotions, isComplete));
   await forgetPromoted(state, topics);
   return promotions;
 }
 
 /** The values of `blumfeld.ancestors` for promoted topics. Brokers that show no ancestors do not have the setting. */
-function ancestorsAfter(target: Cluster, promotions: ReadonlyMap<string, Promotion>): Map<string, string> {
+function ancestorsAfter(
+  target: Cluster,
+  promotions: ReadonlyMap<string, Promotion>,
+  isComplete: boolean,
+): Map<string, string> {
   const texts = new Map<string, string>();
   for (const [name, { ends, sourceTopicId, stableEnds }] of promotions) {
     const older = target.topics.get(name)?.ancestors;
-    if (older !== undefined) texts.set(name, ancestorsText(sourceTopicId, ends, older, stableEnds));
+    if (older !== undefined) texts.set(name, ancestorsText(sourceTopicId, ends, older, stableEnds, isComplete));
   }
   return texts;
 }

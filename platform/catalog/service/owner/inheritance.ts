@@ -138,7 +138,10 @@ export class Inheritance {
         return isUnchanged ? tableOwners.recordsOf(name, file) : [];
       });
       const { location: to, properties } = file.metadata;
-      if (isInherited) logger.info({ ...about, to, state: properties[recoveryProperty] }, "a table is recovered");
+      const facts = { ...about, to, state: properties[recoveryProperty] };
+      if (to !== entry.location)
+        logger.warn(facts, "a table has a new folder; delete the old one when no cluster needs it");
+      else if (isInherited) logger.info(facts, "a table is taken over");
       return isUnchanged;
     } catch (error) {
       parts.signal.throwIfAborted();
