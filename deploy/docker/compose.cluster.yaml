@@ -101,6 +101,9 @@ services:
       SQL_GATEWAY_CLIENT_BOOTSTRAP_SERVERS: *brokers
       SQL_GATEWAY_SCHEMA_REGISTRY_URL: *registry
       SQL_GATEWAY_BLUMFELD_CATALOG_URL: *catalog
+      # Jobs and their checkpoints are in the cluster, and the volume `sql` is a cache. For large states, name a bucket
+      # or a shared folder here.
+      SQL_GATEWAY_EXECUTION_CHECKPOINTING_DIR: ""
     ports: ["127.0.0.1:8084:8084"]
     volumes: [sql:/var/lib/blumfeld, lake:/var/lib/lake]
   ksql:

@@ -27,7 +27,7 @@ services:
       - 127.0.0.1:8088:8088 # ksqlDB
       - 127.0.0.1:8181:8181 # Iceberg catalog
       - 127.0.0.1:1883:1883 # MQTT
-    # The volume has the broker's data and, in data-services, the SQL jobs and the Iceberg tables.
+    # The volume has the broker's data and, in data-services, the Iceberg tables and a cache of the SQL jobs.
     volumes: [blumfeld:/var/lib/blumfeld]
     # Longer than the services' shutdown.graceful.ms and the broker's stop together.
     stop_grace_period: 30s

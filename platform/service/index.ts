@@ -35,6 +35,7 @@ export { type Owner, ownerIn } from "./rights/owners.ts";
 export { type Host, hostsIn, type PlaceRefusal, Places } from "./rights/places.ts";
 export { grantingStep, type RightOptions, type UserRights } from "./rights/user-rights.ts";
 export { type SecretFacts, type SecretStore, secretSettings, serveSecrets } from "./secrets/index.ts";
+export { createKeyFile, readKeys } from "./secrets/key-file.ts";
 export {
   defineService,
   type Service,

@@ -17,6 +17,7 @@ import { askLogDirStates } from "./log-dir-states.ts";
 import { askQuorum, checkClock, checkControllerHosts, checkFeatures, checkQuorum } from "./metadata.ts";
 import { checkTransactions, lookAtPartitions } from "./partitions.ts";
 import { checkShareLosses } from "./share-losses.ts";
+import { checkSqlJobs } from "./sql-jobs.ts";
 import { checkTiering } from "./tiering.ts";
 import { checkGroups, checkHotTopics } from "./traffic.ts";
 
@@ -68,6 +69,7 @@ export async function checkCluster(
     guarded("protection", () => checkExposure(admin, options.serviceTopics)),
     guarded("standbys and backups", () => checkCopies(admin)),
     guarded("share groups", async () => checkShareLosses(admin, await logDirs)),
+    guarded("SQL jobs", () => checkSqlJobs(admin)),
     guarded("groups", () => checkGroups(admin, options)),
   ]);
   // A hot partition may be found for its topic, and again for each group that it holds up.

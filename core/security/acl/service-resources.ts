@@ -10,6 +10,9 @@ export interface ServiceResource extends ResourcePattern<"topic" | "group" | "tr
 
 const defaultAuditTopic = "audit-log";
 export const defaultSecretsTopic = "_secrets";
+export const sqlJobsTopic = "_sql_jobs";
+export const sqlCheckpointsTopic = "_sql_checkpoints";
+export const sqlGatewaysGroup = "_sql_gateways";
 export const defaultKsqlServiceId = "default_";
 
 const named = (resourceType: ServiceResource["resourceType"], ...names: readonly string[]): ServiceResource[] =>
@@ -33,6 +36,9 @@ export const serviceResources: readonly ServiceResource[] = [
   ...named("group", "connect-cluster", "schema-registry", "_catalog", "_balancer", "mqtt-gateways"),
   ...named("transactional-id", "connect-cluster-connect-cluster", "schema-registry", "schema-registry-keys"),
   ...named("transactional-id", "_catalog", "_balancer", "mqtt-gateways-*"),
+  ...named("topic", sqlJobsTopic, sqlCheckpointsTopic),
+  ...named("group", sqlGatewaysGroup),
+  ...named("transactional-id", "_sql_*"),
   ...ksqlServerResources(defaultKsqlServiceId),
 ];
 

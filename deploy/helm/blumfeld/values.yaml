@@ -104,6 +104,8 @@ services:
   connect: { enabled: false }
   rest: { enabled: false }
   mqtt: { enabled: false }
+  # Jobs and checkpoints are in the cluster, and a second replica takes them over. For large states, name a bucket:
+  # settings: { execution.checkpointing.dir: "s3://BUCKET/PATH", s3.endpoint: URL }, with its keys in `env`.
   sql: { enabled: false, storage: { size: 10Gi } }
   ksql: { enabled: false, storage: { size: 10Gi } }
   # For Iceberg tables. It needs `settings: { warehouse: s3://BUCKET/PREFIX }`.

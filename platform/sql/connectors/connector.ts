@@ -137,6 +137,7 @@ export interface ConnectorHost {
   readonly onReport?: ((task: number, notice: string | null) => void) | undefined;
   /** Raises the notice for a gap in a topic that the job reads. Resolves when it is stored. */
   readonly onGap?: ((gap: PositionGap) => Promise<void>) | undefined;
+  readonly offsetMark?: OffsetMark | undefined;
   readonly skips?: RecordSkips | undefined;
   /** Raises the notice for a table that has stopped. Rejects if the job has to fail instead. */
   readonly onStop?: ((stop: TableStop) => Promise<void>) | undefined;
@@ -146,6 +147,13 @@ export interface ConnectorHost {
   readonly checkFile?: ((path: string, operation: "read" | "write") => Promise<void>) | undefined;
   /** The gateway's catalog, and the check of places that a catalog names. Missing: no gateway runs the job. */
   readonly gateway?: TableGateway | undefined;
+}
+
+/** The metadata of the group offsets that a job with state commits. */
+export interface OffsetMark {
+  readonly text: string;
+  /** Whether a job without that state is refused if it would begin at such an offset. */
+  readonly isBinding: boolean;
 }
 
 export interface TableGateway extends Pick<SinkWorker, "catalog" | "requirePlace"> {

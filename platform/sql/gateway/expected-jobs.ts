@@ -16,6 +16,14 @@ export interface ExpectedJob
     Pick<Step, "title" | "reads" | "writes"> {
   readonly outputs: readonly string[];
   readonly lastEvent: keyof typeof obstacles;
+  /** Why this process has not resumed it. It is not stored. */
+  readonly obstacle?: Obstacle | undefined;
+}
+
+export interface ExpectedJobsListener {
+  onStored(): void;
+  /** Called for a job that was given up, or that its owner has replaced. */
+  onForgotten(id: string): void;
 }
 
 export class ExpectedJobs {
@@ -25,19 +33,36 @@ export class ExpectedJobs {
   readonly #logger: Logger;
   /** In the order of their first starts. */
   readonly #expected = new Map<string, ExpectedJob>();
+  readonly #listener: ExpectedJobsListener | undefined;
+  /** Why stored jobs have not resumed, by their ids. */
+  readonly obstacles = new Map<string, Obstacle>();
 
   /** `directory`: that of the jobs' states. If it is empty, nothing is stored. */
-  constructor(jobs: Pick<Jobs, "all" | "find">, disk: Disk, directory: string, logger: Logger) {
+  constructor(
+    jobs: Pick<Jobs, "all" | "find">,
+    disk: Disk,
+    directory: string,
+    logger: Logger,
+    listener?: ExpectedJobsListener,
+  ) {
+    this.#listener = listener;
     this.#jobs = jobs;
     this.#disk = disk;
     this.#path = directory === "" ? null : `${directory}/.expected.json`;
     this.#logger = logger;
+    this.load();
+  }
+
+  /** Reads the list, which another gateway may have changed. */
+  load(): void {
+    const disk = this.#disk;
+    this.unload();
     if (this.#path === null || disk.status(this.#path) === null) return;
     try {
       for (const job of JSON.parse(disk.readFile(this.#path).toString()) as ExpectedJob[])
         this.#expected.set(job.id, job);
     } catch (err) {
-      logger.error(
+      this.#logger.error(
         { err, path: this.#path },
         "the list of jobs cannot be read, so stopped and failed ones are not shown",
       );
@@ -50,8 +75,19 @@ export class ExpectedJobs {
     return this.#jobs.all().filter((job) => this.#expected.has(job.id) && isUnfinished(job));
   }
 
+  unload(): void {
+    this.#expected.clear();
+    this.obstacles.clear();
+  }
+
+  has(id: string): boolean {
+    return this.#expected.has(id);
+  }
+
   absent(): ExpectedJob[] {
-    return [...this.#expected.values()].filter(({ id }) => this.#jobs.find(id) === null);
+    return [...this.#expected.values()]
+      .filter(({ id }) => this.#jobs.find(id) === null)
+      .map((job) => ({ ...job, obstacle: this.obstacles.get(job.id) }));
   }
 
   onStarted(job: RunningJob): void {
@@ -60,7 +96,10 @@ export class ExpectedJobs {
     const entry = entryOf(job, "started");
     if (!isResumed)
       for (const former of this.#expected.values())
-        if (!this.#jobs.find(former.id)?.isRunning && replaces(entry, former)) this.#expected.delete(former.id);
+        if (!this.#jobs.find(former.id)?.isRunning && replaces(entry, former)) {
+          this.#expected.delete(former.id);
+          if (former.owner === job.owner) this.#listener?.onForgotten(former.id);
+        }
     this.#expected.set(job.id, entry);
     this.#store();
     const onEnded = (): void => this.#onEnded(job);
@@ -68,7 +107,9 @@ export class ExpectedJobs {
   }
 
   forget(id: string): void {
-    if (this.#expected.delete(id)) this.#store();
+    if (!this.#expected.delete(id)) return;
+    this.#listener?.onForgotten(id);
+    this.#store();
   }
 
   #onEnded(job: RunningJob): void {
@@ -88,6 +129,7 @@ export class ExpectedJobs {
     try {
       this.#disk.writeFileAtomic(this.#path, Buffer.from(JSON.stringify([...this.#expected.values()])));
       this.#disk.makePrivate?.(this.#path);
+      this.#listener?.onStored();
     } catch (err) {
       this.#logger.error(
         { err, path: this.#path },
@@ -97,10 +139,15 @@ export class ExpectedJobs {
   }
 }
 
-export function absentJobStep({ id, lastEvent, reads, title, writes }: ExpectedJob): Step {
-  const { reason, state } = obstacles[lastEvent];
+export function absentJobStep({ id, lastEvent, obstacle, reads, title, writes }: ExpectedJob): Step {
+  const { reason, state } = obstacle ?? obstacles[lastEvent];
   const nextStep = `Start it again, or give it up with PATCH /jobs/${id} at the gateway.`;
-  return { ...absentStep("job", id, { state, reason: `${reason} ${nextStep}` }), title, reads, writes };
+  return {
+    ...absentStep("job", id, { state, reason: obstacle?.state === "paused" ? reason : `${reason} ${nextStep}` }),
+    title,
+    reads,
+    writes,
+  };
 }
 
 function entryOf(job: RunningJob, lastEvent: ExpectedJob["lastEvent"]): ExpectedJob {

@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
-import { type DiskLock, housekeepingMs } from "@blumfeld/core/base";
+import { type DiskLock, housekeepingMs, within } from "@blumfeld/core/base";
 import { freshnessPath, type StepReport } from "@blumfeld/core/freshness";
 import { FileDisk } from "@blumfeld/host/disk";
 import { confineRedirects } from "@blumfeld/host/http";
@@ -20,11 +20,13 @@ import {
   serveClusterId,
   serveSecrets,
 } from "@blumfeld/service";
-import type { JobHome } from "../jobs/job-home.ts";
+import type { Failover } from "../failover/failover.ts";
 import type { Jobs } from "../jobs/jobs.ts";
-import { SqlEngine } from "../session/engine.ts";
+import { resumeJob, SqlEngine } from "../session/engine.ts";
 import { absentJobStep, ExpectedJobs } from "./expected-jobs.ts";
 import { GatewayError } from "./gateway-error.ts";
+import { askLeader, failoverOf, withFailover } from "./gateway-failover.ts";
+import { GatewayHome } from "./gateway-home.ts";
 import { apiVersions, gatewayRoutes } from "./gateway-routes.ts";
 import { GatewaySessions } from "./gateway-sessions.ts";
 import { type GatewaySettings, gatewaySettings } from "./gateway-settings.ts";
@@ -33,14 +35,15 @@ import { declareFreshnessMetrics, jobSteps } from "./job-freshness.ts";
 import { declareJobMetrics, visibleJobMetrics } from "./job-metrics.ts";
 import { jobRoutes } from "./job-routes.ts";
 import { noteOutlines } from "./job-tables.ts";
+import { RehearsalRefusal } from "./rehearsal.ts";
 import { GatewayRights } from "./rights/gateway-rights.ts";
 import { savepointRoutes } from "./savepoint-routes.ts";
 import { withoutModules } from "./without-modules.ts";
 
 const jsonType = "application/json; charset=UTF-8";
 const idleCheckMs = 10_000;
-/** How long the start waits for the cluster to say its id. */
-const clusterMsMax = 5_000;
+/** How long the start waits for the election, and for the checkpoints of a takeover. */
+const takeoverMsMax = 30_000;
 
 const answered = (status: number, errors: readonly string[]) =>
   answer({ status, headers: { "content-type": jsonType }, body: Buffer.from(JSON.stringify({ errors })) });
@@ -53,6 +56,7 @@ export function sqlServiceOf(ofConnect: readonly (SourceConnector | SinkConnecto
     // Flink's gateway listens on port 8083. Kafka Connect does so too, so this service has another port.
     port: 8084,
     settings: gatewaySettings,
+    olderNames: { "state.checkpoints.dir": "execution.checkpointing.dir" },
     clusterPrefix: "client.",
     partPrefixes: ["schema.registry."],
     environmentPrefix: "SQL_GATEWAY_",
@@ -67,23 +71,42 @@ async function start(
   context: ServiceContext<GatewaySettings>,
   ofConnect: readonly (SourceConnector | SinkConnector)[],
 ): Promise<StartedService> {
-  const { clock, logger, random, timers } = context;
   const directory = context.settings.get("state.dir");
   const disk = new FileDisk();
+  const lock = directory === "" ? null : await lockJobs(disk, directory);
+  try {
+    const started = await serve(context, ofConnect, disk);
+    const close = async (): Promise<void> => {
+      await started.close();
+      lock?.release();
+    };
+    return { ...started, close };
+  } catch (error) {
+    lock?.release();
+    throw error;
+  }
+}
+
+async function serve(
+  context: ServiceContext<GatewaySettings>,
+  ofConnect: readonly (SourceConnector | SinkConnector)[],
+  disk: FileDisk,
+): Promise<StartedService> {
+  const { clock, logger, random, timers } = context;
+  const directory = context.settings.get("state.dir");
   const registry =
     context.settings.get("schema.registry.url") === "" ? {} : { registry: registryConnectionFrom(context.settings) };
-  const home =
-    directory === ""
-      ? {}
-      : await homeOf(context).then(
-          (found) => ({ home: found }),
-          (err: unknown) => {
-            // Jobs on files and databases need no cluster, and those on topics retry until it is there.
-            logger.warn({ err }, "the cluster does not respond, so stored jobs keep the addresses that they have");
-            return {};
-          },
-        );
-  const lock = directory === "" ? null : await lockJobs(disk, directory);
+  const home = new GatewayHome(context);
+  const isHomeKnown = await findHome(context, home);
+  const failover: Failover | null = failoverOf(context, disk, {
+    findHome: () => home.find(),
+    isRehearsal: () => home.isRehearsal,
+    jobs: {
+      resume: (obstacles) => resumeJobs(context, { engine, expected, rights }, obstacles),
+      abandon: () => engine.jobs.abandon().then(() => expected.unload()),
+      isExpected: (id) => expected.has(id),
+    },
+  });
   const catalogDirectory = context.settings.get("sql-gateway.catalog.dir");
   const secrets = serveSecrets(context);
   const engine = new SqlEngine({
@@ -103,9 +126,14 @@ async function start(
       secrets: (names) => secrets.valuesFor(context.owners.userOf(null), names),
     },
     ...registry,
-    ...home,
+    ...(directory !== "" && { home: home.addresses }),
+    mirror: failover ?? undefined,
+    confinement: home,
   });
-  const expected = new ExpectedJobs(engine.jobs, disk, directory, logger);
+  const expected = new ExpectedJobs(engine.jobs, disk, directory, logger, {
+    onStored: () => void failover?.save(false),
+    onForgotten: (id) => failover?.forget(id),
+  });
   noteOutlines(engine.jobs, (job, tables) => {
     expected.onStarted(job);
     watchJobCertificates(context.certificates, job, tables).catch((err: unknown) =>
@@ -115,14 +143,18 @@ async function start(
   const rights = new GatewayRights(context, engine.jobs, registry.registry, secrets);
   const hasHostRules = context.hasLogin || context.settings.get("sql-gateway.hosts").length > 0;
   const freeRedirects = hasHostRules ? confineRedirects() : null;
-  await engine.continueJobs((ownership, needs) => rights.jobGuard(ownership, needs));
+  // A follower has no jobs, and must not report them as missing.
+  expected.unload();
+  if (failover === null) await resumeJobs(context, { engine, expected, rights }, new Map());
+  else await failover.start(isHomeKnown ? takeoverMsMax : 0);
   // A session without a login never gets the gateway's, which may have more permissions than its user.
   const cluster = rights.isClusterOpen
     ? { "bootstrap.servers": [context.cluster.bootstrapServers].flat().join(",") }
     : undefined;
   const sessions = new GatewaySessions({
     openRunner: (properties, user) => {
-      const runner = engine.openSession(properties, { guard: rights.sessionGuard(user) }, cluster);
+      const local = engine.openSession(properties, { guard: rights.sessionGuard(user) }, cluster);
+      const runner = failover === null ? local : withFailover(local, failover);
       return context.settings.get("sql-gateway.functions.enable") ? runner : withoutModules(runner);
     },
     rights: context.rights,
@@ -131,12 +163,14 @@ async function start(
     now: () => clock.wallMs(),
     idleMsMax: context.settings.get("sql-gateway.session.idle-timeout.ms"),
   });
+  const atLeader = atLeaderOf(context, failover);
   declareRoutes(
     context,
+    atLeader,
     routesOf(sessions, engine.jobs, expected, rights, () => clock.wallMs()),
   );
   serveClusterId(context);
-  serveFreshness(context, expected, rights);
+  serveFreshness(context, atLeader, expected, rights);
   declareJobMetrics(context.meter, () => engine.jobs.all().map(({ status }) => status));
   let timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   function checkIdle(): void {
@@ -146,6 +180,7 @@ async function start(
     timer = timers.after(housekeepingMs(timers, idleCheckMs), checkIdle);
   }
   return {
+    trouble: () => failover?.trouble ?? null,
     metricsFor: async (user, text) =>
       visibleJobMetrics(
         text,
@@ -154,25 +189,54 @@ async function start(
     async close() {
       timer.cancel();
       await sessions.closeAll();
-      await engine.close();
+      await (failover?.close(() => engine.close()) ?? engine.close());
       await secrets.close();
       freeRedirects?.();
-      lock?.release();
     },
+  };
+}
+
+async function resumeJobs(
+  { logger }: ServiceContext<GatewaySettings>,
+  { engine, expected, rights }: { engine: SqlEngine; expected: ExpectedJobs; rights: GatewayRights },
+  obstacles: ReadonlyMap<string, string>,
+): Promise<void> {
+  const all = await engine.jobs.stored();
+  expected.load();
+  for (const [id, reason] of obstacles) {
+    logger.error({ id, reason }, "a stored job cannot resume");
+    expected.obstacles.set(id, { state: "stalled", reason });
+  }
+  for (const stored of all.filter(({ id }) => !obstacles.has(id))) {
+    const error = resumeJob(engine, stored, logger, (ownership, needs) => rights.jobGuard(ownership, needs));
+    if (error instanceof RehearsalRefusal)
+      expected.obstacles.set(stored.id, { state: "paused", reason: error.message });
+  }
+}
+
+/** Handles a request here, or forwards it to the gateway that runs the jobs. */
+type AtLeader = (request: HttpRequest, handle: () => unknown) => Promise<unknown>;
+
+function atLeaderOf(context: ServiceContext<GatewaySettings>, failover: Failover | null): AtLeader {
+  return async (request, handle) => {
+    if (failover?.trouble) await failover.settled();
+    return failover === null || failover.isInCharge ? handle() : askLeader(context, failover, request);
   };
 }
 
 function serveFreshness(
   { clock, http, meter }: ServiceContext<GatewaySettings>,
+  atLeader: AtLeader,
   jobs: ExpectedJobs,
   rights: GatewayRights,
 ): void {
-  http.route("GET", freshnessPath, { body: "none" }, async ({ user }): Promise<StepReport> => {
+  const reportFor = async ({ user }: HttpRequest): Promise<StepReport> => {
     const lasting = jobs.present();
     const absent = await rights.jobs.visible(rights.userOf(user), jobs.absent());
     const steps = jobSteps(lasting, await rights.jobs.list(rights.userOf(user), lasting));
     return { nowMs: Math.floor(clock.wallMs()), steps: [...steps, ...absent.map(absentJobStep)] };
-  });
+  };
+  http.route("GET", freshnessPath, { body: "none" }, (request) => atLeader(request, () => reportFor(request)));
   declareFreshnessMetrics(meter, jobs, clock);
 }
 
@@ -185,10 +249,17 @@ async function lockJobs(disk: FileDisk, directory: string): Promise<DiskLock> {
   return holdLock(`${directory}/.lock`, "stop the gateway that uses this folder, or choose another one in state.dir");
 }
 
-async function homeOf(context: ServiceContext<GatewaySettings>): Promise<JobHome> {
-  const { clusterId } = await context.admin.describeCluster({ timeoutMs: clusterMsMax });
-  const bootstrap = [context.cluster.bootstrapServers].flat().join(",");
-  return { clusterId: clusterId ?? "", bootstrap, registry: context.settings.get("schema.registry.url") ?? "" };
+/** Resolves with whether the cluster has responded. If it turns out to be a rehearsal later, the service starts again. */
+async function findHome(context: ServiceContext<GatewaySettings>, home: GatewayHome): Promise<boolean> {
+  home.isRehearsal = (await within(context.timers, 1, context.isRehearsal())) === true;
+  if (context.settings.get("state.dir") === "" && !home.isRehearsal) return false;
+  try {
+    await home.find();
+    return true;
+  } catch (err) {
+    context.logger.warn({ err }, "the cluster does not respond, so the jobs that it stores wait for it");
+    return false;
+  }
 }
 
 const methods = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const satisfies readonly HttpMethod[];
@@ -233,7 +304,11 @@ function routesOf(
 }
 
 /** As in Flink, a request for a known path with the wrong method is answered with 404, not 405. */
-function declareRoutes({ http }: ServiceContext<GatewaySettings>, routes: readonly DeclaredRoute[]): void {
+function declareRoutes(
+  { http }: ServiceContext<GatewaySettings>,
+  atLeader: AtLeader,
+  routes: readonly DeclaredRoute[],
+): void {
   const missing = ({ path }: HttpRequest) => answered(404, [`Not found: ${path}`]);
   const declared = new Map<string, Set<HttpMethod>>([["/*", new Set()]]);
   for (const route of routes) {
@@ -242,7 +317,7 @@ function declareRoutes({ http }: ServiceContext<GatewaySettings>, routes: readon
       declared.set(path, (declared.get(path) ?? new Set()).add(route.method));
       // GET complete-statement has a body, so bodies are read with every method.
       http.route(route.method, path, { body: "json", isChange: route.isChange }, (request) =>
-        handled(() => route.handle(request, version ?? apiVersions.length)),
+        atLeader(request, () => handled(() => route.handle(request, version ?? apiVersions.length))),
       );
     }
   }

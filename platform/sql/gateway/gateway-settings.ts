@@ -1,6 +1,19 @@
 // The SQL gateway's own settings.
-import { atLeast, bool, int, list, long, low, medium, string } from "@blumfeld/core/model/settings";
+
+import {
+  atLeast,
+  bool,
+  int,
+  list,
+  long,
+  low,
+  medium,
+  password,
+  type Settings,
+  string,
+} from "@blumfeld/core/model/settings";
 import { defineServiceSettings, homeCatalogSettings, secretSettings, setting } from "@blumfeld/service";
+import { bucketIn, folderOf } from "../jobs/savepoint.ts";
 
 export const gatewaySettings = defineServiceSettings({
   "sql-gateway.session.idle-timeout.ms": setting(
@@ -61,6 +74,40 @@ export const gatewaySettings = defineServiceSettings({
     string("", medium),
     "The folder with the state of the jobs, which continue after a restart. Empty: it is only in memory, and they end with the service. `blum start` sets a folder beside the broker's data.",
   ),
+  "sql-gateway.failover.enable": setting(
+    bool(true, medium),
+    "Whether a gateway with `state.dir` also keeps its jobs, their checkpoints and its catalog in the cluster, so that another gateway can take them over.",
+  ),
+  "sql-gateway.group.id": setting(
+    string("", medium),
+    "Gateways with the same group share their jobs: one runs them, and the others forward requests to it. A cluster's first group is `default`. Empty: the gateway takes over a group that has no gateway, or founds one with its first job.",
+  ),
+  "sql-gateway.advertised.host.name": setting(
+    string("", low),
+    "The host at which the other gateways of its group reach this one. Empty: that of its first listener.",
+  ),
+  "execution.checkpointing.dir": setting(
+    string("", medium),
+    "A folder that all gateways share, or `s3://BUCKET/PATH`, for the checkpoints of jobs whose sessions name no place. Backups and standbys do not contain it. Empty: the topic `_sql_checkpoints`.",
+  ),
+  "s3.endpoint": setting(string("", low), "The server of the buckets for checkpoints. Empty: Amazon's."),
+  "s3.region": setting(
+    string("", low),
+    "Their region. Empty: that of the environment, or `us-east-1` with `s3.endpoint`.",
+  ),
+  "s3.path.style.access": setting(bool(true, low), "Whether requests to `s3.endpoint` name the bucket in their path."),
+  "s3.access-key": setting(
+    string("", low),
+    "The access key for those buckets. Empty: that of the environment, its profile or the machine's role.",
+  ),
+  "s3.secret-key": setting(password(null, low), "The secret of that access key."),
 });
 
 export type GatewaySettings = typeof gatewaySettings;
+
+/** A folder or `s3://…`. Null: the cluster. */
+export function checkpointPlaceOf(settings: Pick<Settings<GatewaySettings>, "get">): string | null {
+  const place = settings.get("execution.checkpointing.dir");
+  if (place === "") return null;
+  return bucketIn(place) === null ? folderOf("execution.checkpointing.dir", place) : place;
+}

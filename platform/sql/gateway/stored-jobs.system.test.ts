@@ -30,7 +30,7 @@ test("only its owner reads a job, and a second gateway continues it only when th
   ])
     for await (const _ of client.run(statement));
   const [job] = await listJobs({ url: first.url, fetch });
-  expect(readdirSync(folder).sort()).toEqual([".expected.json", ".lock", job!.jid]);
+  expect(readdirSync(folder).sort()).toEqual([".expected.json", ".gateway.json", ".lock", job!.jid]);
   if (process.platform !== "win32") expect(statSync(join(folder, job!.jid)).mode & 0o077).toBe(0);
 
   const starting = start();

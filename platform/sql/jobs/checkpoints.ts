@@ -65,7 +65,14 @@ function keyOf(kind: number, number = 0): Buffer {
 }
 
 /** Whether this is the key of a held block. Such an entry means nothing without the other entries of its checkpoint. */
-export const isHeldBlock = (key: Buffer): boolean => key.readUInt16BE(0) === ownPrefix && key[2] === kinds.held;
+export const isHeldBlock = (key: Buffer): boolean => isOfKind(key, kinds.held);
+
+const isOfKind = (key: Uint8Array, kind: number): boolean => key[0] === 0xff && key[1] === 0xff && key[2] === kind;
+
+export const isCheckpointNumber = (key: Uint8Array): boolean => isOfKind(key, kinds.number);
+
+/** Whether the entry with this key has options of the job's tables, and so perhaps passwords. */
+export const isDefinition = (key: Uint8Array): boolean => isOfKind(key, kinds.script) || isOfKind(key, kinds.parts);
 
 /** The keys of the state of all operators. */
 export const operatorKeys = { to: Buffer.from([ownPrefix >> 8, ownPrefix & 0xff]) };

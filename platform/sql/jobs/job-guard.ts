@@ -32,8 +32,16 @@ export interface JobNeeds {
   readonly tables: readonly TableUse[];
   /** The folders that the session's settings name, and into which the job writes its state. */
   readonly folders: readonly (readonly [setting: string, path: string])[];
+  /** The bucket that the session names for checkpoints. */
+  readonly bucket?: string | undefined;
   /** The files of the functions that the job calls. */
   readonly modules: readonly string[];
+}
+
+/** What no user of a process may do, whatever their rights are. The methods throw an SqlError. */
+export interface Confinement {
+  checkJob(needs: JobNeeds): void;
+  checkCatalogChange(catalog: string): void;
 }
 
 /** Methods reject with an error for which `isRefusal` is true if a right is missing. */

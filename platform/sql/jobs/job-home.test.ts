@@ -1,6 +1,6 @@
 // Tests which addresses in a stored job change when its gateway's cluster and registry have moved.
 import { expect, test } from "vitest";
-import { movedHome, withHome } from "./job-home.ts";
+import { inheritedScript, movedHome, withHome } from "./job-home.ts";
 
 const before = { clusterId: "a", bootstrap: "127.0.0.1:1001,127.0.0.1:1002", registry: "http://127.0.0.1:1003" };
 const after = { clusterId: "a", bootstrap: "127.0.0.1:2001", registry: "http://127.0.0.1:2003" };
@@ -27,4 +27,21 @@ test("a job stays with its addresses if the gateway has another cluster now, or 
   const same = [table("properties.bootstrap.servers", before.bootstrap)];
   expect(moved(withHome(script, before), { ...after, clusterId: "b" })).toEqual(same);
   expect(moved(script)).toEqual(same);
+});
+
+test.each([
+  [
+    "/*+ OPTIONS('properties.bootstrap.servers'='inner:1') */",
+    "/*+ OPTIONS('properties.bootstrap.servers'='127.0.0.1:2001') */",
+  ],
+  ["WITH ('uri' = 'http://old')", "WITH ('uri' = 'http://new')"],
+  ["WHERE uri = 'http://old'", "WHERE uri = 'http://old'"],
+])("in a copy of the cluster, %s becomes %s", (text, expected) => {
+  const script = withHome(JSON.stringify({ statements: [text] }), {
+    ...before,
+    advertised: "inner:1",
+    catalog: "http://old",
+  });
+  const now = { ...after, clusterId: "b", catalog: "http://new" };
+  expect(JSON.parse(inheritedScript(script, now))).toEqual({ statements: [expected], home: now });
 });

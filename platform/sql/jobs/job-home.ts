@@ -10,6 +10,10 @@ export interface JobHome {
   readonly bootstrap: string;
   /** The Schema Registry's address; empty if there is none. */
   readonly registry: string;
+  /** The brokers' own names for themselves, which tables may use too. */
+  readonly advertised?: string;
+  /** The address of the catalog of Iceberg tables. */
+  readonly catalog?: string;
 }
 
 interface PlacedScript {
@@ -17,12 +21,11 @@ interface PlacedScript {
   readonly home?: JobHome;
 }
 
-/**
- * The options with the address of a cluster or of a registry, as they stand in the CREATE TABLE of a job's script: each
- * on its own line.
- */
+/** The options with the address of a cluster, a registry or a catalog, in WITH or in the hint OPTIONS. */
 const addressOption =
-  /^( {2}'(?:(properties\.bootstrap\.servers)|[\w.-]*-confluent\.(?:schema-registry\.)?url)' = )'([^']*)'/gm;
+  /(?<![\w.-])((?:(properties\.bootstrap\.servers)|((?<=')uri)|[\w.-]*-confluent\.(?:schema-registry\.)?url)['`]?\s*=\s*)'([^']*)'/g;
+
+export const brokersOf = ({ advertised = "", bootstrap }: JobHome): string => `${bootstrap},${advertised}`;
 
 export const withHome = (script: string, home: JobHome): string =>
   JSON.stringify({ ...(JSON.parse(script) as PlacedScript), home });
@@ -32,13 +35,30 @@ export const withHome = (script: string, home: JobHome): string =>
  * is.
  */
 export function movedHome(script: string, now: JobHome): string {
+  const { home } = JSON.parse(script) as PlacedScript;
+  return home?.clusterId === now.clusterId ? inheritedScript(script, now) : script;
+}
+
+/** Like `movedHome` for a script that the cluster itself has, and whose home is therefore that cluster or its original. */
+export function inheritedScript(script: string, now: JobHome): string {
   const stored = JSON.parse(script) as PlacedScript;
   const { home, statements } = stored;
-  if (statements === undefined || home?.clusterId !== now.clusterId) return script;
-  const move = (option: string, start: string, ofCluster: string | undefined, value: string): string => {
-    const part = ofCluster === undefined ? "registry" : "bootstrap";
-    const hasMoved = now[part] !== "" && now[part] !== home[part] && isAmong(value, home[part]);
-    return hasMoved ? start + quotedText(now[part]) : option;
+  if (statements === undefined || home === undefined) return script;
+  // A service that this gateway lacks keeps its address, so that a later gateway can still replace it.
+  const next = { ...now, registry: now.registry || home.registry, catalog: now.catalog || home.catalog };
+  return JSON.stringify({
+    ...stored,
+    home: next,
+    statements: statements.map((text) => movedStatement(text, home, now)),
+  });
+}
+
+export function movedStatement(text: string, home: JobHome, now: JobHome): string {
+  const move = (option: string, start: string, ofCluster?: string, ofCatalog?: string, value = ""): string => {
+    const part = ofCluster ? "bootstrap" : ofCatalog ? "catalog" : "registry";
+    const isAt = (place: JobHome): boolean => isAmong(value, ofCluster ? brokersOf(place) : (place[part] ?? ""));
+    const address = now[part];
+    return address && isAt(home) && (address !== home[part] || !isAt(now)) ? start + quotedText(address) : option;
   };
-  return JSON.stringify({ ...stored, statements: statements.map((text) => text.replaceAll(addressOption, move)) });
+  return text.replaceAll(addressOption, move);
 }

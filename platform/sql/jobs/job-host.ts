@@ -35,6 +35,7 @@ export interface JobHostOptions {
   /** How far a watermark may be ahead of the clock. 0 or missing: there is no limit. */
   readonly aheadMsMax?: number | undefined;
   readonly onNotice?: (notice: NoticeInit) => void;
+  readonly offsetMark?: ConnectorHost["offsetMark"];
   readonly skips?: ConnectorHost["skips"];
   readonly storedSecrets?: ReadonlyMap<string, string> | undefined;
 }
@@ -82,6 +83,7 @@ export class JobHost {
       onNotice: options.onNotice,
       onStop: options.onStop,
       skips: options.skips,
+      offsetMark: options.offsetMark,
       logger,
       timers,
       now: () => clock.wallMs(),

@@ -18,8 +18,10 @@ import {
 import { repeat } from "../repeat.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { HeldWatermark } from "./held-watermark.ts";
+import type { MirroredJob } from "./job-mirror.ts";
 import type { JobProofs } from "./job-proofs.ts";
 import { JobSinks } from "./job-sinks.ts";
+import { LeasedSink } from "./leased-sink.ts";
 import { OtherSubtasks, type OtherSubtasksOptions } from "./other-subtasks.ts";
 import { dividedOperators, type PlannedSink, type PlanStep } from "./runnable-plan.ts";
 import type { SourceProgress } from "./source-feed.ts";
@@ -38,6 +40,7 @@ export interface JobRunOptions extends SubtaskOptions {
   readonly isStoreTemporary?: boolean;
   /** How the job's other subtasks are started. `plan` is then that of the first subtask. Missing: the job has only one. */
   readonly others?: OtherSubtasksOptions | undefined;
+  readonly mirrored?: Pick<MirroredJob, "isLoaded" | "lease"> | undefined;
   readonly proofs?: JobProofs | undefined;
   readonly dropNotice?: DropNotice;
 }
@@ -79,7 +82,8 @@ export class JobRun {
     this.#options = options;
     this.#checkpoints = new Checkpoints(options.store, () => this.#own.giveTurn());
     this.#positions = this.#checkpoints.positions();
-    this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints);
+    const onNotice = options.mirrored?.isLoaded === true ? options.host.onNotice : undefined;
+    this.#sinks = new JobSinks(options.plan.sinks, this.#checkpoints, onNotice);
     this.#own = new SubtaskRun(options, {
       signal: this.#abort.signal,
       positions: this.#positions,
@@ -211,7 +215,7 @@ export class JobRun {
 
   /** Opens the sinks and sources, and gives the operators their state. Returns the function that tells each source what it had saved. */
   async #open(): Promise<(place: number) => Uint8Array | null> {
-    const { forms, openSink, others, plan, store } = this.#options;
+    const { forms, mirrored, openSink, others, plan, store } = this.#options;
     const { signal } = this.#abort;
     if (others !== undefined)
       this.#others = new OtherSubtasks(others, {
@@ -221,7 +225,8 @@ export class JobRun {
       });
     const checkpointEarly = () => (this.#own.undividedTable === undefined ? this.#checkpointInTurn() : null);
     const host = this.#hasCheckpoints ? { checkpointEarly } : {};
-    await this.#sinks.open((sink, number) => openSink(sink, number, host), signal);
+    const leased = (sink: Sink): Sink => (mirrored === undefined ? sink : new LeasedSink(sink, mirrored.lease));
+    await this.#sinks.open((sink, number) => leased(openSink(sink, number, host)), signal);
     for (const [split, position] of this.#checkpoints.positions()) this.#positions.set(split, position);
     if (this.#own.memory.isOnDisk) keepStatesOnDisk(plan.operators, store, forms, this.#checkpoints.operatorNumber);
     this.#own.openSources(plan.sources.keys());

@@ -4,7 +4,7 @@ import { temporaryDirectory } from "@blumfeld/host/process";
 import { sizeBytes } from "../connectors/table-options.ts";
 import { SettingReader } from "../setting-reader.ts";
 import { aheadMsDefault, aheadSetting } from "./event-time-watch.ts";
-import { folderOf } from "./savepoint.ts";
+import { bucketIn, folderOf } from "./savepoint.ts";
 import { skipSetting } from "./skipped-records.ts";
 import { bytesLimitSetting, recordsLimitSetting } from "./state-limit.ts";
 
@@ -55,8 +55,10 @@ export interface JobSettings {
   readonly ignoresUnclaimedState?: boolean;
   /** Whether the last checkpoint is kept when the job has ended. Default: `afterFailure`, which keeps it only if the job has failed. */
   readonly retention?: CheckpointRetention;
-  /** The folder for the checkpoints of jobs that have ended. Null: they stay in the folder with the states of the jobs. */
+  /** The folder for a gateway's copies of the checkpoints, and for those of jobs that have ended. */
   readonly checkpointDirectory?: string | null;
+  /** In place of that folder: `s3://…`. */
+  readonly checkpointBucket?: string | undefined;
 }
 
 /** The default time between two checkpoints. Flink's default is to take none, so a failed job begins from the start there. */
@@ -77,6 +79,8 @@ export function readJobSettings(settings: ReadonlyMap<string, string>): JobSetti
   const parallelisms = ["table.exec.resource.default-parallelism", "parallelism.default"].filter(
     (name) => Number(settings.get(name)) !== -1,
   );
+  const placeNames = ["execution.checkpointing.dir", "state.checkpoints.dir"];
+  const place = read.read(placeNames, "", "a folder", (text) => text);
   return {
     isBatch: settings.get("execution.runtime-mode")?.toUpperCase() === "BATCH",
     parallelism: read.integer(parallelisms, 1, 1),
@@ -96,7 +100,7 @@ export function readJobSettings(settings: ReadonlyMap<string, string>): JobSetti
       false,
     ),
     retention: retentions[retention]!,
-    checkpointDirectory: folder("execution.checkpointing.dir", "state.checkpoints.dir"),
+    ...(bucketIn(place) === null ? { checkpointDirectory: folder(...placeNames) } : { checkpointBucket: place }),
   };
 }
 

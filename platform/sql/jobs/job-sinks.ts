@@ -1,7 +1,7 @@
 // The sinks of one run of a job, and the transaction that some of them share.
 
 import { unlessAborted } from "@blumfeld/core/base";
-import type { Sink, SinkTransaction } from "../connectors/connector.ts";
+import type { ConnectorHost, Sink, SinkTransaction } from "../connectors/connector.ts";
 import { SqlError } from "../errors.ts";
 import type { RowInput } from "../operators/index.ts";
 import type { Checkpoint, Checkpoints } from "./checkpoints.ts";
@@ -14,8 +14,11 @@ export class JobSinks {
   /** For each full sink, the promise that resolves when it has room again; null for the others. */
   readonly #rooms: (Promise<void> | null)[] = [];
   #transaction: SinkTransaction | null = null;
+  readonly #onNotice: ConnectorHost["onNotice"];
 
-  constructor(planned: readonly PlannedSink[], checkpoints: Checkpoints) {
+  /** `onNotice`: for a state that comes from a copy, which may have been made at another moment than its results. */
+  constructor(planned: readonly PlannedSink[], checkpoints: Checkpoints, onNotice?: ConnectorHost["onNotice"]) {
+    this.#onNotice = onNotice;
     this.#planned = planned;
     this.#checkpoints = checkpoints;
   }
@@ -48,6 +51,12 @@ export class JobSinks {
     const committed = await unlessAborted(transaction.open(), signal);
     await this.#checkpoints.recover(committed ?? (await unlessAborted(this.#forgottenNumber(transaction), signal)));
     const { last } = this.#checkpoints;
+    if (committed !== null && committed !== last && last > 0)
+      this.#onNotice?.({
+        subject: "other-moment",
+        kind: "doubtful",
+        text: `The job resumes from its checkpoint ${last}, but this cluster has the results of checkpoint ${committed}. The rows between them may be ${committed < last ? "missing" : "written twice"}.`,
+      });
     // The Kafka cluster still has the checkpoint number of an earlier job with the same name. It is overwritten, because it could be taken for the number of a
     // checkpoint of this job.
     if (committed !== null && committed !== last) await unlessAborted(transaction.commit(last), signal);

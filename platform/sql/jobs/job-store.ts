@@ -1,8 +1,10 @@
 // The stored state of one job: in a folder of its own, or in a temporary store that ends with the process.
+
 import { dirname } from "node:path";
 import { type Disk, DiskError, type Logger, type Timers } from "@blumfeld/core/base";
 import { type DiskStoreOptions, openDiskStore, type StateStore } from "@blumfeld/state";
 import { Checkpoints } from "./checkpoints.ts";
+import type { MirroredJob } from "./job-mirror.ts";
 import { type Turn, writeSavepoint } from "./savepoint.ts";
 import { SpillingStore } from "./spilling-store.ts";
 import type { TemporaryFolder } from "./temporary-folders.ts";
@@ -15,6 +17,7 @@ export interface JobStoreOptions {
   readonly createTemporaryFolder: (() => TemporaryFolder) | null;
   /** Whether the state needs its temporary folder from the start. If false, it gets one when it has become large. */
   readonly isOnDisk: boolean;
+  readonly mirrored?: MirroredJob | undefined;
   readonly logger: Logger;
   readonly disk: Disk;
   readonly timers: Timers;
@@ -30,6 +33,8 @@ export class JobStore {
   /** The copies of the state that are being written. */
   readonly #copies = new Set<Promise<void>>();
   #state: StateStore;
+  /** What `keep` has returned. */
+  #kept: string | null = null;
 
   constructor(options: JobStoreOptions) {
     const { directory, disk, id, isOnDisk, timers } = options;
@@ -55,6 +60,10 @@ export class JobStore {
   /** Whether the state ends with the process. */
   get isTemporary(): boolean {
     return this.#options.directory === null;
+  }
+
+  get mirrored(): MirroredJob | undefined {
+    return this.#options.mirrored;
   }
 
   get state(): StateStore {
@@ -113,6 +122,7 @@ export class JobStore {
       disk.makeDirectory(`${root}/${id}`);
       disk.rename(this.#folder, kept);
     }
+    this.#kept = kept;
     return kept;
   }
 
@@ -124,6 +134,7 @@ export class JobStore {
 
   /** Deletes the state, which must be closed. */
   async remove(): Promise<void> {
+    await this.mirrored?.end(this.#kept);
     if (this.#temporaryFolder !== null) await this.#temporaryFolder.remove();
     else if (this.#folder !== null) await this.#options.disk.removeAsync(this.#folder);
   }
@@ -135,9 +146,9 @@ export class JobStore {
 
   #open(): StateStore {
     const { directory, disk, memory } = this.#options;
-    return this.#folder === null
-      ? new SpillingStore(() => this.#spill())
-      : openDiskStore(this.#folder, { disk, ...memory, isOnlyCopy: directory !== null });
+    if (this.#folder === null) return new SpillingStore(() => this.#spill());
+    const store = openDiskStore(this.#folder, { disk, ...memory, isOnlyCopy: directory !== null });
+    return this.mirrored?.wrap(store) ?? store;
   }
 
   /** Opens the store on disk for a state that has become too large for memory. Null: it has to stay in memory. */

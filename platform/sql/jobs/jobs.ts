@@ -1,4 +1,5 @@
 // The jobs of a service or program: starts them, finds them, and keeps their state in folders.
+
 import { mebibyte } from "@blumfeld/core/base";
 import { BlockCache, MemtableRoom, openDiskStore } from "@blumfeld/state";
 import { SqlError } from "../errors.ts";
@@ -6,6 +7,7 @@ import { beginState } from "./beginning.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import type { StoredOwnership } from "./job-guard.ts";
 import { movedHome, withHome } from "./job-home.ts";
+import type { MirroredJob } from "./job-mirror.ts";
 import type { JobSettings } from "./job-settings.ts";
 import { JobStore } from "./job-store.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
@@ -47,7 +49,10 @@ export class Jobs {
   /** Starts a job. Its id has 32 hexadecimal digits, as in Flink. `stored` is the id of the stored job that this one continues; null for a new job. */
   start(job: NewJob, stored: string | null = null): RunningJob {
     const { home } = this.#options;
-    const placed = home === undefined || !job.script ? job : { ...job, script: withHome(job.script, home) };
+    // A stored job keeps its home until the cluster has said its id.
+    const keepsHome = stored !== null && !home?.clusterId;
+    const placed =
+      home === undefined || keepsHome || !job.script ? job : { ...job, script: withHome(job.script, home) };
     return this.#start(placed, stored ?? this.#options.random.bytes(16).toString("hex"), stored !== null, false);
   }
 
@@ -71,7 +76,18 @@ export class Jobs {
     const createTemporaryFolder =
       temporaryDirectory === undefined ? null : () => this.#temporaryFolders.create(temporaryDirectory);
     const memory = isOnDisk ? this.#memory : this.#bulkMemory;
-    const store = new JobStore({ id, directory, createTemporaryFolder, isOnDisk, disk, logger, timers, memory });
+    const mirrored = this.#mirrorOf(job, id);
+    const store = new JobStore({
+      id,
+      mirrored,
+      directory,
+      createTemporaryFolder,
+      isOnDisk,
+      disk,
+      logger,
+      timers,
+      memory,
+    });
     try {
       store.makePrivate();
     } catch (error) {
@@ -112,6 +128,17 @@ export class Jobs {
     this.#jobs.set(id, running);
     this.#forgetOldest();
     return running;
+  }
+
+  #mirrorOf({ name, script, settings }: NewJob, id: string): MirroredJob | undefined {
+    const { mirror } = this.#options;
+    const { checkpointBucket, checkpointDirectory = null } = settings;
+    if (mirror === undefined && checkpointBucket !== undefined)
+      throw new SqlError(
+        "validate",
+        `execution.checkpointing.dir is '${checkpointBucket}': it must be a folder on this machine, except in a gateway with state.dir`,
+      );
+    return script ? mirror?.open({ id, name, place: checkpointBucket ?? checkpointDirectory }) : undefined;
   }
 
   /** The jobs that were running when an earlier process ended, and that this process has not started again. */
@@ -188,6 +215,12 @@ export class Jobs {
   /** Ends all jobs in this process. Jobs that the next process can continue take a last checkpoint before. */
   async close(): Promise<void> {
     await Promise.allSettled(this.all().map((job) => job.suspend()));
+  }
+
+  /** Ends and forgets all jobs, because another process has taken them over. */
+  async abandon(): Promise<void> {
+    await Promise.allSettled(this.all().map((job) => job.abandon()));
+    this.#jobs.clear();
   }
 
   #forgetOldest(): void {

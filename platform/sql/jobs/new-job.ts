@@ -1,4 +1,5 @@
 // What a job is started with.
+
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import type { RegistryConnection } from "@blumfeld/registry/client";
 import type { Sink } from "../connectors/connector.ts";
@@ -6,6 +7,7 @@ import type { Connectors } from "../connectors/index.ts";
 import type { ObjectForms } from "../operators/index.ts";
 import type { JobGuard } from "./job-guard.ts";
 import type { JobHome } from "./job-home.ts";
+import type { JobMirror } from "./job-mirror.ts";
 import type { JobSettings } from "./job-settings.ts";
 import type { JobStore } from "./job-store.ts";
 import type { StatementPlan } from "./runnable-plan.ts";
@@ -29,6 +31,7 @@ export interface JobsOptions {
   readonly logger: Logger;
   /** The cluster and the registry that this process belongs to. Stored jobs follow them to new addresses. */
   readonly home?: JobHome;
+  readonly mirror?: JobMirror | undefined;
   /** Starts the threads of jobs that have several subtasks. Only such jobs need it. */
   readonly threads?: SubtaskThreads;
   /** Outputs a line of the connector `print`. */

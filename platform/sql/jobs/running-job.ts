@@ -17,7 +17,9 @@ import { JobProofs } from "./job-proofs.ts";
 import { JobRun } from "./job-run.ts";
 import type { JobState, JobStatus } from "./job-status.ts";
 import type { JobBeginning, JobsOptions, NewJob } from "./new-job.ts";
+import { offsetMarkOf } from "./offset-mark.ts";
 import type { OtherSubtasksOptions } from "./other-subtasks.ts";
+import { inspectingHost } from "./runnable-plan.ts";
 import { SkippedRecords } from "./skipped-records.ts";
 import type { InputNews } from "./subtask-messages.ts";
 
@@ -43,7 +45,7 @@ export class RunningJob {
   readonly #ending = new AbortController();
   readonly #endWatch: (() => void) | undefined;
   #login: ClusterLogin | undefined;
-  /** The guard's check before the latest run. */
+  /** The checks before the latest run. */
   #admission: Promise<LoginData | null> | undefined;
   #results: Sink | null;
   #run: JobRun | null = null;
@@ -95,6 +97,7 @@ export class RunningJob {
       onGap: (gap) => this.notices.onGap(gap),
       onStop: (stop) => this.#onStop(stop),
       skips: this.#skips,
+      offsetMark: job.script ? offsetMarkOf(job.plan.createJob(inspectingHost), job.settings) : undefined,
       aheadMsMax: this.#aheadMsMax,
       onNotice: (notice) => void this.notices.raise(notice).catch((error: unknown) => this.#run?.fail(error)),
     });
@@ -275,6 +278,11 @@ export class RunningJob {
         const { logger } = this.#host.connector;
         logger.warn({ job: this.#job.name, id: this.id, err: error }, "a job will resume from an earlier checkpoint");
       });
+    await this.abandon();
+  }
+
+  /** Ends the job in this process without a checkpoint, and leaves its state. */
+  async abandon(): Promise<void> {
     await this.#endRun();
     await this.#end("SUSPENDED");
   }
@@ -329,7 +337,8 @@ export class RunningJob {
     const lookUps: LookUp[] = [];
     try {
       await this.#prepareState();
-      this.#admission = this.#job.guard && unlessAborted(this.#job.guard.admit(), this.#ending.signal);
+      this.#admission =
+        (this.#job.guard ?? this.#beginning.store.mirrored) && unlessAborted(this.#admit(), this.#ending.signal);
       const login = this.#admission && (await this.#admission);
       if (login) this.#renewLogin(login);
       const { secretOptions = [] } = this.#job;
@@ -342,6 +351,7 @@ export class RunningJob {
       if (end === "finished") await this.#end("FINISHED");
     } catch (thrown) {
       if (this.#ending.signal.aborted) return;
+      if (this.#beginning.store.mirrored && (await this.#hasLostLease())) return;
       const error = keptError(thrown);
       // A rest is no failure, so the restart strategy is not asked. The next run renews the transactional id.
       if (isExpiredProducer(error)) return this.#runOnce(onFailed);
@@ -352,6 +362,12 @@ export class RunningJob {
       if (this.#isFinal(error)) await this.#end("FAILED");
       else onFailed(messageOf(error));
     }
+  }
+
+  /** A job that has gone to another gateway has not failed. It is about to be abandoned. */
+  async #hasLostLease(): Promise<boolean> {
+    const [renewal] = await Promise.allSettled([this.#beginning.store.mirrored?.lease.renewed(this.#ending.signal)]);
+    return renewal.status === "rejected";
   }
 
   async #prepareState(): Promise<void> {
@@ -366,6 +382,16 @@ export class RunningJob {
       this.#skips.records.push(...this.#storedSkips());
       this.#hasBegun = true;
     } else if (this.#error instanceof StateWriteError) await store.reopen();
+  }
+
+  async #admit(): Promise<LoginData | null> {
+    const { mirrored, state } = this.#beginning.store;
+    if (mirrored !== undefined) {
+      // Sinks finish the last checkpoint's commits when they open, so the copy must have that checkpoint first.
+      await mirrored.lease.renewed(this.#ending.signal);
+      await state.flush();
+    }
+    return this.#job.guard?.admit() ?? null;
   }
 
   /** Whether the job is not started again after this error, whatever its restart strategy is. */
@@ -471,6 +497,7 @@ export class RunningJob {
       plan: plan.createJob(ofPlan),
       others: this.#otherSubtasks(),
       store: this.#beginning.store.state,
+      mirrored: this.#beginning.store.mirrored,
       isStoreTemporary: this.#beginning.store.isTemporary,
       forms,
       openSource: (source, ofSource) =>
@@ -523,6 +550,7 @@ export class RunningJob {
       login: this.#login?.data,
       storedSecrets: this.#host.secrets.stored,
       skips,
+      offsetMark: this.#host.connector.offsetMark,
       provesFreshness: this.proofs !== undefined,
       aheadMsMax: this.#aheadMsMax,
     };

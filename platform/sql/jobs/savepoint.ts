@@ -69,6 +69,12 @@ export function folderOf(setting: string, text: string): string {
   throw new SqlError("validate", `${setting} is '${text}': it must be a folder on this machine`);
 }
 
+/** The bucket that a text such as `s3://bucket/checkpoints` names. Null if it names none. */
+export function bucketIn(text: string): { readonly bucket: string; readonly prefix: string } | null {
+  const [, bucket, path] = /^s3[ap]?:\/\/([^/]+)\/?(.*?)\/?$/i.exec(text) ?? [];
+  return bucket === undefined ? null : { bucket, prefix: path === "" ? "" : `${path}/` };
+}
+
 /** Copies a job's last checkpoint into `folder`, which must be new. `state` must not change meanwhile: pass a snapshot if the job goes on. */
 export async function writeSavepoint(state: StateReader, folder: string, disk: Disk, turn: Turn): Promise<void> {
   disk.makeDirectory(folder);

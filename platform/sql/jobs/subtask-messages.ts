@@ -3,7 +3,7 @@
 import type { PositionGap } from "@blumfeld/client";
 import { type FailureClass, failureClassOf, withFailureClass } from "@blumfeld/core/base";
 import type { NoticeInit } from "@blumfeld/service/notices";
-import type { TableStop } from "../connectors/connector.ts";
+import type { OffsetMark, TableStop } from "../connectors/connector.ts";
 import type { LoginData } from "../connectors/kafka/cluster-login.ts";
 import type { RecordSkips } from "../connectors/kafka/failed-record.ts";
 import { type Place, SqlError, type Stage } from "../errors.ts";
@@ -40,6 +40,7 @@ export interface SubtaskJob extends SubtaskSettings {
   readonly storedSecrets?: ReadonlyMap<string, string>;
   /** How far a watermark may be ahead of the clock. */
   readonly aheadMsMax?: number;
+  readonly offsetMark?: OffsetMark | undefined;
   readonly skips?: Pick<RecordSkips, "records">;
 }
 

@@ -1,4 +1,5 @@
 // Runs SQL in one process: keeps the connectors and the jobs, and opens the sessions that share them.
+
 import type { SinkConnector, SourceConnector } from "@blumfeld/connect";
 import type { Clock, Disk, Logger, Random, Timers } from "@blumfeld/core/base";
 import { FileDisk } from "@blumfeld/host/disk";
@@ -10,9 +11,10 @@ import type { ConnectedTable, Connector } from "../connectors/connector.ts";
 import { builtInConnectors, Connectors } from "../connectors/index.ts";
 import { formatFinder } from "../formats/index.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
-import type { JobGuard, JobNeeds, StoredOwnership } from "../jobs/job-guard.ts";
+import type { Confinement, JobGuard, JobNeeds, StoredOwnership } from "../jobs/job-guard.ts";
 import type { JobHome } from "../jobs/job-home.ts";
-import { Jobs } from "../jobs/jobs.ts";
+import type { JobMirror } from "../jobs/job-mirror.ts";
+import { Jobs, type StoredJob } from "../jobs/jobs.ts";
 import type { SubtaskThreads } from "../jobs/subtask-messages.ts";
 import { valueForms } from "../plan/build/object-forms.ts";
 import type { Statement } from "../syntax/statements.ts";
@@ -58,9 +60,22 @@ export interface SqlEngineOptions {
   readonly registry?: RegistryConnection;
   /** The cluster and the registry that this process belongs to. Stored jobs follow them to new addresses. */
   readonly home?: JobHome;
+  /** For a gateway: keeps copies of the jobs' states outside this machine. */
+  readonly mirror?: JobMirror | undefined;
+  /** For a gateway: refuses statements that no session may run. */
+  readonly confinement?: Confinement;
 }
 
-type OptionalParts = "gateway" | "catalogDirectory" | "cluster" | "home" | "onRestart" | "onWarning" | "registry";
+type OptionalParts =
+  | "gateway"
+  | "confinement"
+  | "mirror"
+  | "catalogDirectory"
+  | "cluster"
+  | "home"
+  | "onRestart"
+  | "onWarning"
+  | "registry";
 type AllOptions = Required<Omit<SqlEngineOptions, OptionalParts>> & Pick<SqlEngineOptions, OptionalParts>;
 
 const standardOptions = (): AllOptions => ({
@@ -102,19 +117,7 @@ export class SqlEngine {
   async continueJobs(
     guardOf?: (ownership: StoredOwnership | null, needs: JobNeeds) => JobGuard | undefined,
   ): Promise<void> {
-    const { logger } = this.#options;
-    for (const stored of await this.jobs.stored()) {
-      if (isOfProgram(stored.script)) continue;
-      try {
-        this.openSession(undefined, { catalogDirectory: undefined }).continue(
-          stored,
-          guardOf && ((needs) => guardOf(stored.ownership, needs)),
-        );
-        logger.info({ id: stored.id }, "a job resumes");
-      } catch (error) {
-        logger.error({ id: stored.id, err: error }, "a stored job cannot resume: its state stays where it is");
-      }
-    }
+    for (const stored of await this.jobs.stored()) resumeJob(this, stored, this.#options.logger, guardOf);
   }
 
   /** Like `openRunner`, but for the Table API and data streams, whose queries are not written as text. `more` changes how the session starts its jobs. */
@@ -165,5 +168,24 @@ export class SqlEngine {
   /** Ends all jobs, each after a last checkpoint. */
   close(): Promise<void> {
     return this.jobs.close();
+  }
+}
+
+/** Returns the error for which the job cannot resume; null if there is none. */
+export function resumeJob(
+  engine: SqlEngine,
+  stored: StoredJob,
+  logger: Logger,
+  guardOf: Parameters<SqlEngine["continueJobs"]>[0],
+): unknown {
+  if (isOfProgram(stored.script)) return null;
+  try {
+    const session = engine.openSession(undefined, { catalogDirectory: undefined });
+    session.continue(stored, guardOf && ((needs) => guardOf(stored.ownership, needs)));
+    logger.info({ id: stored.id }, "a job resumes");
+    return null;
+  } catch (error) {
+    logger.error({ id: stored.id, err: error }, "a stored job cannot resume: its state stays where it is");
+    return error;
   }
 }

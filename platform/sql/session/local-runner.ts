@@ -7,7 +7,7 @@ import { storedSecretsIn, withoutStatementSecrets } from "../catalog/secret-opti
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
-import { type JobGuard, type JobNeeds, tablesOf } from "../jobs/job-guard.ts";
+import { type Confinement, type JobGuard, type JobNeeds, tablesOf } from "../jobs/job-guard.ts";
 import { type JobSettings, readJobSettings } from "../jobs/job-settings.ts";
 import type { Jobs, NewJob, RunningJob, StoredJob } from "../jobs/jobs.ts";
 import { inspectingHost, type StatementPlan } from "../jobs/runnable-plan.ts";
@@ -67,6 +67,7 @@ export interface LocalRunnerOptions extends SessionJobs {
   readonly discover?: (statement: Statement, session: Session) => Promise<void>;
   /** Limits the session to the rights of its user. Its statements must then be run by `execute`. */
   readonly guard?: SessionGuard | undefined;
+  readonly confinement?: Confinement | undefined;
 }
 
 interface JobStart {
@@ -135,6 +136,7 @@ export class LocalRunner implements StatementRunner {
     };
     this.#remote = new RemoteCatalogs({
       catalogs: this.session.state.catalogs,
+      confinement: options.confinement,
       logger: options.logger,
       check: (table) => void options.connectors.of(table).abilities(table),
       reach: async (table) => {
@@ -360,10 +362,16 @@ export class LocalRunner implements StatementRunner {
     if (this.settings.has("io.tmp.dirs")) folders.push(["io.tmp.dirs", settings.temporaryDirectory!]);
     if (!isQuery && typeof settings.checkpointDirectory === "string")
       folders.push(["execution.checkpointing.dir", settings.checkpointDirectory]);
-    const modules = [...this.#modules];
+    const needs = {
+      tables,
+      folders,
+      modules: [...this.#modules],
+      bucket: isQuery ? undefined : settings.checkpointBucket,
+    };
+    this.#options.confinement?.checkJob(needs);
     return {
       job: { ...job, script: stored },
-      describe: () => ({ name, writerName, isQuery, needs: { tables, folders, modules } }),
+      describe: () => ({ name, writerName, isQuery, needs }),
       start(guard) {
         const whole = { ...job, guard, script: stored };
         const isNamed = resumesByName && !isQuery;

@@ -9,6 +9,7 @@ import { secretValuesFor, withStoredSecrets } from "../catalog/secret-options.ts
 import type { ObjectPath } from "../catalog/table.ts";
 import type { ConnectedTable, ConnectorHost } from "../connectors/connector.ts";
 import { SqlError } from "../errors.ts";
+import type { Confinement } from "../jobs/job-guard.ts";
 import { isRefusal } from "../jobs/job-guard.ts";
 import { JobSecrets } from "../jobs/job-secrets.ts";
 import { connectedTable } from "../plan/base/connected-table.ts";
@@ -19,6 +20,7 @@ import { namedTables } from "./discover.ts";
 export interface RemoteCatalogsOptions {
   readonly catalogs: Catalogs;
   readonly logger: Logger;
+  readonly confinement?: Confinement | undefined;
   /** Throws if the table's options are wrong. */
   check(table: ConnectedTable): void;
   /** Rejects if the session's user may not read this table. Resolves with the way to the gateway's own catalog. */
@@ -41,6 +43,7 @@ export class RemoteCatalogs {
     if (![...catalogs.catalogs.keys()].some((name) => this.#isRemote(name))) return;
     const target = this.#targetOf(statement);
     if (target !== null) this.#refuseUnsupported(statement, target);
+    if (target !== null) this.#options.confinement?.checkCatalogChange(target[0]);
     const listed = listedBy(statement, catalogs);
     const paths = this.#namedBy(statement, target);
     const wanted = [listed?.[0], target?.[0], ...paths.map(([catalog]) => catalog)];

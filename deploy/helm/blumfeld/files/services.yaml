@@ -19,7 +19,7 @@ sql:
   port: 8084
   client: client.
   listener: ""
-  isSingle: true
+  ownName: sql-gateway.advertised.host.name
   hasSecrets: true
   uses: { registry: schema.registry.url, catalog: blumfeld.catalog.url }
 ksql:

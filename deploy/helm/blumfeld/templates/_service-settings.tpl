@@ -45,6 +45,9 @@ inter.instance.protocol: {{ $http }}
 {{- else if eq $part "sql" }}
 state.dir: /var/lib/blumfeld/jobs
 sql-gateway.catalog.dir: /var/lib/blumfeld/catalog
+{{- if gt (int $service.replicas) 1 }}
+sql-gateway.group.id: default
+{{- end }}
 {{- else if eq $part "ksql" }}
 ksql.streams.state.dir: /var/lib/blumfeld/state
 {{- else if eq $part "balancer" }}

@@ -202,7 +202,8 @@ export class KafkaSource implements Source {
    */
   saved(): Promise<void> | void {
     if (!this.#options.properties.has("group.id") || this.#read.size === 0) return;
-    const offsets = [...this.#read.values()];
+    const metadata = this.#host.offsetMark?.text ?? "";
+    const offsets = [...this.#read.values()].map((offset) => ({ ...offset, metadata }));
     this.#read.clear();
     if (this.#consumer === null) return this.#commitAfterEnd(offsets);
     this.#committing = this.#commit(this.#consumer, offsets);
@@ -356,9 +357,15 @@ export class KafkaSource implements Source {
         "run",
         "reading from the group's offsets needs 'properties.group.id', or another 'scan.startup.mode'",
       );
+    const offsetMark = this.#options.end === null ? this.#host.offsetMark : undefined;
     const offsets: Offsets = new Map();
-    for (const { error, offset, ...each } of await admin.listGroupOffsets(groupId, wanted)) {
+    for (const { error, metadata, offset, ...each } of await admin.listGroupOffsets(groupId, wanted)) {
       if (error !== null) throw error;
+      if (offsetMark?.isBinding === true && metadata === offsetMark.text && offset > 0)
+        throw new SqlError(
+          "plan",
+          `The group ${groupId} is at offset ${offset} of ${splitName(each)}, but this job lacks the state of the job that has read up to there, so its results would be incomplete. Continue with SET 'execution.state-recovery.path', read everything with 'scan.startup.mode' = 'earliest-offset', or SET 'execution.state-recovery.ignore-unclaimed-state' = 'true'.`,
+        );
       if (offset >= 0) offsets.set(splitName(each), offset);
     }
     const missing = wanted.filter((each) => !offsets.has(splitName(each)));

@@ -1,5 +1,6 @@
 // Decides which files, hosts, config providers and functions the gateway uses for a user: by a right, or by a list of
 // its operator. Each method throws an HttpError 403 that names the missing right, and writes that to the audit log.
+
 import { dirname, resolve, sep } from "node:path";
 import { realPath } from "@blumfeld/host/disk";
 import {
@@ -11,6 +12,7 @@ import {
   type UserRights,
 } from "@blumfeld/service";
 import type { GatewaySettings } from "../gateway-settings.ts";
+import { checkpointPlaceOf } from "../gateway-settings.ts";
 
 type Context = ServiceContext<GatewaySettings>;
 type NamedType = "config-provider" | "function";
@@ -104,7 +106,11 @@ export class GatewayPlaces {
 
   async #isOwn(real: string): Promise<boolean> {
     const { settings } = this.#context;
-    for (const folder of [settings.get("state.dir"), settings.get("sql-gateway.catalog.dir")])
+    for (const folder of [
+      settings.get("state.dir"),
+      settings.get("sql-gateway.catalog.dir"),
+      checkpointPlaceOf(settings) ?? "",
+    ])
       if (folder !== "" && isInside(real, await realPath(folder))) return true;
     return false;
   }

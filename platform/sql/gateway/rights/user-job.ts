@@ -78,11 +78,13 @@ export class UserJob implements JobGuard {
 
   async check(rights: UserRights, asksNames: boolean): Promise<LoginData | null> {
     const { context, home, places } = this.#parts;
-    const { folders, modules, tables } = this.#needs;
+    const { bucket, folders, modules, tables } = this.#needs;
     this.budget = this.#parts.budgets.workOf(rights);
     await this.gateway.secrets(tables.flatMap(({ table }) => storedSecretsIn(table.table.options)));
     for (const place of modules) places.require(rights, "function", moduleOf(place));
     for (const [setting, path] of folders) await places.requireFile(rights, setting, path, "write");
+    if (bucket !== undefined)
+      await context.rights.requireAdministrator(this.#user, "write checkpoints to a bucket with the gateway's keys");
     const topics = { read: [] as string[], write: [] as string[] };
     let hasTransaction = false;
     for (const use of tables) {

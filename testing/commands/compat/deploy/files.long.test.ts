@@ -146,7 +146,7 @@ test.each([
   [{ external: { enabled: true } }, "external.hosts has 0 names"],
   [{ ...open, external: { enabled: true, hosts: ["a", "b", "c"] } }, "external.allowInsecure"],
   [{ ...open, services: { console: { serviceType: "NodePort" } } }, "external.allowInsecure"],
-  [{ services: { sql: { enabled: true, replicas: 2 } } }, "services.sql.replicas must be 1"],
+  [{ services: { console: { enabled: true, replicas: 2 } } }, "services.console.replicas must be 1"],
   [{ services: { catalog: { enabled: true } } }, "services.catalog.settings.warehouse is missing"],
 ])("the chart refuses %j", (values, message) => {
   expect(() => renderChart(values)).toThrow(message);

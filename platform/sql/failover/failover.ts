@@ -1,0 +1,393 @@
+// A gateway's part in keeping jobs alive. Jobs belong to a group, which one gateway leads at a time. A gateway is
+//
+// - a *spare* until it has a group. It founds one with its first job, or takes over one that has no gateway;
+// - the *leader* of its group, which runs the jobs and writes their copies;
+// - or a *follower*, which waits for its group.
+
+import type { Admin, ClientOptions } from "@blumfeld/client";
+import { errorMessage, isUnavailable, OneAtATime, sleep, timedOut, unlessAborted, within } from "@blumfeld/core/base";
+import { sqlGatewaysGroup } from "@blumfeld/core/security";
+import { removePredecessors, ServiceRefused } from "@blumfeld/service";
+import { SqlError } from "../errors.ts";
+import { type JobHome, movedStatement } from "../jobs/job-home.ts";
+import type { JobMirror, Lease, MirroredJob } from "../jobs/job-mirror.ts";
+import { repeat } from "../repeat.ts";
+import { Election, sessionMs } from "./election.ts";
+import { FileCopies } from "./file-copies.ts";
+import { gatewayMark, jobFoldersIn } from "./folder-marks.ts";
+import { JobChains } from "./job-chains.ts";
+import { type CopyParts, JobCopy } from "./job-copy.ts";
+import { JobTopics } from "./job-topics.ts";
+import { JobLoader, setAside } from "./load-jobs.ts";
+import type { GatewayRecord } from "./records.ts";
+import { Term } from "./term.ts";
+
+const firstGroup = "default";
+const stepMs = 2_000;
+/** How often the slow things are done: reading the catalog, loading a job again, and asking after a refusal. */
+const choresMs = 60_000;
+/** How long a statement waits for the cluster. */
+const statementMsMax = 2 * sessionMs;
+/** How long the last checkpoints may wait for the cluster. */
+const closeMsMax = 20_000;
+/** They do not wait for a cluster that has been silent for this long. */
+const closeSilenceMsMax = 4_000;
+/** The checkpoint of a replaced job stays at least until its successor has stored its own. */
+const keptMsMin = 10 * 60_000;
+
+/** The gateway's jobs, as the failover controls them. */
+export interface GatewayJobs {
+  /** Resumes the jobs of the folder, except those with an obstacle. */
+  resume(obstacles: ReadonlyMap<string, string>): Promise<void>;
+  /** Ends all jobs without a checkpoint, and forgets them. */
+  abandon(): Promise<void>;
+  isExpected(id: string): boolean;
+}
+
+export interface FailoverOptions extends CopyParts {
+  readonly cluster: ClientOptions;
+  readonly admin: Admin;
+  readonly catalogDirectory: string;
+  /** The settings `sql-gateway.group.id` and `execution.checkpointing.dir`. */
+  readonly group: string | null;
+  readonly place: string | null;
+  /** Where other gateways reach this one. */
+  readonly url: string;
+  /** When this has resolved, `isRehearsal` is right. */
+  readonly findHome: () => Promise<JobHome>;
+  readonly jobs: GatewayJobs;
+}
+
+export class Failover implements JobMirror {
+  readonly #options: FailoverOptions;
+  readonly #closed = new AbortController();
+  readonly #topics: JobTopics;
+  readonly #election: Election;
+  readonly #files: FileCopies;
+  readonly #copies = new Set<JobCopy>();
+  readonly #steps = new OneAtATime();
+  readonly #saves = new OneAtATime();
+  readonly #clientId: string;
+  /** The groups that this spare has seen with a gateway. If that one is stopped, it is meant to come back. */
+  readonly #seenAlive = new Set<string>();
+  readonly #firstObjectCount: number;
+  readonly #lease: Lease = {
+    isValid: () => this.#term?.isValid() ?? true,
+    renewed: async (signal) => this.#term?.renewed(signal),
+  };
+  #group: string | null;
+  #isMarked: boolean;
+  /** The last term stays here when it has ended, so that nothing takes the gateway for a spare. */
+  #term: Term | null = null;
+  #isLeading = false;
+  #isClosing = false;
+  /** Whether a statement has waited in vain. The next ones do not wait for the same thing. */
+  #isStuck = false;
+  /** Whether the folder had jobs at the start, even if they cannot resume. */
+  #hasOwnJobs = false;
+  #hasReachedCluster = false;
+  #obstacles = new Map<string, string>();
+  #choresDueMs = 0;
+  #failure: string | null = null;
+
+  constructor(options: FailoverOptions) {
+    const { cluster, directory, disk, group, random } = options;
+    const mark = gatewayMark.read(disk, directory);
+    if (mark !== null && group !== null && mark.group !== group)
+      throw new ServiceRefused(
+        `the jobs in ${directory} belong to the group ${mark.group}, and sql-gateway.group.id is ${group}`,
+        `set it to ${mark.group}, or choose another folder in state.dir`,
+      );
+    this.#options = options;
+    this.#group = mark?.group ?? group;
+    this.#isMarked = mark !== null;
+    this.#clientId = mark?.clientId ?? `sql-${random.bytes(8).toString("hex")}`;
+    this.#topics = new JobTopics({ ...options, signal: this.#closed.signal });
+    const client = { ...cluster, clientId: this.#clientId };
+    this.#election = new Election({ ...options, client, onChange: () => void this.#step() });
+    this.#files = new FileCopies(options);
+    this.#firstObjectCount = this.#files.objectCount;
+  }
+
+  /** Whether this gateway answers requests itself. */
+  get isInCharge(): boolean {
+    return this.#group === null || this.#isLeading;
+  }
+
+  /** The gateway that leads this one's group, if it is another. */
+  get leaderUrl(): string | null {
+    const { held, seats } = this.#election;
+    return seats.find(({ group }) => group === this.#group && group !== held)?.url ?? null;
+  }
+
+  /** Why no gateway answers for the group's jobs; null if one does. */
+  get trouble(): string | null {
+    if (this.isInCharge || this.leaderUrl !== null) return null;
+    return `The gateway waits for the jobs of its group ${this.#group}: ${this.#failure ?? "they are being taken over"}`;
+  }
+
+  /** Null if the cluster has all that another gateway needs to resume this job. */
+  riskOf(id: string): string | null {
+    if (![...this.#copies].some((copy) => copy.id === id)) return null;
+    if (this.#term === null)
+      return `The job is only on the gateway's disk, and is lost with it: ${this.#failure ?? "the cluster does not respond"}`;
+    if (JSON.stringify(this.#term.get("definition", id)) !== "{}") return null;
+    return "The job's definition has a password, so it is only on the gateway's disk. Set the gateway's blumfeld.secrets.key.file.";
+  }
+
+  /** Resolves when the gateway has found its part, or after `waitMs`. */
+  async start(waitMs: number): Promise<void> {
+    const { directory, disk, jobs, timers } = this.#options;
+    if (this.#group === null) await jobs.resume(new Map());
+    this.#hasOwnJobs = jobFoldersIn(disk, directory).length > 0;
+    const first = this.#step();
+    void first.then(async () => {
+      while (!this.#isClosing) await sleep(timers, stepMs, this.#closed.signal).then(() => this.#step());
+    });
+    if (this.#group !== null || !this.#hasOwnJobs) await within(timers, waitMs, first);
+  }
+
+  open(job: Parameters<JobMirror["open"]>[0]): MirroredJob {
+    if (this.#group !== null && this.#term?.isEnded !== false)
+      throw new SqlError("run", "This gateway does not run its group's jobs at the moment. Open a new session.");
+    const place = this.#options.isRehearsal() ? null : (job.place ?? this.#options.place);
+    const records = () => this.#term;
+    return new JobCopy({ ...this.#options, job: { ...job, place }, lease: this.#lease, records, open: this.#copies });
+  }
+
+  /** Waits for an election or a takeover that is under way. */
+  async settled(): Promise<void> {
+    await this.#briefly(this.#steps.settled());
+  }
+
+  /** A spare first takes over from a gateway that has just died, or it would start the same job a second time. */
+  async beforeJob(): Promise<void> {
+    if (this.#isHopefulSpare) await this.#briefly(this.#step(true));
+  }
+
+  /** Resolves when the cluster has what statements have changed, if it can be reached. */
+  async save(withCatalog: boolean): Promise<void> {
+    if (this.#isHopefulSpare && this.#hasWork()) await this.#briefly(this.#step());
+    await this.#briefly(this.#saveFiles(withCatalog));
+  }
+
+  /** `suspend` takes the jobs' last checkpoints. The gateway leaves the election after them. */
+  async close(suspend: () => Promise<void>): Promise<void> {
+    const { clock, files, logger, timers } = this.#options;
+    this.#isClosing = true;
+    if (!this.#isLeading || !this.#lease.isValid()) await this.#stop();
+    const endMs = clock.monotonicMs() + closeMsMax;
+    const deadline = repeat(timers, stepMs / 4, () => {
+      if (clock.monotonicMs() > endMs || this.#election.silenceMs > closeSilenceMsMax) this.#closed.abort();
+    });
+    await this.#steps.settled();
+    await suspend();
+    if (!this.#closed.signal.aborted) {
+      await this.#saveFiles(true);
+      await this.#term?.announceClose().catch((err: unknown) => logger.warn({ err }, "the stop is not recorded"));
+    }
+    deadline.cancel();
+    await this.#stop();
+    await this.#election.leave();
+    files.close();
+  }
+
+  async #stop(): Promise<void> {
+    this.#closed.abort();
+    await this.#term?.end();
+    await this.#topics.close();
+  }
+
+  async #briefly(work: Promise<void>): Promise<void> {
+    if (this.#isStuck || (await within(this.#options.timers, statementMsMax, work)) !== timedOut) return;
+    this.#isStuck = true;
+    void work.then(() => {
+      this.#isStuck = false;
+    });
+  }
+
+  get #isHopefulSpare(): boolean {
+    return this.#group === null && this.#hasReachedCluster && this.#failure === null;
+  }
+
+  #hasWork(): boolean {
+    if (this.#hasOwnJobs || this.#copies.size > 0) return true;
+    return this.#files.objectCount > (this.#topics.gateways.size === 0 ? 0 : this.#firstObjectCount);
+  }
+
+  /** Does whatever is due. It does not reject: the next step tries again. */
+  #step(isRollCall = false): Promise<void> {
+    const { clock, logger } = this.#options;
+    return this.#steps.run(async () => {
+      const isRefusedSpare = this.#group === null && clock.monotonicMs() < this.#choresDueMs;
+      if (this.#isClosing || isRefusedSpare) return;
+      try {
+        if (this.#isLeading) await this.#lead(this.#term!);
+        if (!this.#isLeading) await (this.#group === null ? this.#findGroup(isRollCall) : this.#follow(this.#group));
+        this.#failure = null;
+      } catch (err) {
+        if (this.#isClosing) return;
+        const text =
+          this.#group === null ? "jobs are only on this disk, and are lost with it" : "jobs wait for the cluster";
+        if (errorMessage(err) !== this.#failure) logger.warn({ err }, text);
+        this.#failure = errorMessage(err);
+        if (this.#isLeading) return;
+        // Another gateway may be able to lead.
+        await this.#election.leave();
+        if (!isUnavailable(err)) this.#choresDueMs = clock.monotonicMs() + choresMs;
+      }
+    });
+  }
+
+  async #findGroup(isRollCall: boolean): Promise<void> {
+    await this.#topics.refresh("read_committed");
+    this.#hasReachedCluster = true;
+    if (this.#hasWork()) return this.#found();
+    if (this.#topics.gateways.size === 0) return;
+    await this.#ask(null, this.#adoptable(), isRollCall);
+    const { held, seats } = this.#election;
+    for (const { group } of seats) if (group !== held) this.#seenAlive.add(group);
+    if (held === null || this.#hasWork()) return;
+    await this.#topics.refresh("read_committed");
+    if (!this.#adoptable().includes(held)) return;
+    this.#group = held;
+    await this.#takeOver(held);
+  }
+
+  /** Groups with jobs come first, and among them one whose folder had the same path. */
+  #adoptable(): string[] {
+    const { gateways, values } = this.#topics;
+    const rankOf = (group: string): number =>
+      2 * Number([...values.keys()].some((key) => key.startsWith(`job/${group}/`))) +
+      Number(gateways.get(group)!.directory === this.#options.directory);
+    return [...gateways]
+      .flatMap(([group, { isClosed }]) => (isClosed && this.#seenAlive.has(group) ? [] : group))
+      .sort((one, other) => rankOf(other) - rankOf(one));
+  }
+
+  async #found(): Promise<void> {
+    await this.#topics.create();
+    for (const group of [firstGroup, this.#clientId]) {
+      const isTaken = () => (this.#topics.gateways.get(group)?.clientId ?? this.#clientId) !== this.#clientId;
+      if (isTaken()) continue;
+      await this.#ask(group);
+      await this.#topics.refresh("read_committed");
+      if (this.#election.held === group && !isTaken()) return this.#takeOver(group);
+    }
+  }
+
+  async #follow(group: string): Promise<void> {
+    const { admin, logger } = this.#options;
+    // The folder is locked, so a member with its client id is a process that has ended.
+    if (this.#isMarked && this.#term === null && !this.#election.hasJoined)
+      await unlessAborted(
+        removePredecessors(admin, sqlGatewaysGroup, (id) => id === this.#clientId),
+        this.#closed.signal,
+      ).catch((err: unknown) => logger.info({ err }, "an earlier process stays a member until its session ends"));
+    await this.#ask(group);
+    if (this.#election.held !== group) return;
+    await this.#topics.refresh("read_committed");
+    await this.#topics.create();
+    await this.#takeOver(group);
+  }
+
+  #ask(own: string | null, others: readonly string[] = [], isRollCall = false): Promise<void> {
+    this.#closed.signal.throwIfAborted();
+    return unlessAborted(this.#election.ask({ own, others }, isRollCall), this.#closed.signal);
+  }
+
+  async #takeOver(group: string): Promise<void> {
+    const { clock, directory, disk, findHome, jobs, logger, random } = this.#options;
+    const clientId = this.#clientId;
+    const term = new Term({ ...this.#options, group, election: this.#election, signal: this.#closed.signal });
+    try {
+      const home = await findHome();
+      const before = await term.begin();
+      if (before !== undefined && this.#group !== null) await this.#load(term, before, home);
+      const { topicId } = term;
+      await term.announce({
+        term: random.bytes(8).toString("hex"),
+        clientId,
+        directory,
+        topicId,
+        home,
+        isClosed: false,
+      });
+      gatewayMark.write(disk, directory, { group, clientId });
+    } catch (error) {
+      await term.end();
+      throw error;
+    }
+    const hasResumed = this.#group === null;
+    this.#group = group;
+    this.#isMarked = true;
+    this.#term = term;
+    this.#choresDueMs = clock.monotonicMs() + choresMs;
+    if (!hasResumed) await jobs.resume(this.#obstacles);
+    this.#isLeading = true;
+    logger.info({ group }, "this gateway runs the jobs of its group");
+    void this.#saveFiles(true);
+  }
+
+  async #load(term: Term, before: GatewayRecord, home: JobHome): Promise<void> {
+    const isCurrent = before.clientId === this.#clientId && before.topicId === term.topicId;
+    const folder = isCurrent ? "current" : this.#isMarked ? "outdated" : "new";
+    this.#files.load(term, folder, (text) => movedStatement(text, before.home, home));
+    const loader = new JobLoader(this.#options, term, home);
+    await loader.setAsideEnded();
+    this.#obstacles = await loader.load([...term.all("job").keys()]);
+    // The next record has the new addresses, so the catalog must have them first.
+    await this.#files.save(term, true);
+    for (const [id, { chain }] of term.all("job"))
+      if (chain === null) await new JobChains(this.#options, term, id).remove();
+  }
+
+  async #lead(term: Term): Promise<void> {
+    const { clock, jobs, logger } = this.#options;
+    await this.#ask(this.#group);
+    await (this.leaderUrl === null && !term.isEnded ? term.confirm() : term.end());
+    if (term.isEnded) {
+      this.#isLeading = false;
+      logger.warn({ group: this.#group }, "another gateway has taken over, so the jobs end here");
+      return jobs.abandon();
+    }
+    if (clock.monotonicMs() < this.#choresDueMs || !term.isValid()) return;
+    this.#choresDueMs = clock.monotonicMs() + choresMs;
+    // Writes wait for the lease, which only a later step can confirm. So no step may wait for them.
+    void this.#saveFiles(true);
+    if (this.#obstacles.size === 0) return;
+    const loader = new JobLoader(this.#options, term, await this.#options.findHome());
+    this.#obstacles = await loader.load([...this.#obstacles.keys()]);
+    await jobs.resume(this.#obstacles);
+  }
+
+  /** Deletes what is stored of a job that does not run, and that a user has given up or replaced. */
+  forget(id: string): void {
+    const { logger } = this.#options;
+    const term = this.#term;
+    if (term === null || term.get("job", id)?.kept || [...this.#copies].some((copy) => copy.id === id)) return;
+    this.#obstacles.delete(id);
+    this.#saves
+      .run(() => new JobChains(this.#options, term, id).remove())
+      .then(() => setAside(this.#options, id))
+      .catch((err: unknown) => logger.warn({ id, err }, "a job that was given up is still stored"));
+  }
+
+  #saveFiles(withCatalog: boolean): Promise<void> {
+    const { clock, jobs, logger } = this.#options;
+    const save = async (): Promise<void> => {
+      const term = this.#term;
+      if (term === null || term.isEnded) return;
+      await this.#files.save(term, withCatalog);
+      await Promise.all([...this.#copies].filter((copy) => !copy.isStored).map((copy) => copy.update()));
+      for (const [id, { kept }] of term.all("job"))
+        if (kept && !jobs.isExpected(id) && clock.wallMs() - kept.sinceMs > keptMsMin)
+          await new JobChains(this.#options, term, id).remove();
+    };
+    return this.#saves
+      .run(save)
+      .catch((err: unknown) =>
+        logger.warn({ err }, "the cluster lacks the newest definitions, which are sent again later"),
+      );
+  }
+}

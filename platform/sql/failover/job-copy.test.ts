@@ -1,0 +1,167 @@
+// Tests what the cluster and a shared folder have of a job, and what another gateway makes of it.
+import { createHash } from "node:crypto";
+import { type Acl, Producer } from "@blumfeld/client";
+import { readTable } from "@blumfeld/service/read-table";
+import { MemoryStore } from "@blumfeld/state";
+import { expect, test } from "vitest";
+import { ChunkReader, chunksOf } from "./chunks.ts";
+import { cacheMark } from "./folder-marks.ts";
+import { isOutgrown } from "./job-chains.ts";
+import { exposedTo } from "./job-topics.ts";
+import { atSite, jobId, type Site } from "./test-support/site.ts";
+
+const noise = (outputLength: number): Buffer => createHash("shake128", { outputLength }).digest();
+
+async function tableOf(site: Site, topic: string): Promise<Map<string, string>> {
+  const table = new Map<string, string>();
+  await site.sites.sleep(200);
+  await readTable(site.admin, topic, (key, value) => (value === null ? table.delete(key!) : table.set(key!, value)));
+  return table;
+}
+
+test("an idle job writes nothing, a large change replaces the chain, and an ended job leaves no record", () =>
+  atSite(async (site) => {
+    const first = await site.startBusy();
+    const before = await tableOf(site, "_sql_checkpoints");
+    await first.checkpoint("1000");
+    expect(await tableOf(site, "_sql_checkpoints")).toEqual(before);
+    const { store } = first.jobs.get(jobId)!;
+    store.put(Buffer.of(0, 1), noise(4_400_000));
+    store.commit();
+    await store.flush();
+    expect((await tableOf(site, "_sql_checkpoints")).size).toBe(before.size + 10);
+    store.delete(Buffer.of(0, 1));
+    await first.checkpoint("1010");
+    expect((await tableOf(site, "_sql_checkpoints")).size).toBe(1);
+    await first.end(null);
+    expect((await tableOf(site, "_sql_checkpoints")).size).toBe(0);
+    expect([...(await tableOf(site, "_sql_jobs")).keys()]).toEqual(["gateway/default"]);
+  }));
+
+test("a held checkpoint arrives as held, so the sinks' transaction still decides about it", () =>
+  atSite(async (site) => {
+    const first = await site.startBusy();
+    await first.stored.hold({ number: 2, changes: [], positions: new Map([["sales-0", 9]]), saved: [], prepared: [] });
+    await first.stored.flush();
+    site.sites.kill(first.process);
+    const { stored } = await site.start();
+    expect([stored.last, stored.heldNumber()]).toEqual([1, 2]);
+    await stored.recover(2);
+    expect(stored.positions().get("sales-0")).toBe(9);
+  }));
+
+test("a folder that has written another topic is replaced, and the tables get the new addresses", () =>
+  atSite(async (site) => {
+    const first = await site.startBusy({}, "'properties.bootstrap.servers'='east:1'");
+    first.stored.notices = "ahead of the copy";
+    site.sites.kill(first.process);
+    const { disk } = first;
+    cacheMark.write(disk, `/jobs/${jobId}`, { ...cacheMark.read(disk, `/jobs/${jobId}`)!, topicId: "original" });
+    const { stored } = await site.start({
+      disk,
+      findHome: async () => ({ clusterId: "west", bootstrap: "west:2", registry: "" }),
+    });
+    expect(stored.notices).toBeNull();
+    expect(stored.script).toContain("'properties.bootstrap.servers'='west:2'");
+  }));
+
+test("a job does not resume without one of its chunks, and can be given up", () =>
+  atSite(async (site) => {
+    await (await site.startBusy()).close();
+    const record = JSON.parse((await tableOf(site, "_sql_jobs")).get(`job/default/${jobId}`)!);
+    record.chain.count++;
+    await new Producer(site.client).send({
+      topic: "_sql_jobs",
+      key: `job/default/${jobId}`,
+      value: JSON.stringify(record),
+    });
+    const second = await site.start();
+    expect(second.jobs.size).toBe(0);
+    expect(second.obstacles.get(jobId)).toMatch(/cannot be loaded: the chunk .*-2 is missing/);
+    second.failover.forget(jobId);
+    await second.close();
+    expect((await tableOf(site, "_sql_jobs")).size).toBe(1);
+  }));
+
+test("a password is sealed, and a gateway without the key keeps the state and resumes when it gets the key", () =>
+  atSite(async (site) => {
+    const key = noise(32);
+    await (await site.startBusy({ keys: [key] }, "WITH ('password' = 'hush')")).close();
+    expect([...(await tableOf(site, "_sql_jobs")).values()].join()).not.toContain("hush");
+    const keys: Buffer[] = [Buffer.alloc(32)];
+    const second = await site.start({ keys });
+    expect(second.obstacles.get(jobId)).toContain(`'/jobs/checkpoints/${jobId}/chk-1'`);
+    keys.push(key);
+    await site.until(() => second.total === "1000", 70_000);
+    expect(second.stored.script).toContain("hush");
+  }));
+
+test("without a key, a password stays on the disk", () =>
+  atSite(async (site) => {
+    const first = await site.startBusy({}, "WITH ('password' = 'hush')");
+    expect(first.failover.riskOf(jobId)).toContain("blumfeld.secrets.key.file");
+    expect((await tableOf(site, "_sql_jobs")).get(`definition/default/${jobId}`)).toBe("{}");
+  }));
+
+test("a shared folder has the chunks of three chains at most, and a rehearsal only reads it", () =>
+  atSite(async (site) => {
+    const files = () => site.shared.listDirectory(`/shared/${jobId}/shared`).map(({ name }) => name);
+    await (await site.startBusy({ place: "/shared" })).close();
+    for (let count = 0; count < 3; count++) await (await site.start({ place: "/shared" })).close();
+    const before = files();
+    expect([before.length, await site.endOf("_sql_checkpoints")]).toEqual([3, 0]);
+    const rehearsal = await site.start({ place: "/shared", isRehearsal: () => true });
+    expect(rehearsal.total).toBe("1000");
+    await rehearsal.checkpoint("1010");
+    await rehearsal.close();
+    expect(files()).toEqual(before);
+    await (await site.start()).end(null);
+    expect(site.shared.listDirectory("/shared")).toEqual([]);
+  }));
+
+test("the catalog, the expected jobs and a failed job's checkpoint move too, and a dropped table stays dropped", () =>
+  atSite(async (site) => {
+    const first = await site.startBusy();
+    const table = "/catalog/users/ana/db.sold.table.sql";
+    first.disk.makeDirectory("/catalog/users/ana");
+    for (const path of [table, "/jobs/.expected.json"]) first.disk.writeFileAtomic(path, Buffer.from(path));
+    await first.end("/jobs/checkpoints/failed");
+    await first.close();
+    const second = await site.start();
+    for (const path of [table, "/jobs/.expected.json"]) expect(second.disk.readFile(path).toString()).toBe(path);
+    expect(second.jobs.size).toBe(0);
+    expect(second.disk.status("/jobs/checkpoints/failed/manifest")).not.toBeNull();
+    second.disk.removeFile(table);
+    await second.close();
+    await site.start({ disk: first.disk });
+    expect(first.disk.status(table)).toBeNull();
+  }));
+
+test("chunks carry a value that is larger than they are and an infinite position, and show damage", () => {
+  const value = noise(600_000);
+  const positions = new Map([["watermark", Number.NEGATIVE_INFINITY]]);
+  const chunks = [...chunksOf([{ key: Buffer.of(1), value }], positions)];
+  const store = new MemoryStore();
+  const reader = new ChunkReader(store);
+  for (const chunk of chunks) reader.add(chunk);
+  expect([reader.count, store.get(Buffer.of(1))!.equals(value), store.offsets()]).toEqual([3, true, positions]);
+  reader.add(chunks[0]!.fill(0, 100, 110));
+  expect(() => reader.add(chunks[1]!)).toThrow();
+});
+
+test("a chain of many small changes is replaced too", () => {
+  const chain = { id: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
+  expect([1010, 1011].map((count) => isOutgrown({ ...chain, count }))).toEqual([false, true]);
+});
+
+test("a wide permission that is kept from the older topics of services must be kept from these too", () => {
+  const entry = (permission: Acl["permission"], resourceName: string, patternType = "literal") =>
+    ({ principal: "User:ana", permission, resourceName, resourceType: "topic", patternType }) as Acl;
+  const old = entry("deny", "_secrets");
+  expect(exposedTo([old, entry("allow", "*")])).toEqual(["User:ana"]);
+  expect(exposedTo([old, entry("allow", "_", "prefixed")])).toEqual(["User:ana"]);
+  expect(exposedTo([old, entry("allow", "*"), entry("deny", "_s", "prefixed")])).toEqual([]);
+  expect(exposedTo([old, entry("allow", "_sql_jobs")])).toEqual([]);
+  expect(exposedTo([old, entry("allow", "sales")])).toEqual([]);
+  expect(exposedTo([entry("allow", "*")])).toEqual([]);
+});
