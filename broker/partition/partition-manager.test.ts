@@ -1,12 +1,13 @@
 // Checks that a large metadata change is applied in parts, with pauses in between: other requests do not wait for it, and a topic that is deleted during a
 // pause does not come back.
-import type { Clock, Uuid } from "@blumfeld/core/base";
+import { type Clock, DiskError, type Uuid } from "@blumfeld/core/base";
 import { partitionIndexOf } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { systemClock } from "@blumfeld/host/process";
+import { FaultyDisk } from "@blumfeld/host/simulated";
 import { DesktopDisk } from "@blumfeld/testing/support/log/desktop-disk.ts";
 import { plainBatch } from "@blumfeld/testing/support/log/fixtures.ts";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { BrokerFixture } from "../test-support/broker-fixture.ts";
 import { openingMsMax } from "./partition-manager.ts";
 
@@ -29,6 +30,7 @@ function tickingClock(stepMs: number): Clock & { isTicking: boolean } {
 describe("PartitionManager", () => {
   let fixture: BrokerFixture | null = null;
   afterEach(async () => {
+    vi.useRealTimers();
     await fixture?.stop();
     fixture = null;
   });
@@ -97,6 +99,35 @@ describe("PartitionManager", () => {
     expect(partitions.get("LED", 0)!.leaderProblem(-1)).toBe(ErrorCode.NONE);
     remove(firstIds[1]!);
     await expect.poll(() => logIdsOf("LED", "FOLLOWED")).toEqual(twinIds);
+  });
+
+  it.each([
+    ["ENOSPC", "write"],
+    ["EIO", "write"],
+    ["EMFILE", "open"],
+  ])("creates a log in its first directory once %s is over", async (code, failing) => {
+    let isFailing = true;
+    const disk = new FaultyDisk({
+      onOperation(operation, path) {
+        if (isFailing && operation === failing && path.includes("late-0/")) throw new DiskError(code, path, operation);
+      },
+    });
+    const clock = { wallMs: systemClock.wallMs, monotonicMs: () => 0 };
+    fixture = await BrokerFixture.start({ clock, disk, logs: { directories: ["/data", "/more"] } });
+    const { partitions } = fixture.broker.parts;
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    const topicId = fixture.createTopic({ name: "late" });
+    fixture.createTopic({ name: "other" });
+    vi.advanceTimersByTime(3000);
+    expect(partitions.get("late", 0)!.log).toBeNull();
+    expect(partitions.folderProblemOf(partitions.get("late", 0)!)).toBeNull();
+    expect(fixture.logger.lines.filter((line) => line.includes("cannot be opened"))).toEqual([
+      expect.stringContaining(code),
+    ]);
+    isFailing = false;
+    vi.advanceTimersByTime(1000);
+    expect(partitions.get("late", 0)!.log).toMatchObject({ topicId, directory: "/data" });
+    expect(partitions.get("late", 0)!.leaderProblem(-1)).toBe(ErrorCode.NONE);
   });
 
   it("does not open what was deleted while it waited", async () => {

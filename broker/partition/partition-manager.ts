@@ -34,8 +34,8 @@ export interface PartitionObserver {
  * open, clients are told to retry their requests for it. An Apache Kafka broker answers in the same way while it has not caught up with the metadata.
  */
 export const openingMsMax = 25;
-/** The time between two attempts to create a log whose folder is taken. */
-const folderRetryMs = 1000;
+/** The time between two attempts to create a log. */
+const logRetryMs = 1000;
 
 export interface PartitionManagerParts {
   readonly nodeId: number;
@@ -63,8 +63,8 @@ export class PartitionManager implements PartitionContext {
   private readonly observers = new Map<string, PartitionObserver[]>();
   /** Partitions whose logs are not open yet, in the order of the metadata. Each is looked up again when it is opened: its topic may have been deleted. */
   private unopened: { topicId: Uuid; index: number }[] = [];
-  /** The partitions that have no log because its folder is taken, each with the reason. */
-  private readonly blocked = new Map<Partition, string>();
+  /** The partitions that wait for their log, as when its folder is taken or the disk is full. */
+  private readonly blocked = new Map<Partition, { readonly error: DiskError; readonly isNew: boolean }>();
   private retryTimer: TimerHandle | null = null;
   private readonly removals: LogRemovals;
   private image: MetadataImage | null = null;
@@ -228,15 +228,16 @@ export class PartitionManager implements PartitionContext {
   }
 
   private addPartition(topic: TopicImage, index: number, directoryId: Uuid | undefined): Partition {
-    const log = this.openLog(topic, index, directoryId);
+    const isNew = !this.isLoadingImage;
+    const log = this.openLog(topic, index, directoryId, isNew);
     const partition = new Partition(this, topic.name, topic.id, index, log instanceof DiskError ? null : log);
     if (log instanceof DiskError) {
       const fields = { topic: topic.name, partition: index, code: log.code };
       this.parts.logger.error(fields, `the log cannot be opened: ${log.message}`);
     }
-    if (log instanceof FolderTaken) {
-      this.blocked.set(partition, log.reason);
-      this.retryTimer ??= this.parts.timers.after(folderRetryMs, this.retryBlocked);
+    if (log instanceof DiskError && !this.isOffline(log)) {
+      this.blocked.set(partition, { error: log, isNew });
+      this.retryTimer ??= this.parts.timers.after(logRetryMs, this.retryBlocked);
     }
     let partitions = this.byTopicId.get(topic.id);
     if (partitions === undefined) {
@@ -249,10 +250,15 @@ export class PartitionManager implements PartitionContext {
   }
 
   /** Opens the log in the directory that the metadata names, if this broker has that directory. Otherwise `LogManager` chooses one. */
-  private openLog(topic: TopicImage, index: number, directoryId: Uuid | undefined): PartitionLog | DiskError {
+  private openLog(
+    topic: TopicImage,
+    index: number,
+    directoryId: Uuid | undefined,
+    isNew: boolean,
+  ): PartitionLog | DiskError {
     const topicPartition = { topic: topic.name, partition: partitionIndexOf(index) };
     const directory = directoryId === undefined ? null : this.replication.directoryOf(directoryId);
-    const options = { topicId: topic.id, isNew: !this.isLoadingImage, ...(directory === null ? {} : { directory }) };
+    const options = { topicId: topic.id, isNew, ...(directory === null ? {} : { directory }) };
     this.removals.finish(topicPartition);
     try {
       return this.parts.logManager.getOrCreate(topicPartition, options);
@@ -262,24 +268,30 @@ export class PartitionManager implements PartitionContext {
     }
   }
 
+  /** Whether the error stems from an offline log directory, which stays offline until the broker restarts. */
+  private isOffline(error: DiskError): boolean {
+    return this.parts.logManager.directories.some(({ isOffline, path }) => isOffline && path === error.path);
+  }
+
   /** Why the partition has no log although its disk works; otherwise null. */
   folderProblemOf(partition: Partition): string | null {
-    return this.blocked.get(partition) ?? null;
+    const error = this.blocked.get(partition)?.error;
+    return error instanceof FolderTaken ? error.reason : null;
   }
 
   private readonly retryBlocked = (): void => {
-    for (const partition of [...this.blocked.keys()]) {
+    for (const [partition, { isNew }] of [...this.blocked]) {
       const { index, topicId } = partition;
       const topic = this.image?.topics.byId.get(topicId);
       const image = topic?.partitions[index];
       if (topic === undefined || !image?.replicas.includes(this.nodeId)) continue;
       const directoryId = image.directories[image.replicas.indexOf(this.nodeId)];
-      if (this.openLog(topic, index, directoryId) instanceof FolderTaken) continue;
+      if (this.openLog(topic, index, directoryId, isNew) instanceof DiskError) continue;
       // A partition takes on its role when it is added, so it is added again with its log.
       this.removePartition(partition, false);
       this.applyPartition(topic, index);
     }
-    this.retryTimer = this.blocked.size === 0 ? null : this.parts.timers.after(folderRetryMs, this.retryBlocked);
+    this.retryTimer = this.blocked.size === 0 ? null : this.parts.timers.after(logRetryMs, this.retryBlocked);
   };
 
   private removeTopic(name: string, id: Uuid): void {

@@ -66,7 +66,14 @@ export function createLog(
   if (topicId !== null) {
     // This file is written without waiting for the device. If a crash leaves it empty, the topic id is written again when the cluster's metadata names the
     // partition.
-    writePlainFile(environment.disk, `${place.folder}/${partitionFile.metadata}`, encodePartitionMetadata(topicId));
+    const path = `${place.folder}/${partitionFile.metadata}`;
+    try {
+      writePlainFile(environment.disk, path, encodePartitionMetadata(topicId));
+    } catch (error) {
+      // With a part of this file, the folder would look like another log's to the next attempt.
+      if (environment.disk.status(path) !== null) environment.disk.removeFile(path);
+      throw error;
+    }
     state.topicId = topicId;
   }
   state.addSegment(0 as Offset);

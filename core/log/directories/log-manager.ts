@@ -179,10 +179,16 @@ export class LogManager {
       directory,
       folder: this.folders.claim(topicPartition, directory),
     };
-    const log = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
-    this.byKey.set(key, log);
-    this.firstFiles.add(log);
-    return log;
+    try {
+      const log = createLog(this.environment, place, this.options.configOf(topic), options.topicId);
+      this.byKey.set(key, log);
+      this.firstFiles.add(log);
+      return log;
+    } catch (error) {
+      // The folder may exist by now, and a partition must not have one in two directories.
+      this.choice.prefer(key, directory);
+      throw error;
+    }
   }
 
   /** Remembers the directory in which the partition's log will be created if this broker gets a replica later. */
