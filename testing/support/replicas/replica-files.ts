@@ -1,6 +1,6 @@
 // Compares two replicas of a partition by their files, for the simulator and for chaos runs.
 import type { Disk } from "@blumfeld/core/base";
-import { iterateBatches, iterateRecords, parseControlKey } from "@blumfeld/core/model";
+import { iterateBatches, iterateRecords, parseControlKey, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
 
 export interface Replica {
   readonly disk: Pick<Disk, "listDirectory" | "readFile" | "status">;
@@ -11,14 +11,25 @@ export interface Replica {
 /** Describes how two replicas differ; null if they do not. */
 export type Comparison = (one: Replica, other: Replica) => string | null;
 
-export const compareLogs: Comparison = (one, other) => {
-  const mine = logBytes(one);
-  const theirs = logBytes(other);
+export const compareLogs: Comparison = (one, other) => compareBytes(logBytes(one), logBytes(other));
+
+/** For logs whose leader has deleted the records before `startOffset`. A replica may lack those, but no others. */
+export function compareLogsFrom(startOffset: number): Comparison {
+  const liveBytes = (replica: Replica): Buffer => {
+    const bytes = logBytes(replica);
+    let at = 0;
+    while (wholeSizeAt(bytes, at) > 0 && storedNextOffset(bytes, at) <= startOffset) at += wholeSizeAt(bytes, at);
+    return bytes.subarray(at);
+  };
+  return (one, other) => compareBytes(liveBytes(one), liveBytes(other)) ?? compareEnds(one, other);
+}
+
+function compareBytes(mine: Buffer, theirs: Buffer): string | null {
   if (mine.equals(theirs)) return null;
   let at = 0;
   while (at < theirs.length && theirs[at] === mine[at]) at++;
   return `part at byte ${at} of ${mine.length} and ${theirs.length} bytes`;
-};
+}
 
 /** For topics whose records expire, which each replica does at its own times. */
 export const compareEnds: Comparison = (one, other) => {
