@@ -141,6 +141,10 @@ export class JoinedView implements TableView {
     return this.#join(left, right, key);
   }
 
+  isWaiting(key: unknown): boolean {
+    return [this.#left, this.#right].some((side) => side.isWaiting?.(key));
+  }
+
   /** A joined table keeps no old versions of its rows, so this returns the present row. */
   getAsOf(key: unknown): unknown {
     return this.get(key);

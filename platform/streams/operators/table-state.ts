@@ -15,6 +15,8 @@ export interface TableView {
   get(key: unknown): unknown;
   /** The value that the key had at this time, if the table keeps versions of its rows. Otherwise the latest value. */
   getAsOf(key: unknown, time: number): unknown;
+  /** Whether a cache holds back a change of the row, or of a row that it is made of. Views without a cache lack this method. */
+  isWaiting?(key: unknown): boolean;
   /** The time of the value that was last returned by `get` or `getAsOf`. */
   readonly time: number;
 }

@@ -178,9 +178,17 @@ export class JoinedTable extends TableNode {
 
   override reader(): TableReader {
     const { join, needs, store } = this.#plan;
-    return store === null
-      ? joinedReader(...this.#readers, synchronous(join, `the joiner in ${this.name}`, storeTheTable), needs)
-      : storeReader(store);
+    if (store !== null) return storeReader(store);
+    const rows = joinedReader(...this.#readers, synchronous(join, `the joiner in ${this.name}`, storeTheTable), needs);
+    return {
+      ...rows,
+      // A join of sent rows cannot promise a pair of waiting rows, because one may be replaced before the other is sent.
+      open: (context, kind) => rows.open(context, kind === "promised" && this.#joinsSentRows(context) ? "sent" : kind),
+    };
+  }
+
+  #joinsSentRows({ differences }: TaskContext): boolean {
+    return this.sendsOld && differences.replacedValuesAreExact;
   }
 
   override define(topology: TopologyDefinition, parents: readonly string[]): void {
@@ -241,10 +249,10 @@ export class JoinedTable extends TableNode {
 
   /** How one side of the join reads the other. */
   #otherSide(context: TaskContext, reader: TableReader): Pick<TableJoinSide, "other" | "mayHaveHadOther" | "related"> {
-    const { joinsDeleteRowsThatAreGone, replacedValuesAreExact } = context.differences;
+    const { joinsDeleteRowsThatAreGone } = context.differences;
     const ofLeft = ancestorsOf(this.#sides[0]);
     const areRelated = [...ancestorsOf(this.#sides[1])].some((node) => ofLeft.has(node));
-    if (this.sendsOld && replacedValuesAreExact) {
+    if (this.#joinsSentRows(context)) {
       // An old result must be one that was sent, so it must be made of rows whose changes the join has seen.
       const exact = { other: reader.open(context, "sent"), mayHaveHadOther: () => false };
       if (!areRelated) return exact;
@@ -254,8 +262,8 @@ export class JoinedTable extends TableNode {
     }
     if (!joinsDeleteRowsThatAreGone) return { other: reader.open(context), mayHaveHadOther: () => false };
     // If both sides come from one table, its change may have reached both views before it reaches either side.
-    const sent = reader.open(context, "sent");
-    return { other: reader.open(context, "promised"), mayHaveHadOther: (key) => areRelated || sent.get(key) !== null };
+    const other = reader.open(context, "promised");
+    return { other, mayHaveHadOther: (key) => areRelated || other.isWaiting?.(key) === true };
   }
 }
 

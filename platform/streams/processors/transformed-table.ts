@@ -118,6 +118,10 @@ class TransformedView implements TableView {
     return this.#of(key, this.#parent.get(key));
   }
 
+  isWaiting(key: unknown): boolean {
+    return this.#parent.isWaiting?.(key) === true;
+  }
+
   getAsOf(key: unknown, time: number): unknown {
     return this.#of(key, this.#parent.getAsOf(key, time));
   }

@@ -8,6 +8,7 @@ import type { ChangelogRecord, StoreContext, StoreUpdate } from "./context.ts";
 import { openStore } from "./open-store.ts";
 import type { WindowStoreOptions } from "./options.ts";
 import { RecordCache } from "./record-cache.ts";
+import type { BaseStore } from "./task-store.ts";
 
 /** A stand-in for a task. Its stores are on a disk in memory, and `logged` collects the records for their changelog topics. */
 class FakeTask implements StoreContext {
@@ -208,6 +209,25 @@ describe("caching", () => {
     store.flush();
     expect(updates.at(-1)).toBe("a: 3 → null @6");
     expect(task.cache!.bytes).toBe(0);
+  });
+
+  test("while a promised update goes out, the one that replaces it counts as waiting, and can be promised too", () => {
+    const { put, store } = opened(10_000);
+    const cached = (store as unknown as BaseStore<string, string, string>).cachedUpdates()!;
+    const seen: unknown[] = [];
+    store.onUpdate(({ newValue }) => {
+      seen.push([newValue, cached.valueBefore("a"), cached.valueBefore("b")]);
+      if (newValue === "1") cached.promise("a");
+    });
+    put("a", "1", 1);
+    cached.promise("a");
+    for (const value of ["2", "3", "4"]) put("a", value, 2);
+    store.flush();
+    expect(seen).toEqual([
+      ["1", "1", undefined],
+      ["2", "2", undefined],
+      ["4", undefined, undefined],
+    ]);
   });
 
   test("a full cache sends updates at once", () => {

@@ -27,6 +27,13 @@ const largeBytes = 16 * mebibyte;
 const waitingBytesMax = 2 ** 30;
 const noBytes = Buffer.alloc(0);
 
+/** An update that is in the store already, and enters the cache when the earlier updates have been passed on. */
+interface ArrivingUpdate {
+  readonly key: Buffer;
+  readonly oldValue: Buffer | null;
+  isPromised: boolean;
+}
+
 export class Updates<K, V> {
   /** Whether updates wait in the cache before they are passed on. Only then does `add` need the old value. */
   readonly isCached: boolean;
@@ -41,6 +48,7 @@ export class Updates<K, V> {
   #hasPromises = false;
   /** The lists whose updates are being passed on, the oldest first. */
   readonly #flushing: WaitingUpdates[] = [];
+  readonly #arriving: ArrivingUpdate[] = [];
   #listener: ((update: StoreUpdate<K, V>) => void) | null = null;
 
   constructor(options: UpdatesOptions<K, V>) {
@@ -63,14 +71,25 @@ export class Updates<K, V> {
   valueBefore(key: Buffer): V | null | undefined {
     for (const list of [...this.#flushing, this.#waiting]) {
       const stored = list.valueBefore(key);
-      if (stored !== undefined) return stored === null ? null : this.#options.format.read(stored);
+      if (stored !== undefined) return this.#read(stored);
     }
-    return undefined;
+    const arriving = this.#arrivingOf(key);
+    return arriving && this.#read(arriving.oldValue);
+  }
+
+  #read(stored: Buffer | null): V | null {
+    return stored === null ? null : this.#options.format.read(stored);
+  }
+
+  #arrivingOf(key: Buffer): ArrivingUpdate | undefined {
+    return this.#arriving.find((update) => update.key.equals(key));
   }
 
   /** Makes sure that the listener gets the key's present value, even if the key changes again before the next commit. */
   promise(key: Buffer): void {
     if (this.#waiting.promise(key)) this.#hasPromises = true;
+    const arriving = this.#arrivingOf(key);
+    if (arriving !== undefined) arriving.isPromised = true;
   }
 
   /** Takes an update of a key. The key is encoded as in the changelog, and the values are encoded as in the store. */
@@ -79,7 +98,8 @@ export class Updates<K, V> {
     if (!this.isCached) return this.#log(key, newValue, null);
     const isLarge = (newValue?.length ?? 0) + (oldValue?.length ?? 0) > largeBytes;
     const isPromised = this.#hasPromises && this.#waiting.isPromised(key);
-    if (isLarge || isPromised || this.#waiting.usedBytes > waitingBytesMax) this.flush();
+    const needsFlush = isLarge || isPromised || this.#waiting.usedBytes > waitingBytesMax;
+    const arrived = needsFlush ? this.#flushBefore(key, oldValue) : null;
     const waiting = this.#waiting;
     const { count } = waiting;
     const grown = waiting.add(
@@ -88,10 +108,23 @@ export class Updates<K, V> {
       this.#needsOld || this.keepsOld || newValue === null ? oldValue : oldValue && noBytes,
       context.record(),
     );
+    if (arrived?.isPromised) this.promise(key);
     const added = grown + (waiting.count - count) * overheadBytes;
     this.#bytes += added;
     context.cache!.added(added, this);
     if (isLarge) this.flush();
+  }
+
+  /** Passes on the updates before a new one. The operators that get them may read the key of the new one meanwhile. */
+  #flushBefore(key: Buffer, oldValue: Buffer | null): ArrivingUpdate {
+    const update = { key, oldValue, isPromised: false };
+    this.#arriving.push(update);
+    try {
+      this.flush();
+    } finally {
+      this.#arriving.pop();
+    }
+    return update;
   }
 
   /** Deletes a key in the changelog only, because the store has no room for it. The key's last update is passed on first. */
@@ -117,16 +150,15 @@ export class Updates<K, V> {
     this.#flushing.push(waiting);
     cache.removed(this.#bytes);
     this.#bytes = 0;
-    const { format, readKey } = this.#options;
-    const read = (stored: Buffer | null): V | null => (stored === null ? null : format.read(stored));
+    const { readKey } = this.#options;
     waiting.takeAll(({ key, newValue, oldValue, record }) => {
       // If a key was added and deleted again between two flushes, nothing is passed on.
       if (newValue === null && oldValue === null) return;
       this.#log(key, newValue, record);
       this.#listener?.({
         key: readKey(key),
-        newValue: read(newValue),
-        oldValue: this.#needsOld ? read(oldValue) : null,
+        newValue: this.#read(newValue),
+        oldValue: this.#needsOld ? this.#read(oldValue) : null,
         record,
       });
     });

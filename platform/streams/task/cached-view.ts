@@ -42,6 +42,10 @@ class CachedView implements TableView {
     return value;
   }
 
+  isWaiting(key: unknown): boolean {
+    return this.#cached.valueBefore(key) !== undefined;
+  }
+
   getAsOf(key: unknown): unknown {
     return this.get(key);
   }
