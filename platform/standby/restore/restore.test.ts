@@ -8,7 +8,7 @@ import { type BackupStore, StoreFailure } from "../stores/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
 import { asCommit, batchOf, inTransaction, WrittenBackup } from "../test-support/written-backup.ts";
 import { interruptedRestores, type RestorePlan, restore, restoreTargets } from "./index.ts";
-import { strandedRemarks } from "./stranded-work.ts";
+import { ownerRemarks, strandedRemarks } from "./stranded-work.ts";
 
 const guarded = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -180,6 +180,11 @@ test("an old backup gets a longer retention, and says what this cluster cannot g
       own: { "retention.ms": expect.stringMatching(/^82\d{5}$/) },
     });
   }));
+
+test("work is named if its owners may be missing", () => {
+  const after = (subject: string) => ownerRemarks(["connect-configs"], [{ subject, kind: "doubtful", text: "" }]);
+  expect([after("users"), after("quotas")]).toEqual([[expect.stringMatching(/^Connectors run as their owners/)], []]);
+});
 
 test("work is named if only some of its topics come back", () => {
   const absent = ["connect-offsets", "_sql_checkpoints", "shop-input", "shopping-a-changelog"];

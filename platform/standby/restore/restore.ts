@@ -45,7 +45,7 @@ import { catalogTopic, loadWarehouse } from "../warehouse/index.ts";
 import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 import { damageFailure } from "./moment.ts";
 import { damageProblem, type PlannedTopic, type RestorePlan } from "./plan.ts";
-import { strandedRemarks } from "./stranded-work.ts";
+import { ownerRemarks, strandedRemarks } from "./stranded-work.ts";
 
 export interface RestoreTarget extends FollowingTopic {
   readonly topic: PlannedTopic;
@@ -194,9 +194,10 @@ export async function restore(
     });
     // Records must not be readable before the ACLs that protect them are there.
     const aclProblems = await loadAcls(cluster, plan.acls);
-    const found = [...plan.problems, ...aclProblems, ...(await restoreData(store, cluster, plan, targets, options))];
+    const found = [...aclProblems, ...(await restoreData(store, cluster, plan, targets, options))];
     // The plan and the copy may have met the same damage.
-    const problems = [...new Map(found.map((problem) => [problem.subject, problem])).values()];
+    const planned = plan.problems.filter((one) => !found.some((other) => other.subject === one.subject));
+    const problems = [...planned, ...found];
     for (const problem of problems)
       await state.raise(restoreOwner, {
         ...problem,
@@ -275,7 +276,8 @@ async function restoreState(
     }
   }
   const absent = plan.unchosenTopics.filter((name) => !cluster.topics.has(name));
-  for (const remark of [...remarks.map(remarkOf), ...strandedRemarks(names, groups, absent)]) onRemark?.(remark);
+  const stranded = [...strandedRemarks(names, groups, absent), ...ownerRemarks(names, [...remarks, ...problems])];
+  for (const remark of [...remarks.map(remarkOf), ...stranded]) onRemark?.(remark);
   return problems;
 }
 

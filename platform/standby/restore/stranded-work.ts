@@ -1,12 +1,20 @@
-// Names the work that cannot continue where it was, because a restore has brought back only some of its topics.
+// Names the work that cannot continue where it was, because a restore has brought back only some of what it needs.
 import { defaultSecretsTopic } from "@blumfeld/core/security";
-import { someNames } from "../base/index.ts";
+import { type Problem, someNames } from "../base/index.ts";
 
 /** The topic with a service's work, and the others on which that work depends. */
 const services = [
   { work: "Connectors", topic: "connect-configs", needs: ["connect-offsets", defaultSecretsTopic] },
   { work: "SQL jobs", topic: "_sql_jobs", needs: ["_sql_checkpoints", defaultSecretsTopic] },
 ];
+
+/** `omissions` is what the inventory has not restored. */
+export function ownerRemarks(restored: readonly string[], omissions: readonly Problem[]): string[] {
+  if (!omissions.some(({ subject }) => subject.startsWith("users"))) return [];
+  return services
+    .filter(({ topic }) => restored.includes(topic))
+    .map(({ work }) => `${work} run as their owners, so those of a user that this cluster lacks cannot continue.`);
+}
 
 /** `absent` has the topics that the source had, and that the cluster still lacks after the restore. */
 export function strandedRemarks(
