@@ -7,6 +7,7 @@ import {
   type DescribedTopic,
   describeSettings,
   isSelected,
+  type Problem,
   type Selection,
 } from "../base/index.ts";
 import {
