@@ -1,6 +1,6 @@
 // Tests one connection to a broker, which is scripted by the test.
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { Admin } from "../admin/admin.ts";
 import { KafkaError } from "../base/errors.ts";
 import { ModelCluster } from "../test-support/model-cluster.ts";
@@ -25,6 +25,16 @@ afterEach(() => client.close());
 
 const address = { host: "node1", port: 9092 };
 const open = () => cluster.time.until(client.pool.connect("1", address, "main"));
+
+test.each([
+  [false, "CLIENT_TLS_FAILED"],
+  [true, "NETWORK_EXCEPTION"],
+])("a handshake that the server breaks off, if the client has connected before: %s", async (hasConnected, code) => {
+  if (hasConnected) await open();
+  const error = new Error("Client network socket disconnected before secure TLS connection was established");
+  vi.spyOn(client.context.network, "connect").mockRejectedValue(error);
+  await expect(cluster.time.until(client.pool.connect("2", address, "main"))).rejects.toMatchObject({ code });
+});
 
 describe("versions", () => {
   test("an ApiVersions that the broker does not know is asked again in the version it names", async () => {

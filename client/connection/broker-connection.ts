@@ -183,12 +183,13 @@ export class BrokerConnection {
       await connection.#negotiate();
       await connection.#authenticate();
       connection.#ready = true;
+      connectedClients.add(context);
       context.metrics?.connected();
       connection.#publishState("open", null);
       return connection;
     } catch (error) {
       const where = `${address.host}:${address.port}`;
-      const code = isTlsFailure(error) ? "CLIENT_TLS_FAILED" : "NETWORK_EXCEPTION";
+      const code = isTlsFailure(error, connectedClients.has(context)) ? "CLIENT_TLS_FAILED" : "NETWORK_EXCEPTION";
       const failure = error instanceof KafkaError ? error : clientError(code, `${where}: ${causeText(error)}`, error);
       connection.close(failure.message);
       throw failure;
@@ -524,11 +525,15 @@ function abandonOnAbort(entry: InFlight, signal: AbortSignal): void {
   };
 }
 
+/** The contexts of the clients that have had a connection, and whose security protocol is therefore right. */
+const connectedClients = new WeakSet<object>();
+
 /** Whether connecting failed because of a certificate or the TLS handshake, by the error codes of Node.js and OpenSSL. Retrying does not help then. */
-function isTlsFailure(error: unknown): boolean {
+function isTlsFailure(error: unknown, hasConnected: boolean): boolean {
   const { code, message } = (error ?? {}) as { readonly code?: unknown; readonly message?: unknown };
   // Node.js reports this error if the server closes the connection during the TLS handshake, as a listener without TLS does.
-  if (typeof message === "string" && message.includes("before secure TLS connection was established")) return true;
+  // So does a broker that is killed, or a proxy whose broker is away.
+  if (typeof message === "string" && message.includes("before secure TLS connection was established")) return !hasConnected;
   return typeof code === "string" && /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_)/.test(code);
 }
 
