@@ -127,7 +127,8 @@ export const usesBucket = ({ storage = {} }: CopiedSettings): boolean =>
 export function creationSettings(settings: CopiedSettings, hasTiering: boolean): Record<string, string> {
   const { inherited, own, storage } = settings;
   if (!hasTiering) return { ...own };
-  return { ...(storage?.["remote.storage.enable"] === "true" && inherited), ...own, ...storage };
+  const retention = Object.entries(inherited).filter(([name]) => /^(retention|cleanup)\./.test(name));
+  return { ...(storage?.["remote.storage.enable"] === "true" && Object.fromEntries(retention)), ...own, ...storage };
 }
 
 /** The remark about topics that use a bucket in their source, but not in this cluster. */

@@ -4,7 +4,7 @@ import { type Cluster, describeSettings, errorWithCode } from "../base/index.ts"
 import { configure, problemLines, someTopics } from "../inventory/test-support/steps.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
 import { WarehouseCopy } from "../warehouse/index.ts";
-import { divergedProblem, Follower, type FollowerParts } from "./index.ts";
+import { compareTopics, divergedProblem, Follower, type FollowerParts } from "./index.ts";
 
 async function settled(lab: Lab, more: Partial<FollowerParts> = {}) {
   const parts = { ...(await lab.parts()), ...more };
@@ -130,4 +130,17 @@ test("the lake's files are sent while the catalog follows, and without a time li
     await lab.promote();
     await follower.syncState(true);
     expect([sending.mock.calls, comparing.mock.calls]).toEqual([[[2_000], [Number.POSITIVE_INFINITY]], [[]]]);
+  }));
+
+test("a topic's ancestors are not given to brokers that lack the setting", () =>
+  inLab(async (lab) => {
+    const configs = { "blumfeld.ancestors": `${lab.source.id}:5`, "segment.ms": "5000" };
+    await lab.source.admin.createTopics([{ name: "a", partitions: 1, configs }]);
+    const { selection, source, state, target } = await lab.parts();
+    const wanted = async () => (await compareTopics(source, target, selection, state)).pairs[0]?.settings?.own;
+    expect(await wanted()).toEqual(configs);
+    vi.spyOn(target.admin, "describeConfigs").mockResolvedValue([
+      { type: "broker", name: "1", error: null, entries: [] },
+    ]);
+    expect(await wanted()).toEqual({ "segment.ms": "5000" });
   }));

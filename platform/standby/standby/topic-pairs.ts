@@ -5,8 +5,9 @@
 // names the source's cluster and topic. The setting is empty for a writable topic, such as a copy that was *promoted*.
 // A *pair* is a topic of the source with its copy, and its `phase` is null if the copy does not follow yet.
 import { KafkaError } from "@blumfeld/client";
-import { replacedPrefix } from "@blumfeld/core/model";
+import { ancestorsSetting, replacedPrefix, roleSetting } from "@blumfeld/core/model";
 import {
+  brokerSetting,
   type Cluster,
   type ClusterTopic,
   type CopiedSettings,
@@ -85,7 +86,11 @@ export async function compareTopics(
   const pairs: TopicPair[] = [];
   const promoted = new Map<string, Promotion>();
   const problems: Problem[] = [];
-  for (const [topic, settings] of ofSource) {
+  const hasAncestors = [...ofSource.values()].some((described) => described?.own[ancestorsSetting] !== undefined);
+  // Brokers of release 0.4, which have no role, refuse that setting.
+  const isOlder = hasAncestors && (await brokerSetting(target, roleSetting)) === "";
+  for (const [topic, described] of ofSource) {
+    const settings = isOlder && described !== null ? withoutAncestors(described) : described;
     const { name } = topic;
     // The source's topic is itself a copy of this cluster's, as after the direction of copying was reversed.
     if (followedIn(settings?.follows ?? "")?.clusterId === target.id) continue;
@@ -123,6 +128,11 @@ export async function compareTopics(
     });
   problems.push(...settingsProblems(unreadable), ...selectionProblems(source, selection));
   return { pairs, orphans, promoted, problems };
+}
+
+function withoutAncestors(described: DescribedTopic): DescribedTopic {
+  const { [ancestorsSetting]: _, ...own } = described.own;
+  return { ...described, own };
 }
 
 export const settingsOf = ({ settings }: TopicPair): CopiedSettings => settings ?? unknownSettings;

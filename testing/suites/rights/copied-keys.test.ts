@@ -1,5 +1,6 @@
 // Who may read password hashes and key files from a broker, and add to them.
 import { changesOf } from "@blumfeld/broker/audit/changes.ts";
+import { Consumer } from "@blumfeld/client";
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { Cluster } from "@blumfeld/standby/base";
 import { writeBrokerKeys } from "@blumfeld/standby/inventory/broker-keys.ts";
@@ -9,7 +10,7 @@ import {
   secureCluster,
   withAuthorizer,
 } from "@blumfeld/standby/inventory/test-support/real-clusters.ts";
-import { aclOf } from "@blumfeld/standby/inventory/test-support/steps.ts";
+import { aclOf, configure } from "@blumfeld/standby/inventory/test-support/steps.ts";
 import { expect, test } from "vitest";
 
 const asking = { users: [], knownKeys: "", withLogins: true };
@@ -84,7 +85,12 @@ test("invalid keys are refused, and each transfer is audited without its content
   await refusalOf({ keyFiles: ["admin.password", "ca.pem"].map((name) => ({ name, text: "other" })) });
   expect(text("admin.properties") + text("ca.pem")).toBe(before);
 
+  await cluster.admin.createTopics([{ name: "audit-log", partitions: 1 }]);
+  await configure(cluster, "broker", "", { "blumfeld.audit.enable": "true" });
   const response = await read(cluster);
+  await using log = new Consumer({ ...cluster.options, autoOffsetReset: "earliest" });
+  await log.assignTopics(["audit-log"]);
+  for await (const event of log) if (event.valueText()?.includes("2 password hashes")) break;
   const audited = changesOf(ApiKey.DescribeUserScramCredentials, asking)!;
   expect(audited(response)).toMatchInlineSnapshot(`
     [
