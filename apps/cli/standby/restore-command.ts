@@ -39,6 +39,9 @@ Examples:
 
 A restore never overwrites a topic. If it is interrupted, the same command continues it.`;
 
+const doubtText =
+  "If the original runs out of reach, use --rehearsal, or run `blum standby role rehearsal --yes` at once.";
+
 export interface RestoreFlags extends ConnectionFlags, SelectionFlags, StoreFlags, PlanFlags {
   readonly at?: string;
   readonly as?: string;
@@ -142,12 +145,17 @@ export async function carryOut(
   };
   const executed = isConfirmed(flags);
   const problems = executed ? await restoreInRole(target, role, write) : plan.problems;
+  const isAssumed =
+    role.role === "primary" && role.stopsServices && flags.takeOver !== true && plan.clusterId !== target.id;
   const remarks = [
     ...plan.remarks,
     ...(executed ? omissions : plan.omissions),
     ...retentionRemarks(targets),
     ...(role.replaced.length > 0
       ? [`The backup replaces ${someNames(role.replaced)}, which nobody has used here.`]
+      : []),
+    ...(isAssumed
+      ? [`${roleText("primary", executed ? "is" : "would be", "its original was not found")} ${doubtText}`]
       : []),
     ...(role.role === "rehearsal" ? [roleText(role.role, executed ? "is" : "would be", role.reason)] : []),
     ...(targets.some(({ state }) => state === "begun") ? ["This continues a restore that was interrupted."] : []),

@@ -1,7 +1,9 @@
 // `blum standby role`: shows or changes whether a cluster's services may act.
+
 import { type ClusterRole, takeOverCommand } from "@blumfeld/core/model";
 import { Cluster, someNames } from "@blumfeld/standby/base";
 import { canSetRole, isWorkTopic, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
+import { allowLakeTakeOver } from "@blumfeld/standby/warehouse";
 import { type ConnectionFlags, clientOptionsOf } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -29,6 +31,7 @@ export async function runRole(io: CliIo, wanted: ClusterRole | undefined, flags:
       const text = `${roleText(wanted, "would become")}\nNothing was changed. Add --yes to change the role.\n`;
       return report(io, flags, { executed: false, role, wanted }, () => text);
     }
+    if (role === "rehearsal" && wanted === "primary") await allowLakeTakeOver(cluster);
     await setRole(cluster, wanted);
     report(io, flags, { executed: true, role: wanted }, () => `${roleText(wanted, "is now")}\n`);
   } finally {

@@ -1,9 +1,11 @@
 // `blum standby switch`: makes a cluster the primary without loss, whether it is a standby, empty, or the former primary.
+
 import { sleep } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { allTopics, Cluster, CopyFailure } from "@blumfeld/standby/base";
 import { prepareStandby } from "@blumfeld/standby/role";
 import { type FollowerParts, planReversal, Standby, standbyTopics } from "@blumfeld/standby/standby";
+import { StateWriter } from "@blumfeld/standby/state";
 import { isConfirmed } from "@blumfeld/terminal/connection/flags";
 import { type CliIo, report } from "@blumfeld/terminal/io";
 import { withProgress } from "../base/progress-bar.ts";
@@ -14,6 +16,10 @@ import { summariesOfKind, withState } from "./stored-status.ts";
 
 export interface SwitchFlags extends PromoteFlags, ReverseFlags {}
 
+interface SwitchParts extends FollowerParts {
+  readonly copiesAcls: boolean;
+}
+
 const pauseMs = 100;
 
 export async function runSwitch(io: CliIo, flags: SwitchFlags): Promise<void> {
@@ -21,9 +27,13 @@ export async function runSwitch(io: CliIo, flags: SwitchFlags): Promise<void> {
     const source = new Cluster(await sourceOptionsOf(io, flags));
     try {
       await source.refresh();
+      // The way back takes what the way there has taken.
+      const status =
+        state.tables.standby.get(source.id) ?? (await new StateWriter(source).read()).tables.standby.get(target.id);
+      const copiesAcls = status?.copiesAcls ?? true;
       const isChosen = (flags.topics ?? flags.exclude) !== undefined;
-      const selection = isChosen ? selectionOf(flags) : (state.tables.standby.get(source.id)?.selection ?? allTopics);
-      return await follow(io, flags, { source, target, state, selection, keyFiles: keyFilesOf(flags) });
+      const selection = isChosen ? selectionOf(flags) : (status?.selection ?? allTopics);
+      return await follow(io, flags, { source, target, state, selection, copiesAcls, keyFiles: keyFilesOf(flags) });
     } finally {
       await source.close();
     }
@@ -32,7 +42,7 @@ export async function runSwitch(io: CliIo, flags: SwitchFlags): Promise<void> {
 }
 
 /** Brings the target close behind the source. Returns false if that was only shown. */
-async function follow(io: CliIo, flags: SwitchFlags, parts: FollowerParts): Promise<boolean> {
+async function follow(io: CliIo, flags: SwitchFlags, parts: SwitchParts): Promise<boolean> {
   const { selection, source, state, target } = parts;
   const reversed = await planReversal(parts);
   const copies = (await standbyTopics(target, selection)).filter(({ followed }) => followed.clusterId === source.id);
@@ -56,16 +66,14 @@ async function follow(io: CliIo, flags: SwitchFlags, parts: FollowerParts): Prom
 }
 
 /** Copies while the source still takes writes, so that the promotion stops them only briefly. */
-async function catchUp(io: CliIo, parts: FollowerParts): Promise<void> {
-  const { source, state, target } = parts;
+async function catchUp(io: CliIo, parts: SwitchParts): Promise<void> {
+  const { source, target } = parts;
   await prepareStandby(parts);
-  const copiesAcls = state.tables.standby.get(source.id)?.copiesAcls ?? true;
   const startedMs = target.clock.wallMs();
   const standby = await Standby.start({
     ...parts,
     source: source.options,
     target: target.options,
-    copiesAcls,
     logger: silentLogger,
   });
   try {

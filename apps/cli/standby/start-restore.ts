@@ -1,9 +1,8 @@
 // `blum start --restore`: fills a new cluster from a backup before its services start, and then shows what runs again.
-import { Cluster, timeText } from "@blumfeld/standby/base";
+import { type Cluster, timeText } from "@blumfeld/standby/base";
 import { interruptedRestores, type RestorePlan } from "@blumfeld/standby/restore";
-import { planRole, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
+import { planRole, roleOf, setRole } from "@blumfeld/standby/role";
 import type { BackupStore } from "@blumfeld/standby/stores";
-import { clientOptionsOf } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
 import { adminName } from "../secure/how-to-connect.ts";
@@ -13,6 +12,8 @@ import type { Surroundings } from "../services/surroundings.ts";
 import { storeAt } from "./flags.ts";
 import { carryOut, planFor, type RestoreFlags, roleRequestOf, runRestore } from "./restore-command.ts";
 import { showRestoredWork } from "./restored-work.ts";
+import { roleText } from "./run-role.ts";
+import { withState } from "./stored-status.ts";
 
 export class StartRestore {
   readonly plan: RestorePlan;
@@ -47,16 +48,17 @@ export class StartRestore {
 
   /** The same command can be run again: it continues an interrupted restore, and skips a finished one. */
   async into(surroundings: Surroundings): Promise<void> {
-    const target = new Cluster(await clientOptionsOf(this.#io, connectionTo(surroundings)));
-    try {
+    const restoring = withState(this.#io, connectionTo(surroundings), async (target, state) => {
+      const { atMs, clusterId } = this.plan;
+      const earlier = state.tables.restored.get(clusterId);
+      if (earlier !== undefined) return await this.#skip(target, earlier.atMs);
       if ((await interruptedRestores(target)).size > 0) await runRestore(this.#io, this.#store, target, this.#flags);
-      else if (this.#isIn(target)) return await this.#skip(target);
+      else if (this.#isIn(target)) await this.#finish(target);
       else await carryOut(this.#io, this.#store, target, this.#flags, this.plan);
+      await state.write("restored", [[clusterId, { atMs }]]);
       this.#hasRestored = true;
-    } finally {
-      this.#store.close();
-      await target.close();
-    }
+    });
+    await restoring.finally(() => this.#store.close());
   }
 
   /** Call this when the services have started. */
@@ -77,30 +79,34 @@ export class StartRestore {
     this.#stop.abort();
   }
 
-  #isIn({ id, topics }: Cluster): boolean {
-    const isCopy = this.plan.topics.some(({ name, topicId }) =>
-      topics.get(name)?.ancestors?.some((ancestor) => ancestor.id === topicId && ancestor.ends !== null),
+  /** Whether the cluster has all topics of the plan, as of the plan's moment. */
+  #isIn({ topics }: Cluster): boolean {
+    return (
+      this.plan.topics.length > 0 &&
+      this.plan.topics.every(({ name, partitions, topicId }) => {
+        const ends = topics.get(name)?.ancestors?.find(({ id }) => id === topicId)?.ends;
+        return partitions.every(({ endOffset }, partition) => ends?.[partition] === endOffset);
+      })
     );
-    return isCopy || id === this.plan.clusterId;
   }
 
-  async #skip(target: Cluster): Promise<void> {
-    const { plan } = this;
-    const isAtMoment = plan.topics.every(({ name, partitions, topicId }) => {
-      const ends = target.topics.get(name)?.ancestors?.find(({ id }) => id === topicId)?.ends;
-      return ends == null || partitions.every(({ endOffset }, partition) => ends[partition] === endOffset);
-    });
-    if (target.id === plan.clusterId || (this.#flags.at !== undefined && !isAtMoment))
+  /** Takes the last step of a restore that was interrupted after its topics had become writable. */
+  async #finish(target: Cluster): Promise<void> {
+    const { role } = await planRole(target, this.plan, this.#store, roleRequestOf(this.#flags, this.plan));
+    if (role !== null) await setRole(target, role);
+  }
+
+  /** The role may have been changed on purpose since the restore, so a restart never changes it. */
+  async #skip(target: Cluster, restoredMs: number): Promise<void> {
+    const past = `the data directory was already restored as of ${timeText(restoredMs)}`;
+    const role = await roleOf(target);
+    const isOtherMoment = this.#flags.at !== undefined && restoredMs !== this.plan.atMs;
+    if (isOtherMoment || (this.#flags.rehearsal === true && role === "primary"))
       throw new CliFailure(
-        `the data directory already has this cluster, but not as of ${timeText(plan.atMs)}, and a restore never overwrites`,
-        "choose an empty directory with --data, or omit --restore to start with the present data",
+        `${past} and is a ${role}, and a restore never overwrites`,
+        "choose an empty directory with --data, or omit --restore and its options to start with the present data",
       );
-    this.#io.error("The data directory was restored before, so the cluster starts with its present data.\n");
-    // An earlier run may have ended just before its last step. A cluster that was replaced since must keep waiting.
-    const request = roleRequestOf(this.#flags, plan);
-    const isDue = request.wanted !== null || (await roleOf(target)) === "standby";
-    if (isDue && (await serviceTopicsOf(target)).readOnly.length === 0)
-      await setRole(target, (await planRole(target, plan, this.#store, request)).role ?? "primary");
+    this.#io.error(`Nothing is restored, because ${past}. ${roleText(role)}\n`);
   }
 }
 

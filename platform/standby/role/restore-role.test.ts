@@ -86,6 +86,9 @@ test("the services wait during a restore, and after a failure only if it has bro
     expect(await roleOf(target)).toBe("rehearsal");
     await expect(restoreInRole(target, role, () => lab.restore().then(fail))).rejects.toThrow("broken");
     expect(await roleOf(target)).toBe("standby");
+    await setRole(target, "primary");
+    await expect(restoreInRole(target, role, fail)).rejects.toThrow("broken");
+    expect(await roleOf(target)).toBe("primary");
     expect(target.topics.has("_mqtt_sessions")).toBe(true);
   }));
 

@@ -80,23 +80,23 @@ export async function restoreInRole<Result>(
 ): Promise<Result> {
   if (role === null) return await restore();
   const before = await roleOf(target);
+  await target.refresh();
+  const formerIds = new Set(Array.from(target.topics.values(), ({ id }) => id));
   let result: Result;
   try {
     if (stopsServices) await makeRoomForCopies(target, (name) => replaced.includes(name));
     result = await restore();
   } catch (error) {
     // The restore's own error is the one that the user needs. `blum doctor` names a role that stays.
-    await Promise.allSettled([undo(target, before)]);
+    await Promise.allSettled([undo(target, before, formerIds)]);
     throw error;
   }
   if (stopsServices || role !== before) await setRole(target, role);
   return result;
 }
 
-async function undo(target: Cluster, role: ClusterRole): Promise<void> {
-  const isBegun = (await interruptedRestores(target)).size > 0;
-  const hasCopies = [...target.topics.values()].some(
-    ({ ancestors, name }) => isWorkTopic(name) && ancestors !== undefined,
-  );
+async function undo(target: Cluster, role: ClusterRole, formerIds: ReadonlySet<string>): Promise<void> {
+  const isBegun = [...(await interruptedRestores(target)).keys()].some(isServiceTopic);
+  const hasCopies = [...target.topics.values()].some(({ id, name }) => isWorkTopic(name) && !formerIds.has(id));
   if (!isBegun && !hasCopies) await setRole(target, role);
 }

@@ -59,7 +59,7 @@ test("the source is the primary again if a sink does not stop", () =>
   inLab(async (lab) => {
     await withStandby(lab);
     await member(lab, lab.source, "connector-consumer-java-0", "stays");
-    await expect(promote(lab)).rejects.toThrow("connector-consumer-java-0");
+    await expect(promote(lab)).rejects.toThrow(/services still run.*connector-consumer-java-0/);
     expect(await rolesOf(lab)).toEqual(["primary", "standby"]);
   }));
 
@@ -67,7 +67,7 @@ test("only a copy of all that the services store moves them", () =>
   inLab(async (lab) => {
     const moves = async (topics: string[], excluded: string[] = []) =>
       movesServices({ ...(await lab.parts()), selection: { topics, excluded } });
-    await lab.produce("orders", ["1"]);
+    await lab.produce("device-connection-status", ["1"]);
     expect(await moves([])).toBe(false);
     await lab.produce("_schemas", ["a"]);
     expect([await moves([]), await moves(["orders"])]).toEqual([true, false]);
@@ -77,6 +77,7 @@ test("only a copy of all that the services store moves them", () =>
     await prepareStandby({ source: lab.source, target: lab.source, selection: allTopics });
     expect(await rolesOf(lab)).toEqual(["primary", "primary"]);
     await setRole(lab.source, "rehearsal");
+    await expect(prepareStandby(await lab.parts())).rejects.toThrow("is a rehearsal");
     expect(await moves([])).toBe(false);
   }));
 

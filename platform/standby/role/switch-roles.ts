@@ -9,6 +9,7 @@ import {
   isSelected,
   type Problem,
   type Selection,
+  someNames,
 } from "../base/index.ts";
 import {
   canFreeze,
@@ -45,6 +46,11 @@ const hasServices = ({ topics }: Cluster): boolean => [...topics.keys()].some(is
 export async function prepareStandby({ selection, source, target }: Pair): Promise<void> {
   await Promise.all([source.refresh(), target.refresh()]);
   if (source.id === target.id || !carriesServices(selection, source) || !(await canSetRole(target))) return;
+  if ((await roleOf(source)) === "rehearsal" && [...source.topics.keys()].some(isWorkTopic))
+    throw new CopyFailure(
+      `the cluster at ${source.address} is a rehearsal, and its standby would act beside the original once it is promoted`,
+      "follow the original, or choose topics without those of services with --topics",
+    );
   const { unused, used } = await serviceTopicsOf(target);
   const isCopied = (name: string): boolean => isSelected(selection, name);
   if ((await roleOf(target)) === "standby") {
@@ -100,7 +106,11 @@ export async function promoteWithServices(
   // A switch that is going to be refused must not interrupt production.
   if (isRefused || !(await movesServices(parts))) return await promote({ ...inspection, activeGroups });
   try {
-    await stopServices(parts.source);
+    if (!(await stopServices(parts.source)) && !options.ignoresConsumers)
+      throw new CopyFailure(
+        `services still run at ${parts.source.address}, in the groups ${someNames(await activeServiceGroups(parts.source))}`,
+        "stop them, so that their work does not run in both clusters; --ignore-consumers switches anyway",
+      );
     return await promote(await inspect(parts));
   } catch (error) {
     await resumeServices(parts.source).catch(() => {

@@ -82,6 +82,8 @@ export interface StateValues {
   readonly cut: { readonly obstacle: CutObstacle | null; readonly hasJournal: boolean };
   /** By place. */
   readonly backup: BackupStatus;
+  /** The restore with which `blum start` has filled this cluster, by the id of its original. */
+  readonly restored: { readonly atMs: number };
   /** By topic. */
   readonly promotion: Promotion;
   /** The ACLs that a standby has created, and so may delete. By the source's id and the ACL's fields. */

@@ -19,6 +19,7 @@ export class StoredState {
     standby: new Map(),
     cut: new Map(),
     backup: new Map(),
+    restored: new Map(),
     promotion: new Map(),
     acl: new Map(),
     shared: new Map(),
