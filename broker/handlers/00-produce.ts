@@ -33,7 +33,7 @@ import type { WaitingAppend } from "../partition/waiting.ts";
 import type { BrokerParts } from "../parts.ts";
 import { BatchDecompressor, type Decompressed } from "./compressed-records.ts";
 import { LeaderHints } from "./leader-hints.ts";
-import { produceCopies } from "./produce-copies.ts";
+import { isUnthrottledJournal, produceCopies } from "./produce-copies.ts";
 import { type Place, ProduceOrder } from "./produce-order.ts";
 import { firstSequenceIn, RefusedSequences, type Sequence, sequenceOf } from "./refused-sequences.ts";
 
@@ -509,7 +509,9 @@ class Produce extends WheelTimer {
           part.currentLeader = hints.of(topic.name, part.index, part.errorCode);
       }
     }
-    const throttleTimeMs = parts.quotas.onProduce(context as RequestContext, context.requestBytes);
+    const throttleTimeMs = isUnthrottledJournal(parts, context, this.responses)
+      ? 0
+      : parts.quotas.onProduce(context as RequestContext, context.requestBytes);
     return { responses: this.responses, throttleTimeMs, nodeEndpoints: hints?.endpoints ?? [] };
   }
 

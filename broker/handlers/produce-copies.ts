@@ -3,7 +3,7 @@
 // The sender names the value of that setting and the offset at which it believes the log to end. So a sender that is late,
 // repeated or replaced changes nothing. In the response, `baseOffset` is the committed end of the log, from which the
 // sender continues. A request without records only asks for that end. docs/design/standby.md describes the whole.
-import { batchSetBaseOffset, type Offset } from "@blumfeld/core/model";
+import { batchSetBaseOffset, type Offset, standbyJournalPrefix } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode, type ProduceRequest, type ProduceResponseInit } from "@blumfeld/core/protocol";
 import { answerAtTurnEnd, type Handler, type RequestContext } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
@@ -139,5 +139,19 @@ function hasNamedQuota({ metadata }: BrokerParts, { clientId, principal }: Conte
   const entities = [[user], [client], [user, client], [user, ["client-id", null]], [["user", null], client]] as const;
   return entities.some((entity) =>
     metadata.image.quotas.get(new Map<string, string | null>(entity))?.has("producer_byte_rate"),
+  );
+}
+
+/** Whether a request writes only a standby's journal, which has the same batches as its copies, and the same exemption. */
+export function isUnthrottledJournal(
+  parts: BrokerParts,
+  context: Context,
+  topics: readonly { readonly name: string }[],
+): boolean {
+  return (
+    topics.length === 1 &&
+    topics[0]!.name.startsWith(standbyJournalPrefix) &&
+    parts.authorizer.authorize(context, AclOperation.Alter, ResourceType.Cluster, clusterResourceName) &&
+    !hasNamedQuota(parts, context)
   );
 }

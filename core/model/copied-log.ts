@@ -42,3 +42,6 @@ export function batchMarkCopied(buffer: Buffer, position: number): void {
   buffer.writeInt32BE(moved, at);
   batchRefreshCrc(buffer, position);
 }
+
+/** The names of the topics in which standbys store their last transactions begin with this. */
+export const standbyJournalPrefix = "__standby_cut_";

@@ -13,6 +13,10 @@ export const cutObstacles = {
     reason: "some of the source's brokers or partitions do not respond in time",
     repair: "check the source with `blum doctor`",
   },
+  chained: {
+    reason: "the source is itself a standby, whose copied commits cannot be held",
+    repair: "copy from the primary cluster",
+  },
   behind: {
     reason: "the standby has not caught up with its source",
     repair: "let `blum standby start` catch up",

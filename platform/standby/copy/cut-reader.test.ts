@@ -83,3 +83,15 @@ test("a checkpoint is exact only if all coordinators were held, and all partitio
     );
     expect(await cutObstacleOf(source)).toBe("unsupported");
   }));
+
+test("the topics of a standby give no cut until they are promoted", () =>
+  inLab(async (lab) => {
+    await lab.produce("in", ["a"]);
+    await lab.follow();
+    await lab.target.refresh();
+    const obstacleOf = async (wants: typeof isWanted) =>
+      (await new CutReader(lab.target).read(wants, async () => true)).obstacle;
+    expect([await obstacleOf(isWanted), await obstacleOf(() => false)]).toEqual(["chained", null]);
+    await lab.promote();
+    expect(await obstacleOf(isWanted)).toBeNull();
+  }));

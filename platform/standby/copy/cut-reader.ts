@@ -10,7 +10,7 @@ import type { Cursor } from "./cursor.ts";
 import type { LogCopier } from "./log-copier.ts";
 
 type Held = NonNullable<ListTransactionsResponse["held"]>;
-type SourceObstacle = Extract<CutObstacle, "unsupported" | "refused" | "unsettled">;
+type SourceObstacle = Extract<CutObstacle, "unsupported" | "refused" | "unsettled" | "chained">;
 
 export interface CutReading {
   /** Null if the cut is exact. */
@@ -85,7 +85,11 @@ export class CutReader {
    */
   async read(isWanted: (topic: string) => boolean, readEnds: () => Promise<boolean>): Promise<CutReading> {
     const source = this.#source;
-    const obstacle = await this.#obstacle();
+    // A topic that has not parted from its parent gets its markers from a standby, and not from the coordinators.
+    const isChained = [...source.topics.values()].some(
+      ({ ancestors, name }) => ancestors?.[0]?.ends === null && isWanted(name),
+    );
+    const obstacle = isChained ? "chained" : await this.#obstacle();
     if (obstacle !== null) return { obstacle, groups: null, offsetProducers: [] };
     const id = randomUuid(source.options.ports?.random ?? systemRandom);
     let groups: ReadGroups | null = null;

@@ -35,7 +35,7 @@ export function exactCheckpointOf(
 
 /** What to tell the user if transactions and groups are restored without an exact checkpoint. */
 export const inexactRemark =
-  "Exactly-once programs may repeat the input of their last transactions, because the backup could not read offsets and transactions at one point. That needs brokers of this release, and Alter on the cluster.";
+  "Exactly-once programs may repeat the input of their last transactions, because the backup could not read offsets and transactions at one point. That needs a primary cluster of this release, and Alter on it.";
 
 /** What one transaction has written to one partition. */
 export interface TransactionPart {

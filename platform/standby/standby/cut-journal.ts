@@ -5,7 +5,7 @@
 // key `ID COUNT`, and is valid once all of them are there.
 import { Consumer, Producer } from "@blumfeld/client";
 import { mebibyte, randomUuid } from "@blumfeld/core/base";
-import { crc32c } from "@blumfeld/core/model";
+import { crc32c, standbyJournalPrefix } from "@blumfeld/core/model";
 import { systemRandom } from "@blumfeld/host/process";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
 import { type Cluster, type Group, type TopicPartition, throwFirst } from "../base/index.ts";
@@ -37,7 +37,7 @@ const configs = {
 
 /** A cluster's id may have characters that a topic's name must not. */
 export const journalTopicOf = (sourceId: string): string =>
-  `__standby_cut_${crc32c(Buffer.from(sourceId)).toString(16)}`;
+  standbyJournalPrefix + crc32c(Buffer.from(sourceId)).toString(16);
 
 function encode(entry: JournalEntry): Buffer {
   const header: Header = { ...entry, slices: entry.slices.map((slice) => ({ ...slice, bytes: slice.bytes.length })) };

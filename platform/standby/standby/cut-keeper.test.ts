@@ -1,9 +1,10 @@
+import { Producer } from "@blumfeld/client";
 import { ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
 import { errorWithCode } from "../base/index.ts";
 import { behindCountOf } from "../copy/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
-import { countedInTarget, intercept, leap, startCounter } from "../test-support/programs.ts";
+import { countedInTarget, deny, intercept, leap, startCounter, withAuthorizer } from "../test-support/programs.ts";
 import { CutJournal, journalTopicOf } from "./cut-journal.ts";
 import { CutKeeper } from "./cut-keeper.ts";
 import { Follower } from "./follower.ts";
@@ -149,3 +150,28 @@ test("the journal returns the latest whole entry, whichever was written last", (
     for (const [index, atMs] of [2, 2, 1].entries()) await journal.write(entryOf(atMs, Buffer.of(index)));
     expect(await journal.newest()).toEqual(entryOf(2, Buffer.of(1)));
   }));
+
+test("a default quota does not throttle the journal of a user who may copy", () =>
+  inLab(
+    async ({ sites, target }) => {
+      const journal = journalTopicOf("source");
+      await target.admin.createTopics([journal, "other"].map((name) => ({ name, partitions: 1 })));
+      await target.admin.alterQuotas(
+        [null, "named"].map((clientId) => ({ entity: { clientId }, values: { producer_byte_rate: 1_000 } })),
+      );
+      const isThrottled = async (clientId: string, topic: string): Promise<boolean> => {
+        const producer = new Producer({ ...target.options, clientId });
+        const beganMs = sites.wallMs;
+        for (const bytes of [12_000, 1]) await producer.send({ topic, value: sites.world.random.bytes(bytes) });
+        return sites.wallMs - beganMs > 1_000;
+      };
+      expect([
+        await isThrottled("a", journal),
+        await isThrottled("b", "other"),
+        await isThrottled("named", journal),
+      ]).toEqual([false, true, true]);
+      await deny(target, "alter");
+      expect(await isThrottled("c", journal)).toBe(true);
+    },
+    { target: withAuthorizer },
+  ));
