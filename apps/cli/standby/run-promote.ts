@@ -22,6 +22,7 @@ import {
   inspect,
   promoteForced,
   standbyTopics,
+  removedTopics as topicsToDelete,
   withOpenTransactions,
 } from "@blumfeld/standby/standby";
 import type { StateWriter } from "@blumfeld/standby/state";
@@ -206,6 +207,8 @@ async function planned(
   const topics = follower.comparison.pairs.map(({ source }) => source.name);
   const activeGroups = await groupsToStop(parts, inspection);
   const stopsServices = await movesServices(parts);
+  const removedTopics = (await topicsToDelete(parts, follower.comparison.orphans)).map(({ name }) => name);
+  const removal = `It would also delete ${removedTopics.join(", ")}, as the source has. To keep one, name it in --topics.`;
   const freezesSource = await canFreeze(parts.source, topics, parts.target.id);
   const lines = [
     `A planned switch of ${counted(topics.length, "topic")} (${someNames(topics)}) would`,
@@ -215,12 +218,14 @@ async function planned(
       : `  check that nobody writes to them at ${parts.source.address}, which cannot be made read-only,`,
     `  copy the last ${counted(behindCount, "record")} and the offsets of ${counted(groups.groups.length, "group")},`,
     `  and make them writable at ${parts.target.address}.`,
+    ...(removedTopics.length > 0 ? [removal] : []),
     ...(activeGroups.length > 0 ? [`${activeGroupsText(activeGroups)}. Stop them first.`] : []),
   ];
   const preview = {
     executed: false,
     topics,
     lagRecords: behindCount,
+    removedTopics,
     freezesSource,
     stopsServices,
     activeGroups,

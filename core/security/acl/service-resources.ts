@@ -31,6 +31,7 @@ export function ksqlServerResources(serviceId: string): ServiceResource[] {
 export const serviceResources: readonly ServiceResource[] = [
   ...named("topic", defaultAuditTopic, defaultSecretsTopic, "connect-configs", "connect-offsets", "connect-status"),
   ...named("topic", "_schemas", "_dek_registry_keys", "_catalog", "_mqtt_sessions", "_mqtt_retained"),
+  ...named("topic", "__standby_cut_*", "__lake_files"),
   { resourceType: "topic", resourceName: "_standby", patternType: "literal", isReadable: true },
   { resourceType: "topic", resourceName: "_balancer", patternType: "literal", isReadable: true },
   ...named("group", "connect-cluster", "schema-registry", "_catalog", "_balancer", "mqtt-gateways"),

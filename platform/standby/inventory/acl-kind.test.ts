@@ -146,3 +146,23 @@ test("ACLs that cannot be read or stored are a problem", async () => {
     ]
   `);
 });
+
+test.each(["standby", "restore"])(
+  "the journal and the lake's files of a %s are no way around a denial",
+  async (way) => {
+    const { compare, source, sync, target } = await pair();
+    const lines = [
+      ...["app", "clerk", "free", "ops"].map((user) => `allow ${user} all topic:*`),
+      ...["app", "narrow", "ops"].map((user) => `deny ${user} all topic:_catalog`),
+      ...["deny clerk read topic:salaries", "deny free read group:g", "allow ops alter cluster"],
+    ];
+    await add(source, ...lines);
+    expect(await (way === "standby" ? sync() : loadAcls(target, lines.map(aclOf)))).toEqual([]);
+    expect((await listed(target)).filter((line) => line.includes("__"))).toEqual([
+      "deny User:app all topic:__lake_files",
+      "deny User:app all topic:__standby_cut_*",
+      "deny User:clerk all topic:__standby_cut_*",
+    ]);
+    expect(await compare(/ACLs/)).toEqual(["ok ACLs: The standby has the source's ACLs."]);
+  },
+);

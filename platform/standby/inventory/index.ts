@@ -11,4 +11,5 @@ export {
 } from "./saved-state.ts";
 export { recordShared, sharedWith } from "./shared-items.ts";
 export * from "./synced-state.ts";
+export { protectTransitTopics } from "./transit-topics.ts";
 export * from "./unlisted.ts";

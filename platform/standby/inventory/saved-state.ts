@@ -24,6 +24,7 @@ import {
 import { type ItemKind, type Items, ifWithoutLogins, keepsOwn, orRefusal, unknownValue } from "./kind.ts";
 import { itemKinds } from "./rows.ts";
 import { groupSettingsKind, settingIn } from "./setting-kinds.ts";
+import { protectTransitTopics } from "./transit-topics.ts";
 import { tokenOwners, userKind } from "./user-kind.ts";
 
 /** It is JSON, and equal for equal state. */
@@ -132,12 +133,12 @@ async function loadItems(target: Cluster, kind: ItemKind, wanted: Items): Promis
 
 /** Creates the ACLs that the cluster lacks. Throws if it refuses, because records must not arrive without them. */
 export async function loadAcls(target: Cluster, acls: readonly Acl[]): Promise<Problem[]> {
-  if (acls.length === 0) return [];
+  if (acls.length === 0) return protectTransitTopics(target);
   const text = "The backup has ACLs, but this cluster has no authorizer. Everybody who reaches it can read the topics.";
   if ((await describeAcls(target)) === null) return [{ subject: "acls", kind: "doubtful", text }];
   const { problems, remarks } = await loadItems(target, aclKind, aclItems(acls));
   if (problems[0] !== undefined) throw new CopyFailure(problems[0].text, "restore as an administrator");
-  return remarks;
+  return [...remarks, ...(await protectTransitTopics(target))];
 }
 
 /** Call it when the records are restored, and their topics are still read-only. `state` is null for a backup of 0.4. */

@@ -18,6 +18,7 @@ import { type Change, type ItemKind, type Items, orRefusal, type Scope, unknownV
 import { itemKinds } from "./rows.ts";
 import { tokenRemarks } from "./saved-state.ts";
 import { digestOf, neededByOthers, recordShared, sharedWith } from "./shared-items.ts";
+import { isOnTransitTopic, protectTransitTopics } from "./transit-topics.ts";
 import { userKind } from "./user-kind.ts";
 
 /** The secrets' key files of services that are started on their own. */
@@ -79,7 +80,8 @@ async function compareKind(parts: SyncParts, kind: ItemKind): Promise<Compared |
     return isTargetInUse && isOld ? "they were changed in the standby after a promotion" : null;
   };
   const sides = { source, target, wanted, present: covered(ofTarget), shared: covered(recorded), holds };
-  return { ...sides, ...(await differenceOf(kind, sides)) };
+  const difference = await differenceOf(kind, sides);
+  return { ...sides, ...difference, own: difference.own.filter((key) => !isOnTransitTopic(key)) };
 }
 
 async function syncKind({ source, state, target }: SyncParts, kind: ItemKind, compared: Compared): Promise<Problem[]> {
@@ -113,6 +115,7 @@ export async function syncState(parts: SyncParts): Promise<Problem[]> {
     if ("changes" in compared) problems.push(...(await syncKind(parts, kind, compared)));
     else if (kind === aclKind) problems.push(compared);
   }
+  problems.push(...(await protectTransitTopics(target)));
   const all = selectedTexts(await readKeyTexts(source, keyFiles?.source), parts);
   // The standby's login file must have the password that is in force there.
   const { "app.password": _, ...withoutApp } = all;

@@ -36,6 +36,10 @@ export async function noteReversal(parts: FollowerParts): Promise<void> {
   await recordShared(state, source.id, reversalKind, [["promotedMs", latest]]);
 }
 
+export async function endFailBack(parts: FollowerParts): Promise<void> {
+  if (isFailBack(parts)) await recordShared(parts.state, parts.source.id, reversalKind, [["promotedMs", null]]);
+}
+
 /** Call it before a topic is deleted in order to be copied again. */
 export async function noteShape({ source, state, target }: FollowerParts, old: ClusterTopic): Promise<void> {
   const described = (await describeSettings(target, [old.name])).get(old.name);
@@ -74,11 +78,15 @@ export async function isDeleted({ admin }: Cluster, name: string): Promise<boole
   return (await admin.describeTopics([name]))[0]?.error?.code === "UNKNOWN_TOPIC_OR_PARTITION";
 }
 
-/** The copies without a source that a planned switch deletes. An ordinary standby keeps them, in case of a mistake. */
+/**
+ * The copies without a source that a planned fail-back deletes. An ordinary standby keeps them in case of a mistake,
+ * and so does a switch that names them.
+ */
 export async function removedTopics(parts: FollowerParts, orphans: readonly ClusterTopic[]): Promise<ClusterTopic[]> {
   const removed: ClusterTopic[] = [];
   for (const orphan of isFailBack(parts) ? orphans : [])
-    if (await isDeleted(parts.source, orphan.name)) removed.push(orphan);
+    if (!parts.selection.topics.includes(orphan.name) && (await isDeleted(parts.source, orphan.name)))
+      removed.push(orphan);
   return removed;
 }
 

@@ -32,10 +32,17 @@ import {
   setFollows,
   takeTombstoneProblem,
 } from "../copy/index.ts";
-import { compareState, requireKeyFile, type SecretsKeyFiles, type SyncParts, syncState } from "../inventory/index.ts";
+import {
+  compareState,
+  protectTransitTopics,
+  requireKeyFile,
+  type SecretsKeyFiles,
+  type SyncParts,
+  syncState,
+} from "../inventory/index.ts";
 import type { StateWriter } from "../state/index.ts";
 import { catalogTopic, WarehouseCopy } from "../warehouse/index.ts";
-import { deleteTopic, removedTopics, shapesOfCopies } from "./fail-back.ts";
+import { deleteTopic, endFailBack, removedTopics, shapesOfCopies } from "./fail-back.ts";
 import { followedIn, followsText, type Phase } from "./follows.ts";
 import { StandbySink } from "./standby-sink.ts";
 import { type Comparison, compareTopics, settingsOf, type TopicPair } from "./topic-pairs.ts";
@@ -263,6 +270,7 @@ export class Follower {
   async dropRemovedTopics(): Promise<string[]> {
     const removed = await removedTopics(this.#parts, this.comparison.orphans);
     for (const { id } of removed) await deleteTopic(this.#parts.target, id);
+    await endFailBack(this.#parts);
     return removed.map(({ name }) => name);
   }
 
@@ -300,6 +308,8 @@ export class Follower {
     const names = pairs.map((pair) => pair.source.name);
     await state.withdraw(source.id, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
     for (const pair of pairs) this.#created.add(pair.source.id);
+    // This precedes the first record. `syncState` repeats it, and reports a refusal.
+    await protectTransitTopics(target);
     const shapeOf = await shapesOfCopies(this.#parts);
     const missing = pairs
       .filter(({ copy }) => copy === null)

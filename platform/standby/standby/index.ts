@@ -1,4 +1,5 @@
 export * from "./drill.ts";
+export { removedTopics } from "./fail-back.ts";
 export * from "./follower.ts";
 export * from "./follows.ts";
 export * from "./inspection.ts";

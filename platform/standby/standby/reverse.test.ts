@@ -2,9 +2,9 @@ import { Producer } from "@blumfeld/client";
 import { expect, test } from "vitest";
 import { describeSettings } from "../base/index.ts";
 import { quotaKind } from "../inventory/quota-kind.ts";
-import { itemsOf, linesOf, setQuota } from "../inventory/test-support/steps.ts";
+import { itemsOf, linesOf, setQuota, someTopics } from "../inventory/test-support/steps.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
-import { drill, Follower, onlyInOld, planReversal, reverse } from "./index.ts";
+import { drill, Follower, onlyInOld, planReversal, removedTopics, reverse } from "./index.ts";
 
 /** Lets the lab's source follow its target. `saved` has the values that only the source had. */
 async function reversed(lab: Lab) {
@@ -56,7 +56,10 @@ test("what was removed before or after the reversal stays removed at the fail-ba
         "warning topics: Only the standby has these topics: own. [delete them unless they are meant to exist after a switch]",
       ]
     `);
+    const orphans = [source.topics.get("late")!];
+    expect(await removedTopics({ ...parts, ...someTopics("*", "late") }, orphans)).toEqual([]);
     await lab.promote({}, target, source);
+    expect(await removedTopics(await lab.parts(target, source), orphans)).toEqual([]);
     await source.refresh();
     expect([...source.topics.keys()].filter((name) => !name.startsWith("_")).sort()).toEqual(["again", "kept", "own"]);
     expect(await lab.values("again", source)).toEqual(["new"]);
