@@ -10,7 +10,7 @@ import { type CopiedSettings, CopyFailure, type Fingerprint, type Group, type Pr
 import type { StoredCut } from "../copy/index.ts";
 import type { SavedState } from "../inventory/index.ts";
 import { isEncryptedFile } from "../stores/encrypted-store.ts";
-import { type BackupStore, DamagedFile, plainMagic } from "../stores/store.ts";
+import { type BackupStore, DamagedFile, MissingFile, plainMagic } from "../stores/store.ts";
 import type { SavedWarehouse } from "../warehouse/index.ts";
 
 /**
@@ -147,7 +147,7 @@ export function encodeHeader(header: FileHeader): Buffer {
  * Returns the position at which a file's header ends. Throws a DamagedFile if the file is missing or of another format.
  */
 function headerEnd(store: BackupStore, at: FilePlace, bytes: Buffer | null): number {
-  if (bytes === null) throw new DamagedFile(store, fileName(at), "is missing");
+  if (bytes === null) throw new MissingFile(store, fileName(at));
   if (isEncryptedFile(bytes))
     throw new CopyFailure(
       `the backup in ${store.place} is encrypted, and no passphrase was given`,

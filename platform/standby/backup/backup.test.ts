@@ -3,6 +3,7 @@ import { Producer } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test, vi } from "vitest";
+import { signInBackup } from "../role/index.ts";
 import { StateWriter } from "../state/index.ts";
 import { type BackupStore, StoreFailure } from "../stores/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
@@ -132,6 +133,19 @@ test("a place without its newest files does not pass for an older backup", () =>
     files.delete(`newest/${await lab.store.files("newest")}`);
     expect((await lab.plan()).remarks).toContainEqual(expect.stringContaining("may be missing too"));
     expect((await verifyBackup(lab.store))[0]?.remarks).toHaveLength(1);
+  }));
+
+test("the backup of an idle cluster shows that it runs, until it is stopped", () =>
+  inLab(async (lab) => {
+    const sign = async () => signInBackup(await lab.plan(), lab.store, lab.target);
+    await lab.produce("orders", ["a"]);
+    const backup = await lab.openBackup();
+    const running = backup.run();
+    await lab.sites.sleep(5_000);
+    expect(await sign()).toContain("still being backed up");
+    backup.stop();
+    await running;
+    expect([await sign(), (await lab.store.files("newest")).length]).toEqual([null, 1]);
   }));
 
 test("a full place gets room from expiry, at the start and while a write waits", () =>

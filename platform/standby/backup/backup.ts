@@ -357,8 +357,7 @@ export class Backup {
       if (isReplaced) return false;
       this.#changeGenerations();
       await this.#makeRoom();
-      const header = this.#writers[0]?.contents.header;
-      if (header?.isCheckpoint && header.firstCheckpointMs !== null) await this.#mark.moveTo(header);
+      await this.#moveMark();
     } catch (error) {
       if (!(error instanceof StoreFailure)) throw error;
       this.#noteFailure(error);
@@ -397,6 +396,14 @@ export class Backup {
       repair: "find out what removes them, such as a rule of the bucket",
     });
     return true;
+  }
+
+  /** An idle round writes no file, so only the mark's time tells a restore that the source still runs. */
+  async #moveMark(): Promise<void> {
+    const [writer] = this.#writers;
+    const header = writer?.contents.header;
+    if (!header?.isCheckpoint || header.firstCheckpointMs === null) return;
+    await this.#mark.moveTo({ ...header, atMs: Math.max(header.atMs, writer?.completeMs ?? 0) });
   }
 
   /** The earliest time that a restore must be able to reach. */

@@ -7,6 +7,7 @@ import { type FileHeader, type FilePlace, fileName } from "./backup-file.ts";
 import type { Generation } from "./contents.ts";
 
 export interface NewestMark extends FilePlace {
+  /** When the backup last found that checkpoint up to date. */
   readonly atMs: number;
 }
 
@@ -55,7 +56,9 @@ export class MarkWriter {
   /** Creates the new mark before it removes the old ones, so that there always is one. */
   async moveTo(mark: NewestMark): Promise<void> {
     const store = this.#store;
-    const name = fileName(mark).replace("/", "-").replace(".backup", `-${mark.atMs}`);
+    const name = fileName(mark)
+      .replace("/", "-")
+      .replace(".backup", `-${Math.floor(mark.atMs)}`);
     this.#names ??= await markNames(store);
     if (this.#names.includes(name)) return;
     await store.create(`${folder}/${name}`, []);

@@ -11,7 +11,7 @@ import {
   readFile,
   sequencesBetween,
 } from "../backup/index.ts";
-import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { type BackupStore, DamagedFile, MissingFile } from "../stores/store.ts";
 import { checkWarehouse } from "../warehouse/index.ts";
 import type { History, PlannedFile } from "./history.ts";
 import type { RestoreRequest } from "./moment.ts";
@@ -74,7 +74,7 @@ async function listFiles(
     const name = fileName({ generation, sequence });
     const bytes = sizes.get(name.slice(folder.length + 1));
     totalBytes += bytes ?? 0;
-    if (bytes === undefined) onDamage(new DamagedFile(store, name, "is missing"));
+    if (bytes === undefined) onDamage(new MissingFile(store, name));
     else if (sequence < firstSequence)
       earlier.push({ sequence, checkpointIndex: 0, bytes, hasTransactions: false, isUnread: true });
   }

@@ -46,7 +46,7 @@ export async function chooseMoment(
   request: RestoreRequest,
   remarks: string[],
   onDamage: OnDamage,
-): Promise<{ atMs: number; generation: Generation; newest: FileHeader; latest: FileHeader }> {
+): Promise<{ atMs: number; generation: Generation; newest: FileHeader; latest: FileHeader; newestMs: number }> {
   const mark = await readMark(store);
   const all: { generation: Generation; newest: FileHeader }[] = [];
   // `within` is set when an interrupted restore continues, which must use the same files as before.
@@ -68,10 +68,11 @@ export async function chooseMoment(
     if (loss !== null) onDamage(loss);
     remarks.push(...markRemarks(store, mark, latest.newest));
   }
-  if (atMs === null) return { ...latest, latest: latest.newest, atMs: latest.newest.atMs };
+  const end = { latest: latest.newest, newestMs: Math.max(latest.newest.atMs, mark?.atMs ?? 0) };
+  if (atMs === null) return { ...latest, ...end, atMs: latest.newest.atMs };
   return {
     ...(usable.findLast(({ newest }) => (newest.firstCheckpointMs ?? 0) <= atMs) ?? oldest),
-    latest: latest.newest,
+    ...end,
     atMs,
   };
 }

@@ -62,7 +62,7 @@ export interface RestorePlan extends Generation {
   readonly sourceAddresses: readonly string[];
   /** The time between the backup's checkpoints. Null after a single run, and for a backup of release 0.4. */
   readonly intervalMs: number | null;
-  /** The time of the backup's newest file, in any generation. */
+  /** When the backup last reached its source, in any generation. */
   readonly newestMs: number;
   /** The moment that is restored. */
   readonly atMs: number;
@@ -100,7 +100,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     damages.add(damage.message);
   };
   const remarks: string[] = [];
-  const { atMs, generation, latest, newest } = await chooseMoment(store, request, remarks, onDamage);
+  const { atMs, generation, latest, newest, newestMs } = await chooseMoment(store, request, remarks, onDamage);
   const isWanted = (name: string): boolean =>
     (request.topics.length === 0 || matchesAny(request.topics, name)) && !matchesAny(request.excluded ?? [], name);
   const history = await readHistory(store, generation, { atMs, isChosen: request.atMs !== null }, isWanted, onDamage);
@@ -170,7 +170,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     clusterId: latest.clusterId,
     sourceAddresses: latest.sourceAddresses ?? [],
     intervalMs: latest.intervalMs ?? null,
-    newestMs: latest.atMs,
+    newestMs,
     atMs,
     topics,
     files,

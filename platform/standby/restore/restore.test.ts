@@ -67,7 +67,7 @@ test("the state of the moment comes back, what does not is named, and damage lea
       const plan = await lab.plan({ atMs, excluded: ["*-changelog"] });
       expect([backup.omissions, plan.omissions]).toEqual([[omission], [omission]]);
 
-      await expect(carryOut(lab, { ...store, read: async () => null }, plan)).rejects.toThrow("has removed");
+      await expect(carryOut(lab, { ...store, read: async () => Buffer.of(1) }, plan)).rejects.toThrow("has removed");
       await lab.restore({ topics: ["orders"] }, "-copy");
       expect([await describeAcls(target), await itemsOf()]).toEqual([[readingBy("User:old")], empty]);
 
@@ -101,6 +101,7 @@ test("an interrupted restore is read-only, continues where it was, and overwrite
           ? store.read(name)
           : Promise.reject(new StoreFailure("the bucket", new Error("away")));
       await expect(carryOut(lab, { ...store, read }, plan)).rejects.toThrow("away");
+      await expect(carryOut(lab, { ...store, read: async () => null }, plan)).rejects.toThrow("is missing, although");
       expect([...(await interruptedRestores(target))]).toEqual([
         ["orders", { atMs: plan.atMs, within: { generation: 1, lastSequence: 1 } }],
       ]);

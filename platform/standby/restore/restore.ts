@@ -40,7 +40,7 @@ import {
 } from "../copy/index.ts";
 import { loadAcls, loadState } from "../inventory/index.ts";
 import { restoreOwner, StateWriter } from "../state/index.ts";
-import { type BackupStore, DamagedFile } from "../stores/store.ts";
+import { type BackupStore, DamagedFile, MissingFile } from "../stores/store.ts";
 import { catalogTopic, loadWarehouse } from "../warehouse/index.ts";
 import { copyRecords, finishLogs, type RestoredLog } from "./copy-records.ts";
 import { damageFailure } from "./moment.ts";
@@ -210,6 +210,11 @@ export async function restore(
     await makeWritable(cluster, targets, plan.leaderEpochMax);
     return problems;
   } catch (error) {
+    if (error instanceof MissingFile)
+      throw new CopyFailure(
+        `${error.message}, although it was there when the restore began`,
+        "check the backup's disk or bucket, and run the command again, which continues; to give up, delete the topics",
+      );
     if (!(error instanceof DamagedFile)) throw error;
     // The same command would fail again, and the topics would be in the way of a restore of another moment.
     throwFirst(await cluster.admin.deleteTopics(names));

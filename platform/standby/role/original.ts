@@ -2,7 +2,7 @@
 // they may belong to somebody else by now.
 import { sleep } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
-import { newestHeader, requireGenerations } from "../backup/index.ts";
+import { newestHeader, readMark, requireGenerations } from "../backup/index.ts";
 import { asKafkaError, Cluster } from "../base/index.ts";
 import type { RestorePlan } from "../restore/index.ts";
 import type { BackupStore } from "../stores/index.ts";
@@ -64,8 +64,12 @@ export async function signInBackup(
   for (;;) {
     const generations = await requireGenerations(store);
     const headers = await Promise.all(generations.slice(-2).map((generation) => newestHeader(store, generation)));
+    // The backup of an idle cluster moves only its mark.
+    const markMs = (await readMark(store))?.atMs ?? 0;
     // A backup's process can outlive its source, but then gets no further than it was.
-    if (headers.some((header) => header?.clusterId === clusterId && (header.completeMs ?? 0) > newestMs))
+    if (
+      headers.some((header) => header?.clusterId === clusterId && Math.max(markMs, header.completeMs ?? 0) > newestMs)
+    )
       return "its original is still being backed up";
     if (clock.monotonicMs() >= untilMs) return null;
     await sleep(timers, pauseMs);

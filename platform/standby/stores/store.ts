@@ -47,6 +47,13 @@ export class DamagedFile extends CopyFailure {
   }
 }
 
+/** Unlike other damage this may pass, as when a disk is mounted again. */
+export class MissingFile extends DamagedFile {
+  constructor(store: BackupStore, name: string) {
+    super(store, name, "is missing");
+  }
+}
+
 /** What a numbered file begins with, unless it is encrypted. */
 export const plainMagic = Buffer.from("BLUMBAK1");
 
