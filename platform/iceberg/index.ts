@@ -7,6 +7,7 @@ export { Maintenance } from "./maintenance/maintenance.ts";
 export { areFilled, followRollback, type Reshaping, reshape } from "./maintenance/reshape.ts";
 export { type ChangedRows, type ChangePosition, readChanges } from "./reader/changes.ts";
 export { SnapshotRows } from "./reader/snapshot-rows.ts";
+export { returnToOffset } from "./recovery/return-to-offset.ts";
 export { missingFileOf } from "./table/missing-file.ts";
 export { type Marks, type Offsets, progressOf } from "./table/progress.ts";
 export { Table, type TablePorts } from "./table/table.ts";

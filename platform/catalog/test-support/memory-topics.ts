@@ -7,6 +7,8 @@ type Admin = ServiceContext["admin"];
 export class MemoryTopics {
   /** The records by topic and partition. */
   readonly logs = new Map<string, TableRecord[][]>();
+  /** The error for any other topic. */
+  errorCode = "UNKNOWN_TOPIC_OR_PARTITION";
 
   writerOf(topic: string): TableWriter {
     const partitions: TableRecord[][] = [[], []];
@@ -18,7 +20,7 @@ export class MemoryTopics {
 
   adminWith(catalogTopic = "", description: object = {}): Admin {
     const describeTopics = async ([name]: [string]) => {
-      const error = name === catalogTopic || this.logs.has(name) ? null : { code: "UNKNOWN_TOPIC_OR_PARTITION" };
+      const error = name === catalogTopic || this.logs.has(name) ? null : { code: this.errorCode };
       return [{ ...description, error, partitions: [{ leader: 1 }] }];
     };
     const readLogs: (requests: [{ topic: string; partition: number; offset: number }]) => Promise<object[]> = async ([

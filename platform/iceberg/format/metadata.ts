@@ -217,3 +217,9 @@ export const recoveryProperty = "blumfeld.recovery";
 
 /** How a table's state relates to the one that the copied catalog had. `rebuilt`: it began again without rows. */
 export type Recovery = "exact" | "earlier" | "later" | "rebuilt";
+
+export const isSqlJob = (writer: string): boolean => /^sql-[\da-f]{32}-\d/.test(writer);
+
+/** Whether another engine has changed the table's rows with this snapshot. */
+export const isByOtherEngine = ({ summary }: Snapshot): boolean =>
+  summary?.["engine-name"] !== "blumfeld" && summary?.operation !== "replace";

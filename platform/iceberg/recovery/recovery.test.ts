@@ -7,6 +7,7 @@ import { contentOf, scan } from "../test-support/memory-lake.ts";
 import { StoredTable } from "../test-support/stored-table.ts";
 import { input, rowsOf, tableName, tidy } from "../test-support/table-lab.ts";
 import { relocate, statesNear } from "./index.ts";
+import { returnToOffset } from "./return-to-offset.ts";
 import { nameIn } from "./table-files.ts";
 
 test("a moved table has its rows and its history, and takes upserts with the old index", async () => {
@@ -76,4 +77,35 @@ test("an outline outlasts commits, and sends the writer back to its start", asyn
   await table.commit([2, "a"]);
   expect(outlineOf(table.lab.metadata)).toEqual(outline);
   expect(progressOf(outline, "main", "sink").offsets.get(input)).toBe(0);
+});
+
+test("the later commits of another engine stay", async () => {
+  const table = await StoredTable.create();
+  const wanted = await table.commit([1, "a"]);
+  await table.lab.foreign({ rows: [[2, "a"]] });
+  await table.commit();
+  const [first, second] = await statesNear(table.store, wanted, true);
+  expect([first, second]).toMatchObject([{ recovery: "later", isPreferred: true }, { recovery: "exact" }]);
+  await table.lab.update({ action: "set-properties", updates: { [recoveryProperty]: "later" } });
+  await returnToOffset(await table.lab.open(), input, 1);
+  expect(await table.lab.rows()).toHaveLength(2);
+});
+
+test("a SQL job gets its later commits, and once takes back those that its checkpoint lacks", async () => {
+  const table = await StoredTable.create();
+  const { lab, store } = table;
+  const use = { writer: `sql-${"a".repeat(32)}-0` };
+  const writer = await lab.writer(use);
+  await lab.commit(writer, rowsOf([1]));
+  const wanted = await table.commit();
+  const best = async () => (await statesNear(store, wanted, true))[0]!.recovery;
+  expect(await best()).toBe("exact");
+  for (const id of [2, 3]) await lab.commit(writer, rowsOf([id]));
+  await table.commit();
+  expect(await best()).toBe("later");
+  await lab.update({ action: "set-properties", updates: { [recoveryProperty]: "later" } });
+  for (const offset of [0, 2, 1]) await returnToOffset(await lab.open(use), input, offset);
+  expect(await lab.rows()).toEqual(rowsOf([1, 2]));
+  await table.commit([9, "a"]);
+  expect(await best()).toBe("exact");
 });

@@ -2,6 +2,10 @@
 import {
   applyUpdates,
   headOf,
+  historyOf,
+  isByOtherEngine,
+  isSqlJob,
+  offsetsPrefix,
   type Recovery,
   type Snapshot,
   type Store,
@@ -9,6 +13,7 @@ import {
   type TableMetadata,
   TableProblem,
   versionOf,
+  writersOf,
 } from "../format/index.ts";
 import { reshapedProperty } from "../table/table-view.ts";
 import { orMissing, readMetadataAt } from "./table-files.ts";
@@ -25,6 +30,8 @@ export interface StoredState {
   readonly recovery: Recovery;
   /** The metadata file with the highest version. */
   readonly newestFile: string;
+  /** Set for a later state that serves better than the wanted one. */
+  readonly isPreferred?: boolean;
 }
 
 /** The newest files may be those of commits that have failed. */
@@ -36,7 +43,7 @@ export function keepingSnapshots(metadata: TableMetadata, isKept: (snapshot: Sna
 }
 
 /**
- * Returns the wanted state, if it is still there, and then the newest ones. With `isShared`, the files stay where they
+ * Returns the wanted state and the newest ones, the best first. With `isShared`, the files stay where they
  * are, so the snapshots that a later commit has expired are omitted: their files may be deleted at any moment.
  */
 export async function statesNear(
@@ -64,10 +71,29 @@ export async function statesNear(
   const isKept = (snapshot?: Snapshot): boolean =>
     !isShared || snapshot === undefined || unexpired.has(snapshot["snapshot-id"]);
   const asWanted = exact ?? rewound(newest, wanted);
-  if (asWanted !== null) states.unshift({ metadata: asWanted, newestFile, recovery: "exact" });
+  if (asWanted !== null) {
+    const preferred = servesBetter(newest, asWanted) ? [{ ...states.shift()!, isPreferred: true }] : [];
+    states.unshift(...preferred, { metadata: asWanted, newestFile, recovery: "exact" });
+  }
   return states
     .filter(({ metadata }) => isKept(headOf(metadata)))
     .map((state) => ({ ...state, metadata: keepingSnapshots(state.metadata, isKept) }));
+}
+
+/**
+ * Whether the commits after the wanted state have to stay. Nobody would repeat those of another engine. A SQL job's
+ * checkpoint may already count the next one, and the job takes back the others by itself.
+ */
+function servesBetter(newest: TableMetadata, wanted: TableMetadata): boolean {
+  const head = headOf(wanted);
+  const history = historyOf(newest, "main");
+  const later = history.filter((one) => sequenceOf(one) > sequenceOf(head));
+  if (later.some(isByOtherEngine)) return true;
+  if (later.length === 0 || head === undefined || history[later.length]?.["snapshot-id"] !== head["snapshot-id"])
+    return false;
+  const hasMadeAll = (writer: string) =>
+    [head, ...later].every(({ summary = {} }) => offsetsPrefix + writer in summary);
+  return writersOf(newest).filter(isSqlJob).some(hasMadeAll);
 }
 
 /** Null if the file is missing, or was torn by the crash of its writer. */

@@ -43,7 +43,7 @@ function offsetsText(offsets: Offsets): string {
 }
 
 /** The reverse of `offsetsText`. */
-function readOffsets(text = "{}"): [string, number][] {
+export function readOffsets(text = "{}"): [string, number][] {
   return Object.entries(JSON.parse(text) as Record<string, Record<string, number>>).flatMap(([name, group]) =>
     Object.entries(group).map(([number, offset]): [string, number] => [`${name}/${number}`, offset]),
   );

@@ -1,24 +1,22 @@
 // Keeps a standby supplied with the files of its source's local warehouse.
 import { isBelow } from "@blumfeld/catalog/stores";
-import { counted } from "@blumfeld/core/base";
+import { counted, sleep } from "@blumfeld/core/base";
 import { type Finding, ok, warning } from "@blumfeld/core/base/findings";
 import { type FileSource, versionOf } from "@blumfeld/iceberg/format";
 import type { Cluster, Problem } from "../base/index.ts";
-import { catalogTopic, LocalTables, localDisk, omission } from "./local-tables.ts";
+import { catalogTopic, type LocalTable, LocalTables, localDisk, omission } from "./local-tables.ts";
 import type { FileTarget } from "./table-copier.ts";
 import { TopicTarget } from "./topic-target.ts";
-import { type TableOutcome, WarehouseReader } from "./warehouse-reader.ts";
+import { type TableOutcome, TimeIsUp, WarehouseReader } from "./warehouse-reader.ts";
 
-class TimeIsUp extends Error {}
-
-/** How many commits of a table a running standby may be behind. */
-const commitsBehindMax = 30;
+/** How long the drill gives a running standby to copy what the tables had at its start. */
+const waitMsMax = 15_000;
+const pollMs = 250;
 
 export class WarehouseCopy {
   readonly #source: Cluster;
   readonly #reader: WarehouseReader;
   readonly #target: TopicTarget;
-  #problems: Problem[] = [];
 
   constructor(source: Cluster, target: Cluster, disk: FileSource = localDisk()) {
     this.#source = source;
@@ -39,28 +37,25 @@ export class WarehouseCopy {
         return clock.monotonicMs() - firstMs > msMax ? Promise.reject(new TimeIsUp()) : target.put(file);
       },
     };
-    try {
-      await target.use(async () => {
-        const outcomes = await this.#reader.copyTo(limited);
-        this.#problems = outcomes.flatMap(({ problem }) => problem ?? []);
-        await this.#removeUnused(outcomes);
-      });
-    } catch (error) {
-      if (!(error instanceof TimeIsUp)) throw error;
-    }
-    return this.#problems;
+    return target.use(async () => {
+      const outcomes = await this.#reader.copyTo(limited);
+      await this.#removeUnused(outcomes);
+      return outcomes.flatMap(({ problem }) => problem ?? []);
+    });
   }
 
   /** Names the tables whose files the standby lacks. It asks only the two clusters, and so works on any machine. */
   async compare(): Promise<Finding[]> {
     const tables = await new LocalTables(this.#source).read();
     if (tables.length === 0) return [];
-    const { locations } = await this.#target.delivery.update();
-    const delivered = locations.filter((location) => location.endsWith(".metadata.json"));
-    const findings = tables.flatMap(({ location, "metadata-location": current, name }) => {
-      const isRecent = (file: string) =>
-        isBelow(file, location) && versionOf(current) - versionOf(file) <= commitsBehindMax;
-      if (delivered.some(isRecent)) return [];
+    const { clock, timers } = this.#source;
+    const untilMs = clock.monotonicMs() + waitMsMax;
+    let behind = await this.#behind(tables);
+    while (behind.some(({ hasOlder }) => hasOlder) && clock.monotonicMs() < untilMs) {
+      await sleep(timers, pollMs);
+      behind = await this.#behind(tables);
+    }
+    const findings = behind.map(({ name }) => {
       const { repair = null, text } = omission(name, "the standby has no recent state of it");
       return warning("lake", text, repair);
     });
@@ -69,11 +64,21 @@ export class WarehouseCopy {
       : [ok("lake", `The standby has the files of ${counted(tables.length, "lake table")}.`)];
   }
 
-  /** A table that cannot be read keeps all its files: its disk may just have been lost. */
+  async #behind(tables: readonly LocalTable[]): Promise<{ name: string; hasOlder: boolean }[]> {
+    const { locations } = await this.#target.delivery.update();
+    const delivered = locations.filter((location) => location.endsWith(".metadata.json"));
+    return tables.flatMap(({ location, "metadata-location": current, name }) => {
+      const files = delivered.filter((file) => isBelow(file, location));
+      const isThere = files.some((file) => file === current || versionOf(file) > versionOf(current));
+      return isThere ? [] : { name, hasOlder: files.length > 0 };
+    });
+  }
+
+  /** A table whose copy has not ended keeps all its files: its disk may just have been lost. */
   async #removeUnused(outcomes: readonly TableOutcome[]): Promise<void> {
     const { delivery } = this.#target;
     const needed = new Set(outcomes.flatMap(({ copied }) => [...(copied?.locations ?? [])]));
-    const failed = outcomes.filter(({ problem }) => problem !== null);
+    const failed = outcomes.filter(({ isCurrent }) => !isCurrent);
     const unused = delivery.locations.filter(
       (file) => !needed.has(file) && !failed.some(({ table }) => isBelow(file, table.location)),
     );

@@ -9,7 +9,12 @@ export interface TableOutcome {
   /** With a problem, this is an earlier state of the table or null. */
   readonly copied: CopiedTable | null;
   readonly problem: Problem | null;
+  /** Whether the target has the table's present state. */
+  readonly isCurrent: boolean;
 }
+
+/** With this, a target refuses further files until the next round. */
+export class TimeIsUp extends Error {}
 
 const attemptsMax = 5;
 
@@ -17,6 +22,8 @@ export class WarehouseReader {
   readonly #tables: LocalTables;
   readonly #disk: FileSource;
   #copiers = new Map<string, TableCopier>();
+  /** Where the next round begins: after the table that has used up the time, so that it cannot starve the others. */
+  #first = 0;
 
   constructor(source: Cluster, disk: FileSource) {
     this.#tables = new LocalTables(source);
@@ -26,15 +33,24 @@ export class WarehouseReader {
   async copyTo(target: FileTarget): Promise<TableOutcome[]> {
     const outcomes: TableOutcome[] = [];
     const used = new Map<string, TableCopier>();
-    for (const table of await this.#tables.read()) {
+    const tables = await this.#tables.read();
+    let late: LocalTable | null = null;
+    for (const table of [...tables.slice(this.#first), ...tables.slice(0, this.#first)]) {
       const key = `${table.folder} ${table.location}`;
       const copier = this.#copiers.get(key) ?? new TableCopier(filesOf(table, this.#disk), table.location);
       this.#copiers.set(key, copier);
       used.set(key, copier);
-      const problem = await this.#copy(table, copier, target, attemptsMax);
-      outcomes.push({ table, copied: copier.copied, problem });
+      try {
+        const problem = await this.#copy(table, copier, target, attemptsMax);
+        outcomes.push({ table, copied: copier.copied, problem, isCurrent: problem === null });
+      } catch (error) {
+        if (!(error instanceof TimeIsUp)) throw error;
+        late ??= table;
+        outcomes.push({ table, copied: copier.copied, problem: null, isCurrent: false });
+      }
     }
     this.#copiers = used;
+    this.#first = late === null ? 0 : tables.indexOf(late) + 1;
     return outcomes;
   }
 

@@ -87,11 +87,15 @@ test("a standby has the files that the table needs, and keeps them when the disk
     expect(await copy.compare()).toMatchObject(saying("lake.orders are not copied"));
     await copy.sync();
     await enter(lab, second);
+    const comparing = open().compare();
+    await lab.sites.sleep(3_000);
     expect(await copy.sync()).toEqual([]);
+    expect(await comparing).toMatchObject(saying("has the files"));
     expect(await delivered(lab, originals)).toEqual(needed);
     for (const [version, text] of [
-      [31, "has the files of 1 lake table"],
-      [32, "no recent state"],
+      [0, "has the files of 1 lake table"],
+      [1, "has the files of 1 lake table"],
+      [2, "no recent state"],
     ] as const) {
       await enter(lab, { ...second, "metadata-location": `${second.location}/metadata/${version}-a.metadata.json` });
       expect(await copy.compare()).toMatchObject(saying(text));
@@ -132,5 +136,17 @@ test("a served table is read from its folder, also while its snapshots expire", 
       await allowLakeTakeOver(cluster);
       expect((await new Delivery(cluster.admin).update()).allowsTakeOver).toBe(cluster === lab.source);
     }
+  });
+});
+
+test("tables take turns when the time is short", async () => {
+  const [one, other] = [await twoCommits("/one"), await twoCommits("/two")];
+  for (const [file, bytes] of other.originals) one.table.files.set(file, bytes);
+  await inLab(async (lab) => {
+    await enter(lab, one.second, "one");
+    await enter(lab, other.second, "two");
+    const copy = new WarehouseCopy(lab.source, lab.target, one.table.store);
+    for (const _ of [1, 2, 3]) await copy.sync(0);
+    expect((await delivered(lab, one.table.files)).map((file) => file.slice(1, 4))).toEqual(["one", "one", "two"]);
   });
 });

@@ -17,7 +17,7 @@ import {
   versionOf,
 } from "@blumfeld/iceberg/format";
 import { orMissing, relocate, type StoredState, statesNear } from "@blumfeld/iceberg/recovery";
-import type { Delivery } from "../../delivery/delivery.ts";
+import { type Delivery, deliveryTopic } from "../../delivery/delivery.ts";
 import { isBelow, isInFolder, servedBucket, servedFolderProperty, storedLocation } from "../../stores/index.ts";
 import type { Name, TableEntry } from "../state.ts";
 import type { MetadataFile, Warehouse } from "../warehouse.ts";
@@ -26,7 +26,7 @@ import type { TableOwners } from "./table-owners.ts";
 export interface AdoptionParts {
   readonly tableOwners: TableOwners;
   readonly warehouse: Warehouse;
-  readonly delivery: Pick<Delivery, "locations" | "source">;
+  readonly delivery: Pick<Delivery, "locations" | "presence" | "source">;
   /** Whether a promotion or the user has said that this cluster replaces its original. */
   readonly isSuccessor: boolean;
   readonly signal: AbortSignal;
@@ -77,7 +77,11 @@ export async function stateInPlace({ files }: Warehouse, entry: TableEntry): Pro
 /** An exact copy of a table that has yet to catch up after an earlier recovery has to catch up too. */
 const marked = (metadata: TableMetadata, recovery: Recovery): TableMetadata => ({
   ...metadata,
-  properties: { [recoveryProperty]: "exact", ...metadata.properties, ...(recovery !== "exact" && { [recoveryProperty]: recovery }) },
+  properties: {
+    [recoveryProperty]: "exact",
+    ...metadata.properties,
+    ...(recovery !== "exact" && { [recoveryProperty]: recovery }),
+  },
 });
 
 /** A folder that no other cluster chooses. An interrupted copy gets the same one again, and so leaves nothing behind. */
@@ -110,7 +114,8 @@ async function copied(parts: AdoptionParts, name: Name, entry: TableEntry): Prom
     }
   // A sink catches up with an earlier state by itself. The rows of other writers are only in a later one.
   const order: Recovery[] = entry.hasOtherWriters ? ["exact", "later", "earlier"] : ["exact", "earlier", "later"];
-  states.sort((one, other) => order.indexOf(one.recovery) - order.indexOf(other.recovery));
+  const rankOf = ({ isPreferred, recovery }: StoredState): number => (isPreferred ? -1 : order.indexOf(recovery));
+  states.sort((one, other) => rankOf(one) - rankOf(other));
   for (const { metadata, recovery, source } of states) {
     if (metadata.location !== entry.location) continue;
     const read: Source["read"] = (file, range) =>
@@ -137,6 +142,8 @@ function rebuilt(parts: AdoptionParts, name: Name, entry: TableEntry): TableMeta
   const { tableOwners } = parts;
   const outline = tableOwners.outlineAt(entry.location);
   const lost = `its files in ${entry.location} are missing`;
+  if (parts.delivery.presence === "hidden")
+    throw new TableProblem(`${lost}; allow the catalog's user to read the topic ${deliveryTopic}, which may have them`);
   if (outline === null || entry.hasOtherWriters)
     throw new TableProblem(`${lost}; put them back, or drop the table and fill it with a new connector or job`);
   // No connector runs in a rehearsal, so the table would stay empty and look whole.

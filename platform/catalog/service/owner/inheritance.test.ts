@@ -118,7 +118,7 @@ test("delivered files bring back a lost folder, and their topic is deleted", asy
   copy.files.clear();
   await start(copy);
   expect(await rowsAt(copy)).toBe("1,b 2,a");
-  expect([...copy.otherTopics.logs.keys()]).toEqual([]);
+  await until(() => copy.otherTopics.logs.size === 0);
 });
 
 test("a sink's table without files begins again", async () => {
@@ -141,4 +141,24 @@ test.each([
   expect((await copy.load()).error.message).toContain(text);
   expect(await commitOn(copy)).not.toBe("done");
   await copy.service.close();
+});
+
+test("a table is not emptied while its files may be in a topic that the catalog may not read", async () => {
+  const { copy } = await original();
+  copy.files.clear();
+  copy.otherTopics.errorCode = "TOPIC_AUTHORIZATION_FAILED";
+  await start(copy);
+  await until(() => copy.warnings.length === 2);
+  expect((await copy.load()).error.message).toContain("allow the catalog's user to read the topic __lake_files");
+  await copy.service.close();
+});
+
+test("a registered table is recovered like any other", async () => {
+  const { copy, lab, location, rowsAt } = await original();
+  const file = (await lab.load())["metadata-location"];
+  await lab.ask("POST", "/namespaces/shop/register", { name: "orders", "metadata-location": file, overwrite: true });
+  copy.log.push(lab.log.at(-1)!);
+  await start(copy);
+  expect((await copy.load()).metadata.location).not.toBe(location);
+  expect(await rowsAt(copy)).toBe("1,b 2,a");
 });

@@ -4,6 +4,8 @@ import { uuidZero } from "@blumfeld/core/base";
 import {
   FileMissing,
   headOf,
+  isByOtherEngine,
+  isSqlJob,
   metadataText,
   outlineOf,
   type TableMetadata,
@@ -55,7 +57,10 @@ export class TableOwners {
 
   async standingOf({ isRegistered, location, owner }: TableEntry): Promise<Standing> {
     const { isCopy, isRehearsal, topicId } = this.identity;
-    if (isRegistered || !this.isEnabled) return isRehearsal ? "foreign" : "own";
+    // A registered table in somebody else's bucket outlasts the cluster, and is not the catalog's to copy or purge.
+    const staysRegistered =
+      isRegistered && (owner === topicId || !(isInFolder(location) || this.#warehouse.contains(location)));
+    if (staysRegistered || !this.isEnabled) return isRehearsal ? "foreign" : "own";
     if (owner === topicId) return ((await this.ownerAt(location)) ?? topicId) === topicId ? "own" : "foreign";
     return owner === undefined && !isCopy && !isRehearsal ? "own" : "inherited";
   }
@@ -95,7 +100,7 @@ export class TableOwners {
   async confirm(name: Name, location: string): Promise<void> {
     if (!this.isEnabled) return;
     const former = this.#entryOf(name);
-    const isClaimed = former?.owner !== undefined && former.location === location;
+    const isClaimed = former?.owner !== undefined && !former.isRegistered && former.location === location;
     await (isClaimed ? this.requireOwn(name) : this.claim(location));
   }
 
@@ -107,7 +112,8 @@ export class TableOwners {
     const former = this.#entryOf(name);
     const entry: TableEntry = {
       ...plain,
-      ...(isRegistered ? { isRegistered } : { owner: this.identity.topicId }),
+      owner: this.identity.topicId,
+      ...(isRegistered && { isRegistered }),
       snapshot: String(headOf(metadata)?.["snapshot-id"] ?? -1),
       folder: this.#warehouse.addressesOf(location)[servedFolderProperty],
       hasOtherWriters: former?.hasOtherWriters || hasOtherWriters(metadata),
@@ -142,14 +148,5 @@ export class TableOwners {
   }
 }
 
-const isSqlJob = (writer: string): boolean => /^sql-[\da-f]{32}-\d/.test(writer);
-
-/** Whether a SQL job or another engine has changed the table's rows. */
-function hasOtherWriters(metadata: TableMetadata): boolean {
-  return (
-    writersOf(metadata).some(isSqlJob) ||
-    metadata.snapshots.some(
-      ({ summary }) => summary?.["engine-name"] !== "blumfeld" && summary?.operation !== "replace",
-    )
-  );
-}
+const hasOtherWriters = (metadata: TableMetadata): boolean =>
+  writersOf(metadata).some(isSqlJob) || metadata.snapshots.some(isByOtherEngine);

@@ -13,6 +13,7 @@ import {
   type NewTable,
   partitionSpec,
   recoveryProperty,
+  returnToOffset,
   selected,
   Table,
   TableProblem,
@@ -72,6 +73,7 @@ export class CheckpointedTable {
     const table =
       (await Table.open(use, lake)) ?? (await lake.catalog.create(name, created).then(() => Table.open(use, lake)));
     if (table === null) throw new LakeUnavailable(`the new table ${name} cannot be loaded yet`);
+    if (prepared?.tableUuid === table.view.metadata["table-uuid"]) await returnToOffset(table, input, prepared.count);
     const { filePrefix, metadata } = table.view;
     this.#writer = new TableWriter(table);
     if (isMaintained) this.#maintenance = new Maintenance(table, mayExpire);
