@@ -30,7 +30,7 @@ export interface RequestForm<Key extends ApiKey> extends Versions {
   readonly readAnswer?: ResponseReader<Key>;
   /** For a request to a certain broker: reject at the first failure, for example to ask another leader. Default: try again until the timeout. */
   readonly isSentOnce?: boolean;
-  /** For a request to a group's coordinator: the response's error codes. If one says that the coordinator has moved or is loading, the request is sent again. */
+  /** For a request to a group's coordinator: the response's error codes. If the coordinator has moved or is loading, the request is sent again. */
   readonly errorCodesOf?: (answer: ResponseOf<Key>) => readonly number[];
 }
 
