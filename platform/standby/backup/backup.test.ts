@@ -84,7 +84,8 @@ test("single runs continue each other, and record what has changed", () =>
       await backup.runOnce();
       expect(backup.notices).toMatchObject(notices);
     }
-    const [one, other] = [await lab.openBackup(), await lab.openBackup()];
+    const one = await lab.openBackup();
+    const other = await lab.openBackup();
     await one.runOnce();
     await expect(other.runOnce()).rejects.toThrow("another backup is writing");
   }));

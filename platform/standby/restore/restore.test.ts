@@ -59,7 +59,9 @@ test("the state of the moment comes back, what does not is named, and damage lea
       await sites.sleep(1_500);
       await setIsolation("read_committed");
       await sites.sleep(2_000);
-      const [atMs, items, empty] = [backup.checkpointMs, await itemsOf(source), await itemsOf()];
+      const atMs = backup.checkpointMs;
+      const items = await itemsOf(source);
+      const empty = await itemsOf();
       await setIsolation("read_uncommitted");
       backup.stop();
       await running;
