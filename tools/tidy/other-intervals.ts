@@ -18,6 +18,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "broker/replication/cleaned-offsets.ts askIntervalMsMax": "it bounds log.cleaner.backoff.ms, which follows the pace",
   "broker/telemetry/client-telemetry.ts pushIntervalMsDefault": ofClients,
   "core/controller/decide/client-metrics-settings.ts intervalMsMax": ofClients,
+  "core/model/cluster-role.ts roleCheckMs": "role-watch.ts passes it through housekeepingMs",
   "core/coordinator/group/consumer/consumer-heartbeat.ts metadataRefreshIntervalMs": age,
   "core/coordinator/group/consumer/consumer-regexes.ts regexIntervalMsMax": age,
   "core/freshness/marks.ts markIntervalMs": "keepMarking passes its pause through housekeepingMs",

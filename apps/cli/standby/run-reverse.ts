@@ -77,14 +77,19 @@ export async function reverseKeeping(parts: FollowerParts, planned: readonly Rev
   return { kept, topics };
 }
 
-/** What services have written for themselves must not be sent again, so their files get no such command. */
-export function keptText(kept: readonly KeptFile[], primary: Cluster): string {
-  const lines = kept.map(({ path, recordCount, topic }) =>
-    isServiceTopic(topic) && topic !== "mqtt-messages"
-      ? `Saved ${counted(recordCount, "record")} of a service in ${path}\n`
+/** What services and applications have written for themselves must not be sent again. */
+const isInternal = (topic: string): boolean =>
+  (isServiceTopic(topic) && topic !== "mqtt-messages") || /-(changelog|repartition)$/.test(topic);
+
+export function keptText(kept: readonly KeptFile[], primary: Pick<Cluster, "address">): string {
+  const files = kept.filter(({ recordCount }) => recordCount > 0);
+  const lines = files.map(({ path, recordCount, topic }) =>
+    isInternal(topic)
+      ? `Saved ${counted(recordCount, "internal record")} in ${path}\n`
       : `Saved ${counted(recordCount, "record")}. To send them again: blum produce ${topic} --input json -b ${primary.address} < ${path}\n`,
   );
-  return lines.join("");
+  const caution = "Send only inputs again. Jobs, queries and applications compute their results from these.\n";
+  return lines.join("") + (files.some(({ topic }) => !isInternal(topic)) ? caution : "");
 }
 
 /** Writes the committed records in the form of `blum consume --json`, into a new file. */

@@ -3,7 +3,7 @@
 import { sleep } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { allTopics, Cluster, CopyFailure } from "@blumfeld/standby/base";
-import { prepareStandby } from "@blumfeld/standby/role";
+import { outwaitDeadMembers, prepareStandby } from "@blumfeld/standby/role";
 import { type FollowerParts, planReversal, Standby, standbyTopics } from "@blumfeld/standby/standby";
 import { StateWriter } from "@blumfeld/standby/state";
 import { isConfirmed } from "@blumfeld/terminal/connection/flags";
@@ -62,6 +62,7 @@ async function follow(io: CliIo, flags: SwitchFlags, parts: SwitchParts): Promis
   const isRunning = summariesOfKind(state, "standby").some((one) => one.owner === source.id && one.isRunning);
   const isInterrupted = copies.some(({ followed }) => followed.phase === "promoting");
   if (!isInterrupted && (!isRunning || reversed.length > 0)) await catchUp(io, parts);
+  if (reversed.length > 0) await outwaitDeadMembers(parts);
   return true;
 }
 

@@ -4,9 +4,9 @@ import { type ClusterRole, roleCheckMs, roleSetting } from "@blumfeld/core/model
 import { type Cluster, CopyFailure, isRefusal, registryTopic, throwFirst } from "../base/index.ts";
 import { activeServiceGroups, serviceTopicsOf } from "./service-traces.ts";
 
-const pauseMs = 100;
+const pauseMs = 200;
 /** A little more than the session of a member that was killed. Other projects' services never leave. */
-const stopMsMax = 50_000;
+export const stopMsMax = 50_000;
 
 export const roleOf = async ({ admin }: Cluster): Promise<ClusterRole> =>
   (await admin.describeCluster()).role ?? "primary";
@@ -66,7 +66,11 @@ export async function makeRoomForCopies(cluster: Cluster, isCopied: (topic: stri
   });
 }
 
-async function becomesTrue({ clock, timers }: Cluster, waitMs: number, look: () => Promise<boolean>): Promise<boolean> {
+export async function becomesTrue(
+  { clock, timers }: Cluster,
+  waitMs: number,
+  look: () => Promise<boolean>,
+): Promise<boolean> {
   const untilMs = clock.monotonicMs() + waitMs;
   while (!(await look())) {
     if (clock.monotonicMs() >= untilMs) return false;

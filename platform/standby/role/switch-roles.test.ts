@@ -7,6 +7,7 @@ import { member, rolesOf } from "../test-support/services.ts";
 import {
   groupsToStop,
   movesServices,
+  outwaitDeadMembers,
   prepareStandby,
   promoteWithServices,
   resumeServices,
@@ -106,4 +107,18 @@ test("after a forced switch, a standby's restart changes no role, and a reversal
     expect(await rolesOf(lab)).toEqual(["primary", "primary"]);
     await stopOldServices(back, ["orders", "_catalog"]);
     expect(await rolesOf(lab)).toEqual(["standby", "primary"]);
+  }));
+
+test("the way back waits for the members of copied groups, and for no others", () =>
+  inLab(async (lab) => {
+    const { sites, source, target } = lab;
+    for (const cluster of [source, target]) await lab.produce("orders", ["1"], cluster);
+    await source.admin.alterGroupOffsets("billing", [{ topic: "orders", partition: 0, offset: 1 }]);
+    await member(lab, target, "local", "stays");
+    await member(lab, target, "billing", "follows the role");
+    await setRole(target, "standby");
+    const startedMs = sites.wallMs;
+    await outwaitDeadMembers(await lab.parts());
+    expect(await target.admin.describeGroups(["billing"])).toMatchObject([{ members: [] }]);
+    expect(sites.wallMs - startedMs).toBeLessThan(10_000);
   }));

@@ -20,7 +20,15 @@ import {
   type Promoted,
   promotePlanned,
 } from "../standby/index.ts";
-import { canSetRole, makeRoomForCopies, roleOf, setRole, stopServices } from "./cluster-role.ts";
+import {
+  becomesTrue,
+  canSetRole,
+  makeRoomForCopies,
+  roleOf,
+  setRole,
+  stopMsMax,
+  stopServices,
+} from "./cluster-role.ts";
 import { activeServiceGroups, isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
 
 export interface Switched extends Promoted {
@@ -130,4 +138,13 @@ export async function stopOldServices({ selection, target }: Pair, reversed: rea
   const staying = [...target.topics.keys()].filter((name) => isWorkTopic(name) && !reversed.includes(name));
   const keepsWork = staying.length > 0 && !reversed.some(isWorkTopic);
   if (hasMoved && !keepsWork && (await canSetRole(target))) await stopServices(target);
+}
+
+/** An old cluster that has just come back from a crash still lists its groups' members, until their sessions end. */
+export async function outwaitDeadMembers({ source, target }: Pair): Promise<void> {
+  const copied = new Set((await source.admin.listGroups()).map(({ groupId }) => groupId));
+  await becomesTrue(target, stopMsMax, async () => {
+    const readers = (await target.admin.listGroups()).filter(({ protocolType }) => protocolType !== "sr");
+    return readers.every(({ groupId, state }) => !copied.has(groupId) || /^(empty|dead)$/i.test(state));
+  });
 }
