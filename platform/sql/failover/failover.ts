@@ -5,7 +5,16 @@
 // - or a *follower*, which waits for its group.
 
 import type { Admin, ClientOptions } from "@blumfeld/client";
-import { errorMessage, isUnavailable, OneAtATime, sleep, timedOut, unlessAborted, within } from "@blumfeld/core/base";
+import {
+  errorMessage,
+  housekeepingMs,
+  isUnavailable,
+  OneAtATime,
+  sleep,
+  timedOut,
+  unlessAborted,
+  within,
+} from "@blumfeld/core/base";
 import { sqlGatewaysGroup } from "@blumfeld/core/security";
 import { removePredecessors, ServiceRefused } from "@blumfeld/service";
 import { SqlError } from "../errors.ts";
@@ -142,7 +151,8 @@ export class Failover implements JobMirror {
     this.#hasOwnJobs = jobFoldersIn(disk, directory).length > 0;
     const first = this.#step();
     void first.then(async () => {
-      while (!this.#isClosing) await sleep(timers, stepMs, this.#closed.signal).then(() => this.#step());
+      while (!this.#isClosing)
+        await sleep(timers, housekeepingMs(timers, stepMs), this.#closed.signal).then(() => this.#step());
     });
     if (this.#group !== null || !this.#hasOwnJobs) await within(timers, waitMs, first);
   }
@@ -234,7 +244,8 @@ export class Failover implements JobMirror {
         if (this.#isLeading) return;
         // Another gateway may be able to lead.
         await this.#election.leave();
-        if (!isUnavailable(err)) this.#choresDueMs = clock.monotonicMs() + choresMs;
+        if (!isUnavailable(err))
+          this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
       }
     });
   }
@@ -322,8 +333,12 @@ export class Failover implements JobMirror {
     this.#group = group;
     this.#isMarked = true;
     this.#term = term;
-    this.#choresDueMs = clock.monotonicMs() + choresMs;
-    if (!hasResumed) await jobs.resume(this.#obstacles);
+    this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
+    if (!hasResumed)
+      await jobs.resume(this.#obstacles).catch(async (error: unknown) => {
+        await term.end();
+        throw error;
+      });
     this.#isLeading = true;
     logger.info({ group }, "this gateway runs the jobs of its group");
     void this.#saveFiles(true);
@@ -352,7 +367,7 @@ export class Failover implements JobMirror {
       return jobs.abandon();
     }
     if (clock.monotonicMs() < this.#choresDueMs || !term.isValid()) return;
-    this.#choresDueMs = clock.monotonicMs() + choresMs;
+    this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
     // Writes wait for the lease, which only a later step can confirm. So no step may wait for them.
     void this.#saveFiles(true);
     if (this.#obstacles.size === 0) return;

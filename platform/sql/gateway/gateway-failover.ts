@@ -15,7 +15,8 @@ import { ChunkFiles } from "../failover/chunk-files.ts";
 import { Failover, type FailoverOptions } from "../failover/failover.ts";
 import { TextGuard } from "../failover/text-guard.ts";
 import type { Execution, StatementRunner } from "../session/execution.ts";
-import { checkpointPlaceOf, type GatewaySettings } from "./gateway-settings.ts";
+import type { GatewaySettings } from "./gateway-settings.ts";
+import { checkpointPlaceOf } from "./rights/checkpoint-place.ts";
 
 type Context = ServiceContext<GatewaySettings>;
 

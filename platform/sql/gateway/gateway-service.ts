@@ -23,6 +23,7 @@ import {
 import type { Failover } from "../failover/failover.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import { resumeJob, SqlEngine } from "../session/engine.ts";
+import { withCarriedJobsMoved } from "./carried-jobs.ts";
 import { absentJobStep, ExpectedJobs } from "./expected-jobs.ts";
 import { GatewayError } from "./gateway-error.ts";
 import { askLeader, failoverOf, withFailover } from "./gateway-failover.ts";
@@ -102,7 +103,7 @@ async function serve(
     findHome: () => home.find(),
     isRehearsal: () => home.isRehearsal,
     jobs: {
-      resume: (obstacles) => resumeJobs(context, { engine, expected, rights }, obstacles),
+      resume: (obstacles) => resumeJobs(context, { engine, expected, home, rights }, obstacles),
       abandon: () => engine.jobs.abandon().then(() => expected.unload()),
       isExpected: (id) => expected.has(id),
     },
@@ -145,7 +146,7 @@ async function serve(
   const freeRedirects = hasHostRules ? confineRedirects() : null;
   // A follower has no jobs, and must not report them as missing.
   expected.unload();
-  if (failover === null) await resumeJobs(context, { engine, expected, rights }, new Map());
+  if (failover === null) await resumeJobs(context, { engine, expected, home, rights }, new Map());
   else await failover.start(isHomeKnown ? takeoverMsMax : 0);
   // A session without a login never gets the gateway's, which may have more permissions than its user.
   const cluster = rights.isClusterOpen
@@ -197,11 +198,16 @@ async function serve(
 }
 
 async function resumeJobs(
-  { logger }: ServiceContext<GatewaySettings>,
-  { engine, expected, rights }: { engine: SqlEngine; expected: ExpectedJobs; rights: GatewayRights },
+  { admin, logger }: ServiceContext<GatewaySettings>,
+  {
+    engine,
+    expected,
+    home,
+    rights,
+  }: { engine: SqlEngine; expected: ExpectedJobs; home: GatewayHome; rights: GatewayRights },
   obstacles: ReadonlyMap<string, string>,
 ): Promise<void> {
-  const all = await engine.jobs.stored();
+  const all = await withCarriedJobsMoved(await engine.jobs.stored(), home.addresses, admin);
   expected.load();
   for (const [id, reason] of obstacles) {
     logger.error({ id, reason }, "a stored job cannot resume");

@@ -1,19 +1,7 @@
 // The SQL gateway's own settings.
 
-import {
-  atLeast,
-  bool,
-  int,
-  list,
-  long,
-  low,
-  medium,
-  password,
-  type Settings,
-  string,
-} from "@blumfeld/core/model/settings";
+import { atLeast, bool, int, list, long, low, medium, password, string } from "@blumfeld/core/model/settings";
 import { defineServiceSettings, homeCatalogSettings, secretSettings, setting } from "@blumfeld/service";
-import { bucketIn, folderOf } from "../jobs/savepoint.ts";
 
 export const gatewaySettings = defineServiceSettings({
   "sql-gateway.session.idle-timeout.ms": setting(
@@ -104,10 +92,3 @@ export const gatewaySettings = defineServiceSettings({
 });
 
 export type GatewaySettings = typeof gatewaySettings;
-
-/** A folder or `s3://…`. Null: the cluster. */
-export function checkpointPlaceOf(settings: Pick<Settings<GatewaySettings>, "get">): string | null {
-  const place = settings.get("execution.checkpointing.dir");
-  if (place === "") return null;
-  return bucketIn(place) === null ? folderOf("execution.checkpointing.dir", place) : place;
-}

@@ -39,6 +39,12 @@ export function movedHome(script: string, now: JobHome): string {
   return home?.clusterId === now.clusterId ? inheritedScript(script, now) : script;
 }
 
+/** False while the cluster has not said its id. */
+export function isFromElsewhere(script: string, { clusterId }: JobHome): boolean {
+  const { home } = JSON.parse(script) as PlacedScript;
+  return home !== undefined && clusterId !== "" && home.clusterId !== clusterId;
+}
+
 /** Like `movedHome` for a script that the cluster itself has, and whose home is therefore that cluster or its original. */
 export function inheritedScript(script: string, now: JobHome): string {
   const stored = JSON.parse(script) as PlacedScript;

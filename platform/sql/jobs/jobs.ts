@@ -24,6 +24,8 @@ export interface StoredJob {
   readonly id: string;
   readonly script: string;
   readonly ownership: StoredOwnership | null;
+  /** The positions of its sources, and their notes. */
+  readonly positions?: ReadonlyMap<string, number>;
 }
 
 /** All jobs of the process share this memory for their states on disk: `cacheBytes` for what was read, and `changesBytes` for their newest changes. */
@@ -152,9 +154,10 @@ export class Jobs {
       try {
         const store = openDiskStore(`${directory}/${id}`, { disk, ...this.#memory, isOnlyCopy: true });
         const { ownership, script } = new Checkpoints(store);
+        const positions = store.offsets();
         await store.close();
         if (script === null) await disk.removeAsync(`${directory}/${id}`);
-        else found.push({ id, ownership, script: home === undefined ? script : movedHome(script, home) });
+        else found.push({ id, ownership, positions, script: home === undefined ? script : movedHome(script, home) });
       } catch (error) {
         logger.error({ id, err: error }, "the state of a stored job cannot be read: it stays where it is");
       }

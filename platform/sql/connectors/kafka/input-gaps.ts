@@ -93,8 +93,8 @@ export class InputGaps {
 
   #noteTopic(split: string, topicId: string): void {
     const { notes } = this.#options.output;
-    notes?.set(`topic/${split}`, hashOf(topicId));
-    notes?.set(`family/${split}`, hashOf(familyOf(topicId)));
+    notes?.set(`topic/${split}`, topicIdHash(topicId));
+    notes?.set(`family/${split}`, topicIdHash(familyOf(topicId)));
   }
 
   /** The id that a checkpoint's hash stands for. If the topic knows no such id, a relative's or a foreign one is made up. */
@@ -102,9 +102,11 @@ export class InputGaps {
     const { notes } = this.#options.output;
     const hash = notes?.get(`topic/${split}`) ?? null;
     if (hash === null) return "";
-    const known = [topic, ...(topic.ancestors ?? [])].find(({ id }) => hashOf(id) === hash);
+    const known = [topic, ...(topic.ancestors ?? [])].find(({ id }) => topicIdHash(id) === hash);
     if (known !== undefined) return known.id;
-    return notes?.get(`family/${split}`) === hashOf(familyOf(topic.id)) ? idOfCopy(topic.id, uuidZero) : String(hash);
+    return notes?.get(`family/${split}`) === topicIdHash(familyOf(topic.id))
+      ? idOfCopy(topic.id, uuidZero)
+      : String(hash);
   }
 
   async #pass(consumer: Consumer, gap: PositionGap): Promise<void> {
@@ -125,4 +127,4 @@ export class InputGaps {
 }
 
 /** 48 bits of a hash, because a checkpoint has only numbers for a partition. */
-const hashOf = (topicId: string): number => createHash("sha256").update(topicId).digest().readUIntBE(0, 6);
+export const topicIdHash = (topicId: string): number => createHash("sha256").update(topicId).digest().readUIntBE(0, 6);

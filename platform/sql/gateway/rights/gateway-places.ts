@@ -12,7 +12,7 @@ import {
   type UserRights,
 } from "@blumfeld/service";
 import type { GatewaySettings } from "../gateway-settings.ts";
-import { checkpointPlaceOf } from "../gateway-settings.ts";
+import { checkpointPlaceOf } from "./checkpoint-place.ts";
 
 type Context = ServiceContext<GatewaySettings>;
 type NamedType = "config-provider" | "function";
