@@ -101,11 +101,12 @@ services:
       SQL_GATEWAY_CLIENT_BOOTSTRAP_SERVERS: *brokers
       SQL_GATEWAY_SCHEMA_REGISTRY_URL: *registry
       SQL_GATEWAY_BLUMFELD_CATALOG_URL: *catalog
-      # Jobs and their checkpoints are in the cluster, and the volume `sql` is a cache. For large states, name a bucket
-      # or a shared folder here.
-      SQL_GATEWAY_EXECUTION_CHECKPOINTING_DIR: ""
+      # Jobs are in the cluster, and the volume `sql` is a cache. A gateway that takes over needs `sql-shared`. Remove
+      # the next line to keep the checkpoints in the cluster too, where backups have them.
+      SQL_GATEWAY_EXECUTION_CHECKPOINTING_DIR: /var/lib/sql-shared/checkpoints
+      SQL_GATEWAY_BLUMFELD_SECRETS_KEY_FILE: /var/lib/sql-shared/secrets.key
     ports: ["127.0.0.1:8084:8084"]
-    volumes: [sql:/var/lib/blumfeld, lake:/var/lib/lake]
+    volumes: [sql:/var/lib/blumfeld, sql-shared:/var/lib/sql-shared, lake:/var/lib/lake]
   ksql:
     <<: *service
     environment:
@@ -154,4 +155,4 @@ services:
       - ../grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/blumfeld.yaml:ro
       - ../../docs/grafana:/etc/grafana/blumfeld:ro
 
-volumes: { kafka-1: {}, kafka-2: {}, kafka-3: {}, sql: {}, ksql: {}, lake: {} }
+volumes: { kafka-1: {}, kafka-2: {}, kafka-3: {}, sql: {}, sql-shared: {}, ksql: {}, lake: {} }

@@ -5,7 +5,7 @@ own=/usr/local/lib/blumfeld
 chmod 755 "$own/entrypoint.sh"
 useradd --uid 10001 --home-dir /var/lib/blumfeld blumfeld
 # A container that is run as another user has the group 0.
-install -d -o 10001 -g 0 -m 775 /var/lib/blumfeld /var/lib/lake /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \
+install -d -o 10001 -g 0 -m 775 /var/lib/blumfeld /var/lib/lake /var/lib/sql-shared /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \
   /kafka /kafka/data /etc/kafka /etc/confluent/docker
 mkdir -p /etc/kafka/secrets /mnt/shared/config /opt/kafka/bin /opt/bitnami/kafka/bin /kafka/bin /etc/kafka/docker /opt/bitnami/scripts/kafka
 # The default plugin.path of Confluent's image, which compose files repeat.

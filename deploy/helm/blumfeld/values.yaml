@@ -98,14 +98,23 @@ apply: {}
 # A Secret whose keys are the variables that `passwordVariable` names.
 applySecret: ""
 
+# Another place than the cluster for the checkpoints of SQL jobs. It suits large states, but is not in backups.
+checkpoints:
+  # s3://BUCKET/PATH, and its server unless that is Amazon's.
+  bucket: ""
+  endpoint: ""
+  # A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the service account's role.
+  existingSecret: ""
+  # In place of a bucket: a ReadWriteMany claim that all gateways mount.
+  existingClaim: ""
+
 # Each service takes the keys of serviceDefaults.
 services:
   registry: { enabled: true }
   connect: { enabled: false }
   rest: { enabled: false }
   mqtt: { enabled: false }
-  # Jobs and checkpoints are in the cluster, and a second replica takes them over. For large states, name a bucket:
-  # settings: { execution.checkpointing.dir: "s3://BUCKET/PATH", s3.endpoint: URL }, with its keys in `env`.
+  # Jobs and checkpoints are in the cluster, and a second replica takes them over.
   sql: { enabled: false, storage: { size: 10Gi } }
   ksql: { enabled: false, storage: { size: 10Gi } }
   # For Iceberg tables. It needs `settings: { warehouse: s3://BUCKET/PREFIX }`.

@@ -42,12 +42,13 @@ export class ChunkFiles {
     return object === null ? this.#disk.removeAsync(`${place}/${name}`) : object.bucket.remove(object.key);
   }
 
-  /** Removes the folders of a job that has ended. A checkpoint that is kept there stays. */
+  /** Removes the folders of a job that has ended, if they are empty. */
   async removeFolders(place: string, jobId: string): Promise<void> {
     const folder = `${place}/${jobId}`;
-    if (bucketIn(place) !== null || this.#disk.status(folder) === null) return;
-    await this.#disk.removeAsync(`${folder}/shared`);
-    if (this.#disk.listDirectory(folder).length === 0) await this.#disk.removeAsync(folder);
+    if (bucketIn(place) !== null) return;
+    for (const path of [`${folder}/shared`, folder])
+      if (this.#disk.status(path) !== null && this.#disk.listDirectory(path).length === 0)
+        await this.#disk.removeAsync(path);
   }
 
   close(): void {

@@ -12,6 +12,8 @@ export interface Wish {
   readonly own: string | null;
   /** For a gateway without one: the groups that it would take over, the best first. */
   readonly others: readonly string[];
+  /** Whether its folder has jobs that the cluster lacks. Only a leader can store them there. */
+  readonly bringsJobs?: boolean;
 }
 
 export interface Candidate extends Wish {
@@ -25,19 +27,22 @@ export interface Seat {
   readonly url: string;
 }
 
-/** A member gets at most one group. Who has it keeps it, and its own gateways come before strangers. */
+/** A member gets at most one group. A group's own gateways come before spares, and among equals the holder keeps it. */
 export function seatsOf(members: ReadonlyMap<string, Candidate>): Seat[] {
   const seats: Seat[] = [];
   const claims: ((candidate: Candidate) => readonly (string | null)[])[] = [
-    ({ held, others, own }) => [own, ...others].filter((group) => group === held),
+    ({ bringsJobs, own }) => (bringsJobs === true ? [own] : []),
     ({ own }) => [own],
     ({ others }) => others,
   ];
-  for (const claimsOf of claims)
-    for (const [memberId, candidate] of members)
-      for (const group of claimsOf(candidate))
-        if (group !== null && !seats.some((seat) => seat.group === group || seat.memberId === memberId))
-          seats.push({ group, memberId, url: candidate.url });
+  for (const claimsOf of claims) {
+    const wanted = [...members].flatMap(([memberId, candidate]) =>
+      claimsOf(candidate).map((group) => ({ group, memberId, url: candidate.url, isHeld: group === candidate.held })),
+    );
+    for (const { group, memberId, url } of wanted.sort((one, other) => Number(other.isHeld) - Number(one.isHeld)))
+      if (group !== null && !seats.some((seat) => seat.group === group || seat.memberId === memberId))
+        seats.push({ group, memberId, url });
+  }
   return seats;
 }
 

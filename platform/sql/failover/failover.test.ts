@@ -1,5 +1,8 @@
 // Tests which gateway runs which jobs.
+import { MemoryDisk } from "@blumfeld/host/disk";
+import { openDiskStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
+import { Checkpoints } from "../jobs/checkpoints.ts";
 import { seatsOf } from "./election.ts";
 import { atSite, jobId } from "./test-support/site.ts";
 
@@ -113,6 +116,19 @@ test("a gateway that cannot use the topics runs its jobs, names the risk, and mo
     await site.until(() => again.failover.riskOf(jobId) === null);
     await again.close();
     expect((await site.start()).total).toBe("1000");
+  }));
+
+test("a gateway that brings jobs of release 0.4 to a group leads it, even if it comes second", () =>
+  atSite(async (site) => {
+    const empty = await site.start({ group: "default" });
+    const disk = new MemoryDisk();
+    const store = openDiskStore(`/jobs/${jobId}`, { disk });
+    new Checkpoints(store).describe('{"settings":{},"statements":[]}', "UTC");
+    await store.close();
+    const old = await site.start({ disk, group: "default" });
+    await old.checkpoint("1000");
+    await old.close();
+    await site.until(() => empty.total === "1000");
   }));
 
 test("a holder keeps its group, then come the group's own gateways, and then spares", () => {

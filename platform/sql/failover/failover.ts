@@ -35,6 +35,8 @@ const firstGroup = "default";
 const stepMs = 2_000;
 /** How often the slow things are done: reading the catalog, loading a job again, and asking after a refusal. */
 const choresMs = 60_000;
+/** After an outage of the cluster, a spare may be back a little before the group's own gateway. */
+const graceMs = 2_000;
 /** How long a statement waits for the cluster. */
 const statementMsMax = 2 * sessionMs;
 /** How long the last checkpoints may wait for the cluster. */
@@ -92,7 +94,7 @@ export class Failover implements JobMirror {
   #isClosing = false;
   /** Whether a statement has waited in vain. The next ones do not wait for the same thing. */
   #isStuck = false;
-  /** Whether the folder had jobs at the start, even if they cannot resume. */
+  /** Whether the folder has brought jobs that the cluster does not have yet. */
   #hasOwnJobs = false;
   #hasReachedCluster = false;
   #obstacles = new Map<string, string>();
@@ -148,7 +150,7 @@ export class Failover implements JobMirror {
   async start(waitMs: number): Promise<void> {
     const { directory, disk, jobs, timers } = this.#options;
     if (this.#group === null) await jobs.resume(new Map());
-    this.#hasOwnJobs = jobFoldersIn(disk, directory).length > 0;
+    this.#hasOwnJobs = !this.#isMarked && jobFoldersIn(disk, directory).length > 0;
     const first = this.#step();
     void first.then(async () => {
       while (!this.#isClosing)
@@ -160,6 +162,12 @@ export class Failover implements JobMirror {
   open(job: Parameters<JobMirror["open"]>[0]): MirroredJob {
     if (this.#group !== null && this.#term?.isEnded !== false)
       throw new SqlError("run", "This gateway does not run its group's jobs at the moment. Open a new session.");
+    const waiting = [...this.#obstacles.keys()].find((id) => this.#term?.get("job", id)?.name === job.name);
+    if (waiting !== undefined && this.#term?.get("job", job.id) === undefined)
+      throw new SqlError(
+        "run",
+        `The job ${waiting} has the same name, and waits for its state. Remove the cause that its freshness names, give it up with PATCH /jobs/${waiting} at the gateway, or choose another 'pipeline.name'.`,
+      );
     const place = this.#options.isRehearsal() ? null : (job.place ?? this.#options.place);
     const records = () => this.#term;
     return new JobCopy({ ...this.#options, job: { ...job, place }, lease: this.#lease, records, open: this.#copies });
@@ -258,9 +266,12 @@ export class Failover implements JobMirror {
     await this.#ask(null, this.#adoptable(), isRollCall);
     const { held, seats } = this.#election;
     for (const { group } of seats) if (group !== held) this.#seenAlive.add(group);
-    if (held === null || this.#hasWork()) return;
+    if (held === null) return;
+    if (this.#seenAlive.has(held)) await sleep(this.#options.timers, graceMs, this.#closed.signal);
     await this.#topics.refresh("read_committed");
-    if (!this.#adoptable().includes(held)) return;
+    if (this.#election.held !== held || !this.#adoptable().includes(held)) return;
+    await this.#ask(held);
+    if (this.#election.held !== held || this.#hasWork()) return;
     this.#group = held;
     await this.#takeOver(held);
   }
@@ -304,7 +315,8 @@ export class Failover implements JobMirror {
 
   #ask(own: string | null, others: readonly string[] = [], isRollCall = false): Promise<void> {
     this.#closed.signal.throwIfAborted();
-    return unlessAborted(this.#election.ask({ own, others }, isRollCall), this.#closed.signal);
+    const bringsJobs = this.#hasOwnJobs && this.#options.group !== null;
+    return unlessAborted(this.#election.ask({ own, others, bringsJobs }, isRollCall), this.#closed.signal);
   }
 
   async #takeOver(group: string): Promise<void> {
@@ -358,7 +370,7 @@ export class Failover implements JobMirror {
   }
 
   async #lead(term: Term): Promise<void> {
-    const { clock, jobs, logger } = this.#options;
+    const { clock, jobs, logger, texts } = this.#options;
     await this.#ask(this.#group);
     await (this.leaderUrl === null && !term.isEnded ? term.confirm() : term.end());
     if (term.isEnded) {
@@ -370,9 +382,11 @@ export class Failover implements JobMirror {
     this.#choresDueMs = clock.monotonicMs() + housekeepingMs(this.#options.timers, choresMs);
     // Writes wait for the lease, which only a later step can confirm. So no step may wait for them.
     void this.#saveFiles(true);
-    if (this.#obstacles.size === 0) return;
+    const ids = [...this.#obstacles.keys()].filter((id) => texts.open(id, term.get("definition", id)) !== null);
+    if (ids.length === 0) return;
     const loader = new JobLoader(this.#options, term, await this.#options.findHome());
-    this.#obstacles = await loader.load([...this.#obstacles.keys()]);
+    const left = await loader.load(ids);
+    this.#obstacles = new Map([...[...this.#obstacles].filter(([id]) => !ids.includes(id)), ...left]);
     await jobs.resume(this.#obstacles);
   }
 
@@ -395,6 +409,7 @@ export class Failover implements JobMirror {
       if (term === null || term.isEnded) return;
       await this.#files.save(term, withCatalog);
       await Promise.all([...this.#copies].filter((copy) => !copy.isStored).map((copy) => copy.update()));
+      if (this.#isLeading) this.#hasOwnJobs = false;
       for (const [id, { kept }] of term.all("job"))
         if (kept && !jobs.isExpected(id) && clock.wallMs() - kept.sinceMs > keptMsMin)
           await new JobChains(this.#options, term, id).remove();

@@ -12,7 +12,7 @@ export interface CacheMark {
   readonly topicId: string;
   /** Set by `matchOf` while the folder is closed, and has exactly what the copy has. */
   readonly match?: string;
-  /** Set from the loading of the folder until its job starts. */
+  /** Whether the folder was made from the copy. */
   readonly isLoaded?: boolean;
 }
 

@@ -10,15 +10,14 @@ const transactionChunksMax = 1000;
 /** A chain is replaced when its changes outweigh its base by this much. That bounds what a takeover reads. */
 const slackBytes = mebibyte;
 const slackChunks = 1000;
-/** A standby or the newest backup may still name files that were just replaced. */
-const replacedChainsKept = 2;
 
 export interface ChainParts {
   readonly files: ChunkFiles;
   readonly random: Random;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** A rehearsal must not delete the files of its original. */
+  /** How many replaced chains stay in a folder or bucket, because a standby or a backup may name them. */
+  readonly replacedChainsMax: number;
   readonly isRehearsal: () => boolean;
 }
 
@@ -37,7 +36,16 @@ export class JobChains {
   }
 
   newChain(place: string | null): Chain {
-    return { id: this.#parts.random.bytes(8).toString("hex"), place, count: 0, bytes: 0, baseCount: 0, baseBytes: 0 };
+    const { topicId } = this.#records;
+    return {
+      id: this.#parts.random.bytes(8).toString("hex"),
+      place,
+      topicId,
+      count: 0,
+      bytes: 0,
+      baseCount: 0,
+      baseBytes: 0,
+    };
   }
 
   /** Appends to `start`, and makes the result the job's chain, together with the `others`. */
@@ -67,7 +75,7 @@ export class JobChains {
     const whole = { ...chain, baseCount: chain.count, baseBytes: chain.bytes };
     const record = { ...facts, chain: whole, unused: chainsOf(before) };
     await this.#write(record, [...waiting, ...others]);
-    await this.#deleteUnused(record, replacedChainsKept);
+    await this.#deleteUnused(record, this.#parts.replacedChainsMax);
   }
 
   /** Deletes all that the cluster has of the job. After the first transaction, no gateway resumes it. */
@@ -77,8 +85,9 @@ export class JobChains {
     const record = { ...before, chain: null, unused: chainsOf(before) };
     await this.#write(record, [{ kind: "definition", name: this.#id, value: null }]);
     await this.#deleteUnused(record, 0);
-    for (const { place } of record.unused)
-      if (place !== null) await this.#outside(() => this.#parts.files.removeFolders(place, this.#id));
+    for (const { place, topicId } of record.unused)
+      if (place !== null && topicId === this.#records.topicId)
+        await this.#outside(() => this.#parts.files.removeFolders(place, this.#id));
     await this.#write(null, []);
   }
 
@@ -92,6 +101,8 @@ export class JobChains {
 
   async #delete(chain: Chain): Promise<void> {
     const { count, place } = chain;
+    // The original of a copied cluster, or its backup, may still need the files.
+    if (place !== null && chain.topicId !== this.#records.topicId) return;
     const names = Array.from({ length: count }, (_, index) => chunkName(this.#id, chain, index));
     if (place !== null)
       return this.#outside(async () => {

@@ -78,6 +78,7 @@ test("a job does not resume without one of its chunks, and can be given up", () 
     const second = await site.start();
     expect(second.jobs.size).toBe(0);
     expect(second.obstacles.get(jobId)).toMatch(/cannot be loaded: the chunk .*-2 is missing/);
+    await expect(second.submit("b".repeat(32))).rejects.toThrow(`${jobId} has the same name`);
     second.failover.forget(jobId);
     await second.close();
     expect((await tableOf(site, "_sql_jobs")).size).toBe(1);
@@ -115,9 +116,18 @@ test("a shared folder has the chunks of three chains at most, and a rehearsal on
     await rehearsal.checkpoint("1010");
     await rehearsal.close();
     expect(files()).toEqual(before);
-    await (await site.start()).end(null);
-    expect(site.shared.listDirectory("/shared")).toEqual([]);
   }));
+
+test.each([true, false])("an ended job's files are deleted only by the cluster that wrote them: %s", (isOwn) =>
+  atSite(async (site) => {
+    await (await site.startBusy({ place: "/shared" })).close();
+    const key = `job/default/${jobId}`;
+    const value = (await tableOf(site, "_sql_jobs")).get(key)!.replace('"topicId":"', isOwn ? "$&" : "$&other");
+    await new Producer(site.client).send({ topic: "_sql_jobs", key, value });
+    await (await site.start()).end(null);
+    expect(site.shared.listDirectory("/shared")).toHaveLength(isOwn ? 0 : 1);
+  }),
+);
 
 test("the catalog, the expected jobs and a failed job's checkpoint move too, and a dropped table stays dropped", () =>
   atSite(async (site) => {
@@ -150,7 +160,7 @@ test("chunks carry a value that is larger than they are and an infinite position
 });
 
 test("a chain of many small changes is replaced too", () => {
-  const chain = { id: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
+  const chain = { id: "", topicId: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
   expect([1010, 1011].map((count) => isOutgrown({ ...chain, count }))).toEqual([false, true]);
 });
 

@@ -71,7 +71,7 @@ export class JobCopy implements MirroredJob {
     this.#store = new TrackedStore(store, { afterFlush: () => this.update(), beforeClose: () => this.#close() });
     const chain = records()?.get("job", job.id)?.chain;
     if (!chain || this.#mark?.match !== matchOf(chain, new Checkpoints(store).last)) this.#store.loseTrack();
-    if (this.#mark !== null) this.#setMark({ topicId: this.#mark.topicId });
+    if (this.#mark !== null) this.#setMark({ topicId: this.#mark.topicId, isLoaded: this.isLoaded });
     open.add(this);
     return this.#store;
   }
@@ -138,7 +138,11 @@ export class JobCopy implements MirroredJob {
       const records = this.#options.records();
       const chain = records?.get("job", job.id)?.chain;
       if (records && chain && !this.#store.hasNews)
-        this.#setMark({ topicId: records.topicId, match: matchOf(chain, new Checkpoints(this.#store).last) });
+        this.#setMark({
+          topicId: records.topicId,
+          isLoaded: this.isLoaded,
+          match: matchOf(chain, new Checkpoints(this.#store).last),
+        });
     } catch (err) {
       logger.warn({ id: job.id, err }, "the cluster lacks the last changes of a job's folder");
     }

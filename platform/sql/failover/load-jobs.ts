@@ -164,4 +164,4 @@ function take(load: Load | undefined, name: string, chunk: Buffer): void {
 }
 
 const withoutKey = (kept: string): string =>
-  `Its definition has a password, and blumfeld.secrets.key.file has no key for it. Add the former gateway's key, or run the same statements after SET 'execution.state-recovery.path' = '${kept}'.`;
+  `Its definition has a password, and blumfeld.secrets.key.file has no key for it. Add the former gateway's key, or give the job up and run its statements after SET 'execution.state-recovery.path' = '${kept}'.`;

@@ -20,6 +20,8 @@ export interface Chain {
   readonly id: string;
   /** A folder or `s3://…`. Null: the topic of checkpoints. */
   readonly place: string | null;
+  /** The id of the topic of jobs when the chain began. Only that cluster deletes its files. */
+  readonly topicId: string;
   readonly count: number;
   readonly bytes: number;
   /** How many of the chunks and bytes are those of the whole state. */

@@ -96,7 +96,7 @@ export class ExpectedJobs {
     const entry = entryOf(job, "started");
     if (!isResumed)
       for (const former of this.#expected.values())
-        if (!this.#jobs.find(former.id)?.isRunning && replaces(entry, former)) {
+        if (!this.#jobs.find(former.id)?.isRunning && !this.obstacles.has(former.id) && replaces(entry, former)) {
           this.#expected.delete(former.id);
           if (former.owner === job.owner) this.#listener?.onForgotten(former.id);
         }
@@ -141,7 +141,7 @@ export class ExpectedJobs {
 
 export function absentJobStep({ id, lastEvent, obstacle, reads, title, writes }: ExpectedJob): Step {
   const { reason, state } = obstacle ?? obstacles[lastEvent];
-  const nextStep = `Start it again, or give it up with PATCH /jobs/${id} at the gateway.`;
+  const nextStep = `${obstacle === undefined ? "Start it again" : "Remove the cause"}, or give it up with PATCH /jobs/${id} at the gateway.`;
   return {
     ...absentStep("job", id, { state, reason: obstacle?.state === "paused" ? reason : `${reason} ${nextStep}` }),
     title,

@@ -39,6 +39,7 @@ export function failoverOf(
     catalogDirectory: settings.get("sql-gateway.catalog.dir"),
     group: settings.get("sql-gateway.group.id") || null,
     place: checkpointPlaceOf(settings),
+    replacedChainsMax: settings.get("sql-gateway.checkpoints.replaced.max"),
     url: url.origin,
     files: new ChunkFiles(disk, (bucket) => bucketOf(settings, bucket)),
     texts: new TextGuard({ keys: (creates) => keysOf(context, creates), logger, random }),

@@ -78,6 +78,10 @@ export const gatewaySettings = defineServiceSettings({
     string("", medium),
     "A folder that all gateways share, or `s3://BUCKET/PATH`, for the checkpoints of jobs whose sessions name no place. Backups and standbys do not contain it. Empty: the topic `_sql_checkpoints`.",
   ),
+  "sql-gateway.checkpoints.replaced.max": setting(
+    int(10, low, atLeast(0)),
+    "How many of a job's replaced states stay in that folder or bucket, each with its changes. A restore to an earlier moment needs them.",
+  ),
   "s3.endpoint": setting(string("", low), "The server of the buckets for checkpoints. Empty: Amazon's."),
   "s3.region": setting(
     string("", low),

@@ -15,7 +15,7 @@ export interface JobMirror {
 
 export interface MirroredJob {
   readonly lease: Lease;
-  /** Whether the job's folder was just loaded from the copy, which may be older or newer than the job's results. */
+  /** Whether the job's folder was loaded from the copy, which may be older or newer than the job's results. */
   readonly isLoaded: boolean;
   /** Returns a store whose `flush` also brings the copy up to date. */
   wrap(store: StateStore): StateStore;

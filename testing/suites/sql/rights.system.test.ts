@@ -360,7 +360,11 @@ describe.concurrent("a SQL gateway with logins", { timeout: 180_000 }, () => {
     // The first client that needs the coordinators' topics must be allowed to create them.
     await using ofAdmin = new Producer({ ...cluster.as("admin"), transactionalId: "first" });
     await Promise.all([ofAdmin.initTransactions(), cluster.admin.listGroupOffsets("first")]);
-    const withoutLogins = await startGateway({ "state.dir": directory, "authentication.method": "NONE" });
+    const withoutLogins = await startGateway({
+      "state.dir": directory,
+      "sql-gateway.group.id": "moved",
+      "authentication.method": "NONE",
+    });
     const [ofNobody] = await (await withoutLogins.open("fay"))(...endless, "INSERT INTO nowhere SELECT * FROM ticks");
     await withoutLogins.service.close();
     const first = await startGateway({ "state.dir": directory });

@@ -45,6 +45,12 @@ inter.instance.protocol: {{ $http }}
 {{- else if eq $part "sql" }}
 state.dir: /var/lib/blumfeld/jobs
 sql-gateway.catalog.dir: /var/lib/blumfeld/catalog
+{{- if ($root.Values.checkpoints).bucket }}
+execution.checkpointing.dir: {{ quote $root.Values.checkpoints.bucket }}
+s3.endpoint: {{ $root.Values.checkpoints.endpoint | default "" | quote }}
+{{- else if ($root.Values.checkpoints).existingClaim }}
+execution.checkpointing.dir: /var/lib/checkpoints
+{{- end }}
 {{- if gt (int $service.replicas) 1 }}
 sql-gateway.group.id: default
 {{- end }}

@@ -7,6 +7,7 @@
 {{- $scheme := ternary "HTTPS" "HTTP" $tls }}
 {{- $host := printf "$(POD_NAME).%s" (include "blumfeld.domain" $own) }}
 {{- $keySecret := and $service.hasSecrets ($.Values.secrets).existingSecret }}
+{{- $checkpoints := and (eq $part "sql") $.Values.checkpoints | default dict }}
 {{- $settings := mergeOverwrite (include "blumfeld.serviceSettings" $own | fromYaml) $service.settings | include "blumfeld.properties" }}
 ---
 apiVersion: v1
@@ -99,6 +100,9 @@ spec:
             {{- range $service.env }}
             - {{ toJson . }}
             {{- end }}
+          {{- with $checkpoints.existingSecret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
           ports: [{ name: metrics, containerPort: {{ $port }} }]
           startupProbe:
             httpGet: { path: /live, port: metrics, scheme: {{ $scheme }} }
@@ -118,6 +122,9 @@ spec:
             {{- if $keySecret }}
             - { name: secrets-key, mountPath: /etc/blumfeld-secrets }
             {{- end }}
+            {{- if $checkpoints.existingClaim }}
+            - { name: checkpoints, mountPath: /var/lib/checkpoints }
+            {{- end }}
             {{- range $service.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -131,6 +138,9 @@ spec:
         # With `items`, a Secret that lacks the key keeps the pod from starting.
         - name: secrets-key
           secret: { secretName: {{ quote . }}, defaultMode: 288, items: [{ key: secrets.key, path: secrets.key }] }
+        {{- end }}
+        {{- with $checkpoints.existingClaim }}
+        - { name: checkpoints, persistentVolumeClaim: { claimName: {{ quote . }} } }
         {{- end }}
         {{- range $service.volumes }}
         - {{ toJson . }}

@@ -101,6 +101,7 @@ export class Gateway {
       catalogDirectory: "/catalog",
       group: null,
       place: null,
+      replacedChainsMax: 2,
       url: process.name,
       files: new ChunkFiles(shared, () => {
         throw new Error("the site has no bucket");
