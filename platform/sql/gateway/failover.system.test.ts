@@ -123,6 +123,8 @@ test("in a rehearsal, a job that writes files waits, and one on topics runs", as
   expect(await jobsOf(second)).toHaveLength(1);
   expect(await (await fetch(second.url + freshnessPath)).text()).toContain("would write the filesystem table files");
   await expect(run(second, toFiles)).rejects.toThrow("is a rehearsal");
+  await second.close();
   await becomes("primary");
-  await soon(() => jobsOf(second)).toMatchObject([{ state: "RUNNING" }, { state: "RUNNING" }]);
+  await using third = await shop.start();
+  await soon(() => jobsOf(third)).toMatchObject([{ state: "RUNNING" }, { state: "RUNNING" }]);
 });
