@@ -11,6 +11,7 @@ export * from "./older-password-form.ts";
 export { providerTls } from "./provider-answer.ts";
 export * from "./sealed.ts";
 export * from "./secret-file.ts";
+export * from "./services-key-file.ts";
 export * from "./tls-material.ts";
 export * from "./tls-options.ts";
 export * from "./tls-source.ts";

@@ -23,7 +23,9 @@ async function trusts(client: SecureFolder, broker: SecureFolder): Promise<boole
 }
 
 test("a standby's broker is trusted by its own clients and by its first source's, also after a restore", async () => {
-  const [source, standby, other] = [await newFolder(), await newFolder(), await newFolder()];
+  const source = await newFolder();
+  const standby = await newFolder();
+  const other = await newFolder();
   expect(await trusts(source, standby)).toBe(false);
   await standby.keyFiles.merge(source.keyFiles.read());
   await standby.keyFiles.merge(other.keyFiles.read());

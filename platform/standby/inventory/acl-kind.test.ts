@@ -1,10 +1,10 @@
 import { ErrorCode } from "@blumfeld/core/protocol";
+import { plainCluster, realStateOf, withAuthorizer } from "@blumfeld/testing/support/service/copied-clusters.ts";
 import { expect, test, vi } from "vitest";
 import { aclKey, type Cluster, errorWithCode } from "../base/index.ts";
 import { aclKind } from "./acl-kind.ts";
 import { inheritShared, loadAcls, recordShared } from "./index.ts";
 import { operatorsOf } from "./operators.ts";
-import { plainCluster, realStateOf, withAuthorizer } from "./test-support/real-clusters.ts";
 import { aclOf, itemsOf, problemLines, someTopics } from "./test-support/steps.ts";
 import { userKind } from "./user-kind.ts";
 
@@ -15,7 +15,8 @@ const listed = async (cluster: Cluster) => Object.keys(await itemsOf(aclKind, cl
 const leaver = "allow leaver read topic:pay*";
 
 async function pair() {
-  const [source, target] = [await authorized(), await authorized()];
+  const source = await authorized();
+  const target = await authorized();
   return { source, target, ...realStateOf(source, target) };
 }
 
@@ -130,7 +131,8 @@ test("an ACL that release 0.4 has copied is removed, unless another source still
 });
 
 test("ACLs that cannot be read or stored are a problem", async () => {
-  const [source, open] = [await authorized(), await plainCluster()];
+  const source = await authorized();
+  const open = await plainCluster();
   const { sync } = realStateOf(source, open);
   expect([await loadAcls(open, []), await loadAcls(source, [aclOf(leaver)])]).toEqual([[], []]);
   const lines = [...problemLines(await loadAcls(open, [aclOf(leaver)])), ...(await sync())];

@@ -2,10 +2,17 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ApiKey } from "@blumfeld/core/protocol";
 import { parseKeys } from "@blumfeld/service/key-file";
+import {
+  connect,
+  newFolder,
+  plainCluster,
+  realStateOf,
+  secureCluster,
+  store,
+} from "@blumfeld/testing/support/service/copied-clusters.ts";
 import { expect, test, vi } from "vitest";
 import type { Cluster } from "../base/index.ts";
 import { loadState, requireKeyFile, saveState } from "./index.ts";
-import { connect, newFolder, plainCluster, realStateOf, secureCluster, store } from "./test-support/real-clusters.ts";
 import { itemsOf, problemLines, someTopics } from "./test-support/steps.ts";
 import { userKind } from "./user-kind.ts";
 
@@ -25,7 +32,8 @@ async function production() {
 }
 
 test("a secure standby takes users, keys and trust, and keeps its administrator and its own key", async () => {
-  const [old, next] = [await production(), await secureCluster()];
+  const old = await production();
+  const next = await secureCluster();
   writeFileSync(join(next.path, "secrets.key"), ownKey.trim());
   const { compare, sync } = realStateOf(old.cluster, next.cluster);
   await old.cluster.admin.setUserPasswords([{ name: "ana", password: "first", mechanism: "SCRAM-SHA-256" }]);
@@ -78,7 +86,9 @@ test("old login files work in a cluster that starts from an encrypted backup's s
 });
 
 test("hashes and keys stay out of plain backups and connections, and a restore replaces no password", async () => {
-  const [old, next, open] = [await production(), await secureCluster(), await plainCluster()];
+  const old = await production();
+  const next = await secureCluster();
+  const open = await plainCluster();
   await old.cluster.admin.createToken({ owner: "User:ana" });
   await old.cluster.admin.createToken();
   const plain = await saveState(old.cluster, { withKeys: false });
@@ -148,4 +158,13 @@ test("SQL jobs with passwords are named while their key is missing", async () =>
     expect(await omitted()).toEqual([expect.stringContaining("of 1 SQL job or catalog with passwords")]);
   await cluster.admin.deleteTopics(["_sql_jobs"]);
   expect(await omitted()).toEqual([]);
+});
+
+test("backup and drill name the places of checkpoints that are not in a topic", async () => {
+  const source = await plainCluster();
+  await store(source, "_sql_jobs", "job/g/1", { chain: { place: "/shared" } });
+  await store(source, "_sql_jobs", "job/g/2", { chain: { place: null } });
+  const text = expect.stringContaining("SQL jobs in /shared are not copied");
+  expect((await saveState(source, { withKeys: false })).state.omitted).toMatchObject([{ text }]);
+  expect(await realStateOf(source, await plainCluster()).compare(/SQL/)).toEqual([text]);
 });

@@ -1,11 +1,11 @@
 // Copies what is kept in files beside a cluster: the secrets' keys, and the authority and passwords of `--secure`.
 // A broker of `--secure` serves them over TLS. Otherwise the secrets' key file must be on this command's machine.
 import { X509Certificate } from "node:crypto";
-import { chownSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { KafkaError } from "@blumfeld/client";
 import { counted } from "@blumfeld/core/base";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
+import { createServicesFolder, servicesKeyFile } from "@blumfeld/host/security";
 import { keysText, mergeKeys, parseKeys, readKeys } from "@blumfeld/service/key-file";
 import { type Cluster, CopyFailure, isSelected, type Problem, someNames } from "../base/index.ts";
 import { readBrokerKeys, writeBrokerKeys } from "./broker-keys.ts";
@@ -23,7 +23,7 @@ export interface KeyTexts {
   readonly "serve-lake-files"?: string;
 }
 
-const jobsTopic = "_sql_jobs";
+export const jobsTopic = "_sql_jobs";
 /** The topics whose records the secrets' keys encrypt. */
 export const sealedTopics = [defaultSecretsTopic, jobsTopic];
 
@@ -39,16 +39,7 @@ async function localKeyFile(cluster: Cluster): Promise<string | null> {
   const directories = dataDirectories.get(cluster) ?? (await orRefusal(admin.describeLogDirs(null, { topics: [] })));
   if (directories instanceof KafkaError) return null;
   dataDirectories.set(cluster, directories);
-  const files = directories.flatMap(({ path }) => {
-    const meta = join(path, "meta.properties");
-    if (!existsSync(meta) || !readFileSync(meta, "utf8").includes(`cluster.id=${id}`)) return [];
-    const parent = dirname(path);
-    const secure = [`${path}-secure`, parent].find((folder) => existsSync(join(folder, "ca-key.pem")));
-    // With --brokers, a node's data is in DATA/node-N/data.
-    const data = /^node-\d+$/.test(basename(parent)) ? dirname(parent) : path.replace(/-core-\d+$/, "");
-    return join(secure ?? join(`${data}-services`, encodeURIComponent(id)), "secrets.key");
-  });
-  return files.find((file) => existsSync(dirname(file))) ?? files[0] ?? null;
+  return servicesKeyFile(directories, id);
 }
 
 const servedTexts = async (cluster: Cluster): Promise<KeyTexts> =>
@@ -147,15 +138,4 @@ async function mergeLocally(target: Cluster, text: string, file: string | undefi
     if (error instanceof KafkaError) throw error;
     return error as Error;
   }
-}
-
-/** The services may never have run. They will run as the owner of the data, even if this command runs as root. */
-function createServicesFolder(folder: string): void {
-  if (existsSync(folder)) return;
-  const root = dirname(folder);
-  const ignored = join(root, ".gitignore");
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  writeFileSync(ignored, "*\n");
-  const { gid, uid } = statSync(root.replace(/-services$/, ""));
-  if (process.getuid?.() === 0) for (const path of [root, folder, ignored]) chownSync(path, uid, gid);
 }

@@ -13,6 +13,7 @@ import {
 import { aclItems, aclKind } from "./acl-kind.ts";
 import { applyChanges, differenceOf, heldRemarks } from "./difference.ts";
 import {
+  jobsTopic,
   type KeyTexts,
   lacksTrust,
   mergeKeyTexts,
@@ -24,6 +25,7 @@ import {
 import { type ItemKind, type Items, ifWithoutLogins, keepsOwn, orRefusal, unknownValue } from "./kind.ts";
 import { itemKinds } from "./rows.ts";
 import { groupSettingsKind, settingIn } from "./setting-kinds.ts";
+import { tableReader } from "./table-reader.ts";
 import { protectTransitTopics } from "./transit-topics.ts";
 import { tokenOwners, userKind } from "./user-kind.ts";
 
@@ -73,6 +75,16 @@ export async function tokenRemarks(source: Cluster): Promise<Problem[]> {
   return [remark("tokens", text, "create new ones in the other cluster; connectors and jobs do that themselves")];
 }
 
+const readCheckpointPlaces = tableReader(jobsTopic, (_, value) => JSON.parse(value).chain?.place ?? null);
+
+export async function checkpointRemarks(source: Cluster): Promise<Problem[]> {
+  const places = [...new Set((await readCheckpointPlaces(source)).items.values())].sort();
+  if (places.length === 0) return [];
+  const text = `The checkpoints of SQL jobs in ${someNames(places)} are not copied. A job continues only while that place still has its checkpoint.`;
+  const repair = "let the other cluster's gateways reach it; sql-gateway.checkpoints.replaced.max keeps older ones";
+  return [remark("checkpoints", text, repair)];
+}
+
 export async function saveState(
   source: Cluster,
   options: SaveOptions,
@@ -100,6 +112,7 @@ export async function saveState(
   const files = withKeys ? selectedTexts(await readKeyTexts(source, secretsKeyFile), scope) : {};
   if (sealedTopics.some((name) => isSelected(selection, name)))
     incomplete.push(...(await secretsWithoutKey(source, files, "the backup")));
+  if (isSelected(selection, jobsTopic)) unsaved.push(...(await checkpointRemarks(source)));
   if (ifWithoutLogins(scope) === null) {
     unsaved.push(...(await tokenRemarks(source)));
     const text = "The brokers' certificates and the clients' login files are not in the backup.";

@@ -6,6 +6,7 @@ import type { StateWriter, StoredState } from "../state/index.ts";
 import { aclKind } from "./acl-kind.ts";
 import { applyChanges, type Difference, differenceOf, heldRemarks, namesOf, type Sides } from "./difference.ts";
 import {
+  jobsTopic,
   lacksKeys,
   lacksTrust,
   mergeKeyTexts,
@@ -16,7 +17,7 @@ import {
 } from "./key-files.ts";
 import { type Change, type ItemKind, type Items, orRefusal, type Scope, unknownValue } from "./kind.ts";
 import { itemKinds } from "./rows.ts";
-import { tokenRemarks } from "./saved-state.ts";
+import { checkpointRemarks, tokenRemarks } from "./saved-state.ts";
 import { digestOf, neededByOthers, recordShared, sharedWith } from "./shared-items.ts";
 import { isOnTransitTopic, protectTransitTopics } from "./transit-topics.ts";
 import { userKind } from "./user-kind.ts";
@@ -188,6 +189,7 @@ export async function compareState(parts: SyncParts): Promise<Finding[]> {
     const compared = await compareKind(parts, kind);
     findings.push(...("changes" in compared ? findingsOf(kind, compared) : warnings(kind.title, [compared])));
   }
+  if (parts.topics.has(jobsTopic)) findings.push(...warnings("SQL jobs", await checkpointRemarks(parts.source)));
   return [...findings, ...(await compareKeys(parts))];
 }
 

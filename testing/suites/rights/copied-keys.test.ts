@@ -4,14 +4,9 @@ import { Consumer } from "@blumfeld/client";
 import { ApiKey } from "@blumfeld/core/protocol";
 import type { Cluster } from "@blumfeld/standby/base";
 import { writeBrokerKeys } from "@blumfeld/standby/inventory/broker-keys.ts";
-import {
-  connect,
-  plainCluster,
-  secureCluster,
-  withAuthorizer,
-} from "@blumfeld/standby/inventory/test-support/real-clusters.ts";
 import { aclOf, configure } from "@blumfeld/standby/inventory/test-support/steps.ts";
 import { expect, test } from "vitest";
+import { connect, plainCluster, secureCluster, withAuthorizer } from "../../support/service/copied-clusters.ts";
 
 const asking = { users: [], knownKeys: "", withLogins: true };
 const read = ({ admin }: Cluster, request: { users: never[]; knownKeys?: string } = asking) =>

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openSecureFolder } from "@blumfeld/cli/secure/secure-folder.ts";
 import { adminOptionsFromProperties, type ClientOptions, Producer } from "@blumfeld/client";
+import { Cluster } from "@blumfeld/standby/base";
+import type { SavedState } from "@blumfeld/standby/inventory";
+import { stateOf } from "@blumfeld/standby/inventory/test-support/steps.ts";
 import { type StartOptions, startBroker } from "blumfeld";
 import { onTestFinished } from "vitest";
-import { Cluster } from "../../base/index.ts";
-import type { SavedState } from "../index.ts";
-import { stateOf } from "./steps.ts";
 
 export const withAuthorizer = {
   "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
