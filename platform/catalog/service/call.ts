@@ -11,9 +11,9 @@ import {
 } from "@blumfeld/service";
 import { refusal } from "./errors.ts";
 import type { FileAccess } from "./file-access.ts";
-import type { Inheritance } from "./owner/inheritance.ts";
-import type { TableOwners } from "./owner/table-owners.ts";
+import type { Inheritance } from "./inheritance.ts";
 import { type CatalogState, checkedName, dottedName, type Name } from "./state.ts";
+import type { TableOwners } from "./table-owners.ts";
 import type { Warehouse } from "./warehouse.ts";
 
 export interface CatalogParts extends Pick<ServiceContext, "audit" | "rights" | "clock" | "random" | "logger"> {

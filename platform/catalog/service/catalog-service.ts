@@ -21,12 +21,12 @@ import { Call, type CatalogParts } from "./call.ts";
 import { catalogErrorOf, errorBody, refusal } from "./errors.ts";
 import { FileAccess } from "./file-access.ts";
 import { declareFileRoutes } from "./files/file-routes.ts";
+import { Inheritance } from "./inheritance.ts";
 import { namespaceRoutes } from "./namespace-routes.ts";
-import { Inheritance } from "./owner/inheritance.ts";
-import { type CatalogIdentity, TableOwners } from "./owner/table-owners.ts";
 import { catalogSettings } from "./settings.ts";
 import { CatalogState } from "./state.ts";
 import { hasSigningKey, signingKeyRecord } from "./table-keys.ts";
+import { type CatalogIdentity, TableOwners } from "./table-owners.ts";
 import { tableRoutes } from "./table-routes.ts";
 import { Warehouse } from "./warehouse.ts";
 

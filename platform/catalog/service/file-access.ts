@@ -6,9 +6,9 @@ import { HttpError, type HttpRequest, type ServiceContext } from "@blumfeld/serv
 import { isBelow, servedBucket } from "../stores/index.ts";
 import { S3Error } from "./files/s3-error.ts";
 import { signingKeyId } from "./files/signature.ts";
-import type { TableOwners } from "./owner/table-owners.ts";
 import { type CatalogState, dottedName, type Name } from "./state.ts";
 import { hasSigningKey, keyIdOf, keyIn, keyLifetimeMs, secretOf, type TableKey } from "./table-keys.ts";
+import type { TableOwners } from "./table-owners.ts";
 import type { Warehouse } from "./warehouse.ts";
 
 export interface FileAccessParts extends Pick<ServiceContext, "clock" | "owners" | "rights"> {

@@ -140,7 +140,8 @@ test("a served table is read from its folder, also while its snapshots expire", 
 });
 
 test("tables take turns when the time is short", async () => {
-  const [one, other] = [await twoCommits("/one"), await twoCommits("/two")];
+  const one = await twoCommits("/one");
+  const other = await twoCommits("/two");
   for (const [file, bytes] of other.originals) one.table.files.set(file, bytes);
   await inLab(async (lab) => {
     await enter(lab, one.second, "one");

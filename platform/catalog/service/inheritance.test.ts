@@ -2,9 +2,9 @@
 import { scan } from "@blumfeld/iceberg/test-support/memory-lake.ts";
 import { StoredTable } from "@blumfeld/iceberg/test-support/stored-table.ts";
 import { expect, test, vi } from "vitest";
-import { Delivery, deliveryTopic } from "../../delivery/index.ts";
-import { CatalogLab, orders, schema, setting, tables } from "../../test-support/catalog-lab.ts";
-import { stateRecord } from "../state.ts";
+import { Delivery, deliveryTopic } from "../delivery/index.ts";
+import { CatalogLab, orders, schema, setting, tables } from "../test-support/catalog-lab.ts";
+import { stateRecord } from "./state.ts";
 
 const until = (check: () => unknown) => vi.waitUntil(check, { interval: 1, timeout: 60_000 });
 const commitOn = async (lab: CatalogLab) =>

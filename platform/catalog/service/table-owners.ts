@@ -13,10 +13,10 @@ import {
   writeWhole,
 } from "@blumfeld/iceberg/format";
 import type { TableRecord } from "@blumfeld/service";
-import { isInFolder, servedFolderProperty } from "../../stores/index.ts";
-import { refusal } from "../errors.ts";
-import { type CatalogState, dottedName, type Name, stateRecord, type TableEntry } from "../state.ts";
-import type { MetadataFile, Warehouse } from "../warehouse.ts";
+import { isInFolder, servedFolderProperty } from "../stores/index.ts";
+import { refusal } from "./errors.ts";
+import { type CatalogState, dottedName, type Name, stateRecord, type TableEntry } from "./state.ts";
+import type { MetadataFile, Warehouse } from "./warehouse.ts";
 
 export interface CatalogIdentity {
   /** Zero with brokers that have no topic ids. Tables have no owners then. */

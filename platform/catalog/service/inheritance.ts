@@ -1,15 +1,15 @@
 // The tables that a catalog has from another cluster. The elected instance adopts them one after another, beside the
 // commits to other tables, because a copy can take long.
-import { sleep } from "@blumfeld/core/base";
+import { OneAtATime, sleep } from "@blumfeld/core/base";
 import { metadataText, recoveryProperty } from "@blumfeld/iceberg/format";
 import type { ServiceContext, TableRecord } from "@blumfeld/service";
 import { readTable } from "@blumfeld/service/read-table";
-import { Delivery, deliveryTopic } from "../../delivery/delivery.ts";
-import { refusal } from "../errors.ts";
-import { type CatalogState, dottedName, type Name, type TableEntry } from "../state.ts";
-import type { MetadataFile, Warehouse } from "../warehouse.ts";
+import { Delivery, deliveryTopic } from "../delivery/delivery.ts";
 import type { AdoptionParts } from "./adopt.ts";
+import { refusal } from "./errors.ts";
+import { type CatalogState, dottedName, type Name, type TableEntry } from "./state.ts";
 import type { Standing, TableOwners } from "./table-owners.ts";
+import type { MetadataFile, Warehouse } from "./warehouse.ts";
 
 export interface InheritanceParts extends Pick<ServiceContext, "admin" | "logger" | "timers"> {
   readonly state: CatalogState;
@@ -28,7 +28,7 @@ export class Inheritance {
   readonly #closing = new AbortController();
   /** By the locations of the tables that were not adopted: the reason, or null if a rehearsal reads it in place. */
   readonly #left = new Map<string, string | null>();
-  #running: Promise<void> = Promise.resolve();
+  readonly #runs = new OneAtATime();
 
   constructor(parts: InheritanceParts) {
     this.#parts = parts;
@@ -39,7 +39,7 @@ export class Inheritance {
     const { logger, tableOwners, timers } = this.#parts;
     if (!tableOwners.isEnabled) return;
     const signal = AbortSignal.any([leading, this.#closing.signal]);
-    this.#running = this.#running.then(async () => {
+    void this.#runs.run(async () => {
       while (!signal.aborted) {
         try {
           if (await this.#adoptAll(signal)) return;
@@ -53,7 +53,7 @@ export class Inheritance {
 
   close(): Promise<void> {
     this.#closing.abort();
-    return this.#running;
+    return this.#runs.run(async () => {});
   }
 
   /** The table's standing, after a short wait for its adoption. Rejects if that has failed or takes longer. */

@@ -17,11 +17,11 @@ import {
   versionOf,
 } from "@blumfeld/iceberg/format";
 import { orMissing, relocate, type StoredState, statesNear } from "@blumfeld/iceberg/recovery";
-import { type Delivery, deliveryTopic } from "../../delivery/delivery.ts";
-import { isBelow, isInFolder, servedBucket, servedFolderProperty, storedLocation } from "../../stores/index.ts";
-import type { Name, TableEntry } from "../state.ts";
-import type { MetadataFile, Warehouse } from "../warehouse.ts";
+import { type Delivery, deliveryTopic } from "../delivery/delivery.ts";
+import { isBelow, isInFolder, servedBucket, servedFolderProperty, storedLocation } from "../stores/index.ts";
+import type { Name, TableEntry } from "./state.ts";
 import type { TableOwners } from "./table-owners.ts";
+import type { MetadataFile, Warehouse } from "./warehouse.ts";
 
 export interface AdoptionParts {
   readonly tableOwners: TableOwners;
