@@ -50,11 +50,11 @@ const seeded = [
 const fresh = [
   ...seeded,
   ...killTests.map(({ name, seconds, short }) => onFreshSeed(name, short, seconds)),
-  onFreshSeed("world-steps", "world --steps 8", 300),
+  onFreshSeed("world-steps", "world --steps 8", 360),
 ];
 const overdue = [
   ...allChecks(filesBelow("."), false).filter(({ stage }) => stage !== "kills"),
-  onFreshSeed("world-round", "world", 900),
+  onFreshSeed("world-round", "world", 1500),
   // Only a long run demands that every rare branch is reached. It uses both cores.
   ...seededChecks.map(({ ciSeeds, longSeeds, name, words }) =>
     onFreshSeed(`${name}-long`, `${words} --long`, (ciSeedsSeconds * longSeeds) / ciSeeds / 2),

@@ -1,7 +1,7 @@
 // What the product's processes cost at the end of a round, and whether that grows with age.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { processNames } from "./machine/machine.ts";
+import { processNames } from "./machine/site.ts";
 import { until } from "./waiting.ts";
 import type { World } from "./world.ts";
 
@@ -20,15 +20,15 @@ export type Costs = Record<string, Cost>;
 export async function measureCosts({ folder, machine }: World): Promise<Costs> {
   const costs: Costs = {};
   for (const name of processNames) {
-    const pid = machine.pidOf(name);
+    const pid = machine.site.pidOf(name);
     const file = join(folder, `cost-${pid}.json`);
     process.kill(pid, "SIGURG");
     await until(`${name} has reported its memory`, () => existsSync(file));
     costs[name] = JSON.parse(readFileSync(file, "utf8"));
   }
-  await machine.stop();
-  await machine.start();
-  for (const name of processNames) costs[name]!.startBytes = machine.bytesReadBy(name);
+  await machine.site.stop();
+  await machine.site.start();
+  for (const name of processNames) costs[name]!.startBytes = machine.site.bytesReadBy(name);
   return costs;
 }
 

@@ -7,6 +7,8 @@ import { freshSeed } from "../seeded/seeds.ts";
 import { calendar, statesOf } from "./calendar.ts";
 import { costRoundMin } from "./costs.ts";
 import { Coverage } from "./coverage.ts";
+import { disasterEvents } from "./disasters/all-disasters.ts";
+import { Outcomes } from "./disasters/outcomes.ts";
 import { allEvents } from "./events/all-events.ts";
 import { loadClockLibrary } from "./machine/openssl-clock.ts";
 import { allParts } from "./parts/all-parts.ts";
@@ -23,6 +25,7 @@ const usage = `npm run check -- world
   --build DIR      the built checkout whose blum and libraries run (default: this one)
   --parts NAME,…   only these of ${namesOf(allParts).join(", ")}
   --events NAME,…  only these of ${namesOf(allEvents).join(", ")}
+  --disasters      only ${namesOf(disasterEvents).join(", ")}, and those of --events
 
 After a step with a fault, the world's folder is kept, and the calendar continues in a new world.
 `;
@@ -35,6 +38,7 @@ const { values } = readCommandLine(usage, {
     from: text,
     minutes: text,
     long: { type: "boolean" },
+    disasters: { type: "boolean" },
     build: text,
     parts: text,
     events: text,
@@ -42,10 +46,11 @@ const { values } = readCommandLine(usage, {
 });
 
 function chosen<Item extends { readonly name: string }>(option: "parts" | "events", all: readonly Item[]): Item[] {
-  const names = values[option]?.split(",") ?? namesOf(all);
+  const added = option === "events" && values.disasters ? namesOf(disasterEvents) : [];
+  const names = [...added, ...(values[option]?.split(",") ?? [])];
   const unknown = names.find((name) => !namesOf(all).includes(name));
   if (unknown !== undefined) refuseCommandLine(usage, `--${option} ${unknown}: choose from the names below.`);
-  return all.filter(({ name }) => names.includes(name));
+  return all.filter(({ name }) => names.length === 0 || names.includes(name));
 }
 
 const parts = chosen("parts", allParts);
@@ -67,6 +72,7 @@ function commandOf(seed: number): string {
 
 await loadClockLibrary();
 const coverage = new Coverage(parts, namesOf(events));
+const outcomes = new Outcomes(namesOf(events.filter((event) => disasterEvents.includes(event))));
 const hasTime = (): boolean => minutes === undefined || process.uptime() < minutes * 60;
 const faults: string[] = [];
 const seeds: number[] = [];
@@ -76,12 +82,13 @@ do {
   // The calendar is drawn for all parts, so that --parts narrows a failed run without changing its steps.
   const drawn = calendar(seed, allParts, events, roundCount);
   const steps = Array.from({ length: stepCount }, () => drawn.next().value).slice(firstStep - 1);
-  const found = await runCalendar(seed, steps, { build, coverage, hasTime, parts });
+  const found = await runCalendar(seed, steps, { build, coverage, hasTime, outcomes, parts });
   if (found.length > 0) console.log(`REPEAT  ${commandOf(seed)}`);
   faults.push(...found);
 } while (minutes !== undefined && hasTime());
 
 console.log(coverage.table());
+for (const line of outcomes.lines()) console.log(line);
 if (values.long && coverage.unreachedCount > 0) faults.push("some cells of the table were never reached");
 for (const fault of faults) console.log(`WRONG: ${fault}`);
 say(

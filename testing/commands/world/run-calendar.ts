@@ -4,6 +4,7 @@ import { releasedBuild, releasedCommits } from "../released/release.ts";
 import type { Step } from "./calendar.ts";
 import { type Costs, costRoundMin, grownCosts, measureCosts } from "./costs.ts";
 import type { Coverage } from "./coverage.ts";
+import type { Outcomes } from "./disasters/outcomes.ts";
 import { yearMs } from "./machine/clocks.ts";
 import type { Part } from "./parts/part.ts";
 import { runStep, warmUp } from "./run-step.ts";
@@ -16,6 +17,7 @@ export interface Run {
   readonly build: string;
   readonly parts: readonly Part[];
   readonly coverage: Coverage;
+  readonly outcomes: Outcomes;
   hasTime(): boolean;
 }
 
@@ -30,7 +32,11 @@ async function judgeCosts(world: World, rounds: Costs[]): Promise<void> {
 }
 
 /** Takes steps from `left` while the world lasts. Returns the last one that has begun. */
-async function live(world: World, left: Step[], { coverage, hasTime, parts }: Run): Promise<Step | undefined> {
+async function live(
+  world: World,
+  left: Step[],
+  { coverage, hasTime, outcomes, parts }: Run,
+): Promise<Step | undefined> {
   const hasCosts = left.filter(({ endsRound }) => endsRound).length >= costRoundMin;
   const rounds: Costs[] = [];
   let step: Step | undefined;
@@ -40,7 +46,8 @@ async function live(world: World, left: Step[], { coverage, hasTime, parts }: Ru
     while (world.faults.size === 0 && left.length > 0 && hasTime()) {
       step = left.shift()!;
       say(`step ${step.number}, ${step.event}, ${step.isBusy ? "busy" : "idle"}: ${step.text}`);
-      await runStep(world, step, coverage);
+      await world.attempt("machine", () => runStep(world, step!, coverage));
+      outcomes.note(step.event, parts, world);
       if (hasCosts && step.endsRound && world.faults.size === 0) await judgeCosts(world, rounds);
       if (left[0]?.needsRelease || world.clocks.trueMs - Date.now() > ageMsMax) return;
     }

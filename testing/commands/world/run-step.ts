@@ -3,6 +3,7 @@ import type { Step } from "./calendar.ts";
 import type { Coverage } from "./coverage.ts";
 import { requireGreenDoctor } from "./health/doctor.ts";
 import { judgeClaims, requireCurrent } from "./health/freshness.ts";
+import { judgeStoredState } from "./health/stored-state.ts";
 import { housekeeping } from "./waiting.ts";
 import type { World } from "./world.ts";
 
@@ -41,4 +42,5 @@ export async function runStep(world: World, step: Step, coverage: Coverage): Pro
   await world.judgeOutputs(wasCutOff ? backoffMsMax : undefined);
   await world.attempt("doctor", () => requireGreenDoctor(world));
   await requireCurrent(world);
+  await judgeStoredState(world);
 }

@@ -8,8 +8,9 @@ import { join } from "node:path";
 import { type Evidence, judge, type Order, type Verdict } from "./judge.ts";
 import { Clocks, hourMs } from "./machine/clocks.ts";
 import { Machine } from "./machine/machine.ts";
+import type { Site } from "./machine/site.ts";
 import { Users } from "./machine/users.ts";
-import { type Hold, ordersTopic, type Part, type Row, type Work } from "./parts/part.ts";
+import { type Hold, type Move, ordersTopic, type Part, type Row, type Work } from "./parts/part.ts";
 import { poll } from "./waiting.ts";
 
 const batchSize = 6;
@@ -45,6 +46,10 @@ export class World implements AsyncDisposable {
   /** The parts that have lost input, and have not said so yet. */
   readonly owedNotices = new Set<string>();
   readonly positions: Position[] = [];
+  /** By the name of a part, why it has stopped aloud in this step. */
+  readonly aloud = new Map<string, string>();
+  /** The recoveries of this step that were timed: what, and how many real seconds. */
+  readonly recoveries: [string, number][] = [];
   /** The parts that are not running. */
   readonly held = new Map<Part, Holding>();
   partitionCount = 2;
@@ -57,6 +62,8 @@ export class World implements AsyncDisposable {
   readonly #excused = new Map<Part, ReadonlySet<number>>();
   /** By the name of a part, the last step that has given it cause for a notice. */
   readonly #noticeCauses = new Map<string, number>();
+  /** The last move of this step, for each part that has not been found right since. */
+  readonly #moves = new Map<Part, Move>();
   #rowMs = 0;
 
   constructor(build: string, release: string | null) {
@@ -79,10 +86,27 @@ export class World implements AsyncDisposable {
 
   beginStep(): void {
     this.#stepTimesMs.push(this.clocks.trueMs);
+    this.aloud.clear();
+    this.recoveries.length = 0;
+  }
+
+  noteRecovery(what: string, startMs: number): void {
+    if (this.faults.size === 0) this.recoveries.push([what, (performance.now() - startMs) / 1000]);
+  }
+
+  get lastOrderId(): number {
+    return this.#orders.length;
+  }
+
+  /** From now on, the users are given this site. */
+  moveTo(site: Site, isUnplanned: boolean): void {
+    this.machine.site = site;
+    const held = [...this.held.keys()].map(({ name }) => name);
+    for (const part of this.#works.keys()) this.#moves.set(part, { held, isUnplanned, lastOrderId: this.lastOrderId });
   }
 
   async start(parts: readonly Part[]): Promise<void> {
-    await this.machine.start();
+    await this.machine.site.start();
     await this.users.replaceMemberPassword();
     await this.users.createTopic(ordersTopic, this.partitionCount);
     await Promise.all(
@@ -204,6 +228,11 @@ export class World implements AsyncDisposable {
     const evidence = await this.evidenceOn(part, work);
     const verdict = judge(part.guarantee, evidence);
     if (verdict === null) this.#outputs.set(part, evidence.output);
+    const move = this.#moves.get(part);
+    if (move === undefined || verdict?.isFinal) return verdict;
+    const reason = verdict && ((await work.repair?.(move)) ?? null);
+    if (reason !== null) this.aloud.set(part.name, reason);
+    if (reason !== null || verdict === null) this.#moves.delete(part);
     return verdict;
   }
 

@@ -1,5 +1,6 @@
 // The families of events. An event that is added here meets every part.
 
+import { disasterEvents } from "../disasters/all-disasters.ts";
 import { commitEvents } from "./commits.ts";
 import type { WorldEvent } from "./event.ts";
 import { loadEvents } from "./loads.ts";
@@ -15,4 +16,5 @@ export const allEvents: readonly WorldEvent[] = [
   ...topicEvents,
   ...loadEvents,
   ...loginEvents,
+  ...disasterEvents,
 ];

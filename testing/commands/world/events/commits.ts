@@ -21,7 +21,7 @@ async function targetsOf(world: World, turn: number, isSent: boolean): Promise<T
   const all: Target[] = [];
   await world.forEachWork(async ({ commit }, part) => {
     if (commit === undefined || world.held.has(part)) return;
-    const pid = typeof commit.by === "string" ? world.machine.pidOf(commit.by) : commit.by.pid;
+    const pid = typeof commit.by === "string" ? world.machine.site.pidOf(commit.by) : commit.by.pid;
     all.push({ ...commit, name: part.name, pid, isSent });
   });
   all.sort((one, other) => one.name.localeCompare(other.name, "en"));
@@ -55,7 +55,7 @@ function inCommit(name: string, text: string, happen: (world: World, targets: Ta
 export const commitEvents: readonly WorldEvent[] = [
   inCommit("tear", "each process is killed", async (world, targets) => {
     const services = targets.map(({ by }) => by).filter((by) => typeof by === "string");
-    await world.machine.untilStarted(services, () => strikeAll(world, targets, "SIGKILL"));
+    await world.machine.site.untilStarted(services, () => strikeAll(world, targets, "SIGKILL"));
     for (const { by } of targets) if (typeof by !== "string") by.start();
   }),
   inCommit("stall", "each process is frozen for a minute", async (world, targets) => {
@@ -67,8 +67,8 @@ export const commitEvents: readonly WorldEvent[] = [
   inCommit("cut", "blum is killed", async (world, targets) => {
     // The commits wait frozen until the orders are acknowledged, because the judge must know them all.
     await strikeAll(world, targets, "SIGSTOP");
-    await world.machine.kill();
+    await world.machine.site.kill();
     for (const { by, pid } of targets) if (typeof by !== "string") process.kill(pid, "SIGCONT");
-    await world.machine.start();
+    await world.machine.site.start();
   }),
 ];

@@ -19,8 +19,8 @@ async function churn(world: World): Promise<void> {
   await publishAll(world, "shelf-writer", Array(updateCount).fill(update));
   await clocks.pass(minuteMs);
   for (let cleaning = 0; cleaning < cleaningCount; cleaning++) await housekeeping();
-  await machine.untilStarted(["mqtt"], () => process.kill(machine.pidOf("mqtt"), "SIGKILL"));
-  const historyBytes = machine.bytesReadBy("mqtt") - machine.firstStartBytes.get("mqtt")!;
+  await machine.site.untilStarted(["mqtt"], () => process.kill(machine.site.pidOf("mqtt"), "SIGKILL"));
+  const historyBytes = machine.site.bytesReadBy("mqtt") - machine.site.firstStartBytes.get("mqtt")!;
   if (historyBytes > historyBytesMax)
     world.faults.set("costs", `the MQTT gateway's start reads ${historyBytes} bytes more than its first one`);
 }

@@ -14,10 +14,10 @@ const leftDays = 20;
 
 async function useEndingCertificate(world: World): Promise<void> {
   const { clocks, machine } = world;
-  const read = (name: string): string => readFileSync(machine.secureFile(name), "utf8");
+  const read = (name: string): string => readFileSync(machine.site.secureFile(name), "utf8");
   async function install(text: string): Promise<void> {
-    writeFileSync(machine.secureFile("next.pem"), text);
-    renameSync(machine.secureFile("next.pem"), machine.secureFile("broker.pem"));
+    writeFileSync(machine.site.secureFile("next.pem"), text);
+    renameSync(machine.site.secureFile("next.pem"), machine.site.secureFile("broker.pem"));
     await housekeeping();
   }
   const usual = read("broker.pem");
@@ -38,9 +38,9 @@ async function useEndingCertificate(world: World): Promise<void> {
 export const loginEvents: readonly WorldEvent[] = [
   fixedEvent("password", "a connector's owner gets a new password", ({ users }) => users.replaceMemberPassword()),
   fixedEvent("certificate", "blum starts with a new certificate", async ({ machine }) => {
-    await machine.stop();
-    rmSync(machine.secureFile("broker.pem"));
-    await machine.start();
+    await machine.site.stop();
+    rmSync(machine.site.secureFile("broker.pem"));
+    await machine.site.start();
   }),
   fixedEvent("ending", "a certificate that ends soon is replaced while blum runs", useEndingCertificate),
 ];

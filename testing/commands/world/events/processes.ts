@@ -2,7 +2,7 @@
 import { isAlive } from "../../../support/service/started-command.ts";
 import { requireRedDoctor } from "../health/doctor.ts";
 import { dayMs, minuteMs, yearMs } from "../machine/clocks.ts";
-import type { ProcessName, ServiceName } from "../machine/machine.ts";
+import type { ProcessName, ServiceName } from "../machine/site.ts";
 import { gatewayListens } from "../parts/mqtt-subscriptions.ts";
 import { housekeeping, until } from "../waiting.ts";
 import type { World } from "../world.ts";
@@ -13,7 +13,7 @@ import { fixedEvent, type WorldEvent } from "./event.ts";
 const services: readonly ServiceName[] = ["registry", "catalog", "connect", "mqtt", "sql", "ksql"];
 
 async function whileFrozen(world: World, name: ProcessName, action: () => Promise<void>): Promise<void> {
-  const pid = world.machine.pidOf(name);
+  const pid = world.machine.site.pidOf(name);
   process.kill(pid, "SIGSTOP");
   try {
     await action();
@@ -47,7 +47,7 @@ async function freezeFor({ clocks }: World, pids: readonly number[], ms: number)
 
 /** The processes wake up in the belief that they still have their groups and offsets. */
 async function thawAfter(world: World, ms: number): Promise<void> {
-  const pids = new Set(services.map((name) => world.machine.pidOf(name)));
+  const pids = new Set(services.map((name) => world.machine.site.pidOf(name)));
   await world.forEachWork(async ({ commit }, part) => {
     if (typeof commit?.by === "object" && !world.held.has(part)) pids.add(commit.by.pid);
   });
@@ -61,8 +61,8 @@ async function thawAfter(world: World, ms: number): Promise<void> {
 /** The services are frozen before they are killed, because the command would restart them at once. */
 async function takeAway(world: World, names: readonly ServiceName[], ms: number): Promise<void> {
   const { machine } = world;
-  const pids = names.map((name) => machine.pidOf(name));
-  await machine.untilStarted(names, async () => {
+  const pids = names.map((name) => machine.site.pidOf(name));
+  await machine.site.untilStarted(names, async () => {
     await freezeFor(world, pids, ms);
     for (const pid of pids.filter(isAlive)) process.kill(pid, "SIGKILL");
   });
@@ -70,12 +70,12 @@ async function takeAway(world: World, names: readonly ServiceName[], ms: number)
 
 export const processEvents: readonly WorldEvent[] = [
   fixedEvent("restart", "blum is stopped and started", async ({ machine }) => {
-    await machine.stop();
-    await machine.start();
+    await machine.site.stop();
+    await machine.site.start();
   }),
   fixedEvent("crash", "blum is killed and started", async ({ machine }) => {
-    await machine.kill();
-    await machine.start();
+    await machine.site.kill();
+    await machine.site.start();
   }),
   {
     name: "upgrade",
@@ -89,7 +89,7 @@ export const processEvents: readonly WorldEvent[] = [
     },
   },
   ofOneService("kill", "is killed", ({ machine }, name) =>
-    machine.untilStarted([name], () => process.kill(machine.pidOf(name), "SIGKILL")),
+    machine.site.untilStarted([name], () => process.kill(machine.site.pidOf(name), "SIGKILL")),
   ),
   {
     name: "freeze",
@@ -100,8 +100,8 @@ export const processEvents: readonly WorldEvent[] = [
   },
   ofOneService("hang", "hangs until it is replaced", (world, name) =>
     whileFrozen(world, name, () =>
-      world.machine.untilStarted([name], async () => {
-        const pid = world.machine.pidOf(name);
+      world.machine.site.untilStarted([name], async () => {
+        const pid = world.machine.site.pidOf(name);
         // The doctor has no address of the MQTT gateway.
         if (name !== "mqtt") await requireRedDoctor(world, "services", `${name} hangs`);
         // On a busy machine, many of the probes do not count.

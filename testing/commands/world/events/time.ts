@@ -49,9 +49,9 @@ export const timeEvents: readonly WorldEvent[] = [
   }),
   lasting("sleep", "the machine sleeps for", days, ({ clocks }, ms) => clocks.sleep(ms)),
   lasting("off", "blum is stopped for", days, async ({ clocks, machine }, ms) => {
-    await machine.stop();
+    await machine.site.stop();
     await clocks.pass(ms);
-    await machine.start();
+    await machine.site.start();
   }),
   lasting("leap", "for some seconds the wall clock is ahead by", [30 * dayMs, yearMs], async ({ clocks }, ms) => {
     await clocks.setError(ms);

@@ -13,7 +13,7 @@ const isProblem = ({ check, level }: Finding): boolean => level === "problem" &&
 
 /** The warnings and problems. */
 export async function askDoctor({ machine }: World): Promise<Finding[]> {
-  const { findings } = await machine.blumJson<{ findings: Finding[] }>("doctor", "--sample", "2");
+  const { findings } = await machine.site.blumJson<{ findings: Finding[] }>("doctor", "--sample", "2");
   return findings.filter(({ level }) => level !== "ok");
 }
 

@@ -18,11 +18,11 @@ const commands: Readonly<Record<Listing["list"], readonly string[]>> = {
   tables: ["lake", "status"],
 };
 
-/** Notes a fault for each claim that is untrue. Returns the parts that are not current, with their claims. */
+/** Notes a fault for each claim that is untrue. Returns the running parts that are not current, with their claims. */
 export async function judgeClaims(world: World): Promise<Map<Part, Claim | null>> {
   const lists = new Map<string, Promise<ListedRow[] | { queries: ListedRow[] }>>();
   async function claimOf({ key, list }: Listing): Promise<Claim | null> {
-    if (!lists.has(list)) lists.set(list, world.machine.blumJson(...commands[list]));
+    if (!lists.has(list)) lists.set(list, world.machine.site.blumJson(...commands[list]));
     const result = await lists.get(list)!;
     const rows = Array.isArray(result) ? result : result.queries;
     return rows.find(({ id, name, table }) => (id ?? table ?? name) === key)?.freshness ?? null;
@@ -34,7 +34,7 @@ export async function judgeClaims(world: World): Promise<Map<Part, Claim | null>
     if (work.listing === undefined) return;
     const askedMs = world.clocks.trueMs;
     const claim = await claimOf(work.listing());
-    if (!claim?.isCurrent) behind.set(part, claim);
+    if (!claim?.isCurrent && !world.held.has(part)) behind.set(part, claim);
     if (claim === null) return;
     // The output is read after the claim, so it has at least what it had then.
     const evidence = await world.evidenceOn(part, work);

@@ -1,5 +1,5 @@
 // Judges the notices: each has a cause, and each loss has one. Those with a cause are dismissed, as an operator would.
-import { type Blum, jsonOf } from "../machine/machine.ts";
+import { type Blum, jsonOf } from "../machine/site.ts";
 import { poll } from "../waiting.ts";
 import type { World } from "../world.ts";
 
@@ -30,7 +30,7 @@ async function listNotices({ users }: World, blum: Blum): Promise<OwnedNotice[]>
 
 export async function judgeNotices(world: World): Promise<void> {
   const { machine, owedNotices } = world;
-  const commands: Blum[] = [(...args) => machine.blum(...args)];
+  const commands: Blum[] = [(...args) => machine.site.blum(...args)];
   await world.forEachWork(async ({ noticeCommand }) => {
     if (noticeCommand !== undefined) commands.push(noticeCommand);
   });

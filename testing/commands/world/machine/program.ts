@@ -20,6 +20,10 @@ export class Program {
     return this.#service.pid;
   }
 
+  get hasEnded(): boolean {
+    return this.#service.exitCode() !== undefined;
+  }
+
   get log(): string {
     return readFileSync(this.#logFile, "utf8");
   }
@@ -46,6 +50,7 @@ export class Program {
   }
 
   kill(): Promise<void> {
+    this.#isStopped = true;
     return this.#service.kill();
   }
 }

@@ -2,7 +2,8 @@
 import { readFileSync } from "node:fs";
 import { Admin, Consumer, Producer } from "@blumfeld/client";
 import { basicAuthorization, callHttp, HttpClient, type HttpFetchInit } from "@blumfeld/host/http";
-import type { Machine, ServiceName } from "./machine.ts";
+import type { Machine } from "./machine.ts";
+import type { ServiceName } from "./site.ts";
 
 /** `member` belongs to the team `shop`. The other two are those of `--secure`. */
 export type User = "admin" | "app" | "member";
@@ -15,16 +16,26 @@ export function requireSuccess(outcomes: readonly { readonly error: Error | null
 }
 
 export class Users {
-  readonly #machine: Machine;
+  /** Those that `createTopic` has created. */
+  readonly topics = new Set<string>();
+  readonly #machine: Pick<Machine, "site">;
+  #appPassword: string | undefined;
   #passwordCount = 0;
 
-  constructor(machine: Machine) {
+  constructor(machine: Pick<Machine, "site">) {
     this.#machine = machine;
   }
 
   passwordOf(user: User): string {
     if (user === "member") return `password-number-${this.#passwordCount}`;
-    return /sasl.password=(\S+)/.exec(readFileSync(this.#machine.secureFile(`${user}.librdkafka`), "utf8"))![1]!;
+    if (user === "admin") return this.#storedPassword(user);
+    // Applications keep their password when they move to another site.
+    this.#appPassword ??= this.#storedPassword(user);
+    return this.#appPassword;
+  }
+
+  #storedPassword(user: User): string {
+    return /sasl.password=(\S+)/.exec(readFileSync(this.#machine.site.secureFile(`${user}.librdkafka`), "utf8"))![1]!;
   }
 
   async replaceMemberPassword(): Promise<void> {
@@ -35,8 +46,8 @@ export class Users {
 
   loginOf(username: User) {
     return {
-      bootstrapServers: this.#machine.bootstrap,
-      tls: { ca: readFileSync(this.#machine.secureFile("ca.pem"), "utf8") },
+      bootstrapServers: this.#machine.site.bootstrap,
+      tls: { ca: readFileSync(this.#machine.site.secureFile("ca.pem"), "utf8") },
       sasl: { mechanism, username, password: this.passwordOf(username) },
     } as const;
   }
@@ -53,6 +64,7 @@ export class Users {
   async createTopic(name: string, partitions = 1, configs: Record<string, string> = {}): Promise<void> {
     await using admin = this.admin();
     await admin.createTopic({ name, partitions, configs: { "retention.ms": "-1", ...configs } });
+    this.topics.add(name);
   }
 
   /** The keys and values of a topic's committed records. */
@@ -97,7 +109,7 @@ export class Users {
   async call<Body>(user: User, service: ServiceName, route: string, body?: unknown): Promise<Body> {
     const [method, path] = route.split(" ") as [string, string];
     const request = { method, body: body === undefined ? null : JSON.stringify(body) };
-    const response = await this.fetchAs(user)(`${this.#machine.urlOf(service)}${path}`, request);
+    const response = await this.fetchAs(user)(`${this.#machine.site.urlOf(service)}${path}`, request);
     const text = await response.text();
     if (!response.ok) throw new Error(`${service}: ${route} got ${response.status} ${text}`);
     return JSON.parse(text || "null");

@@ -14,14 +14,14 @@ const offsetsRetentionMs = 7 * dayMs;
 function startApplication({ folder, machine, users }: World, name: string, commitRequest?: string): Work {
   const file = join(folder, `${name}.txt`);
   writeFileSync(file, "");
-  const login = JSON.stringify(users.loginOf("app"));
   const program = machine.startProgram(name, () => [
     machine.bundle(source, "application.mjs"),
     name,
     ordersTopic,
-    login,
+    JSON.stringify(users.loginOf("app")),
   ]);
   return {
+    program,
     ...(commitRequest !== undefined && { commit: { by: program, request: commitRequest } }),
     output: async () => readFileSync(file, "utf8").split("\n").slice(0, -1).map(Number),
     status: () => program.status(),

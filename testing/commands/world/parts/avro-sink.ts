@@ -19,7 +19,7 @@ export const avroSink: Part = {
     let schemaCount = 0;
     const proxy = await world.serve(async (request, response) => {
       if (isCutOff) return response.destroy();
-      const forwarded = await users.fetchAs("admin")(`${world.machine.urlOf("registry")}${request.url}`);
+      const forwarded = await users.fetchAs("admin")(`${world.machine.site.urlOf("registry")}${request.url}`);
       return response.writeHead(forwarded.status).end(await forwarded.text());
     });
     writeFileSync(file, "");

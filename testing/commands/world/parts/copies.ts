@@ -1,21 +1,29 @@
 // A standby and a backup of the orders. The first is judged by reading its cluster, the second by restoring it there.
 import { Admin } from "@blumfeld/client";
 import type { Program } from "../machine/program.ts";
+import { jsonOf } from "../machine/site.ts";
 import type { World } from "../world.ts";
 import { idsIn, ordersTopic, type Part } from "./part.ts";
 
-const place = "backup";
+interface StandbyStatus {
+  readonly sourceClusterId: string;
+  readonly isRunning: boolean;
+  readonly notices: readonly { readonly kind: string; readonly repair?: string }[];
+}
+
+const asksForDeletion = ({ isRunning, notices }: StandbyStatus): boolean =>
+  isRunning && notices.some(({ kind, repair = "" }) => kind === "missing" && /delete/.test(repair));
 
 async function idsAt(world: World, bootstrapServers: string, topic: string): Promise<number[]> {
   return (await world.users.recordsOf(topic, { bootstrapServers })).flatMap(([, value]) => idsIn(value));
 }
 
-function startCopy({ machine }: World, name: string, args: readonly string[]): Program {
+function startCopy({ machine }: World, name: string, args: () => readonly string[]): Program {
   return machine.startProgram(name, () => [
     machine.blumFile,
     name,
     "start",
-    ...args,
+    ...args(),
     "--topics",
     ordersTopic,
     "--no-acls",
@@ -31,11 +39,21 @@ export const standby: Part = {
   async start(world) {
     const { machine } = world;
     const spare = await machine.spareCluster();
-    const source = ["--from", machine.bootstrap, "--from-config", machine.secureFile("admin.properties")];
-    const program = startCopy(world, "standby", [...source, "-b", spare]);
+    const program = startCopy(world, "standby", () => [...machine.site.asSource, "-b", spare]);
+    const blum = (...args: readonly string[]) => machine.node([machine.blumFile, ...args], { BLUM_BOOTSTRAP: spare });
     return {
-      noticeCommand: (...args) =>
-        machine.node([machine.blumFile, ...args, "--of", "standby"], { BLUM_BOOTSTRAP: spare }),
+      program,
+      noticeCommand: (...args) => blum(...args, "--of", "standby"),
+      async repair() {
+        const statuses = await jsonOf<StandbyStatus[]>(blum, ["standby", "status"]);
+        if (!statuses.some(asksForDeletion)) return null;
+        await program.stop();
+        await using admin = new Admin({ bootstrapServers: spare });
+        await admin.deleteTopic(ordersTopic);
+        for (const { sourceClusterId } of statuses) await blum("standby", "forget", sourceClusterId);
+        program.start();
+        return "A third cluster's topic follows the former primary. It is reported until it is deleted and copied again.";
+      },
       output: () => idsAt(world, spare, ordersTopic),
       status: () => program.status(),
       holds: { stopped: () => program.stop() },
@@ -52,10 +70,17 @@ export const backup: Part = {
   async start(world) {
     const { machine } = world;
     const spare = await machine.spareCluster();
-    const source = ["-b", machine.bootstrap, "--command-config", machine.secureFile("admin.properties")];
-    const program = startCopy(world, "backup", [place, ...source, "--interval", "1s"]);
+    let place = "backup";
+    const program = startCopy(world, "backup", () => [place, ...machine.site.asTarget, "--interval", "1s"]);
     let restoreCount = 0;
     return {
+      program,
+      async repair({ lastOrderId }) {
+        if (!program.hasEnded || !program.log.includes(`${place} has the backup of the cluster`)) return null;
+        place = `backup-after-${lastOrderId}`;
+        program.start();
+        return "A backup's place belongs to one cluster. The new primary's backup does not start until it gets its own.";
+      },
       async output() {
         const topic = `restored-${++restoreCount}`;
         const choice = ["--topics", ordersTopic, "--as", topic];

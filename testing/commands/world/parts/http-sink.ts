@@ -23,7 +23,7 @@ export const httpSink: Part = {
       if (response.statusCode === 200) ids.push(...idsIn(body));
       response.end();
     });
-    const team = await world.machine.blum("team", "create", "shop", "--members=member", `--hosts=${address}`);
+    const team = await world.machine.site.blum("team", "create", "shop", "--members=member", `--hosts=${address}`);
     if (team.code !== 0) throw new Error(team.output);
     await world.users.call("member", "connect", "PUT /secrets/shop-api", { value: secret });
     const { call, holds, listing, status } = await startConnector(world, "member", "shop-http-sink", {

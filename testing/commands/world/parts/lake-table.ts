@@ -37,11 +37,13 @@ export const lakeTable: Part = {
       listing: () => ({ list: "tables", key: "shop.orders" }),
       commit: { by: "connect", request: commitRequests.tableCommit },
       async output() {
-        const response = await users.fetchAs("admin")(`${machine.urlOf("catalog")}/v1/namespaces/shop/tables/orders`);
+        const response = await users.fetchAs("admin")(
+          `${machine.site.urlOf("catalog")}/v1/namespaces/shop/tables/orders`,
+        );
         const text = await response.text();
         if (!response.ok) throw new Error(`the catalog responds with ${response.status} ${text}`);
         const { metadata } = parseExact(text) as unknown as { metadata: TableMetadata };
-        const rows = await scan({ metadata, store: memoryStore(filesIn(join(world.folder, "warehouse"))) });
+        const rows = await scan({ metadata, store: memoryStore(filesIn(machine.site.warehouse)) });
         return rows.map(([id]) => Number(id));
       },
     };

@@ -20,7 +20,7 @@ async function expectSuccess(client: SocketClient, request: string): Promise<voi
 /** With `received`, the session lasts, and the ids of its messages are added to that list. */
 async function open(world: World, clientId: string, received?: number[]): Promise<SocketClient> {
   const { sasl, tls } = world.users.loginOf("app");
-  const client = await SocketClient.open(world.machine.urlOf("mqtt"), version, tls);
+  const client = await SocketClient.open(world.machine.site.urlOf("mqtt"), version, tls);
   const packets = new ServerPackets(version);
   client.socket.on("data", (chunk: Buffer) => {
     for (const { packetId, payload, type } of packets.push(chunk)) {

@@ -16,9 +16,9 @@ export const ownWorker: Part = {
     const url = `http://127.0.0.1:${await freePort()}`;
     const file = join(folder, `${name}.txt`);
     writeFileSync(file, "");
-    const login = readFileSync(machine.secureFile("admin.properties"), "utf8").split("\n");
-    const stores = login.filter((line) => line.startsWith("ssl."));
     const program = machine.startProgram(name, () => {
+      const login = readFileSync(machine.site.secureFile("admin.properties"), "utf8").split("\n");
+      const stores = login.filter((line) => line.startsWith("ssl."));
       const lines = [
         ...login,
         // Up to release 0.4, users had to repeat these for the tasks.
@@ -29,10 +29,10 @@ export const ownWorker: Part = {
         "offset.flush.interval.ms=1000",
       ];
       writeFileSync(join(folder, `${name}.properties`), lines.join("\n"));
-      return [machine.blumFile, "connect", "start", "-b", machine.bootstrap, "--config", `${name}.properties`];
+      return [machine.blumFile, "connect", "start", "-b", machine.site.bootstrap, "--config", `${name}.properties`];
     });
     await until(`${name} is ready`, () => program.log.includes("ready on"));
-    const protection = await machine.blum("acl", "protect", ...topicKinds.map((kind) => `topic:${name}-${kind}`));
+    const protection = await machine.site.blum("acl", "protect", ...topicKinds.map((kind) => `topic:${name}-${kind}`));
     if (protection.code !== 0) throw new Error(protection.output);
     const body = JSON.stringify({
       "connector.class": "FileStreamSink",
@@ -46,6 +46,7 @@ export const ownWorker: Part = {
     const response = await request(`${url}/connectors/${name}/config`, { method: "PUT", body });
     if (!response.ok) throw new Error(await response.text());
     return {
+      program,
       output: async () => idsIn(readFileSync(file, "utf8")),
       status: async () => (await request(`${url}/connectors/${name}/status`)).text(),
       holds: { stopped: () => program.stop() },

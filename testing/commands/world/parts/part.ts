@@ -1,8 +1,8 @@
 // What a kind of lasting work must offer to take part in the world.
 import type { Producer } from "@blumfeld/client";
 import type { Guarantee } from "../judge.ts";
-import type { Blum, ServiceName } from "../machine/machine.ts";
 import type { Program } from "../machine/program.ts";
+import type { Blum, ServiceName } from "../machine/site.ts";
 import type { World } from "../world.ts";
 
 /** The states besides "running". */
@@ -32,7 +32,19 @@ export interface Listing {
   readonly key: string;
 }
 
+/** A change of the site that is the primary. */
+export interface Move {
+  /** The orders up to this id were placed before it. */
+  readonly lastOrderId: number;
+  /** Whether the old site went on working after its last copy. */
+  readonly isUnplanned: boolean;
+  /** The names of the parts that were not running. */
+  readonly held: readonly string[];
+}
+
 export interface Work {
+  /** The user's own process, which must be started with a new site's address. */
+  readonly program?: Program;
   /** Where the product says up to when the output is complete. */
   readonly listing?: () => Listing;
   /** For `blum notice`, if the work keeps its notices in another cluster. */
@@ -45,6 +57,11 @@ export interface Work {
   accept?(rows: readonly Row[], producer: Producer): Promise<unknown>;
   /** The ids of the orders in the output, each as often as it was processed. */
   output(): Promise<readonly number[]>;
+  /**
+   * Called while the output lacks orders after a move. If the move has given cause, and the product has stopped the
+   * work aloud, does what the product's message says, and returns the reason. Otherwise returns null.
+   */
+  repair?(move: Move): Promise<string | null>;
   /** What the product says about the work, for the report of a fault. */
   status?(): Promise<unknown>;
 }
@@ -57,6 +74,8 @@ export interface Part {
   readonly followsDeletions?: boolean;
   /** Whether it owes a notice when its unread input is deleted. */
   readonly announcesGaps?: boolean;
+  /** Whether it gets its orders from a system that no disaster strikes. */
+  readonly hasOutsideInput?: boolean;
   start(world: World): Promise<Work>;
 }
 

@@ -8,7 +8,7 @@ import { ordersTopic, type Part, type Work } from "./part.ts";
 
 /** Returns the first field of the last result. */
 async function run(world: World, settings: Record<string, string>, statements: readonly string[]): Promise<string> {
-  const gateway = { url: world.machine.urlOf("sql"), fetch: world.users.fetchAs("admin") };
+  const gateway = { url: world.machine.site.urlOf("sql"), fetch: world.users.fetchAs("admin") };
   const client = await GatewayClient.open(gateway, settings);
   let field = "";
   for (const statement of statements)
@@ -18,11 +18,12 @@ async function run(world: World, settings: Record<string, string>, statements: r
 }
 
 async function startJob(world: World, name: string, input: string, columns: string, query: string): Promise<Work> {
-  const kafka = `'connector' = 'kafka', 'format' = 'json', 'properties.bootstrap.servers' = '${world.machine.bootstrap}'`;
-  const statements = [
-    `CREATE TABLE orders (${columns}) WITH (${kafka}, 'topic' = '${input}',
+  const kafka = (): string =>
+    `'connector' = 'kafka', 'format' = 'json', 'properties.bootstrap.servers' = '${world.machine.site.bootstrap}'`;
+  const statements = (): string[] => [
+    `CREATE TABLE orders (${columns}) WITH (${kafka()}, 'topic' = '${input}',
        'scan.startup.mode' = 'earliest-offset', 'json.ignore-parse-errors' = 'true', 'properties.isolation.level' = 'read_committed')`,
-    `CREATE TABLE results (id INT, n BIGINT) WITH (${kafka}, 'topic' = '${name}',
+    `CREATE TABLE results (id INT, n BIGINT) WITH (${kafka()}, 'topic' = '${name}',
        'sink.delivery-guarantee' = 'exactly-once', 'sink.transactional-id-prefix' = '${name}')`,
     `INSERT INTO results ${query}`,
   ];
@@ -32,7 +33,7 @@ async function startJob(world: World, name: string, input: string, columns: stri
     "execution.checkpointing.savepoint-dir": "savepoints",
   };
   await world.users.createTopic(name);
-  let jobId = await run(world, settings, statements);
+  let jobId = await run(world, settings, statements());
   return {
     listing: () => ({ list: "jobs", key: jobId }),
     commit: { by: "sql", request: commitRequests.endTransaction },
@@ -45,7 +46,7 @@ async function startJob(world: World, name: string, input: string, columns: stri
       async stopped() {
         const savepoint = await run(world, settings, [`STOP JOB '${jobId}' WITH SAVEPOINT`]);
         return async () => {
-          jobId = await run(world, { ...settings, "execution.state-recovery.path": savepoint }, statements);
+          jobId = await run(world, { ...settings, "execution.state-recovery.path": savepoint }, statements());
         };
       },
     },
