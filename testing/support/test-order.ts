@@ -24,7 +24,7 @@ export const longestFiles: Readonly<Record<string, number>> = {
   "testing/suites/examples/examples.system.test.ts": 100,
   "apps/cli/cores/cores.system.test.ts": 90,
   "tools/package/plug-in.system.test.ts": 80,
-  "testing/suites/tutorials/tutorials.system.test.ts": 70,
+  "testing/suites/tutorials/tutorials.system.test.ts": 110,
   "testing/suites/teams/shared-work.system.test.ts": 70,
   "testing/suites/connect/lake.system.test.ts": 70,
   "testing/suites/sql/killed-jobs.system.test.ts": 70,

@@ -8,6 +8,7 @@
 // Other tests run at the same time, so the page's ports are replaced by free ones, and changed back in the output.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { serviceTable } from "@blumfeld/cli/services/service-table.ts";
 import { expect, onTestFailed } from "vitest";
 import { projectDir } from "../../commands/compat/runner/cache.ts";
 import { freePort, run, type Service, startService } from "../../commands/compat/runner/process.ts";
@@ -160,7 +161,7 @@ export class Reader implements AsyncDisposable {
   }
 
   #withRealPorts(text: string): string {
-    return text.replace(/(?<=127\.0\.0\.1:|port=)\d+/g, (port) => `${this.#ports.get(Number(port))!}`);
+    return text.replace(/(?<=127\.0\.0\.1:|port=)[1-9]\d*/g, (port) => `${this.#ports.get(Number(port))!}`);
   }
 
   #asOnPage(output: string): string {
@@ -183,9 +184,15 @@ export class Reader implements AsyncDisposable {
 /** The flags that name the default addresses of `blum start`, so that they are replaced like the page's own. */
 function listeningFlags(command: string): string {
   if (!/^(npx )?blum start/.test(command) || command.includes("--config")) return "";
-  const services = (/--with (\S+)/.exec(command)?.[1]?.split(",") ?? []) as (keyof typeof ownPorts)[];
-  const flags = services.map((name) => ` --set ${name}.listeners=http://127.0.0.1:${ownPorts[name]}`);
-  return ` --no-console --listen 127.0.0.1:${ownPorts.broker}${flags.join("")}`;
+  const named = /--with (\S+)/.exec(command)?.[1]?.split(",") ?? [];
+  const all = serviceTable.filter(({ isOnlyByName }) => !isOnlyByName).map(({ name }) => name);
+  // The services of a second cluster, and those that no page calls, take any free port.
+  const isSecond = command.includes("--listen");
+  const ports: Readonly<Record<string, number>> = isSecond ? {} : ownPorts;
+  const flags = (named.includes("all") ? all : named).map(
+    (name) => ` --set ${name}.listeners=${name === "mqtt" ? "mqtt" : "http"}://127.0.0.1:${ports[name] ?? 0}`,
+  );
+  return ` --no-console${isSecond ? "" : ` --listen 127.0.0.1:${ownPorts.broker}`}${flags.join("")}`;
 }
 
 function patternOf(expected: string): RegExp {

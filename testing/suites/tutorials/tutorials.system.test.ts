@@ -2,6 +2,7 @@
 // JVM, so here they have stand-ins; testing/commands/examples/tutorials.long.test.ts has the real ones.
 import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
+import { freePort } from "../../commands/compat/runner/process.ts";
 import { SearchDouble } from "../../support/connect/search-double.ts";
 import { installMsMax } from "../../support/installed-packages.ts";
 import {
@@ -20,6 +21,7 @@ test("every tutorial has a test here", () => {
     "database-to-duckdb.md",
     "database-to-search.md",
     "first-application.md",
+    "lose-the-machine.md",
     "moving-from-a-managed-kafka.md",
     "moving-from-kafka.md",
     "topic-to-sql.md",
@@ -29,6 +31,11 @@ test("every tutorial has a test here", () => {
 test.each(["first-application", "topic-to-sql", "changing-a-query"])("%s", slow, async (name) => {
   await using reader = await Reader.begin();
   await reader.follow(name);
+});
+
+test("lose-the-machine", slow, async () => {
+  await using reader = await Reader.begin({ 7070: await freePort(), 9192: await freePort() });
+  await reader.follow("lose-the-machine");
 });
 
 test("database-to-search", slow, async () => {
