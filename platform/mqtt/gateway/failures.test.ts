@@ -380,3 +380,19 @@ test("a gateway stores no session after the record that says it has shut down", 
   PacketClient.open(cluster, "one", reader);
   expect(commit).not.toHaveBeenCalled();
 });
+
+test.each([
+  ["copy", true],
+  ["original", false],
+])("on the %s, a stranger soon continues the sessions of a killed gateway: %s", (clusterId, isContinued) => {
+  const cluster = new SimulatedCluster(1);
+  cluster.start("old");
+  cluster.clock.run(2_000);
+  PacketClient.open(cluster, "old", reader);
+  cluster.kill("old");
+  cluster.clock.run(30_000);
+  cluster.id = clusterId;
+  cluster.start("new");
+  cluster.clock.run(5_000);
+  expect(gatewayOf(cluster, "new").sessions.has("reader")).toBe(isContinued);
+});

@@ -33,6 +33,7 @@ export interface GatewaySettings {
   /** The gateway's name, which stays the same when it starts again. */
   readonly name: string;
   readonly transactionalId: string;
+  readonly clusterId: string | null;
   readonly sessionsTopic: string;
   readonly retainedTopic: string;
   readonly packetBytesMax: number;

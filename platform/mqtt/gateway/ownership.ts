@@ -158,7 +158,7 @@ export class Ownership {
       for (const clientId of this.#gateway.table.ownedBy(run)) this.#orphans.add(clientId);
     }
     const lost = new Set<string>();
-    for (const [run, { isStopped }] of gateways) {
+    for (const [run, { clusterId, isStopped }] of gateways) {
       const isAlive = run === members.self ? true : members.isAlive(run);
       if (isAlive === null) continue;
       if (isAlive) {
@@ -168,7 +168,9 @@ export class Ownership {
       }
       const sinceMs = this.#missing.get(run) ?? nowMs;
       this.#missing.set(run, sinceMs);
-      if (isStopped || this.#seen.has(run) || nowMs - sinceMs > joiningMsMax) lost.add(run);
+      // A record that a backup or a standby has brought along is of a gateway that will never join here.
+      const isCopied = clusterId !== undefined && clusterId !== this.#gateway.settings.clusterId;
+      if (isStopped || isCopied || this.#seen.has(run) || nowMs - sinceMs > joiningMsMax) lost.add(run);
     }
     return lost;
   }

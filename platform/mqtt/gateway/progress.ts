@@ -74,12 +74,13 @@ export class Progress {
   /** Writes the gateway's record, together with the sessions that `changed` returns. With `onStopped`, the record says that the gateway has shut down. */
   writeRow(changed: () => readonly Session[] = () => [], onStopped?: () => void): void {
     const { distributor, places, ports, settings, state } = this.#gateway;
-    const { name, sessionsTopic: topic, transactionalId } = settings;
+    const { clusterId, name, sessionsTopic: topic, transactionalId } = settings;
     const isStopped = onStopped !== undefined;
     let sessions: readonly Session[] = [];
     const records = () => {
       this.#storedHead = copyOf(distributor.head);
-      const value = JSON.stringify({ name, transactionalId, positions: places.stored(this.#storedHead), isStopped });
+      const positions = places.stored(this.#storedHead);
+      const value = JSON.stringify({ name, transactionalId, positions, isStopped, clusterId });
       sessions = changed();
       const rows = sessions.map((session) => {
         session.isChanged = false;

@@ -14,6 +14,8 @@ export interface GatewayRow {
   /** The gateway's name, which stays the same when it starts again. */
   readonly name: string;
   readonly transactionalId: string;
+  /** The cluster on which the gateway has run. Releases up to 0.4 do not store it. */
+  readonly clusterId?: string | null;
   readonly positions: StoredPositions;
   /** Whether the gateway has shut down. If so, it stores no session any more, and another gateway takes over its sessions immediately. */
   readonly isStopped: boolean;

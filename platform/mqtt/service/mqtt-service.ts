@@ -51,8 +51,8 @@ async function start(context: Context): Promise<StartedService> {
   };
   try {
     const run = random.bytes(12).toString("hex");
-    const own = settingsFrom(context);
     for (const repair of await createMessageTopics(context, rules.topics)) closers.push(() => repair.close());
+    const own = settingsFrom(context, (await context.admin.describeCluster()).clusterId);
     const places = new Places();
     const log = new MessageWriter(writer, { timers, logger });
     closers.push(() => log.close());
@@ -179,10 +179,11 @@ function rulesFrom({ settings }: Context): TopicRules {
   throw new ServiceRefused(rules.map(({ message }) => message).join("\n"), "");
 }
 
-function settingsFrom({ remoteUrls, settings }: Context): GatewaySettings {
+function settingsFrom({ remoteUrls, settings }: Context, clusterId: string | null): GatewaySettings {
   const name = settings.get("blumfeld.gateway.name") || `${machineName()}:${new URL(remoteUrls[0]!).port}`;
   return {
     name,
+    clusterId,
     transactionalId: `${settings.get("blumfeld.group.id")}-${name}`,
     sessionsTopic: settings.get("blumfeld.sessions.topic") ?? "",
     retainedTopic: settings.get("blumfeld.retained.topic") ?? "",

@@ -23,6 +23,8 @@ interface SimulatedPorts {
 }
 
 export class SimulatedCluster {
+  /** A test changes this to continue on a copy of the cluster. */
+  id = "original";
   readonly clock = new VirtualClock();
   readonly random;
   readonly audited: Parameters<GatewayPorts["audit"]["access"]>[] = [];
@@ -51,6 +53,7 @@ export class SimulatedCluster {
       {
         name,
         transactionalId: name,
+        clusterId: this.id,
         sessionsTopic: "sessions",
         retainedTopic: "retained",
         packetBytesMax: 1_000_000,
