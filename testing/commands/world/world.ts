@@ -18,6 +18,8 @@ const customerCount = 5;
 const rowGapMs = 1000;
 const statusLengthMax = 700;
 const hurryAfterMs = 8000;
+/** After a move all processes start at once, and fast clocks would let their connections time out. */
+const hurryAfterMoveMs = 40_000;
 /** Longer than a group's session timeout, for which the successor of a killed process may wait. */
 const sessionMsMax = 48_000;
 
@@ -187,9 +189,10 @@ export class World implements AsyncDisposable {
   async judgeOutputs(hurryMsMax = sessionMsMax): Promise<void> {
     let isOver = false;
     let hurry: Promise<void> | undefined;
+    const calmMs = this.#moves.size > 0 ? hurryAfterMoveMs : hurryAfterMs;
     const timer = setTimeout(() => {
       hurry = this.clocks.stride(hurryMsMax, () => isOver);
-    }, hurryAfterMs);
+    }, calmMs);
     await this.#awaitOutputs();
     isOver = true;
     clearTimeout(timer);
