@@ -533,7 +533,8 @@ function isTlsFailure(error: unknown, hasConnected: boolean): boolean {
   const { code, message } = (error ?? {}) as { readonly code?: unknown; readonly message?: unknown };
   // Node.js reports this error if the server closes the connection during the TLS handshake, as a listener without TLS does.
   // So does a broker that is killed, or a proxy whose broker is away.
-  if (typeof message === "string" && message.includes("before secure TLS connection was established")) return !hasConnected;
+  if (typeof message === "string" && message.includes("before secure TLS connection was established"))
+    return !hasConnected;
   return typeof code === "string" && /^(ERR_TLS|ERR_SSL|EPROTO|CERT_|SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_)/.test(code);
 }
 

@@ -80,7 +80,10 @@ export class TargetTable {
    */
   isLevelWith(partitions: readonly Pick<Input, "topic">[]): boolean {
     const topics = new Set([...this.offsets.keys()].map((name) => parseInputName(name).topic));
-    return !partitions.some(({ topic }) => topics.has(topic)) || (this.sink.metadata.properties[recoveryProperty] ?? "exact") === "exact";
+    return (
+      !partitions.some(({ topic }) => topics.has(topic)) ||
+      (this.sink.metadata.properties[recoveryProperty] ?? "exact") === "exact"
+    );
   }
 
   /** Whether the table has had records of the input's topic. */
