@@ -19,6 +19,7 @@ export const otherConstants: Readonly<Record<string, string>> = {
   "broker/telemetry/client-telemetry.ts pushIntervalMsDefault": ofClients,
   "core/controller/decide/client-metrics-settings.ts intervalMsMax": ofClients,
   "core/model/cluster-role.ts roleCheckMs": "role-watch.ts passes it through housekeepingMs",
+  "platform/sql/failover/failover.ts graceMs": once,
   "core/coordinator/group/consumer/consumer-heartbeat.ts metadataRefreshIntervalMs": age,
   "core/coordinator/group/consumer/consumer-regexes.ts regexIntervalMsMax": age,
   "core/freshness/marks.ts markIntervalMs": "keepMarking passes its pause through housekeepingMs",
