@@ -3,9 +3,9 @@ import { createAuthority, createBrokerCertificate, type PemPair } from "@blumfel
 
 const dayMs = 86_400_000;
 
-export const authorityEndingAt = (endMs: number): Promise<PemPair> => createAuthority(endMs - 3650 * dayMs);
+export const authorityEndingAt = (endMs: number): Promise<PemPair> => createAuthority(endMs - 3650 * dayMs, "test");
 
 export async function certificateEndingAt(endMs: number, authority?: PemPair): Promise<PemPair> {
   const issuedMs = endMs - 397 * dayMs;
-  return createBrokerCertificate(authority ?? (await createAuthority(issuedMs)), ["127.0.0.1"], issuedMs);
+  return createBrokerCertificate(authority ?? (await createAuthority(issuedMs, "test")), ["127.0.0.1"], issuedMs);
 }

@@ -24,9 +24,9 @@ export interface PemPair {
   readonly privateKey: string;
 }
 
-export async function createAuthority(nowMs: number): Promise<PemPair> {
-  // Clients find an issuer by its name, so two authorities need different names for one to sign the other.
-  return signAuthority(`${authorityName} ${serialNumber().slice(-8)}`, await newKeys(), nowMs);
+/** Clients find an issuer by its name, so two authorities need different ids for one to sign the other. */
+export async function createAuthority(nowMs: number, id = serialNumber().slice(-8)): Promise<PemPair> {
+  return signAuthority(`${authorityName} ${id}`, await newKeys(), nowMs);
 }
 
 /**
