@@ -25,6 +25,7 @@ export interface WorkerFacts {
 
 /** A worker that cannot be found or asked adds nothing here, because the check of notices reports it. */
 export async function workerFacts(io: CliIo, flags: NoticeFlags, admin: Admin): Promise<WorkerFacts> {
+  if ((await admin.describeCluster()).role === "standby") return { topics: [], findings: [] };
   const named = servicesOf(io, flags).filter(({ origin }) => origin !== "default");
   const found = await servicesIn(admin).catch(() => []);
   const workers = [...named, ...found].filter(({ kind }) => kind === "connector");

@@ -168,7 +168,7 @@ class ProduceRun {
     if (isTransactional) steps.push(nothingSent);
     else if (this.#confirmed > 0)
       steps.push(`The other ${this.#confirmed} records were sent: send the failed ones again`);
-    if (!isTransactional && this.isRefused && this.#lastPlace !== null)
+    if (!isTransactional && this.#confirmed > 0 && this.isRefused && this.#lastPlace !== null)
       steps.push(
         `Nothing after ${placeText(this.#lastPlace)} was read: ${goOnWith({ ...this.#lastPlace, line: this.#lastPlace.line + 1 })}`,
       );

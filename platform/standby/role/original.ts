@@ -25,10 +25,13 @@ export async function signAtAddresses(
 ): Promise<string | null> {
   const { nodes } = await target.admin.describeCluster();
   const ownAddresses = [...target.address.split(","), ...nodes.map(({ host, port }) => formatHostAndPort(host, port))];
-  const ownServers = Promise.all(ownAddresses.map(findServer));
+  // A listener with TLS logs each probe, so the target is probed only if there is something to compare.
+  let ownServers: Promise<(string | null)[]> | undefined;
   const asking = sourceAddresses.map(async (address) => {
     const server = await findServer(address);
-    if (server === null || (await ownServers).includes(server)) return null;
+    if (server === null) return null;
+    ownServers ??= Promise.all(ownAddresses.map(findServer));
+    if ((await ownServers).includes(server)) return null;
     const id = await clusterIdAt(address, target);
     if (id === null) return `a server that may be its original listens at ${address}`;
     return id === clusterId ? `its original still runs at ${address}` : null;
