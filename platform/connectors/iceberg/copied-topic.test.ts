@@ -94,3 +94,22 @@ test("a table that has lost its files is filled again, although no new record na
   await runOn(lab, "b", "a:3", [], dynamic);
   expect([await lab.ids("a.x"), await lab.ids("a.y")]).toEqual([[0, 2], [1]]);
 });
+
+test("a table that has read both an ancestor and another copy continues after the further one", async () => {
+  const lab = new SinkLab();
+  await runOn(lab, "original", "", [1]);
+  await runOn(lab, "originalcopyB", "original:1", [2]);
+  await runOn(lab, "originalcopyC", "originalcopyB:2;original:1", [3]);
+  await runOn(lab, "originalcopyD", "originalcopyB:3;original:1", [4]);
+  expect(await lab.ids()).toEqual([1, 2, 3, 4]);
+  expect(lab.divergences).toMatchObject([{ offset: 3, nextOffset: 3, isUncertain: true }]);
+});
+
+test("the offset of an abandoned copy makes no later copy skip records", async () => {
+  const lab = new SinkLab();
+  await runOn(lab, "originalcopyB", "original:1", [1, 2, 3]);
+  lab.records.length = 1;
+  await runOn(lab, "originalcopyC", "original:1", [4]);
+  await runOn(lab, "originalcopyD", "originalcopyC:3;original:1", [5]);
+  expect([await lab.ids(), lab.divergences.length]).toEqual([[1, 2, 3, 4, 5], 1]);
+});

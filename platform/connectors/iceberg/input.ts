@@ -83,14 +83,26 @@ export interface TablePosition {
   readonly divergence: Divergence | null;
 }
 
-/** A table's positions in an input and in its ancestors. The furthest comes first: after a fail-back, that is not its own. */
+/**
+ * The names under which a table has read the input's partition in copies that are not among its ancestors. Nothing
+ * records where those have parted, so their offsets count only until the next commit, which removes them.
+ */
+export function otherRelatives(offsets: Offsets, { ancestors = [], name }: NamedInput): string[] {
+  const { partition, topic, topicId: id } = parseInputName(name);
+  const prefix = `${topic}/`;
+  const suffix = `/${partition}`;
+  return [...offsets.keys()].filter((other) => {
+    if (other === name || !other.endsWith(suffix) || !other.startsWith(prefix)) return false;
+    const { topicId } = parseInputName(other);
+    return areRelatives(topicId, id) && !ancestors.some((ancestor) => ancestor.id === topicId);
+  });
+}
+
+/** A table's positions in an input and in its relatives. The furthest comes first: after a fail-back, that is not its own. */
 export function positionsIn(offsets: Offsets, { ancestors = [], name }: NamedInput): TablePosition[] {
   const { partition, topic, topicId: id } = parseInputName(name);
   const ids = new Set([id, ...ancestors.map((ancestor) => ancestor.id)]);
-  // A table keeps the offsets of all topics that it has ever read. Of other relatives, only the last one counts.
-  const last = [...offsets.keys()].findLast((one) => one.endsWith(`/${partition}`) && one.startsWith(`${topic}/`));
-  const lastId = parseInputName(last ?? name).topicId;
-  if (areRelatives(lastId, id)) ids.add(lastId);
+  for (const relative of otherRelatives(offsets, { ancestors, name })) ids.add(parseInputName(relative).topicId);
   const positions = [...ids].flatMap((topicId) => {
     const offset = offsets.get(inputName(topic, topicId, partition));
     if (offset === undefined) return [];

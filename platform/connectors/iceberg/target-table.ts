@@ -7,7 +7,7 @@ import { assert } from "@blumfeld/core/base";
 import { dayMs, hourMs } from "@blumfeld/core/java";
 import { type Batch, type Offsets, recoveryProperty, snapshotsMaxProperty } from "@blumfeld/iceberg";
 import { FollowedTopic, type TopicMarks } from "./follow/followed-topic.ts";
-import { type Input, knownPartitions, parseInputName, positionsIn } from "./input.ts";
+import { type Input, knownPartitions, otherRelatives, parseInputName, positionsIn } from "./input.ts";
 import type { Context, TableSink } from "./table-sink.ts";
 
 /** With more snapshots than this, the metadata that each commit reads and writes has several megabytes. */
@@ -204,7 +204,8 @@ export class TargetTable {
       if (!isCommitted) return false;
       await sink.damage.end();
       // The batch's `stretches` are the ranges of offsets that it covers.
-      for (const { end, input } of batch.stretches) {
+      for (const { end, input, replaced = [] } of batch.stretches) {
+        for (const name of replaced) this.offsets.delete(name);
         this.offsets.set(input, end);
         this.#nextOffsets.set(input, end);
       }
@@ -240,7 +241,8 @@ export class TargetTable {
       const { name, position, stored } = input;
       const expected = this.offsets.get(name) ?? null;
       const start = (expected === null ? this.startOf(input) : null) ?? stored ?? 0;
-      return { input: name, expected, start, end: Math.max(this.offsetOf(input) ?? 0, position ?? 0) };
+      const end = Math.max(this.offsetOf(input) ?? 0, position ?? 0);
+      return { input: name, expected, start, end, replaced: otherRelatives(this.offsets, input) };
     });
   }
 

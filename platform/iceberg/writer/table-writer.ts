@@ -28,6 +28,8 @@ export interface OffsetRange {
   readonly expected: number | null;
   readonly start: number;
   readonly end: number;
+  /** The inputs that this one continues, and whose offsets the commit removes. */
+  readonly replaced?: readonly string[];
 }
 
 /** The sealed files of one commit. It is plain data, and checkpoints store it under these names. */
@@ -251,12 +253,14 @@ export class TableWriter {
       // `isBeforeReshape` means that a rollback has brought back files from before a change of column types.
       if (!this.continues(offsets, ranges) || view.isBeforeReshape) return null;
       if (batch.columnIds?.some((id) => !columnIds.has(id))) return null;
+      const replaced = new Set(ranges.flatMap((range) => range.replaced ?? []));
+      const kept = (all: ReadonlyMap<string, number>) => [...all].filter(([input]) => !replaced.has(input));
       const { properties, summary } = progressEntries(metadata, use.branch, use.writer, {
         marks: { ...marks, ...batch.marks },
         // Later entries win: an input keeps the start that it has already, and gets the end of this batch as its
         // offset.
-        starts: new Map([...ranges.map(({ input, start }) => [input, start] as const), ...starts]),
-        offsets: new Map([...offsets, ...ranges.map(({ end, input }) => [input, end] as const)]),
+        starts: new Map([...ranges.map(({ input, start }) => [input, start] as const), ...kept(starts)]),
+        offsets: new Map([...kept(offsets), ...ranges.map(({ end, input }) => [input, end] as const)]),
       });
       const newestMs = Math.max(batch.newestRecordMs, Number(metadata.properties[newestRecordProperty]) || 0);
       // In a table with keys, the former rows of the changed keys are deleted in the same snapshot.
