@@ -221,9 +221,12 @@ function status(io: CliIo, flags: ConnectionFlags): Promise<void> {
     );
     const textOf = ({ oldestMs, summary }: (typeof rows)[number]): string => {
       const { lagSeconds, status: reported } = summary;
+      const unfinished = reported?.behindCount
+        ? `Its first copy lacks ${counted(reported.behindCount, "record")}.`
+        : "Its first copy is not complete yet.";
       const reach =
         lagSeconds === null
-          ? `Its first copy lacks ${counted(reported?.behindCount ?? 0, "record")}.`
+          ? unfinished
           : `It is ${secondsText(lagSeconds)} behind, and reaches back to ${timeText(oldestMs ?? 0)}.`;
       return `${headText(summary)}${reported === null ? "" : `It has ${counted(reported.topicCount, "topic")}. ${reach}\n`}${problemsText(summary)}`;
     };
@@ -324,7 +327,7 @@ async function verify(io: CliIo, store: BackupStore, flags: ReadFlags): Promise<
       const reach =
         intactUntilMs === null
           ? "No checkpoint of it can be restored whole."
-          : `It can be restored whole up to ${timeText(intactUntilMs)}.`;
+          : `It can be restored whole up to ${timeText(intactUntilMs)}${notices.length > 0 ? ", apart from what the notices below name" : ""}.`;
       const lines = [
         `${head}, ${damageCount === 0 ? "intact" : `damaged in ${counted(damageCount, "place")}`}. ${reach}`,
         ...[...damages, ...remarks].map((text) => `  ${plainText(text)}`),

@@ -7,6 +7,7 @@ import { Cluster, matchesAny, type Problem, type Selection, someNames, timeText 
 import {
   type InterruptedRestore,
   interruptedRestores,
+  missingLoginsRemark,
   planRestore,
   type RestorePlan,
   type RestoreTarget,
@@ -144,6 +145,12 @@ export async function carryOut(
     return found;
   };
   const executed = isConfirmed(flags);
+  const loginsRemark = await missingLoginsRemark(
+    target,
+    plan,
+    targets.map(({ name }) => name),
+  );
+  if (loginsRemark !== null) io.error(`${plainText(loginsRemark)}\n`);
   const problems = executed ? await restoreInRole(target, role, write) : plan.problems;
   const isAssumed =
     role.role === "primary" && role.stopsServices && flags.takeOver !== true && plan.clusterId !== target.id;

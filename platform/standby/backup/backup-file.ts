@@ -67,6 +67,8 @@ export interface FileHeader {
   readonly sourceAddresses?: readonly string[];
   /** The time between two checkpoints. Null for a single run. */
   readonly intervalMs?: number | null;
+  /** How many brokers the source has. Release 0.4 has not written it. */
+  readonly brokerCount?: number | undefined;
   readonly generation: number;
   readonly sequence: number;
   /** Tells a process whether a file is its own, after the response to its write was lost. */

@@ -3,7 +3,6 @@ import { Producer } from "@blumfeld/client";
 import { sum } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
 import { expect, test, vi } from "vitest";
-import { signInBackup } from "../role/index.ts";
 import { StateWriter } from "../state/index.ts";
 import { type BackupStore, StoreFailure } from "../stores/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
@@ -16,6 +15,7 @@ import {
   planRemoval,
   removeExpired,
   removeGeneration,
+  signInBackup,
   verifyBackup,
 } from "./index.ts";
 

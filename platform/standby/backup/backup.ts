@@ -2,7 +2,7 @@
 //
 // A *generation* is a full copy of the cluster with the changes that follow it. It goes through these states:
 //
-//   (none) → catching up: there is no other, or the current one is damaged or as old as the retention
+//   (none) → catching up: the cluster has no other, or the current one is damaged or as old as the retention
 //   catching up → current: it has its first checkpoint; the generation before it is no longer written
 //   current → retired: its successor has caught up, or its files were removed
 //   retired → (none): a later generation alone covers the retention
@@ -27,7 +27,7 @@ import { behindCountOf, CutReader, failureProblems, producerIdMinOf, transientMs
 import { requireKeyFile } from "../inventory/index.ts";
 import { type BackupStatus, StateWriter } from "../state/index.ts";
 import { type BackupStore, DamagedFile, StoreFailure } from "../stores/store.ts";
-import { writtenBytes } from "./backup-file.ts";
+import { type FileHeader, writtenBytes } from "./backup-file.ts";
 import {
   Contents,
   contentsAt,
@@ -42,6 +42,7 @@ import {
 import { GenerationWriter, type WriterParts } from "./generation-writer.ts";
 import { lostEnd, MarkWriter, readMark } from "./newest-mark.ts";
 import { removeExpired, removeGeneration } from "./removal.ts";
+import { requireNoSuccessor, requireSuccessor } from "./succession.ts";
 import { surveyOf } from "./survey.ts";
 
 export interface BackupOptions {
@@ -84,6 +85,8 @@ export class Backup {
   readonly #reported = new Set<string>();
   /** The texts of the notices that earlier processes have recorded. */
   #inherited = new Set<string>();
+  /** The generations up to this one are from before the source replaced another cluster, and are not continued. */
+  #lastForeignGeneration = 0;
   #isOnce = false;
   #checkpointDurationMs = 0;
   /** What this process has copied into generations that it no longer writes. */
@@ -111,7 +114,7 @@ export class Backup {
     this.#mark = new MarkWriter(options.store, options.logger);
   }
 
-  /** Rejects if the source or the store cannot be reached, or if the place belongs to another cluster. */
+  /** Rejects if the source or the store cannot be reached, or if the place is of a cluster that the source has not replaced. */
   static async open(options: BackupOptions): Promise<Backup> {
     const backup = new Backup(options);
     try {
@@ -278,6 +281,7 @@ export class Backup {
     if (loss !== null) logger.warn({}, `${loss.message}. The backup copies again what the source still has`);
     let isDamaged = false;
     for (const { generation, lastSequence } of [current, successor].filter((one) => one !== undefined)) {
+      if (generation <= this.#lastForeignGeneration) continue;
       const contents = await orDamage(contentsAt(store, generation, lastSequence, failAtDamage));
       if (contents instanceof DamagedFile)
         logger.warn({ generation }, `${contents.message}, so the backup begins with a new full copy`);
@@ -297,30 +301,35 @@ export class Backup {
     if (await isBlumfeld(source)) this.#state = new StateWriter(source);
   }
 
-  /** Makes sure that the place is this cluster's, deletes what has expired, and returns the other generations. */
+  /** Makes sure that this cluster may use the place, deletes what has expired, and returns the other generations. */
   async #readGenerations(): Promise<Generation[]> {
     const { store } = this.#options;
     const source = this.#source;
     const generations = await listGenerations(store);
     // A folder without numbered files may have others, perhaps with another passphrase. So its number is not used again.
     for (const folder of await generationFolders(store)) this.#firstCheckpoints.set(Number(folder), null);
+    const headers: FileHeader[] = [];
     for (const one of generations) {
       const header = await newestHeader(store, one);
-      if (header !== null && header.clusterId !== source.id)
-        throw new CopyFailure(
-          `${store.place} has the backup of the cluster ${header.clusterId}, but ${source.address} is the cluster ${source.id}`,
-          "give each cluster a place of its own",
-        );
+      if (header !== null) headers.push(header);
       this.#firstCheckpoints.set(one.generation, header?.firstCheckpointMs ?? null);
     }
+    const isOwn = ({ clusterId }: FileHeader): boolean => clusterId === source.id;
+    const newest = headers.at(-1);
+    if (newest !== undefined && !isOwn(newest)) await requireSuccessor(store, source, newest, headers.some(isOwn));
+    this.#lastForeignGeneration = headers.findLast((header) => !isOwn(header))?.generation ?? 0;
     if (generations.length < this.#firstCheckpoints.size) await removeExpired(store);
     await this.#makeRoom();
     return generations.filter(({ generation }) => this.#firstCheckpoints.has(generation));
   }
 
+  get #nextGeneration(): number {
+    return Math.max(0, ...this.#firstCheckpoints.keys()) + 1;
+  }
+
   /** Starts a new full copy under the next number. It has no first checkpoint yet, and so cannot be restored. */
   #beginGeneration(): void {
-    const generation = Math.max(0, ...this.#firstCheckpoints.keys()) + 1;
+    const generation = this.#nextGeneration;
     this.#firstCheckpoints.set(generation, null);
     this.#writers.push(new GenerationWriter(this.#parts, generation, new Contents()));
   }
@@ -375,6 +384,7 @@ export class Backup {
     if (current === undefined || nowMs - this.#filesCheckedMs < housekeepingMs(this.#source.timers, filesCheckMs))
       return false;
     this.#filesCheckedMs = nowMs;
+    await requireNoSuccessor(this.#options.store, this.#source.id, this.#nextGeneration);
     // `blum backup remove` may have deleted an older generation, to which the status must no longer reach back.
     for (const [generation, ms] of this.#firstCheckpoints)
       if (

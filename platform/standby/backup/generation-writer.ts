@@ -24,6 +24,7 @@ import {
   Cursor,
   type CutReader,
   gapProblem,
+  isPurgedAfterUse,
   LogCopier,
   type Slice,
   type StoredCut,
@@ -95,6 +96,7 @@ export class GenerationWriter implements CopySink {
   #nextNumber: number;
   #endsReadMs = 0;
   #sourceAddresses: readonly string[] = [];
+  #brokerCount: number | undefined;
   /**
    * How many checkpoints must still be written before a restore can take all that is copied. After transactions it is
    * two, because a restore takes one only if there is a checkpoint after the one with its markers.
@@ -151,6 +153,7 @@ export class GenerationWriter implements CopySink {
     const { clock } = source;
     this.#syncTopics(survey);
     this.#sourceAddresses = survey.addresses;
+    this.#brokerCount = survey.brokerCount;
     const { cursors } = this;
     const beganMs = clock.wallMs();
     // A producer is steady if it stays in one transaction while the ends are read. It has then written no marker
@@ -217,6 +220,7 @@ export class GenerationWriter implements CopySink {
   }
 
   async onGap(cursor: Cursor): Promise<void> {
+    if (isPurgedAfterUse(cursor.topic, this.#topics.get(cursor.topic)?.row.settings)) return;
     this.note(gapProblem(cursor, [...this.contents.notices.values(), ...this.#notices]));
   }
 
@@ -374,6 +378,7 @@ export class GenerationWriter implements CopySink {
     return {
       clusterId: source.id,
       sourceAddresses: this.#sourceAddresses,
+      brokerCount: this.#brokerCount,
       intervalMs: this.#parts.intervalMs(),
       generation,
       sequence,

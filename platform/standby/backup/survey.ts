@@ -27,6 +27,7 @@ import type { SavedInventory } from "./backup-file.ts";
 export interface Survey {
   /** The bootstrap addresses, and those that the brokers advertise. */
   readonly addresses: readonly string[];
+  readonly brokerCount: number;
   /** Null: this user may not read the topic's settings. */
   readonly topics: ReadonlyMap<ClusterTopic, CopiedSettings | null>;
   readonly groups: readonly Group[];
@@ -82,8 +83,8 @@ export async function surveyOf(source: Cluster, options: SaveOptions): Promise<S
     const text = `Users, quotas, settings and keys are not being saved: ${asKafkaError(error).message}`;
     problems.push({ subject: "inventory", kind: "doubtful", text });
   }
-  const addresses = await addressesOf(source);
-  return { addresses, topics, groups, groupFailures: failures, acls, inventory, selection, problems };
+  const brokers = await brokersOf(source);
+  return { ...brokers, topics, groups, groupFailures: failures, acls, inventory, selection, problems };
 }
 
 /** Names the topics that are not copied, apart from those that every cluster has for itself. */
@@ -96,10 +97,11 @@ function unselectedProblems({ topics }: Cluster, selection: Selection): Problem[
   return [{ subject: "topics", kind: "doubtful", text }];
 }
 
-async function addressesOf({ address, admin }: Cluster): Promise<string[]> {
+async function brokersOf({ address, admin }: Cluster): Promise<Pick<Survey, "addresses" | "brokerCount">> {
   const { brokers } = await admin.request("any", ApiKey.Metadata, { topics: [], allowAutoTopicCreation: false });
   const advertised = brokers.map(({ host, port }) => (host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`));
-  return [...new Set([...address.split(",").map((one) => one.trim()), ...advertised.sort()])];
+  const addresses = [...new Set([...address.split(",").map((one) => one.trim()), ...advertised.sort()])];
+  return { addresses, brokerCount: brokers.length };
 }
 
 const lookUpMsMax = 2_000;

@@ -32,6 +32,15 @@ export function failureProblems(cursors: readonly Cursor[], nowMs: number): Prob
   }));
 }
 
+/**
+ * Whether this is a repartition topic of Streams or ksqlDB. Nothing expires there, and the application deletes records
+ * when it has processed them, so a copy loses nothing by missing those.
+ */
+export function isPurgedAfterUse(name: string, settings: CopiedSettings | null | undefined): boolean {
+  if (!settings || !/-(repartition|subscription-(registration|response)(-\d+)?-topic)$/i.test(name)) return false;
+  return ["retention.ms", "retention.bytes"].every((limit) => settingOf(settings, limit) === "-1");
+}
+
 export function gapProblem(cursor: Cursor, notices: Iterable<Problem>): Problem {
   const subject = `gap:${keyOf(cursor)}`;
   // The result replaces the partition's notice, so it has to name the earlier gaps too.

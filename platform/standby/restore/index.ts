@@ -1,2 +1,3 @@
 export * from "./plan.ts";
 export * from "./restore.ts";
+export { missingLoginsRemark } from "./stranded-work.ts";

@@ -62,6 +62,8 @@ export interface RestorePlan extends Generation {
   readonly sourceAddresses: readonly string[];
   /** The time between the backup's checkpoints. Null after a single run, and for a backup of release 0.4. */
   readonly intervalMs: number | null;
+  /** How many brokers the source had at the moment. Missing for a backup of release 0.4. */
+  readonly brokerCount?: number | undefined;
   /** When the backup last reached its source, in any generation. */
   readonly newestMs: number;
   /** The moment that is restored. */
@@ -170,6 +172,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
     clusterId: latest.clusterId,
     sourceAddresses: latest.sourceAddresses ?? [],
     intervalMs: latest.intervalMs ?? null,
+    brokerCount: atMoment.header?.brokerCount,
     newestMs,
     atMs,
     topics,
@@ -361,7 +364,11 @@ function plannedTopic(
   // The topic may have grown between the checkpoints. A record in an added partition shows that it had by the moment.
   const hadGrown = writtenCount > topic.partitionCount;
   const partitionCount = hadGrown ? partitions.length : topic.partitionCount;
-  return [{ ...topic, partitionCount, partitions: partitions.slice(0, partitionCount) }];
+  // The topic may have followed another between the checkpoints, whose id the restored positions then name.
+  const ancestors = after.topics.get(number)?.ancestors;
+  return [
+    { ...topic, ...(ancestors && { ancestors }), partitionCount, partitions: partitions.slice(0, partitionCount) },
+  ];
 }
 
 /**

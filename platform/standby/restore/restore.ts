@@ -11,6 +11,7 @@ import { possibleReplicas } from "@blumfeld/service/topic-table";
 import { folderOf, type Generation, partitionKey, remarkOf } from "../backup/index.ts";
 import {
   aclKey,
+  brokerSetting,
   type Cluster,
   type CopiedSettings,
   CopyFailure,
@@ -240,7 +241,7 @@ async function restoreData(
   const hasTiering = await hasTieredStorage(cluster);
   const untiered = targets.filter(({ topic }) => !hasTiering && usesBucket(topic.settings));
   for (const problem of untieredProblems(untiered.map(({ name }) => name))) options.onRemark?.(remarkOf(problem));
-  await createTopics(cluster, targets, hasTiering);
+  await createTopics(cluster, plan, targets, hasTiering);
   const logs = new Map<string, RestoredLog>();
   const byName = new Map(targets.map((one) => [one.name, one.topic]));
   for (const [append, sentOffset] of await appendAll(cluster, appendsOf(targets))) {
@@ -299,14 +300,23 @@ function wantedSettings({ ancestors, retentionMs, topic: { settings } }: Restore
 }
 
 /** Creates the topics that do not exist yet as read-only ones, waits for their leaders, and adjusts their settings. */
-async function createTopics(cluster: Cluster, targets: readonly RestoreTarget[], hasTiering: boolean): Promise<void> {
+async function createTopics(
+  cluster: Cluster,
+  { brokerCount = Number.POSITIVE_INFINITY }: RestorePlan,
+  targets: readonly RestoreTarget[],
+  hasTiering: boolean,
+): Promise<void> {
   const replicasMax = await possibleReplicas(cluster.admin);
+  const usualReplicas = Number(await brokerSetting(cluster, "default.replication.factor"));
+  // A topic that was on all brokers of its source has had no more replicas for lack of brokers, and not by choice.
+  const wantedReplicas = ({ replicationFactor }: PlannedTopic): number =>
+    replicationFactor < brokerCount ? replicationFactor : Math.max(replicationFactor, usualReplicas);
   const topics = targets
     .filter(({ state }) => state === "new")
     .map((one) => ({
       name: one.name,
       partitions: one.partitionCount,
-      replicationFactor: Math.min(replicasMax, one.topic.replicationFactor),
+      replicationFactor: Math.min(replicasMax, wantedReplicas(one.topic)),
       configs: { ...creationSettings(wantedSettings(one), hasTiering), [followsSetting]: one.follows },
     }));
   // TOPIC_ALREADY_EXISTS is ignored, because the client repeats a request whose response was lost. If the topic really

@@ -1,6 +1,9 @@
 // Names the work that cannot continue where it was, because a restore has brought back only some of what it needs.
+import { KafkaError } from "@blumfeld/client";
 import { defaultSecretsTopic } from "@blumfeld/core/security";
-import { type Problem, someNames } from "../base/index.ts";
+import { type Cluster, type Problem, someNames } from "../base/index.ts";
+import { orRefusal, userKind } from "../inventory/index.ts";
+import type { RestorePlan } from "./plan.ts";
 
 /** The topic with a service's work, and the others on which that work depends. */
 const services = [
@@ -14,6 +17,25 @@ export function ownerRemarks(restored: readonly string[], omissions: readonly Pr
   return services
     .filter(({ topic }) => restored.includes(topic))
     .map(({ work }) => `${work} run as their owners, so those of a user that this cluster lacks cannot continue.`);
+}
+
+/**
+ * Warns before a restore that brings the work of users into a cluster that is reached without a login, and lacks them.
+ * `names` has the names that the restored topics get.
+ */
+export async function missingLoginsRemark(
+  { admin, options }: Cluster,
+  { state }: Pick<RestorePlan, "state">,
+  names: readonly string[],
+): Promise<string | null> {
+  const users = state?.items[userKind.id]?.map(([name]) => name) ?? [];
+  const bringsWork = names.some((name) => /^(connect-configs|_confluent-ksql-.*_command_topic)$/.test(name));
+  if (users.length === 0 || !bringsWork || options.sasl !== undefined || options.tls !== undefined) return null;
+  const present = await orRefusal(admin.describeUsers());
+  if (present instanceof KafkaError) return null;
+  const lacking = users.filter((user) => !present.some(({ name }) => name === user));
+  if (lacking.length === 0) return null;
+  return `The backup is of a cluster with logins, but this one is used without them. The users ${someNames(lacking)} do not come back, so their connectors and ksqlDB queries will fail. To keep those running, restore into a cluster with logins, as with \`blum start --secure --restore PLACE\`.`;
 }
 
 /** `absent` has the topics that the source had, and that the cluster still lacks after the restore. */

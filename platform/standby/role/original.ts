@@ -1,11 +1,8 @@
 // Finds out whether the cluster from which a backup was taken still runs. No login is sent to its addresses, because
 // they may belong to somebody else by now.
-import { sleep } from "@blumfeld/core/base";
 import { formatHostAndPort } from "@blumfeld/core/model/settings";
-import { newestHeader, readMark, requireGenerations } from "../backup/index.ts";
 import { asKafkaError, Cluster } from "../base/index.ts";
 import type { RestorePlan } from "../restore/index.ts";
-import type { BackupStore } from "../stores/index.ts";
 
 /**
  * Connects to `host:port`. Returns the IP address and port of the server, or null if none keeps the connection open.
@@ -14,8 +11,6 @@ import type { BackupStore } from "../stores/index.ts";
 export type FindServer = (address: string) => Promise<string | null>;
 
 const responseMsMax = 3_000;
-const checkpointMsMax = 12_000;
-const pauseMs = 500;
 
 /** Says why the original seems to run, by its addresses. Null if nothing but other clusters responds there. */
 export async function signAtAddresses(
@@ -50,31 +45,5 @@ async function clusterIdAt(address: string, { options: { ports } }: Cluster): Pr
     return null;
   } finally {
     await cluster.close();
-  }
-}
-
-/**
- * Says why the original seems to run, by its backup, and waits for a checkpoint that is about to be due. This finds an
- * original that cannot be reached from here.
- */
-export async function signInBackup(
-  { clusterId, intervalMs, newestMs }: Pick<RestorePlan, "clusterId" | "intervalMs" | "newestMs">,
-  store: BackupStore,
-  { clock, timers }: Pick<Cluster, "clock" | "timers">,
-): Promise<string | null> {
-  const dueMs = intervalMs === null ? 0 : newestMs + 2 * intervalMs + pauseMs;
-  const untilMs = clock.monotonicMs() + Math.min(checkpointMsMax, dueMs - clock.wallMs());
-  for (;;) {
-    const generations = await requireGenerations(store);
-    const headers = await Promise.all(generations.slice(-2).map((generation) => newestHeader(store, generation)));
-    // The backup of an idle cluster moves only its mark.
-    const markMs = (await readMark(store))?.atMs ?? 0;
-    // A backup's process can outlive its source, but then gets no further than it was.
-    if (
-      headers.some((header) => header?.clusterId === clusterId && Math.max(markMs, header.completeMs ?? 0) > newestMs)
-    )
-      return "its original is still being backed up";
-    if (clock.monotonicMs() >= untilMs) return null;
-    await sleep(timers, pauseMs);
   }
 }

@@ -1,9 +1,10 @@
 // When a restored cluster is a rehearsal, and what its services do meanwhile.
 import { expect, test } from "vitest";
+import { signInBackup } from "../backup/index.ts";
 import type { RestorePlan } from "../restore/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
 import { member } from "../test-support/services.ts";
-import { planRole, type RoleRequest, restoreInRole, roleOf, setRole, signAtAddresses, signInBackup } from "./index.ts";
+import { planRole, type RoleRequest, restoreInRole, roleOf, setRole, signAtAddresses } from "./index.ts";
 
 const everyServer = async (address: string) => address;
 const noServer = async () => null;

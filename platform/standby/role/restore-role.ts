@@ -1,10 +1,11 @@
 // The role of a cluster during and after a restore. Its services wait meanwhile, and it ends as a primary or a rehearsal.
 import type { ClusterRole } from "@blumfeld/core/model";
+import { signInBackup } from "../backup/index.ts";
 import { type Cluster, CopyFailure, someNames } from "../base/index.ts";
 import { interruptedRestores, type RestorePlan } from "../restore/index.ts";
 import type { BackupStore } from "../stores/index.ts";
 import { canSetRole, makeRoomForCopies, roleOf, setRole } from "./cluster-role.ts";
-import { type FindServer, signAtAddresses, signInBackup } from "./original.ts";
+import { type FindServer, signAtAddresses } from "./original.ts";
 import { isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
 
 export interface RoleRequest {

@@ -27,6 +27,7 @@ import {
   Cursor,
   commitGroups,
   gapProblem,
+  isPurgedAfterUse,
   LogCopier,
   raiseProducerIds,
   setFollows,
@@ -103,7 +104,10 @@ export class Follower {
     this.sink = new StandbySink(
       target,
       ({ topicId }) => this.followsOf(topicId),
-      (cursor) => state.raise(source.id, gapProblem(cursor, state.noticesOf(source.id))),
+      async (cursor) => {
+        if (isPurgedAfterUse(cursor.topic, this.topics.get(cursor.topic)?.pair.settings)) return;
+        await state.raise(source.id, gapProblem(cursor, state.noticesOf(source.id)));
+      },
     );
     this.copier = new LogCopier(source, this.sink);
   }

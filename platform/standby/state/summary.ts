@@ -35,7 +35,7 @@ export function summariesOf(state: StoredState, nowMs: number): CopySummary[] {
     const notRunning: Problem = {
       subject: "not-running",
       kind: "doubtful",
-      text: `Nothing has been copied since ${timeText(status.updatedMs)}, because no process is running.`,
+      text: `Nothing has been copied since ${timeText(status.updatedMs)}, because ${status.isStopped ? "no process is running" : "its process has ended, hangs, or cannot reach this cluster"}.`,
       repair: `run \`blum ${kind} start\` again, or \`blum ${kind} forget\` if it has ended for good`,
     };
     // A standby whose topics were all promoted has nothing left to copy, so its end is no problem.

@@ -75,11 +75,11 @@ export const backup: Part = {
     let restoreCount = 0;
     return {
       program,
-      async repair({ lastOrderId }) {
-        if (!program.hasEnded || !program.log.includes(`${place} has the backup of the cluster`)) return null;
+      async repair({ held, lastOrderId }) {
+        if (!held.includes("backup") || !program.hasEnded || !program.log.includes("has not taken over")) return null;
         place = `backup-after-${lastOrderId}`;
         program.start();
-        return "A backup's place belongs to one cluster. The new primary's backup does not start until it gets its own.";
+        return "A stopped backup knows none of the new primary's topics, and so needs a new place.";
       },
       async output() {
         const topic = `restored-${++restoreCount}`;
