@@ -30,8 +30,20 @@ export function reasonOf(cause: Cause): string {
   }
 }
 
+/** A service's work usually stands for a cause that it reports. Changing its group would lose or repeat records. */
+function serviceAdviceOf(group: string): string | null {
+  const notices = "`blum notice list` shows whether a notice has stopped it";
+  const connector = /^connect-(.+)$/.exec(group)?.[1];
+  if (connector !== undefined)
+    return `\`blum connector status ${shellWord(connector)}\` shows the state of its connector, and ${notices}`;
+  if (!group.startsWith("_confluent-ksql-")) return null;
+  return `\`blum ksql 'SHOW QUERIES;'\` shows the state of its query, and ${notices}`;
+}
+
 export function adviceOf(group: string, cause: Cause): string {
   const name = shellWord(group);
+  const ofService = serviceAdviceOf(group);
+  if (ofService !== null && (cause.kind === "nobody" || cause.kind === "stuck")) return ofService;
   switch (cause.kind) {
     case "nobody":
       return `start its consumers; if it is no longer needed: \`blum group delete ${name}\``;

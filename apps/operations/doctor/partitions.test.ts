@@ -24,3 +24,8 @@ test("every such topic is named, unless the cluster has only one broker", () => 
   expect(topicsWithoutSpare(places, [1, 2])).toEqual(names);
   expect(topicsWithoutSpare(places, [1])).toEqual([]);
 });
+
+test("a partition whose replicas are all in sync takes writes, however few they are", () => {
+  const refusesWrites = (one: Place) => checkReplicas([one], []).some(({ text }) => text.includes("refuse writes"));
+  expect([place("one", [1], 2), { ...place("two", [1, 2], 3), isr: [1] }].map(refusesWrites)).toEqual([false, true]);
+});

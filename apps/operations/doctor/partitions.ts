@@ -101,8 +101,10 @@ class ReplicaCheck {
   take(place: Place): void {
     const { isr, leader, minIsr, replicas } = place;
     this.count++;
+    // A leader never asks for more in-sync replicas than its partition has replicas.
+    const neededCount = Math.min(minIsr, replicas.length);
     if (leader < 0) this.#offline.add(place);
-    else if (isr.length < minIsr) this.#tooFew.add(place);
+    else if (isr.length < neededCount) this.#tooFew.add(place);
     else if (isr.length < replicas.length) this.#lacking.add(place);
     if (leader >= 0 && leader !== replicas[0]) this.#moved.add(place);
     if (this.#known.size > 1 && replicas.length <= minIsr) this.#withoutSpare.add(place.topic);

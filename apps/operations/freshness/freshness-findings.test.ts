@@ -2,6 +2,7 @@
 
 import { Readable } from "node:stream";
 import { absentStep, type FreshnessState } from "@blumfeld/core/freshness";
+import { takeOverCommand } from "@blumfeld/core/model";
 import { expect, test, vi } from "vitest";
 import { freshnessFindings, type Output } from "./freshness-findings.ts";
 import { heldBackText } from "./freshness-words.ts";
@@ -75,4 +76,14 @@ test.each([
   expect(fetch.mock.calls).toMatchObject([[`${origin}/blumfeld/v1/freshness`, { headers: { name: "value" } }]]);
   expect(await stepsWith(404)).toEqual([]);
   await expect(stepsWith(401)).rejects.toThrow("it has responded with 401");
+});
+
+test("nobody is told to resume work that a rehearsal holds back", () => {
+  const paused = output("a", "paused");
+  const heldBackBy = { kind: "job", name: "a", reason: `Run ${takeOverCommand}.` };
+  const rehearsed = { ...paused, freshness: { ...paused.freshness, heldBackBy } };
+  expect(freshnessFindings([paused, rehearsed], () => false)).toMatchObject([
+    { nextStep: expect.stringContaining("resume it") },
+    { nextStep: expect.stringContaining("leave it") },
+  ]);
 });

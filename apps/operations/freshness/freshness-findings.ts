@@ -2,6 +2,7 @@
 import { counted, groupBy, someOf } from "@blumfeld/core/base";
 import { type Finding, ok, problem, warning } from "@blumfeld/core/base/findings";
 import type { Freshness, FreshnessState } from "@blumfeld/core/freshness";
+import { takeOverCommand } from "@blumfeld/core/model";
 import { isSameStep, levelOfState, type StepName, secondText, stateWords, stepText } from "./freshness-words.ts";
 
 export interface Output extends StepName {
@@ -39,7 +40,9 @@ export function freshnessFindings(
     const held = others.map((output) => stepText(output) + timeNote(output));
     const effect = held.length === 0 ? "" : `, and holds back ${someOf(held, outputsShownMax)}`;
     const text = `${stepText(heldBackBy)} ${stateWords[state]}${timeNote(own)}${effect}. ${heldBackBy.reason}`;
-    return (levelOfState(state) === "problem" ? problem : warning)(check, text, nextSteps[state]);
+    const isRehearsed = heldBackBy.reason.includes(takeOverCommand);
+    const nextStep = isRehearsed ? "leave it as it is while the original runs" : nextSteps[state];
+    return (levelOfState(state) === "problem" ? problem : warning)(check, text, nextStep);
   });
 }
 

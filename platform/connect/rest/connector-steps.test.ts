@@ -45,6 +45,10 @@ test.each<[Partial<ConnectorFacts>, object | null]>([
     { state: "stalled", reason: expect.stringContaining("connector db") },
   ],
   [{ missingSource: "db" }, { state: "unknown", reason: expect.stringContaining("connector db") }],
+  [
+    { notices: [{ subject: "diverged:orders-0", kind: "doubtful", text: "", sinceMs: 0 }] },
+    { state: "stalled", reason: "It waits until its notice diverged:orders-0 is dismissed." },
+  ],
   [{ canProve: false }, { state: "unknown", reason: expect.any(String) }],
 ])("the obstacle of %j", (more, obstacle) => expect(step(more).obstacle).toEqual(obstacle));
 

@@ -3,6 +3,7 @@
 import { commaList } from "@blumfeld/core/base";
 import type { Obstacle, Step, TaskEvidence } from "@blumfeld/core/freshness";
 import { lossesOf, type Notice } from "@blumfeld/service";
+import { isStopping } from "@blumfeld/service/notices";
 import { waitReasonOf } from "../client/waiting.ts";
 import type { ConnectorEntry } from "../herder/cluster-config.ts";
 import { rehearsalReason } from "../runtime/rehearsal-runtime.ts";
@@ -55,12 +56,23 @@ function writesOf({ config, isSink, usedTopics }: ConnectorFacts, readTopics: re
   return usedTopics.length > 0 ? usedTopics : [...new Set(named)];
 }
 
-function obstacleOf({ canProve, hide, missingSource, name, statuses, target }: ConnectorFacts): Obstacle | null {
+function obstacleOf({
+  canProve,
+  hide,
+  missingSource,
+  name,
+  notices,
+  statuses,
+  target,
+}: ConnectorFacts): Obstacle | null {
   if (target !== "STARTED") return { state: "paused", reason: `It is ${target.toLowerCase()}.` };
   if (statuses.some(({ trace }) => trace === rehearsalReason)) return { state: "paused", reason: rehearsalReason };
   const failed = statuses.find(({ state }) => state === "FAILED");
   if (failed !== undefined)
     return { state: "stalled", reason: `It has failed: ${hide(failed.trace ?? "").split("\n")[0]}` };
+  const stopping = notices.find(isStopping);
+  if (stopping !== undefined)
+    return { state: "stalled", reason: `It waits until its notice ${stopping.subject} is dismissed.` };
   const waitReason = waitReasonOf(statuses);
   if (waitReason !== null) return { state: "stalled", reason: hide(waitReason) };
   if (missingSource) {
