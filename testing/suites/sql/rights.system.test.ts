@@ -93,6 +93,8 @@ async function startGateway(properties: Record<string, string>, on: SecuredClust
 
 const gateway = await startGateway({
   "state.dir": `${root}/state`,
+  // As a spare, it could take over the jobs of the gateways that one of the tests stops.
+  "sql-gateway.group.id": "shared",
   "sql-gateway.catalog.dir": `${root}/catalog`,
   "sql-gateway.functions.enable": "true",
   "schema.registry.url": `http://${registry.address}`,

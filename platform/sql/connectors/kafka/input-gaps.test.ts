@@ -1,6 +1,7 @@
 // Tests which gaps in a Kafka table get a notice, and that the job's position waits for it.
 import type { Consumer, PositionGap } from "@blumfeld/client";
 import { uuidZero } from "@blumfeld/core/base";
+import { idOfCopy } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
 import type { ConnectorHost, SourceOutput } from "../connector.ts";
 import { InputGaps } from "./input-gaps.ts";
@@ -114,4 +115,14 @@ test("a checkpoint's hash of its topic stays the same across releases, deleted r
   gaps.onGap(consumerAt(0, uuidZero), { ...deleted(20, 0), reason: "recreated" });
   await gaps.settled();
   expect([...notes.values()]).toContain(0x7692c3ad3540);
+});
+
+test("a job that has read another copy of the same topic gets a notice, and does not start over", async () => {
+  const { events, gaps } = watched();
+  const copyAt = (letter: string) => consumerAt(0, idOfCopy("o".repeat(22), letter.repeat(22)));
+  const sibling = copyAt("w");
+  const topic = { ...sibling.topicInfo("events")!, ancestors: [{ id: "o".repeat(22), ends: [10] }] };
+  sibling.topicInfo = () => topic;
+  await gaps.resumeAt(copyAt("g"), place, 0);
+  expect([await gaps.resumeAt(sibling, place, 8), events]).toEqual([8, ["diverged 8 to 8", "at 8"]]);
 });
