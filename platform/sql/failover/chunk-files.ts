@@ -1,11 +1,11 @@
 // The chunks of checkpoints in a shared folder or a bucket, as `execution.checkpointing.dir` names it.
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { type Disk, mebibyte } from "@blumfeld/core/base";
 import { readBody } from "@blumfeld/host/http";
 import type { S3Objects } from "@blumfeld/host/remote";
 import { bucketIn } from "../jobs/savepoint.ts";
 
-export type Bucket = Pick<S3Objects, "put" | "read" | "remove" | "close">;
+export type Bucket = Pick<S3Objects, "list" | "put" | "read" | "remove" | "close">;
 
 export class ChunkFiles {
   readonly #disk: Disk;
@@ -35,6 +35,23 @@ export class ChunkFiles {
     const object = this.#objectAt(place, name);
     if (object === null) return this.#disk.readFile(`${place}/${name}`, mebibyte);
     return readBody(object.bucket.read(object.key), { bytesMax: mebibyte });
+  }
+
+  /** The names that begin with `prefix`, in ascending order. */
+  async *list(place: string, prefix: string): AsyncIterable<string> {
+    const object = this.#objectAt(place, prefix);
+    if (object === null) {
+      const folder = dirname(`${place}/${prefix}`);
+      const entries = this.#disk.status(folder) === null ? [] : this.#disk.listDirectory(folder);
+      const names = entries.map(({ name }) => name).filter((name) => name.startsWith(basename(prefix)));
+      yield* names.sort().map((name) => `${dirname(prefix)}/${name}`);
+      return;
+    }
+    let page = await object.bucket.list(object.key, null);
+    while (page.length > 0) {
+      yield* page.map(({ key }) => prefix + key.slice(object.key.length));
+      page = await object.bucket.list(object.key, page.at(-1)!.key);
+    }
   }
 
   remove(place: string, name: string): Promise<void> {

@@ -1,8 +1,10 @@
 // Tests which gateway runs which jobs.
 import { MemoryDisk } from "@blumfeld/host/disk";
+import { silentLogger } from "@blumfeld/host/logging";
 import { openDiskStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
 import { Checkpoints } from "../jobs/checkpoints.ts";
+import { withAlias } from "../jobs/job-home.ts";
 import { seatsOf } from "./election.ts";
 import { atSite, jobId } from "./test-support/site.ts";
 
@@ -143,3 +145,51 @@ test("a holder keeps its group, then come the group's own gateways, and then spa
   const seats = seatsOf(new Map(Object.entries(members)));
   expect(seats.map(({ group, memberId }) => `${group} ${memberId}`)).toEqual(["a holder", "b owner", "c spare"]);
 });
+
+test("a spare that takes over adds the replicas that restored topics lack", () =>
+  atSite(async (site) => {
+    const topics = ["_sql_jobs", "_sql_checkpoints"];
+    const untilReplicas = (count: number) =>
+      site.sites.until(30_000, async () => {
+        const counts = (await site.admin.describeTopics(topics)).map(
+          ({ partitions }) => partitions[0]!.replicas.length,
+        );
+        return counts.every((each) => each === count) ? null : `the topics have ${counts} replicas`;
+      });
+    await (await site.startBusy()).close();
+    await site.admin.alterReassignments(topics.map((topic) => ({ topic, partition: 0, replicas: [1] })));
+    await untilReplicas(1);
+    const second = await site.start();
+    await site.until(() => second.total === "1000");
+    await untilReplicas(3);
+  }, 3));
+
+test("a follower and a spare warn if they lack the leader's key", () =>
+  atSite(async (site) => {
+    await site.startBusy({ keys: [Buffer.alloc(32, 1)] }, "WITH ('password' = 'hush')");
+    const warningsOf = async (group: string | null, keyByte: number): Promise<object[]> => {
+      const warnings: object[] = [];
+      const logger = { ...silentLogger, warn: (fields: object) => void warnings.push(fields) };
+      await site.start({ group, keys: [Buffer.alloc(32, keyByte)], logger });
+      return warnings;
+    };
+    expect(await warningsOf("default", 1)).toEqual([]);
+    expect(await warningsOf("default", 2)).toEqual([{ names: [jobId] }]);
+    expect(await warningsOf(null, 2)).toEqual([{ names: [jobId] }]);
+  }));
+
+test("in a copy, the alias that a job has noted is replaced in the job and in the stored catalog", () =>
+  atSite(async (site) => {
+    const option = "'properties.bootstrap.servers'='alias:1'";
+    const first = await site.startBusy({}, option);
+    const alias = { address: "alias:1", clusterId: "east", protocol: "SSL" };
+    first.stored.describe(withAlias(first.stored.script!, alias), "UTC");
+    first.disk.makeDirectory("/catalog");
+    first.disk.writeFileAtomic("/catalog/db.sold.table.sql", Buffer.from(option));
+    await first.close();
+    const { disk, stored } = await site.start({
+      findHome: async () => ({ clusterId: "west", bootstrap: "west:2", registry: "", protocol: "SSL" }),
+    });
+    expect(stored.script).toContain("'west:2'");
+    expect(disk.readFile("/catalog/db.sold.table.sql").toString()).toContain("'west:2'");
+  }));

@@ -27,6 +27,7 @@ import { gatewayMark, jobFoldersIn } from "./folder-marks.ts";
 import { JobChains } from "./job-chains.ts";
 import { type CopyParts, JobCopy } from "./job-copy.ts";
 import { JobTopics } from "./job-topics.ts";
+import { KeyCheck } from "./key-check.ts";
 import { JobLoader, setAside } from "./load-jobs.ts";
 import type { GatewayRecord } from "./records.ts";
 import { Term } from "./term.ts";
@@ -75,6 +76,7 @@ export class Failover implements JobMirror {
   readonly #topics: JobTopics;
   readonly #election: Election;
   readonly #files: FileCopies;
+  readonly #keys: KeyCheck;
   readonly #copies = new Set<JobCopy>();
   readonly #steps = new OneAtATime();
   readonly #saves = new OneAtATime();
@@ -117,6 +119,7 @@ export class Failover implements JobMirror {
     const client = { ...cluster, clientId: this.#clientId };
     this.#election = new Election({ ...options, client, onChange: () => void this.#step() });
     this.#files = new FileCopies(options);
+    this.#keys = new KeyCheck(options, this.#topics);
     this.#firstObjectCount = this.#files.objectCount;
   }
 
@@ -166,7 +169,7 @@ export class Failover implements JobMirror {
     if (waiting !== undefined && this.#term?.get("job", job.id) === undefined)
       throw new SqlError(
         "run",
-        `The job ${waiting} has the same name, and waits for its state. Remove the cause that its freshness names, give it up with PATCH /jobs/${waiting} at the gateway, or choose another 'pipeline.name'.`,
+        `The job ${waiting} has the same name, and waits for its state. Remove the cause that its freshness names, give it up with STOP JOB '${waiting}', or choose another 'pipeline.name'.`,
       );
     const place = this.#options.isRehearsal() ? null : (job.place ?? this.#options.place);
     const records = () => this.#term;
@@ -266,13 +269,14 @@ export class Failover implements JobMirror {
     await this.#ask(null, this.#adoptable(), isRollCall);
     const { held, seats } = this.#election;
     for (const { group } of seats) if (group !== held) this.#seenAlive.add(group);
-    if (held === null) return;
+    if (held === null) return this.#keys.check(null);
     if (this.#seenAlive.has(held)) await sleep(this.#options.timers, graceMs, this.#closed.signal);
     await this.#topics.refresh("read_committed");
     if (this.#election.held !== held || !this.#adoptable().includes(held)) return;
     await this.#ask(held);
     if (this.#election.held !== held || this.#hasWork()) return;
     this.#group = held;
+    await this.#topics.create();
     await this.#takeOver(held);
   }
 
@@ -307,7 +311,7 @@ export class Failover implements JobMirror {
         this.#closed.signal,
       ).catch((err: unknown) => logger.info({ err }, "an earlier process stays a member until its session ends"));
     await this.#ask(group);
-    if (this.#election.held !== group) return;
+    if (this.#election.held !== group) return this.#keys.check(group);
     await this.#topics.refresh("read_committed");
     await this.#topics.create();
     await this.#takeOver(group);
@@ -359,8 +363,9 @@ export class Failover implements JobMirror {
   async #load(term: Term, before: GatewayRecord, home: JobHome): Promise<void> {
     const isCurrent = before.clientId === this.#clientId && before.topicId === term.topicId;
     const folder = isCurrent ? "current" : this.#isMarked ? "outdated" : "new";
-    this.#files.load(term, folder, (text) => movedStatement(text, before.home, home));
     const loader = new JobLoader(this.#options, term, home);
+    const aliases = loader.aliases();
+    this.#files.load(term, folder, (text) => movedStatement(text, before.home, home, aliases));
     await loader.setAsideEnded();
     this.#obstacles = await loader.load([...term.all("job").keys()]);
     // The next record has the new addresses, so the catalog must have them first.

@@ -1,8 +1,9 @@
 // Writes and deletes the chains of one job. Its record changes in one transaction with the last chunks, so a copy of
 // the topics that has only whole transactions always has a whole state.
-import { type Logger, mebibyte, type Random, type Timers } from "@blumfeld/core/base";
+import { createHash } from "node:crypto";
+import { type Clock, type Logger, mebibyte, type Random, type Timers } from "@blumfeld/core/base";
 import type { ChunkFiles } from "./chunk-files.ts";
-import { type Chain, type Change, chunkName, type GroupRecords, type JobRecord } from "./records.ts";
+import { type Chain, type Change, chunkName, type GroupRecords, type JobRecord, type Milestone } from "./records.ts";
 
 /** Other jobs get their turn between the transactions of a large checkpoint. */
 const transactionBytesMax = 4 * mebibyte;
@@ -10,6 +11,9 @@ const transactionChunksMax = 1000;
 /** A chain is replaced when its changes outweigh its base by this much. That bounds what a takeover reads. */
 const slackBytes = mebibyte;
 const slackChunks = 1000;
+/** Files outlast their retention by about one of this many parts of it. */
+const milestonesPerRetention = 8;
+const numberDigits = 10;
 
 export interface ChainParts {
   readonly files: ChunkFiles;
@@ -18,6 +22,9 @@ export interface ChainParts {
   readonly logger: Logger;
   /** How many replaced chains stay in a folder or bucket, because a standby or a backup may name them. */
   readonly replacedChainsMax: number;
+  /** They also stay for this long. */
+  readonly retentionMs: number;
+  readonly clock: Clock;
   readonly isRehearsal: () => boolean;
 }
 
@@ -37,8 +44,11 @@ export class JobChains {
 
   newChain(place: string | null): Chain {
     const { topicId } = this.#records;
+    const number = (this.#records.get("job", this.#id)?.chain?.number ?? 0) + 1;
+    const digits = String(number).padStart(numberDigits, "0");
     return {
-      id: this.#parts.random.bytes(8).toString("hex"),
+      id: `${this.#idPrefix}${digits}-${this.#parts.random.bytes(8).toString("hex")}`,
+      number,
       place,
       topicId,
       count: 0,
@@ -55,7 +65,7 @@ export class JobChains {
     chunks: Iterable<Buffer>,
     others: readonly Change[],
   ): Promise<void> {
-    const before = this.#records.get("job", this.#id) ?? { ...facts, chain: null, unused: [] };
+    const before: JobRecord = this.#records.get("job", this.#id) ?? { ...facts, chain: null, unused: [] };
     const waiting: Change[] = [];
     let chain = start;
     let recordedBytes = start.bytes;
@@ -73,9 +83,9 @@ export class JobChains {
     }
     if (start.count > 0) return this.#write({ ...before, ...facts, chain }, [...waiting, ...others]);
     const whole = { ...chain, baseCount: chain.count, baseBytes: chain.bytes };
-    const record = { ...facts, chain: whole, unused: chainsOf(before) };
+    const record = { ...facts, chain: whole, unused: chainsOf(before), milestones: this.#milestones(before, whole) };
     await this.#write(record, [...waiting, ...others]);
-    await this.#deleteUnused(record, this.#parts.replacedChainsMax);
+    await this.#deleteReplaced(record, whole);
   }
 
   /** Deletes all that the cluster has of the job. After the first transaction, no gateway resumes it. */
@@ -84,30 +94,63 @@ export class JobChains {
     if (before === undefined) return;
     const record = { ...before, chain: null, unused: chainsOf(before) };
     await this.#write(record, [{ kind: "definition", name: this.#id, value: null }]);
-    await this.#deleteUnused(record, 0);
-    for (const { place, topicId } of record.unused)
-      if (place !== null && topicId === this.#records.topicId)
-        await this.#outside(() => this.#parts.files.removeFolders(place, this.#id));
+    for (const chain of record.unused) await this.#deleteFromTopic(chain);
+    for (const place of this.#ownPlaces(record)) {
+      await this.#deleteFiles(place, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+      await this.#outside(() => this.#parts.files.removeFolders(place, this.#id));
+    }
     await this.#write(null, []);
   }
 
-  async #deleteUnused(record: JobRecord, keptCount: number): Promise<void> {
-    const inFiles = record.unused.filter(({ place }) => place !== null);
-    const unused = inFiles.slice(Math.max(0, inFiles.length - keptCount));
-    const deleted = record.unused.filter((chain) => !unused.includes(chain));
-    for (const chain of deleted) await this.#delete(chain);
-    if (deleted.length > 0) await this.#write({ ...record, unused }, []);
+  /** Tells this cluster's files from those that its original or a copy writes into the same place. */
+  get #idPrefix(): string {
+    return `${createHash("sha256").update(this.#records.topicId).digest("hex").slice(0, 12)}-`;
   }
 
-  async #delete(chain: Chain): Promise<void> {
-    const { count, place } = chain;
-    // The original of a copied cluster, or its backup, may still need the files.
-    if (place !== null && chain.topicId !== this.#records.topicId) return;
-    const names = Array.from({ length: count }, (_, index) => chunkName(this.#id, chain, index));
-    if (place !== null)
-      return this.#outside(async () => {
-        for (const name of names) await this.#parts.files.remove(place, name);
-      });
+  /** No moment within the retention needs a chain before the first of the result. */
+  #milestones({ milestones = [] }: JobRecord, { number }: Chain): Milestone[] {
+    const { clock, retentionMs } = this.#parts;
+    const nowMs = Math.floor(clock.wallMs());
+    const last = milestones.at(-1);
+    const isDue = last === undefined || nowMs - last.completedMs >= retentionMs / milestonesPerRetention;
+    const all = isDue ? [...milestones, { number, completedMs: nowMs }] : milestones;
+    const first = all.findLastIndex(({ completedMs }) => nowMs - completedMs >= retentionMs);
+    return all.slice(Math.max(0, first));
+  }
+
+  async #deleteReplaced(record: JobRecord, current: Chain): Promise<void> {
+    const firstKept = Math.min(current.number - this.#parts.replacedChainsMax, record.milestones![0]!.number);
+    // The checkpoint waits for this, so a backlog is spread over several chains.
+    const countMax = slackChunks + 2 * (record.unused.at(-1)?.count ?? 0);
+    for (const place of this.#ownPlaces(record)) await this.#deleteFiles(place, firstKept, countMax);
+    for (const chain of record.unused) await this.#deleteFromTopic(chain);
+    // One chain for each place is enough to find the files there.
+    const inFiles = record.unused.filter(({ place }) => place !== null);
+    const unused = [...new Map(inFiles.map((chain) => [chain.place, chain])).values()];
+    if (unused.length < record.unused.length) await this.#write({ ...record, unused }, []);
+  }
+
+  #ownPlaces(record: JobRecord): Set<string> {
+    const own = chainsOf(record).filter(({ topicId }) => topicId === this.#records.topicId);
+    return new Set(own.flatMap(({ place }) => place ?? []));
+  }
+
+  /** Goes by a listing, because no record names the files that were written just before a crash. */
+  #deleteFiles(place: string, firstKept: number, countMax: number): Promise<void> {
+    const { files } = this.#parts;
+    const prefix = `${this.#id}/shared/${this.#idPrefix}`;
+    return this.#outside(async () => {
+      let count = 0;
+      for await (const name of files.list(place, prefix)) {
+        if (Number.parseInt(name.slice(prefix.length), 10) >= firstKept || count++ === countMax) return;
+        await files.remove(place, name);
+      }
+    });
+  }
+
+  async #deleteFromTopic(chain: Chain): Promise<void> {
+    if (chain.place !== null) return;
+    const names = Array.from({ length: chain.count }, (_, index) => chunkName(this.#id, chain, index));
     while (names.length > 0)
       await this.#records.write(
         names.splice(0, transactionChunksMax).map((name) => ({ kind: "chunk", name, value: null })),

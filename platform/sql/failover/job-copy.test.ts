@@ -1,9 +1,11 @@
 // Tests what the cluster and a shared folder have of a job, and what another gateway makes of it.
 import { createHash } from "node:crypto";
 import { type Acl, Producer } from "@blumfeld/client";
+import { MemoryDisk } from "@blumfeld/host/disk";
 import { readTable } from "@blumfeld/service/read-table";
 import { MemoryStore } from "@blumfeld/state";
 import { expect, test } from "vitest";
+import { type Bucket, ChunkFiles } from "./chunk-files.ts";
 import { ChunkReader, chunksOf } from "./chunks.ts";
 import { cacheMark } from "./folder-marks.ts";
 import { isOutgrown } from "./job-chains.ts";
@@ -118,6 +120,41 @@ test("a shared folder has the chunks of three chains at most, and a rehearsal on
     expect(files()).toEqual(before);
   }));
 
+test("files stay for the retention, and then go with those that a crash has left, but not with another cluster's", () =>
+  atSite(async (site) => {
+    const folder = `/shared/${jobId}/shared`;
+    const files = () => site.shared.listDirectory(folder).map(({ name }) => name);
+    const options = { place: "/shared", replacedChainsMax: 0, retentionMs: 30_000 };
+    await (await site.startBusy(options)).close();
+    for (const name of [`${files()[0]}7`, "000000000000-0000000001-0-0"])
+      site.shared.writeFileAtomic(`${folder}/${name}`, Buffer.of(1));
+    const before = files();
+    await site.sites.sleep(30_000);
+    await (await site.start(options)).close();
+    expect(files()).toEqual(expect.arrayContaining(before));
+    await site.sites.sleep(30_000);
+    const last = await site.start(options);
+    expect(
+      files()
+        .map((name) => Number(name.split("-")[1]))
+        .sort(),
+    ).toEqual([1, 2, 3]);
+    await last.end(null);
+    expect(files()).toEqual(["000000000000-0000000001-0-0"]);
+  }));
+
+test("a bucket's files are listed over several pages, without the place's path", async () => {
+  const keys = ["path/job/a-1", "path/job/a-2", "path/job/b-1"];
+  const list: Bucket["list"] = async (prefix, after) => {
+    const key = keys.find((each) => each.startsWith(prefix) && each > (after ?? ""));
+    return key === undefined ? [] : [{ key, bytes: 1 }];
+  };
+  const files = new ChunkFiles(new MemoryDisk(), () => ({ list }) as Bucket);
+  const names: string[] = [];
+  for await (const name of files.list("s3://lake/path", "job/a-")) names.push(name);
+  expect(names).toEqual(["job/a-1", "job/a-2"]);
+});
+
 test.each([true, false])("an ended job's files are deleted only by the cluster that wrote them: %s", (isOwn) =>
   atSite(async (site) => {
     await (await site.startBusy({ place: "/shared" })).close();
@@ -160,7 +197,7 @@ test("chunks carry a value that is larger than they are and an infinite position
 });
 
 test("a chain of many small changes is replaced too", () => {
-  const chain = { id: "", topicId: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
+  const chain = { id: "", number: 1, topicId: "", place: null, bytes: 1, baseBytes: 1, baseCount: 5 };
   expect([1010, 1011].map((count) => isOutgrown({ ...chain, count }))).toEqual([false, true]);
 });
 

@@ -1,6 +1,6 @@
 // Keeps the copy of one job's store up to date. A flush of the store resolves only when the copy has it too. So the
 // copy is always a state that the job's disk could have had after a crash, and recovery needs nothing new.
-import { type Clock, type Disk, isSecretName, OneAtATime } from "@blumfeld/core/base";
+import { type Disk, isSecretName, OneAtATime } from "@blumfeld/core/base";
 import type { StateChange, StateStore } from "@blumfeld/state";
 import { hasSecretOption } from "../catalog/secret-options.ts";
 import { Checkpoints, isDefinition } from "../jobs/checkpoints.ts";
@@ -23,7 +23,6 @@ export interface Definition {
 export interface CopyParts extends ChainParts {
   readonly directory: string;
   readonly disk: Disk;
-  readonly clock: Clock;
   readonly texts: TextGuard;
 }
 

@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import { type Disk, errorMessage } from "@blumfeld/core/base";
 import { openDiskStore, type StateStore } from "@blumfeld/state";
 import { Checkpoints, partsChange, scriptChange } from "../jobs/checkpoints.ts";
-import { inheritedScript, type JobHome } from "../jobs/job-home.ts";
+import { type Alias, aliasesIn, inheritedScript, type JobHome } from "../jobs/job-home.ts";
 import { bulkMemtableBytes } from "../jobs/savepoint.ts";
 import { ChunkReader } from "./chunks.ts";
 import { cacheMark, isJobId, jobFoldersIn, matchOf } from "./folder-marks.ts";
@@ -30,6 +30,14 @@ export class JobLoader {
     this.#parts = parts;
     this.#records = records;
     this.#home = home;
+  }
+
+  /** The other addresses by which the stored jobs have reached their cluster. */
+  aliases(): Alias[] {
+    return [...this.#records.all("definition")].flatMap(([id, guarded]) => {
+      const text = this.#parts.texts.open(id, guarded);
+      return text === null ? [] : aliasesIn((JSON.parse(text) as Definition).script);
+    });
   }
 
   /** Moves aside the folders of jobs that have ended elsewhere, or that a restored cluster has never had. */

@@ -18,6 +18,8 @@ export interface GatewayRecord {
 /** The chunks of a job's whole state, followed by those of its later changes. */
 export interface Chain {
   readonly id: string;
+  /** Grows with each chain of a job. */
+  readonly number: number;
   /** A folder or `s3://…`. Null: the topic of checkpoints. */
   readonly place: string | null;
   /** The id of the topic of jobs when the chain began. Only that cluster deletes its files. */
@@ -29,6 +31,11 @@ export interface Chain {
   readonly baseBytes: number;
 }
 
+export interface Milestone {
+  readonly number: number;
+  readonly completedMs: number;
+}
+
 export interface JobRecord {
   readonly name: string;
   /** Names the folder from which the chain was written. */
@@ -37,6 +44,8 @@ export interface JobRecord {
   readonly chain: Chain | null;
   /** Chains that are replaced or unfinished, and whose chunks are still to be deleted. The oldest is first. */
   readonly unused: readonly Chain[];
+  /** When some of the chains were complete, the oldest first. A list of all would make the record too large. */
+  readonly milestones?: readonly Milestone[];
   /** Set if the job has ended, and a new one may begin with its checkpoint. `path` is relative to `state.dir`. */
   readonly kept?: { readonly path: string; readonly sinceMs: number };
 }

@@ -40,6 +40,7 @@ export function failoverOf(
     group: settings.get("sql-gateway.group.id") || null,
     place: checkpointPlaceOf(settings),
     replacedChainsMax: settings.get("sql-gateway.checkpoints.replaced.max"),
+    retentionMs: settings.get("sql-gateway.checkpoints.retention.ms"),
     url: url.origin,
     files: new ChunkFiles(disk, (bucket) => bucketOf(settings, bucket)),
     texts: new TextGuard({ keys: (creates) => keysOf(context, creates), logger, random }),

@@ -1,7 +1,7 @@
 // What a gateway knows about its own cluster: the addresses, and whether it is a rehearsal.
 import type { ServiceContext } from "@blumfeld/service";
 import type { Confinement, JobNeeds } from "../jobs/job-guard.ts";
-import type { JobHome } from "../jobs/job-home.ts";
+import { type JobHome, protocolOf } from "../jobs/job-home.ts";
 import type { GatewaySettings } from "./gateway-settings.ts";
 import { outsideChangeOf, RehearsalRefusal } from "./rehearsal.ts";
 
@@ -21,6 +21,7 @@ export class GatewayHome implements Confinement {
     this.addresses = {
       clusterId: "",
       bootstrap: [context.cluster.bootstrapServers].flat().join(","),
+      protocol: protocolOf(context.cluster),
       registry: context.settings.get("schema.registry.url") ?? "",
       catalog: context.settings.get("blumfeld.catalog.url") ?? "",
     };

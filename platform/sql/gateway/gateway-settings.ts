@@ -82,6 +82,10 @@ export const gatewaySettings = defineServiceSettings({
     int(10, low, atLeast(0)),
     "How many of a job's replaced states stay in that folder or bucket, each with its changes. A restore to an earlier moment needs them.",
   ),
+  "sql-gateway.checkpoints.retention.ms": setting(
+    long(0, low, atLeast(0)),
+    "How long a running job's replaced states stay there at least, however many they are. Set it to the backup's `--retention`.",
+  ),
   "s3.endpoint": setting(string("", low), "The server of the buckets for checkpoints. Empty: Amazon's."),
   "s3.region": setting(
     string("", low),

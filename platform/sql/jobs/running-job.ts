@@ -10,6 +10,7 @@ import { ClusterLogin, type LoginData } from "../connectors/kafka/cluster-login.
 import { positionText, type RecordPosition } from "../connectors/kafka/failed-record.ts";
 import { SqlError } from "../errors.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import { aliasesOf } from "./job-aliases.ts";
 import { isRefusal } from "./job-guard.ts";
 import { type JobCounts, JobHost } from "./job-host.ts";
 import { JobNotices } from "./job-notices.ts";
@@ -344,10 +345,18 @@ export class RunningJob {
       const { secretOptions = [] } = this.#job;
       if (secretOptions.length > 0)
         this.#host.secrets.stored = await secretValuesFor(secretOptions, this.#host.connector.gateway?.secrets);
+      const runEnd = new AbortController();
+      const signal = AbortSignal.any([this.#ending.signal, runEnd.signal]);
+      const aliases = aliasesOf(this.#options, { ...this.#beginning, plan: this.#job.plan, host: this.#host, signal });
+      if (aliases?.leftBehind.length) await aliases.requireHome();
       // If the job was ended meanwhile, nothing would end this run.
       this.#ending.signal.throwIfAborted();
       const run = this.#startRun(lookUps);
-      const end = await run.run().finally(() => Promise.allSettled(lookUps.map((lookUp) => lookUp.close())));
+      const noted = aliases?.note();
+      const end = await run.run().finally(() => {
+        runEnd.abort();
+        return Promise.allSettled([noted, ...lookUps.map((lookUp) => lookUp.close())]);
+      });
       if (end === "finished") await this.#end("FINISHED");
     } catch (thrown) {
       if (this.#ending.signal.aborted) return;

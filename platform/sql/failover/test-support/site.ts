@@ -20,9 +20,9 @@ const home = { clusterId: "east", bootstrap: "east:1", registry: "" };
 
 type GatewayOptions = Partial<FailoverOptions> & { readonly keys?: readonly Buffer[] };
 
-export async function atSite(work: (site: Site) => Promise<void>): Promise<void> {
+export async function atSite(work: (site: Site) => Promise<void>, brokerCount = 1): Promise<void> {
   const world = new SimWorld(1, { keepsTrace: false });
-  const sites = new Sites(world, 1, 0);
+  const sites = new Sites(world, brokerCount, 0);
   let isDone = false;
   const run = async (): Promise<void> => {
     try {
@@ -102,6 +102,7 @@ export class Gateway {
       group: null,
       place: null,
       replacedChainsMax: 2,
+      retentionMs: 0,
       url: process.name,
       files: new ChunkFiles(shared, () => {
         throw new Error("the site has no bucket");
