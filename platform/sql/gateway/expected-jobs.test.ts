@@ -53,9 +53,19 @@ test.each([
     const savepoints = `SET 'execution.checkpointing.savepoint-dir' = '${folder}/savepoints'`;
     await run(savepoints, `STOP JOB '${await insert("stopped")}' WITH SAVEPOINT`);
     await run(`STOP JOB '${await insert("cancelled")}'`);
+    const dropped = await insert("dropped");
+    await run(savepoints, `STOP JOB '${dropped}' WITH SAVEPOINT`);
     const lost = await insert("lost");
     const lose = () => rmSync(join(folder, lost), { recursive: true });
-    expect((await stepsAfterRestart(lose)).sort()).toEqual([ofLost, "stopped paused"]);
+    expect((await stepsAfterRestart(lose)).sort()).toEqual(["dropped paused", ofLost, "stopped paused"]);
+    expect(await listJobs(address())).toMatchObject([
+      { name: "stopped", state: "FINISHED", error: null },
+      { jid: dropped, state: "FINISHED" },
+      { jid: lost, state: hasFailover === "true" ? "RUNNING" : "FAILED" },
+    ]);
+    expect(await (await fetch(`${gateway.url}/jobs/${dropped}`)).json()).toMatchObject({ name: "dropped" });
+    await expect(run(savepoints, `STOP JOB '${dropped}' WITH SAVEPOINT`)).rejects.toThrow("has no savepoint");
+    await run(`STOP JOB '${dropped}'`);
     await insert("stopped");
     await cancelJob(address(), lost);
     expect(await stepsAfterRestart()).toEqual(["stopped runs"]);

@@ -2,6 +2,7 @@
 // is stored, because a pipeline would look current if a restart made the gateway forget a job that no longer runs.
 import type { Disk, Logger } from "@blumfeld/core/base";
 import { absentStep, type Obstacle, type Step } from "@blumfeld/core/freshness";
+import { absentStatus, type KnownJob } from "../jobs/absent-jobs.ts";
 import type { Jobs, RunningJob } from "../jobs/jobs.ts";
 import { outlineOf, outputsOf, topicsOf } from "./job-tables.ts";
 
@@ -16,6 +17,9 @@ export interface ExpectedJob
     Pick<Step, "title" | "reads" | "writes"> {
   readonly outputs: readonly string[];
   readonly lastEvent: keyof typeof obstacles;
+  /** Release 0.4 did not store these times. */
+  readonly startedMs?: number;
+  readonly endedMs?: number | null;
   /** Why this process has not resumed it. It is not stored. */
   readonly obstacle?: Obstacle | undefined;
 }
@@ -90,6 +94,17 @@ export class ExpectedJobs {
       .map((job) => ({ ...job, obstacle: this.obstacles.get(job.id) }));
   }
 
+  /** The absent jobs, for the list of jobs. */
+  listed(): KnownJob[] {
+    return this.absent().map(({ endedMs, id, lastEvent, name, obstacle, owner, startedMs = 0 }) => {
+      const cause: Obstacle = obstacle ?? obstacles[lastEvent];
+      const state = obstacle === undefined ? (lastEvent === "stopped" ? "FINISHED" : "FAILED") : "SUSPENDED";
+      const error = cause.state === "paused" ? null : cause.reason;
+      const status = absentStatus({ id, name, state, error, startedMs, endedMs: endedMs ?? startedMs });
+      return { id, name, owner, status, withoutSecrets: (text: string) => text };
+    });
+  }
+
   onStarted(job: RunningJob): void {
     if (job.proofs === undefined) return;
     const isResumed = this.#expected.has(job.id);
@@ -141,7 +156,7 @@ export class ExpectedJobs {
 
 export function absentJobStep({ id, lastEvent, obstacle, reads, title, writes }: ExpectedJob): Step {
   const { reason, state } = obstacle ?? obstacles[lastEvent];
-  const nextStep = `${obstacle === undefined ? "Start it again" : "Remove the cause"}, or give it up with PATCH /jobs/${id} at the gateway.`;
+  const nextStep = `${obstacle === undefined ? "Start it again" : "Remove the cause"}, or give it up with STOP JOB '${id}'.`;
   return {
     ...absentStep("job", id, { state, reason: obstacle?.state === "paused" ? reason : `${reason} ${nextStep}` }),
     title,
@@ -160,6 +175,8 @@ function entryOf(job: RunningJob, lastEvent: ExpectedJob["lastEvent"]): Expected
     writes: topicsOf(job, "write"),
     outputs: outputsOf(job),
     lastEvent,
+    startedMs: job.status.startedMs,
+    endedMs: job.status.endedMs,
   };
 }
 

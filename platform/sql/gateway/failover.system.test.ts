@@ -120,7 +120,7 @@ test("in a rehearsal, a job that writes files waits, and one on topics runs", as
   await becomes("rehearsal");
   await using second = await shop.start();
   await shop.sell();
-  expect(await jobsOf(second)).toHaveLength(1);
+  await soon(() => jobsOf(second)).toMatchObject([{ state: "SUSPENDED", error: null }, { state: "RUNNING" }]);
   expect(await (await fetch(second.url + freshnessPath)).text()).toContain("would write the filesystem table files");
   await expect(run(second, toFiles)).rejects.toThrow("is a rehearsal");
   await second.close();

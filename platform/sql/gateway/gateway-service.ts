@@ -130,8 +130,9 @@ async function serve(
     ...(directory !== "" && { home: home.addresses }),
     mirror: failover ?? undefined,
     confinement: home,
+    absentJobs: { all: () => expected.listed(), forget: (id) => expected.forget(id) },
   });
-  const expected = new ExpectedJobs(engine.jobs, disk, directory, logger, {
+  const expected: ExpectedJobs = new ExpectedJobs(engine.jobs, disk, directory, logger, {
     onStored: () => void failover?.save(false),
     onForgotten: (id) => failover?.forget(id),
   });

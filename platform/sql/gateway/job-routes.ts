@@ -4,6 +4,7 @@ import { sum } from "@blumfeld/core/base";
 import { answer, type HttpRequest } from "@blumfeld/service";
 import { positionText } from "../connectors/kafka/failed-record.ts";
 import { SqlError } from "../errors.ts";
+import type { KnownJob } from "../jobs/absent-jobs.ts";
 import type { JobState, JobStatus, Jobs } from "../jobs/jobs.ts";
 import type { PlanStep } from "../jobs/runnable-plan.ts";
 import type { ExpectedJobs } from "./expected-jobs.ts";
@@ -204,25 +205,35 @@ export function jobIn({ params }: HttpRequest, jobs: Jobs) {
   throw new GatewayError(404, [`org.apache.flink.runtime.rest.NotFoundException: Job ${id} not found`]);
 }
 
+function knownJobIn(request: HttpRequest, jobs: Jobs, expected: ExpectedJobs): KnownJob {
+  const { job: jobId } = request.params as { readonly job: string };
+  return expected.listed().find(({ id }) => id === jobId) ?? jobIn(request, jobs);
+}
+
 const describing =
   (answerOf: (status: JobStatus, jobs: Jobs) => unknown): JobRoute["handle"] =>
-  async (request, jobs, access) =>
-    answerOf(await access.describe(request.user, jobIn(request, jobs)), jobs);
+  async (request, jobs, access, expected) =>
+    answerOf(await access.describe(request.user, knownJobIn(request, jobs, expected)), jobs);
 
 /** The routes for jobs. `nowMs` returns the time of the wall clock, in milliseconds since 1970. */
 export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
   {
     method: "GET",
     path: "/jobs",
-    handle: async ({ user }, jobs, access) => ({
-      jobs: (await access.list(user, jobs.all())).map(({ id, state }) => ({ id, status: state })),
+    handle: async ({ user }, jobs, access, expected) => ({
+      jobs: (await access.list(user, [...expected.listed(), ...jobs.all()])).map(({ id, state }) => ({
+        id,
+        status: state,
+      })),
     }),
   },
   {
     method: "GET",
     path: "/jobs/overview",
-    handle: async ({ user }, jobs, access) => ({
-      jobs: (await access.list(user, jobs.all())).map((status) => overviewOf(status, jobs, nowMs())),
+    handle: async ({ user }, jobs, access, expected) => ({
+      jobs: (await access.list(user, [...expected.listed(), ...jobs.all()])).map((status) =>
+        overviewOf(status, jobs, nowMs()),
+      ),
     }),
   },
   { method: "GET", path: "/jobs/:job", handle: describing((status, jobs) => detailsOf(status, jobs, nowMs())) },
@@ -254,8 +265,7 @@ export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
       const mode = request.query.get("mode") ?? "cancel";
       if (mode !== "cancel" && mode !== "skip")
         throw new GatewayError(400, [`The mode ${mode} is unknown: a job can be ended with mode=cancel.`]);
-      const { job: jobId } = request.params as { readonly job: string };
-      const job = expected.absent().find(({ id }) => id === jobId) ?? jobIn(request, jobs);
+      const job = knownJobIn(request, jobs, expected);
       request.announceChange({ operation: mode, type: "job", name: job.name }, { id: job.id });
       await access.alter(request.user, job, null);
       if (mode === "cancel") {

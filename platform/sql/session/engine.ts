@@ -11,6 +11,7 @@ import type { ConnectedTable, Connector } from "../connectors/connector.ts";
 import { builtInConnectors, Connectors } from "../connectors/index.ts";
 import { formatFinder } from "../formats/index.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
+import type { AbsentJobs } from "../jobs/absent-jobs.ts";
 import type { Confinement, JobGuard, JobNeeds, StoredOwnership } from "../jobs/job-guard.ts";
 import type { JobHome } from "../jobs/job-home.ts";
 import type { JobMirror } from "../jobs/job-mirror.ts";
@@ -64,10 +65,13 @@ export interface SqlEngineOptions {
   readonly mirror?: JobMirror | undefined;
   /** For a gateway: refuses statements that no session may run. */
   readonly confinement?: Confinement;
+  /** For a gateway: the jobs of earlier processes that SHOW JOBS and STOP JOB know too. */
+  readonly absentJobs?: AbsentJobs;
 }
 
 type OptionalParts =
   | "gateway"
+  | "absentJobs"
   | "confinement"
   | "mirror"
   | "catalogDirectory"

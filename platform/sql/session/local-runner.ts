@@ -7,6 +7,7 @@ import { storedSecretsIn, withoutStatementSecrets } from "../catalog/secret-opti
 import type { Connectors } from "../connectors/index.ts";
 import { SqlError } from "../errors.ts";
 import type { AnyUserFunction } from "../functions/user/index.ts";
+import type { AbsentJobs, KnownJob } from "../jobs/absent-jobs.ts";
 import { type Confinement, type JobGuard, type JobNeeds, tablesOf } from "../jobs/job-guard.ts";
 import { type JobSettings, readJobSettings } from "../jobs/job-settings.ts";
 import type { Jobs, NewJob, RunningJob, StoredJob } from "../jobs/jobs.ts";
@@ -68,6 +69,7 @@ export interface LocalRunnerOptions extends SessionJobs {
   /** Limits the session to the rights of its user. Its statements must then be run by `execute`. */
   readonly guard?: SessionGuard | undefined;
   readonly confinement?: Confinement | undefined;
+  readonly absentJobs?: AbsentJobs | undefined;
 }
 
 interface JobStart {
@@ -90,7 +92,7 @@ const writes = (statement: Statement): boolean =>
   ["insert", "statementSet", "endStatementSet"].includes(statement.kind) ||
   (statement.kind === "createTable" && statement.query !== null);
 
-const jobRow = ({ status }: RunningJob): Row => [
+const jobRow = ({ status }: KnownJob): Row => [
   status.id,
   status.name,
   status.state,
@@ -114,8 +116,7 @@ export class LocalRunner implements StatementRunner {
     this.#options = options;
     const { guard } = options;
     const jobs = () =>
-      options.jobs
-        .all()
+      this.#knownJobs()
         .filter((job) => guard?.sees(job) ?? true)
         .map(jobRow);
     this.session = new Session({
@@ -424,9 +425,14 @@ export class LocalRunner implements StatementRunner {
     };
   }
 
-  #jobWith(id: string): RunningJob {
-    const job = this.#options.jobs.find(id);
-    if (job === null) throw new SqlError("run", `There is no job ${id}. SHOW JOBS lists them.`);
+  #knownJobs(): KnownJob[] {
+    const { absentJobs, jobs } = this.#options;
+    return [...(absentJobs?.all() ?? []), ...jobs.all()];
+  }
+
+  #jobWith(id: string): KnownJob {
+    const job = this.#knownJobs().find((each) => each.id === id);
+    if (job === undefined) throw new SqlError("run", `There is no job ${id}. SHOW JOBS lists them.`);
     return job;
   }
 
@@ -438,11 +444,12 @@ export class LocalRunner implements StatementRunner {
 
   async #stop({ job: id, withSavepoint }: Statement & { readonly kind: "stopJob" }): Promise<Execution> {
     const job = this.#jobWith(id);
-    const { guard } = this.#options;
+    const { absentJobs, guard, jobs } = this.#options;
     const stopped = <Result>(work: Promise<Result>): Promise<Result> => guard?.stopped(job, work) ?? work;
     if (!withSavepoint) {
       await guard?.alter(job, null);
-      await stopped(job.cancel());
+      await stopped(Promise.resolve(jobs.find(id)?.cancel()));
+      absentJobs?.forget(id);
       return doneExecution();
     }
     const folder = this.settings.get("execution.checkpointing.savepoint-dir");
@@ -450,7 +457,9 @@ export class LocalRunner implements StatementRunner {
       throw new SqlError("run", "Set execution.checkpointing.savepoint-dir to the folder for the savepoint first.");
     const path = folderOf("execution.checkpointing.savepoint-dir", folder);
     await guard?.alter(job, ["execution.checkpointing.savepoint-dir", path]);
-    const savepoint = await stopped(job.stop(path));
+    const running = jobs.find(id);
+    if (running === null) throw new SqlError("run", `The job ${id} is ${job.status.state}: it has no savepoint.`);
+    const savepoint = await stopped(running.stop(path));
     return fixedExecution(
       [{ name: "savepoint path", type: { kind: "VARCHAR", length: 2_147_483_647, nullable: true } }],
       [[savepoint]],

@@ -5,6 +5,7 @@ import type { ModuleRights } from "../catalog/catalogs.ts";
 import type { SharedFolder } from "../catalog/stored-objects.ts";
 import type { TopicUser } from "../catalog/topic-tables.ts";
 import type { ConnectedTable } from "../connectors/connector.ts";
+import type { KnownJob } from "../jobs/absent-jobs.ts";
 import type { JobGuard, JobNeeds } from "../jobs/job-guard.ts";
 import type { RunningJob } from "../jobs/jobs.ts";
 import type { WorkBudget } from "../operators/base/work-meter.ts";
@@ -34,12 +35,12 @@ export interface SessionGuard {
   readonly budget?: WorkBudget | undefined;
   /** Is called before a connector reads a table's options, which replaces the placeholders of config providers. */
   checkOptions(table: ConnectedTable): void;
-  sees(job: RunningJob): boolean;
-  describe(job: RunningJob): Promise<void>;
+  sees(job: KnownJob): boolean;
+  describe(job: KnownJob): Promise<void>;
   /** Is called before a job is stopped. `folder`: that of its savepoint, with the setting that names it. */
-  alter(job: RunningJob, folder: readonly [setting: string, path: string] | null): Promise<void>;
+  alter(job: KnownJob, folder: readonly [setting: string, path: string] | null): Promise<void>;
   /** Records the end of a job, which `work` brings about, and passes the result on. */
-  stopped<Result>(job: RunningJob, work: Promise<Result>): Promise<Result>;
+  stopped<Result>(job: KnownJob, work: Promise<Result>): Promise<Result>;
   /** Is called before a job is replaced by one that takes over its state. */
   mayReplace(job: RunningJob): Promise<void>;
   /** Checks a planned job, and calls `start` with its guard. */

@@ -2,11 +2,12 @@
 import { type AuditOutcome, coversName } from "@blumfeld/core/security";
 import type { RightOptions, ServiceContext, User, UserRights } from "@blumfeld/service";
 import { withoutStatementSecrets } from "../../catalog/secret-options.ts";
-import type { JobStatus, RunningJob } from "../../jobs/jobs.ts";
+import type { KnownJob } from "../../jobs/absent-jobs.ts";
+import type { JobStatus } from "../../jobs/jobs.ts";
 import type { ReasonCount } from "../../jobs/reason-counts.ts";
 import type { GatewayPlaces } from "./gateway-places.ts";
 
-type NamedJob = Pick<RunningJob, "id" | "name" | "owner">;
+type NamedJob = Pick<KnownJob, "id" | "name" | "owner">;
 
 /** An entry applies by the job's name or its beginning, or by its whole id. */
 const optionsOf = ({ id, name, owner }: NamedJob): RightOptions => ({
@@ -26,7 +27,7 @@ export class JobAccess {
     this.#places = places;
   }
 
-  async list(user: User, jobs: readonly RunningJob[]): Promise<JobStatus[]> {
+  async list(user: User, jobs: readonly KnownJob[]): Promise<JobStatus[]> {
     const rights = await this.#context.rights.of(user, 0);
     return jobs.filter((job) => sees(rights, job)).map((job) => statusFor(rights, job));
   }
@@ -36,7 +37,7 @@ export class JobAccess {
     return jobs.filter((job) => sees(rights, job));
   }
 
-  async describe(user: User, job: RunningJob): Promise<JobStatus> {
+  async describe(user: User, job: KnownJob): Promise<JobStatus> {
     await this.require(user, "describe", job);
     return statusFor(await this.#context.rights.of(user), job);
   }
@@ -79,7 +80,7 @@ const errorForOthers =
   "The job has failed. Only its owner and administrators see why, because the reason may quote rows.";
 
 /** Passwords are for the job's owner only. Errors and samples quote rows, which a right on the job does not give. */
-function statusFor(rights: UserRights, job: RunningJob): JobStatus {
+function statusFor(rights: UserRights, job: KnownJob): JobStatus {
   const { status } = job;
   if (rights.name === null || (job.owner === null ? rights.isAdministrator : job.owner === rights.name)) return status;
   const hide = (text: string): string => job.withoutSecrets(withoutStatementSecrets(text));

@@ -7,6 +7,7 @@ import { escaped, type SharedFolder } from "../../catalog/stored-objects.ts";
 import type { TopicUser } from "../../catalog/topic-tables.ts";
 import type { ConnectedTable } from "../../connectors/connector.ts";
 import { ClusterLogin } from "../../connectors/kafka/cluster-login.ts";
+import type { KnownJob } from "../../jobs/absent-jobs.ts";
 import type { JobGuard, Ownership } from "../../jobs/job-guard.ts";
 import type { Jobs, RunningJob } from "../../jobs/jobs.ts";
 import type { GuardedJob, SessionGuard } from "../../session/session-guard.ts";
@@ -77,19 +78,19 @@ export class UserSession implements SessionGuard {
       this.#parts.places.require(this.#rights!, "config-provider", name);
   }
 
-  sees(job: RunningJob): boolean {
+  sees(job: KnownJob): boolean {
     return sees(this.#rights!, job);
   }
 
-  describe(job: RunningJob): Promise<void> {
+  describe(job: KnownJob): Promise<void> {
     return this.#parts.access.require(this.#user(), "describe", job);
   }
 
-  alter(job: RunningJob, folder: readonly [setting: string, path: string] | null): Promise<void> {
+  alter(job: KnownJob, folder: readonly [setting: string, path: string] | null): Promise<void> {
     return this.#parts.access.alter(this.#user(), job, folder);
   }
 
-  stopped<Result>(job: RunningJob, work: Promise<Result>): Promise<Result> {
+  stopped<Result>(job: KnownJob, work: Promise<Result>): Promise<Result> {
     return this.#parts.access.audited(this.#user(), job, "stop", work);
   }
 

@@ -209,7 +209,8 @@ export const storedJobs: Stored = {
     for (const name of ["join-disk", "window-savepoint"]) rmSync(join(site.root, folders[name]!), { recursive: true });
     await site.erase("aggregate-memory", /^last0$/);
     return [
-      /join-disk: the job is gone/,
+      // Only a release that stores its list of jobs lets the gateway name the lost one.
+      /join-disk: the job (is gone|fails: .*has not resumed)/,
       /window-savepoint: the job (is refused|fails)/,
       /before: aggregate-memory last0/,
     ];
