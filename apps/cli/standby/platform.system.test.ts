@@ -82,6 +82,7 @@ test("a restore is a rehearsal while the original runs, and takes over when that
   expect(JSON.parse(await restored.lineWith('"restored":true')).outputs).toMatchObject([{ name: "file" }]);
   await order(restored.bootstrap, "2");
   await expectFile("1\n2\n");
+  await blum("backup", "start", place, "--once", "-b", restored.bootstrap);
   await restored.end();
   const again = await platform(join(folder, "restored"), "--restore", place);
   await order(again.bootstrap, "3");

@@ -50,7 +50,9 @@ export class StartRestore {
   async into(surroundings: Surroundings): Promise<void> {
     const restoring = withState(this.#io, connectionTo(surroundings), async (target, state) => {
       const { atMs, clusterId } = this.plan;
-      const earlier = state.tables.restored.get(clusterId);
+      const { restored } = state.tables;
+      // The restored cluster may have continued the backup since.
+      const earlier = clusterId === target.id ? [...restored.values()][0] : restored.get(clusterId);
       if (earlier !== undefined) return await this.#skip(target, earlier.atMs);
       if ((await interruptedRestores(target)).size > 0) await runRestore(this.#io, this.#store, target, this.#flags);
       else if (this.#isIn(target)) await this.#finish(target);

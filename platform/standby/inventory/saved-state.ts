@@ -81,7 +81,7 @@ export async function checkpointRemarks(source: Cluster): Promise<Problem[]> {
   const places = [...new Set((await readCheckpointPlaces(source)).items.values())].sort();
   if (places.length === 0) return [];
   const text = `The checkpoints of SQL jobs in ${someNames(places)} are not copied. A job continues only while that place still has its checkpoint.`;
-  const repair = "let the other cluster's gateways reach it; sql-gateway.checkpoints.replaced.max keeps older ones";
+  const repair = "let the other cluster's gateways reach it; sql-gateway.checkpoints.retention.ms keeps older ones";
   return [remark("checkpoints", text, repair)];
 }
 

@@ -2,7 +2,6 @@
 import { fixedEvent, type WorldEvent } from "../events/event.ts";
 import { requireCurrent } from "../health/freshness.ts";
 import { judgeNotices } from "../health/notices.ts";
-import { minuteMs } from "../machine/clocks.ts";
 import type { Site } from "../machine/site.ts";
 import type { World } from "../world.ts";
 import {
@@ -96,8 +95,6 @@ export const switchEvents: readonly WorldEvent[] = [
     await world.placeOrders();
     await world.judgeOutputs();
     await old.start("--set", "blumfeld.role=standby");
-    // The old site has loaded the killed programs as members of their groups, until their sessions end.
-    await world.clocks.stride(minuteMs);
     await failBack(world, old);
   }),
 ];
