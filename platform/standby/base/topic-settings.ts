@@ -103,7 +103,8 @@ export function settingChanges(source: CopiedSettings, copy: CopiedSettings): Co
   for (const [name, value] of Object.entries(source.own))
     if (copy.own[name] !== value) changes.push({ name, operation: "set", value });
   for (const [name, value] of Object.entries(source.inherited))
-    if (settingOf(copy, name) !== value) changes.push({ name, operation: "set", value });
+    if (source.own[name] === undefined && settingOf(copy, name) !== value)
+      changes.push({ name, operation: "set", value });
   for (const name of Object.keys(copy.own))
     if (settingOf(source, name) === undefined) changes.push({ name, operation: "delete" });
   return changes;
