@@ -49,7 +49,18 @@ export const ownWorker: Part = {
       program,
       output: async () => idsIn(readFileSync(file, "utf8")),
       status: async () => (await request(`${url}/connectors/${name}/status`)).text(),
-      holds: { stopped: () => program.stop() },
+      holds: {
+        async stopped() {
+          const start = await program.stop();
+          // The clocks must not speed up during the start, at which a connection that times out ends a worker.
+          return async () => {
+            const { length } = program.log;
+            const { pid } = program;
+            start();
+            if (program.pid !== pid) await until(`${name} is ready`, () => program.log.includes("ready on", length));
+          };
+        },
+      },
     };
   },
 };
