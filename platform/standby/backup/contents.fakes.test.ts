@@ -1,0 +1,46 @@
+import { expect, test, vi } from "vitest";
+import { WrittenBackup } from "../test-support/written-backup.ts";
+import { checkpointTimes, contentsAt, listGenerations, newestHeader, readAhead } from "./contents.ts";
+
+test("the contents begin at the last full header that is intact", async () => {
+  const backup = new WrittenBackup();
+  await backup.add(1, [], { groups: [{ id: "g", isShare: false, positions: [{} as never] }] });
+  await backup.add(2, [], { sequence: 256, isFull: true, topics: [{ ...backup.topic, number: 1 }], partitions: [] });
+  const onDamage = vi.fn();
+  const at = (sequence: number) => contentsAt(backup.store, 1, sequence, onDamage);
+  const contents = await at(0);
+  contents.apply((await at(257)).header!);
+  expect([
+    [...contents.topics.keys()],
+    contents.groups.size,
+    contents.partitions.size,
+    onDamage.mock.calls.length,
+  ]).toEqual([[1], 0, 0, 1]);
+  expect([(await at(512)).header?.atMs, onDamage.mock.calls.length]).toEqual([2, 257]);
+});
+
+test("the listed times are those of intact checkpoints that can be restored", async () => {
+  const backup = new WrittenBackup();
+  await backup.add(1, [], { firstCheckpointMs: null });
+  for (const atMs of [2, 3, 4, 5, 6]) await backup.add(atMs, [], { isCheckpoint: atMs !== 4 });
+  await backup.change(5, () => Buffer.of(1));
+  for (const name of ["000002/other", "000003/expired", "000003/0000000000.backup", "other/0000000000.backup"])
+    await backup.store.create(name, []);
+  const within = { generation: 1, lastSequence: 5 };
+  expect(await listGenerations(backup.store)).toEqual([within]);
+  expect([await checkpointTimes(backup.store, within, 9), await checkpointTimes(backup.store, within, 2)]).toEqual([
+    [2, 3, 5],
+    [3, 5],
+  ]);
+  expect((await newestHeader(backup.store, within))?.atMs).toBe(5);
+});
+
+test("reading stays the given number of items ahead", async () => {
+  const events: number[] = [];
+  for await (const item of readAhead([1, 2, 3, 4], 2, async (one) => {
+    events.push(one);
+    return one;
+  }))
+    events.push(-item);
+  expect(events).toEqual([1, 2, 3, -1, 4, -2, -3, -4]);
+});

@@ -1,0 +1,222 @@
+import { expect, test, vi } from "vitest";
+import type { BackupTopic } from "../backup/index.ts";
+import { aclOf, problemLines } from "../inventory/test-support/steps.ts";
+import { readState, restoreOwner, StateWriter } from "../state/index.ts";
+import { type Fakes, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
+import { batchOf, inTransaction, WrittenBackup, withFlippedBit } from "../test-support/written-backup.ts";
+import { damageProblem, type RestorePlan } from "./plan.ts";
+import { interruptedRestores, restore, restoreTargets } from "./restore.ts";
+
+async function carryOut({ target }: Fakes, backup: WrittenBackup, more: Partial<RestorePlan> = {}, suffix = "") {
+  const plan = { ...(await backup.plan()), ...more };
+  const remarks: string[] = [];
+  const problems = await restore(
+    backup.store,
+    target,
+    plan,
+    await restoreTargets(target, plan, (name) => name + suffix),
+    { acceptsLoss: false, onRemark: (text) => remarks.push(text) },
+  );
+  return [...problemLines(problems), ...remarks];
+}
+
+const groupOf = (id: string) => ({
+  id,
+  isShare: false,
+  positions: [{ topic: "orders", partition: 0, offset: 1, metadata: "" }],
+});
+
+async function written(fields: Partial<BackupTopic> = {}): Promise<WrittenBackup> {
+  const backup = new WrittenBackup();
+  backup.topic = { ...backup.topic, topicId: "old" as never, ...fields };
+  await backup.add(5, [[batchOf(0, 1), batchOf(1, 1, inTransaction)]], {
+    groups: [groupOf("g")],
+    inventory: { state: { items: {}, files: {}, omitted: [] }, omitted: [] },
+  });
+  return backup;
+}
+
+test(
+  "a restore protects, creates, adjusts and opens its topics, and keeps its problems as notices",
+  withFakes(async (fakes) => {
+    const { target } = fakes;
+    const backup = await written({
+      replicationFactor: 3,
+      settings: {
+        own: { "blumfeld.ancestors": "older:1", "retention.ms": "10" },
+        inherited: {},
+        storage: { "remote.storage.enable": "true" },
+      },
+    });
+    const more = {
+      acls: [aclOf("allow ana read topic:orders")],
+      problems: [damageProblem(["here"])],
+      unchosenTopics: ["g-a-changelog", "g-b-changelog"],
+    };
+    target.add("g-b-changelog");
+    const close = vi.spyOn(StateWriter.prototype, "close");
+    expect([
+      await carryOut(fakes, backup, more),
+      target.takeChanges(),
+      target.stored.get("orders")?.configs,
+      problemLines((await readState(target.admin)).noticesOf(restoreOwner)),
+    ]).toMatchInlineSnapshot(`
+  [
+    [
+      "missing damaged: Records are missing, and transactions may be torn, because the backup is damaged in 1 place: here.",
+      "The source keeps orders in tiered storage or replicates through a bucket. The copies do not, and need disk space for their whole retention. What to do: set up tiered storage in the cluster with the copies.",
+      "The application g cannot continue correctly without g-a-changelog, which this restore leaves out.",
+    ],
+    [
+      "add-acl User:ana allow orders",
+      "create orders 2x1",
+      "alter blumfeld.producer.id.min=2000000",
+      "commit g orders-0 at 1",
+      "alter orders -blumfeld.follows blumfeld.promoted.leader.epoch=103",
+    ],
+    {
+      "blumfeld.ancestors": "old:2/1,0",
+      "blumfeld.promoted.leader.epoch": "103",
+      "retention.ms": "36000005",
+    },
+    [
+      "missing damaged:orders: orders was restored as of 1970-01-01T00:00:00.005Z. Records are missing, and transactions may be torn, because the backup is damaged in 1 place: here.",
+    ],
+  ]
+`);
+    expect([close.mock.calls.length, target.logOf("orders").end]).toEqual([1, 2]);
+    await expect(carryOut(fakes, backup)).rejects.toThrow("already has orders,");
+    target.settings["remote.log.storage.system.enable"] = "true";
+    expect(await carryOut(fakes, backup, { unchosenTopics: more.unchosenTopics }, "-copy")).toEqual([]);
+    expect([target.changes, target.stored.get("orders-copy")?.configs]).toMatchInlineSnapshot(`
+  [
+    [
+      "create orders-copy 2x1",
+      "commit g orders-copy-0 at 1",
+      "alter orders-copy -blumfeld.follows blumfeld.promoted.leader.epoch=103",
+    ],
+    {
+      "blumfeld.promoted.leader.epoch": "103",
+      "remote.storage.enable": "true",
+      "retention.ms": "36000105",
+    },
+  ]
+`);
+  }),
+);
+
+test(
+  "a restore that is refused on its way continues later, and waits for a broker that lags",
+  withFakes(async (fakes) => {
+    const { target, timed } = fakes;
+    const backup = await written({ settings: { own: {}, inherited: { "retention.bytes": "9" } } });
+    for (const action of ["create orders", "describe orders", "alter orders"]) {
+      target.faults = { [action]: refusal };
+      await expect(carryOut(fakes, backup)).rejects.toThrow(refusal);
+    }
+    target.add("own");
+    target.faults = { "describe own": refusal };
+    expect([target.changes, [...(await interruptedRestores(target))]]).toEqual([
+      ["create orders 2x1"],
+      [["orders", { atMs: 5, within: { generation: 1, lastSequence: 0 } }]],
+    ]);
+    expect(problemLines((await readState(target.admin)).noticesOf(restoreOwner))).toMatchInlineSnapshot(`
+  [
+    "missing unfinished:orders:5: The restore of orders has not finished, so consumers see only a part of the records. [if that command has ended, run it again]",
+  ]
+`);
+    const plan = await backup.plan();
+    expect(await restoreTargets(target, plan, String)).toMatchObject([{ state: "begun", retentionMs: null }]);
+    target.faults = { create: "INVALID_CONFIG" };
+    const targets = await restoreTargets(target, plan, String, ["orders"]);
+    expect(targets).toMatchObject([{ state: "new", ancestors: null }]);
+    target.faults = { create: "TOPIC_ALREADY_EXISTS", "describe orders": "UNKNOWN_TOPIC_OR_PARTITION" };
+    target.healAfter(70);
+    expect(await timed(restore(backup.store, target, plan, targets, { acceptsLoss: false }))).toEqual([[], 100]);
+    expect(target.stored.get("orders")?.configs["retention.bytes"]).toBe("9");
+  }),
+);
+
+test(
+  "the retention is extended beyond a tenth of it, or beyond an hour",
+  withFakes(async ({ target }) => {
+    const plan = await (await written()).plan();
+    const extended = async (ageMs: number, keptMs: number, policy = "delete") => {
+      const topics = [
+        {
+          ...plan.topics[0]!,
+          settings: { own: { "retention.ms": `${keptMs}`, "cleanup.policy": policy }, inherited: {} },
+        },
+      ];
+      return (await restoreTargets(target, { ...plan, topics, atMs: startMs - ageMs }, String))[0]?.retentionMs;
+    };
+    expect(await Promise.all([extended(101, 1_000), extended(1, 0), extended(3_600_001, 1e9)])).toEqual([
+      1_101, 1, 1_003_600_001,
+    ]);
+    expect(
+      await Promise.all([
+        extended(100, 1_000),
+        extended(3_600_000, 1e9),
+        extended(1e7, 2 ** 50),
+        extended(9, 1, "compact"),
+      ]),
+    ).toEqual([null, null, null, null]);
+    delete target.settings["blumfeld.producer.id.min"];
+    await expect(extended(1, 1)).rejects.toThrow("cannot keep the offsets");
+  }),
+);
+
+test(
+  "offsets that cannot be committed are listed as far as a notice has room",
+  withFakes(async (fakes) => {
+    const { target } = fakes;
+    const backup = await written();
+    target.faults.commit = refusal;
+    const listed = async (idLength: number) => {
+      const groups = Array.from({ length: 12 }, (_, at) => groupOf(`${at}`.padEnd(idLength, "g")));
+      return (
+        (await carryOut(fakes, backup, { groups }, `${idLength}`))[0]!.split(`at offset 1 of orders${idLength}-0`)
+          .length - 1
+      );
+    };
+    expect([await listed(1), await listed(200), await listed(2_000)]).toMatchInlineSnapshot(`
+  [
+    12,
+    8,
+    1,
+  ]
+`);
+  }),
+);
+
+test(
+  "damage removes what the restore has created, unless it is accepted, and is reported once",
+  withFakes(async ({ target }) => {
+    const backup = await written();
+    target.addAcls("allow old read topic:orders");
+    const plan = {
+      ...(await backup.plan()),
+      acls: [...target.acls.values(), aclOf("allow new read topic:orders")],
+      problems: [damageProblem(["planned"])],
+    };
+    await backup.change(0, withFlippedBit);
+    const run = async (acceptsLoss: boolean) =>
+      restore(backup.store, target, plan, await restoreTargets(target, plan, String), { acceptsLoss });
+    await expect(run(false)).rejects.toThrow("has damaged records, so the restore has removed");
+    expect([target.changes, (await readState(target.admin)).noticesOf(restoreOwner)]).toMatchInlineSnapshot(`
+  [
+    [
+      "add-acl User:new allow orders",
+      "create orders 2x1",
+      "delete orders",
+      "remove-acl User:new allow orders",
+    ],
+    [],
+  ]
+`);
+    expect([await run(true), target.logOf("orders").end]).toMatchObject([
+      [{ text: expect.stringContaining("has damaged records") }],
+      2,
+    ]);
+  }),
+);

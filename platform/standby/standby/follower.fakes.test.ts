@@ -1,0 +1,129 @@
+import { expect, test, vi } from "vitest";
+import { keyOf } from "../base/index.ts";
+import { problemLines } from "../inventory/test-support/steps.ts";
+import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
+import { WarehouseCopy } from "../warehouse/warehouse-copy.ts";
+import { Follower } from "./follower.ts";
+
+test(
+  "a follower continues with the stored times, and treats only its own creations as new",
+  withFakes(async ({ follow, parts, source, target, timed }) => {
+    for (const name of ["listed", "unlisted"]) source.write(name);
+    const { state } = await follow();
+    await state.write("standby", [["east", { completeMs: 5, topics: [{ name: "listed", completeMs: 7 }] } as never]]);
+    source.add("new", { configs: { "cleanup.policy": "delete" } });
+    target.add("new");
+    const follower = new Follower(await parts());
+    expect([follower.sourceEpochMax, await timed(follower.settleTopics())]).toEqual([-1, [undefined, 200]]);
+    source.grow("new", 2);
+    source.logOf("unlisted").epoch = 3;
+    expect([
+      await follower.syncTopics(),
+      follower.cursors.length,
+      await follower.syncTopics(),
+      follower.sourceEpochMax,
+    ]).toEqual([true, 3, false, 3]);
+    expect(follower.cursors.map((one) => `${keyOf(one)} ${one.completeMs} ${one.isNew} ${one.mayBeCompacted}`)).toEqual(
+      ["listed-0 7 false true", "unlisted-0 5 false true", "new-0 null true false", "new-1 5 false false"],
+    );
+    expect(target.changes).toMatchInlineSnapshot(`
+  [
+    "alter new blumfeld.follows=cluster:east:east3",
+    "alter new cleanup.policy=delete",
+    "grow new 2",
+  ]
+`);
+    const [former] = follower.cursors;
+    target.add("listed", target.stored.get("listed"));
+    source.stored.delete("new");
+    await follower.syncTopics();
+    expect([follower.cursors.length, follower.cursors.includes(former!)]).toEqual([2, false]);
+  }),
+);
+
+test(
+  "only a lasting refusal to create a topic is a problem, and other failures are tried for 3 s",
+  withFakes(async ({ follow, source, target, timed }) => {
+    const { follower } = await follow();
+    source.add("a");
+    for (const code of [outage, "TOPIC_ALREADY_EXISTS"] as const) {
+      target.faults.create = code;
+      expect([await timed(follower.settleTopics()), follower.topicProblems]).toEqual([[undefined, 3_000], []]);
+    }
+    target.faults.create = refusal;
+    expect([await follower.syncTopics(), problemLines(follower.topicProblems)]).toMatchInlineSnapshot(`
+  [
+    false,
+    [
+      "missing refused:a: The standby cannot create or change the topic a: west: no (TOPIC_AUTHORIZATION_FAILED)",
+    ],
+  ]
+`);
+  }),
+);
+
+test(
+  "gaps, missed tombstones and divergence become notices, which a new copy ends",
+  withFakes(async ({ follow, leap, parts, source, target }) => {
+    source.add("compacted", { configs: { "cleanup.policy": "compact", "delete.retention.ms": "5" } });
+    for (const name of ["compacted", "cut", "lost"]) source.write(name, 1, { producerId: 7 });
+    const { follower, state } = await follow();
+    const subjects = () =>
+      state
+        .noticesOf("east")
+        .map(({ subject }) => subject)
+        .sort();
+    expect([subjects(), target.settings["blumfeld.producer.id.min"]]).toEqual([[], "2000000"]);
+    source.write("compacted", 2).batches.splice(1, 1);
+    source.write("cut", 2).start = 2;
+    source.rewrite("lost");
+    await source.refresh();
+    leap(6);
+    await follower.copy(1, true);
+    expect(subjects()).toEqual(["diverged:lost-0", "gap:cut-0", "tombstones:compacted"]);
+    const next = new Follower(await parts());
+    await next.settleTopics();
+    expect(next.cursors.map(({ hasDiverged }) => hasDiverged)).toEqual([false, false, true]);
+    const groups = ["cut", "lost"].map((topic) => ({
+      id: topic,
+      isShare: false,
+      positions: [{ topic, partition: 0, offset: 9, metadata: "" }],
+    }));
+    expect([next.copyable(groups), follower.copyable(groups)]).toMatchObject([
+      [],
+      [{ id: "cut", positions: [{ offset: 3 }] }],
+    ]);
+    for (const name of ["compacted", "lost"]) target.stored.delete(name);
+    await follower.settleTopics();
+    await follower.copy(1, true);
+    expect(subjects()).toEqual(["gap:cut-0"]);
+    source.write("compacted");
+    leap(30_001);
+    await follower.copy(1, true);
+    expect(subjects()).toContain("tombstones:compacted");
+  }),
+);
+
+test(
+  "the lake is copied and compared only while the catalog follows in the follower's phase",
+  withFakes(async ({ follow, source, target }) => {
+    const remark = { subject: "lake", kind: "doubtful", text: "Late." } as const;
+    const sync = vi.spyOn(WarehouseCopy.prototype, "sync").mockResolvedValue([remark]);
+    vi.spyOn(WarehouseCopy.prototype, "compare").mockResolvedValue([{ check: "lake" } as never]);
+    const { follower } = await follow();
+    const isCompared = async () => {
+      await follower.syncState(true);
+      return (await follower.compareState(true)).at(-1)?.check === "lake";
+    };
+    expect(await isCompared()).toBe(false);
+    source.add("_catalog");
+    await follower.settleTopics();
+    expect([await isCompared(), follower.warehouseRemarks]).toEqual([true, [remark]]);
+    target.stored.get("_catalog")!.configs["blumfeld.follows"] = "promoting:east:east1";
+    expect(await isCompared()).toBe(false);
+    follower.phase = "promoting";
+    expect(await isCompared()).toBe(true);
+    target.faults["describe _catalog"] = refusal;
+    expect([await isCompared(), sync.mock.calls]).toEqual([false, [[2_000], [Number.POSITIVE_INFINITY]]]);
+  }),
+);

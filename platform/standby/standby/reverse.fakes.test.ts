@@ -1,0 +1,137 @@
+import { expect, test } from "vitest";
+import { allTopics, keyOf } from "../base/index.ts";
+import { sharedWith } from "../inventory/shared-items.ts";
+import { someTopics } from "../inventory/test-support/steps.ts";
+import { type Fakes, refusal, wholeId, withFakes } from "../test-support/fake-cluster.ts";
+import { replacedBy } from "./follows.ts";
+import { promoteForced, standbyTopics } from "./promote.ts";
+import { planReversal, type ReversedTopic, reverse } from "./reverse.ts";
+
+async function switched({ follow, parts, source, target }: Fakes) {
+  const { state } = await follow();
+  await promoteForced(target, state, await standbyTopics(target, allTopics));
+  return parts(target, source);
+}
+
+const lineOf = ({ isCopiedAnew, isRemoved, name, partitionCount, ranges }: ReversedTopic): string =>
+  [
+    `${name}x${partitionCount}`,
+    isRemoved ? "removed" : isCopiedAnew ? "anew" : "kept",
+    ...ranges.map((one) => `${keyOf(one)}:${one.fromOffset}-${one.sharedEnd}-${one.endOffset}`),
+  ].join(" ");
+
+test(
+  "the plan has the offsets that only the old cluster may have",
+  withFakes(async (fakes) => {
+    const { follow, source, target } = fakes;
+    for (const name of [
+      "same",
+      "longer",
+      "open",
+      "trimmed",
+      "other",
+      "wider",
+      "made-again",
+      "removed",
+      "renewed",
+      "hidden",
+      "following",
+      "moved-on",
+      "both-renewed",
+      "compacted",
+    ])
+      source.write(name, 3);
+    target.add("renewed", { givenId: wholeId });
+    await follow();
+    target.logOf("open").openFrom = 1;
+    const back = await switched(fakes);
+    for (const name of ["longer", "open", "trimmed", "removed", "own"]) source.write(name, 2);
+    source.logOf("trimmed").start = 4;
+    source.rewrite("other");
+    source.logOf("other").start = 1;
+    source.grow("wider", 2);
+    target.write("compacted").batches.splice(2, 1);
+    for (const name of ["made-again", "both-renewed"]) source.add(name);
+    for (const name of ["renewed", "both-renewed"]) target.add(name);
+    for (const name of ["removed", "hidden"]) target.stored.delete(name);
+    target.faults["see hidden"] = refusal;
+    source.stored.get("following")!.configs["blumfeld.follows"] = "cluster:north:1";
+    target.stored.get("moved-on")!.configs["blumfeld.follows"] = replacedBy("north");
+    expect((await planReversal(back)).map(lineOf)).toMatchInlineSnapshot(`
+  [
+    "samex1 kept",
+    "longerx1 anew longer-0:3-3-5",
+    "openx1 anew open-0:1-3-5",
+    "trimmedx1 anew trimmed-0:4-4-5",
+    "otherx1 anew other-0:1-1-3",
+    "widerx2 anew",
+    "made-againx1 anew",
+    "removedx1 removed removed-0:3-3-5",
+    "renewedx1 anew",
+    "compactedx1 kept",
+  ]
+`);
+    source.stored.get("both-renewed")!.configs["blumfeld.follows"] = replacedBy("west");
+    source.stored.get("renewed")!.ancestors = `${wholeId}:1`;
+    expect((await planReversal({ ...back, ...someTopics("*renewed") })).map(lineOf)).toEqual(["both-renewedx1 anew"]);
+    delete source.settings["blumfeld.producer.id.min"];
+    await expect(planReversal(back)).rejects.toThrow("east:1 cannot keep");
+  }),
+);
+
+test(
+  "a reversal freezes the planned topics, and saves records before it deletes them",
+  withFakes(async (fakes) => {
+    const { source, target } = fakes;
+    source.nodes.push({ ...source.nodes[0]!, nodeId: 1 });
+    source.add("longer", { replicationFactor: 2 });
+    for (const name of ["same", "longer", "removed", "unplanned"]) source.write(name);
+    const back = await switched(fakes);
+    target.stored.delete("removed");
+    target.write("same");
+    target.write("young");
+    const planned = (await planReversal(back)).slice(0, 3);
+    source.write("longer");
+    await reverse(back, planned, async (topic) => void source.changes.push(`save ${lineOf(topic)}`));
+    expect(source.changes).toMatchInlineSnapshot(`
+  [
+    "alter longer blumfeld.follows=replaced-by:west",
+    "alter same blumfeld.follows=replaced-by:west",
+    "alter removed blumfeld.follows=replaced-by:west",
+    "save longerx1 anew longer-0:1-1-2",
+    "delete longer",
+    "save removedx1 removed",
+    "delete removed",
+    "alter same blumfeld.follows=cluster:west:west2",
+    "create longer 1x2",
+  ]
+`);
+    expect([
+      source.logOf("same").end,
+      source.logOf("longer").end,
+      [...sharedWith(back.state, "west", "shape").keys()],
+    ]).toEqual([2, 1, ["longer"]]);
+  }),
+);
+
+test(
+  "a reversal fails at open transactions and refusals",
+  withFakes(async (fakes) => {
+    const { source, timed } = fakes;
+    source.write("a");
+    const back = await switched(fakes);
+    source.write("a").openFrom = 1;
+    const run = async () => reverse(back, await planReversal(back), async () => {});
+    await expect(run()).rejects.toThrow("open at east:1");
+    source.logOf("a").openFrom = null;
+    for (const action of ["alter", "delete"]) {
+      source.faults = { [action]: refusal };
+      await expect(run()).rejects.toMatchObject({ code: refusal });
+    }
+    source.faults = { create: refusal };
+    expect(await timed(run())).toEqual([
+      expect.stringContaining("does not follow yet. The standby cannot create"),
+      500,
+    ]);
+  }),
+);
