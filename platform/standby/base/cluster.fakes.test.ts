@@ -71,7 +71,7 @@ test(
     await source.refresh();
     const asked: number[] = [];
     const retrying = source.retryUntilDone(partitionsOf(source.topics.get("a")!), (left) =>
-      source.askLeaders(left, async (_, items, onResult) => {
+      source.askLeaders<(typeof left)[number], number>(left, async (_, items, onResult) => {
         asked.push(items.length);
         onResult("a", 0, 0, 1);
         onResult("a", 1, ErrorCode[outage], 1, "why");

@@ -27,7 +27,7 @@ export function serveKeys(cluster: FakeCluster, texts: KeyTexts, hashes: readonl
 export function stubReading(keys: Record<string, string[]> = {}): { mock: { calls: unknown[] } } {
   const assigned = new WeakMap<Consumer, readonly string[]>();
   vi.spyOn(Consumer.prototype, "assignTopics").mockImplementation(async function (this: Consumer, topics) {
-    assigned.set(this, topics);
+    assigned.set(this, topics.map(String));
     return undefined as never;
   });
   vi.spyOn(Consumer.prototype, "messages").mockImplementation(function (this: Consumer) {
