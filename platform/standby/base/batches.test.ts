@@ -1,5 +1,6 @@
-import { batchDamage, RecordBatchView } from "@blumfeld/core/model";
+import { batchDamage, RecordBatchBuilder, RecordBatchView } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
+import { checksumOf } from "../backup/index.ts";
 import { batchAt } from "../test-support/batches.ts";
 import { contradicts, type Fingerprint, fillerBatch, fingerprintOf, markerOf, turnIntoAbort } from "./batches.ts";
 
@@ -32,4 +33,25 @@ test("a commit marker becomes a valid abort marker", () => {
   ]);
   turnIntoAbort(marker);
   expect([markerOf(marker), batchDamage(marker.buffer, 0)]).toEqual(["abort", null]);
+});
+
+test("a stored fingerprint stays the same, and an emptied batch of a producer keeps one", () => {
+  const emptied = (control: boolean) =>
+    new RecordBatchView(
+      new RecordBatchBuilder().build({
+        baseOffset: 1,
+        lastOffsetDelta: 0,
+        producerId: 0,
+        producerEpoch: 0,
+        baseSequence: 5,
+        transactional: true,
+        control,
+      }),
+      0,
+    );
+  expect([fingerprintOf(emptied(false))?.slice(0, 5), markerOf(emptied(true))]).toEqual([[1, 2, 0, 5, 0], null]);
+  const { buffer } = batchAt(4, { atMs: 9 });
+  expect(fingerprintOf(new RecordBatchView(Buffer.concat([buffer, buffer]), buffer.length))?.[5]).toBe(
+    checksumOf([buffer.subarray(27, 43), buffer.subarray(61)]),
+  );
 });

@@ -1,6 +1,8 @@
+import { KafkaError } from "@blumfeld/client";
 import { uuidZero } from "@blumfeld/core/base";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
+import { appendCopies } from "../copy/index.ts";
 import { outage, withFakes } from "../test-support/fake-cluster.ts";
 import { partitionsOf } from "./cluster.ts";
 
@@ -82,5 +84,45 @@ test(
       [2, 1, 1, 1, 1, 1],
       true,
     ]);
+  }),
+);
+
+test(
+  "each leader is asked only for its own partitions, and each partition gets its own outcome",
+  withFakes(async ({ source }) => {
+    source.add("a", { partitions: 3 });
+    source.write("a", 2, {}, 2).epoch = 5;
+    await source.refresh();
+    const items = partitionsOf(source.topics.get("a")!).map((one) => ({
+      ...one,
+      topicId: uuidZero,
+      offset: one.partition === 1 ? 9 : 0,
+      bytesMax: 1,
+      follows: "",
+    }));
+    Object.assign(source.leaderOf(items[0]!), { leaderId: 1 });
+    const request = vi.spyOn(source.admin, "request");
+    for (const ends of [await source.offsets(items, "end"), await appendCopies(source, items)])
+      expect([...ends.values()]).toEqual([0, 0, 2]);
+    expect([...(await source.fetch(items)).values()]).toMatchObject([
+      { leaderEpoch: 0 },
+      { code: "OFFSET_OUT_OF_RANGE" },
+      { leaderEpoch: 5 },
+    ]);
+    expect(request.mock.calls.map((call) => JSON.stringify(call).match(/currentLeaderEpoch|follows/g)?.length)).toEqual(
+      [1, 2, 1, 2, 1, 2],
+    );
+    request.mockRejectedValueOnce(new KafkaError({ code: "CLIENT_INVALID_ARGUMENT", message: "", retriable: false }));
+    expect([(await source.fetch(items)).get(items[0]!), source.isStale]).toMatchObject([
+      { code: "LEADER_NOT_AVAILABLE", message: expect.stringContaining("east:1") },
+      true,
+    ]);
+    request.mockResolvedValueOnce({
+      errorCode: 0,
+      responses: [
+        { topic: "a", partitions: [0, 7].map((partitionIndex) => ({ partitionIndex, errorCode: 0, records: null })) },
+      ],
+    } as never);
+    expect([...(await source.fetch(items.slice(0, 1))).values()]).toMatchObject([{ records: { length: 0 } }]);
   }),
 );

@@ -54,3 +54,25 @@ test("a source that stays shorter for 30 s has diverged for good", () => {
   cursor.forgetEnd();
   expect([cursor.state, cursor.isStopped]).toEqual(["diverged", true]);
 });
+
+test("a new cursor knows nothing, and counts only the offsets that the source still has", () => {
+  const cursor = new Cursor("orders", uuidZero, 2);
+  expect(cursor).toMatchObject({
+    topic: "orders",
+    topicId: uuidZero,
+    partition: 2,
+    endOffset: -1,
+    sourceStart: -1,
+    sourceEnd: -1,
+    isNew: false,
+    mayBeCompacted: true,
+  });
+  cursor.fail(errorWithCode(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "test"), 0);
+  expect([cursor.state, Object.assign(cursor, { endOffset: 0 }).state]).toEqual(["unlocated", "uncompared"]);
+  expect(
+    [0, 5, 12].map((endOffset) => Object.assign(cursor, { endOffset, sourceStart: 3, sourceEnd: 9 }).behindCount),
+  ).toEqual([6, 4, 0]);
+  cursor.agree(0);
+  for (const sourceEnd of [12, 13]) Object.assign(cursor, { sourceEnd, sourceEndMs: sourceEnd * 10 }).noteProgress();
+  expect(cursor.completeMs).toBe(120);
+});

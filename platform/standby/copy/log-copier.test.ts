@@ -1,10 +1,11 @@
 import type { KafkaError } from "@blumfeld/client";
-import { type Uuid, uuidZero } from "@blumfeld/core/base";
-import type { RecordBatchView } from "@blumfeld/core/model";
+import { mebibyte, type Uuid, uuidZero } from "@blumfeld/core/base";
+import { RecordBatchView } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
-import { expect, test } from "vitest";
-import { type Cluster, errorWithCode, type FetchPosition } from "../base/index.ts";
+import { expect, test, vi } from "vitest";
+import { type Cluster, errorWithCode, type FetchPosition, fingerprintOf } from "../base/index.ts";
 import { batchAt } from "../test-support/batches.ts";
+import { batchOf } from "../test-support/written-backup.ts";
 import { Cursor } from "./cursor.ts";
 import { type CopySink, contiguousBuffers, LogCopier, type Slice, wholeBatches } from "./log-copier.ts";
 
@@ -137,4 +138,54 @@ test("batches that lie side by side share one buffer, and an incomplete one is o
     [bytes.subarray(0, 138), bytes.subarray(207, 276)],
     null,
   ]);
+});
+
+test("two fetches run at once, each with at most 500 partitions, and a mere comparison asks for little", async () => {
+  const { cursors, round, source } = copying(plain(0), 1_002);
+  Object.assign(cursors[1]!, { endOffset: 1, lastBatch: fingerprintOf(batchAt(0)) });
+  const fetch = vi.spyOn(source, "fetch").mockResolvedValue(new Map());
+  await round();
+  expect(fetch.mock.calls.slice(0, 3).map(([items]) => items.length)).toEqual([500, 251, 126]);
+  expect(fetch.mock.calls[0]![0].slice(0, 3)).toMatchObject(
+    [4 * mebibyte, 16_384, 4 * mebibyte].map((bytesMax, partition) => ({ partition, bytesMax, offset: 0 })),
+  );
+});
+
+test("a copy without anything to compare is complete without a fetch", async () => {
+  const { copier, cursor, round } = copying(plain(0));
+  expect([await round({ end: 0 }), cursor.isNew, cursor.completeMs, copier.producerIdMax]).toEqual([
+    [],
+    false,
+    1_000,
+    -1,
+  ]);
+  await round({ end: 1 });
+  expect([await round({ start: 1, epoch: 1 }), cursor.completeMs]).toEqual([[], 1_001]);
+  cursor.lastBatch = null;
+  expect(await round({ start: 0, epoch: 2 })).toEqual([]);
+  cursor.isNew = true;
+  await round({ start: 2, end: 3 }, 0);
+  expect(cursor.isNew).toBe(true);
+  await round({ end: 0 }, 0);
+  await round({}, 30_000);
+  expect(cursor.state).toBe("shorter");
+});
+
+test("a compared batch does not count again, and one across the copy's end is a divergence", async () => {
+  const marker = batchAt(0, { producerId: 1, marker: "commit" });
+  const { cursor, round, slices } = copying([marker]);
+  await round();
+  expect([await round({ epoch: 1, end: 3 }), slices.length, cursor.compactedSinceMs]).toEqual([
+    ["fetch 0", "fetch 1"],
+    1,
+    null,
+  ]);
+  await round({ epoch: 2, batches: [marker, batchAt(2, { producerId: 1 })] });
+  expect([slices[1], cursor.compactedSinceMs]).toMatchObject([{ hasCommits: false }, 1_000]);
+  await round({ epoch: 3, end: 4, batches: [batchAt(2, { producerId: 1 }), batchAt(3)] });
+  expect(slices[2]).toMatchObject({ hasTransactions: false });
+  const wide = (offset: number) => [new RecordBatchView(batchOf(offset, 0, { lastOffsetDelta: 1 }), 0)];
+  expect(await round({ start: 5, end: 6, batches: wide(4) })).toEqual(["fetch 5"]);
+  await round({ end: 7, batches: wide(5) });
+  expect(cursor.state).toBe("diverged");
 });

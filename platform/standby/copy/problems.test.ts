@@ -2,7 +2,14 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { expect, test } from "vitest";
 import { errorWithCode } from "../base/index.ts";
 import type { Cursor } from "./cursor.ts";
-import { completeMsOf, failureProblems, gapProblem, groupProblems, takeTombstoneProblem } from "./problems.ts";
+import {
+  completeMsOf,
+  failureProblems,
+  gapProblem,
+  groupProblems,
+  isPurgedAfterUse,
+  takeTombstoneProblem,
+} from "./problems.ts";
 
 const cursor = (partition: number, endOffset: number, sourceStart: number) =>
   ({ topic: "orders", partition, endOffset, sourceStart }) as Cursor;
@@ -70,4 +77,12 @@ test("partitions are as complete as the oldest of them", () => {
       9,
     );
   expect([of(), of(3, 5), of(3, null)]).toEqual([9, 3, null]);
+});
+
+test("only a repartition topic without any retention is purged after use", () => {
+  const settingsWith = (ms: string) => ({ own: { "retention.ms": ms }, inherited: { "retention.bytes": "-1" } });
+  expect(
+    [settingsWith("-1"), settingsWith("5"), null].map((settings) => isPurgedAfterUse("a-repartition", settings)),
+  ).toEqual([true, false, false]);
+  expect(isPurgedAfterUse("a", settingsWith("-1"))).toBe(false);
 });

@@ -1,5 +1,7 @@
+import { RecordBatchBuilder, RecordBatchView } from "@blumfeld/core/model";
 import { expect, test } from "vitest";
 import { type BatchShape, batchAt } from "../test-support/batches.ts";
+import { batchOf, inTransaction } from "../test-support/written-backup.ts";
 import { type Moment, MomentScan } from "./moment-scan.ts";
 
 type Row = readonly [checkpointIndex: number, atMs: number, producerId?: number, marker?: BatchShape["marker"]];
@@ -88,4 +90,27 @@ test("an exact checkpoint settles its commits, and keeps all later ones of produ
     exactWith(1, 2),
     null,
   ]);
+});
+
+test("a commit is judged by its own checkpoint, and is settled only long before the backup's end", () => {
+  const commitOf = (rows: Row[], changes: Partial<Moment> = {}) => scanOf(rows, changes).parts[0]?.commit;
+  const checkpointsMs = [1_000_000, 1_001_000];
+  expect([940_999, 941_000].map((atMs) => commitOf(committed(1, atMs), { checkpointsMs }))).toMatchObject([
+    { isDue: true, checkpointIndex: 1 },
+    { isDue: false },
+  ]);
+  expect([701_999, 702_000].map((atMs) => commitOf(committed(0, atMs), { atMs: 9e6 })?.isSettled)).toEqual([
+    true,
+    false,
+  ]);
+  expect([
+    commitOf(committed(2, 5)),
+    commitOf(committed(0, 5), { checkpointsMs: [] }),
+    commitOf([...committed(0, 0), ...committed(0, 0)]),
+  ]).toMatchObject([{ isSettled: false }, { isSettled: true }, { offset: 3 }]);
+  const scan = scanOf([]);
+  const wide = { ...inTransaction, lastOffsetDelta: 1 };
+  for (const bytes of [new RecordBatchBuilder().build(wide), batchOf(2, 0, wide)])
+    scan.read("p", 0, new RecordBatchView(bytes, 0));
+  expect(scan.parts).toMatchObject([{ firstOffset: 2 }]);
 });

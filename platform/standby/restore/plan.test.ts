@@ -1,6 +1,7 @@
 // Which moments a plan accepts, and what it takes from them.
 import { mebibyte } from "@blumfeld/core/base";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { aclOf } from "../inventory/test-support/steps.ts";
 import {
   asCommit,
   batchOf,
@@ -9,6 +10,7 @@ import {
   WrittenBackup,
   withFlippedBit,
 } from "../test-support/written-backup.ts";
+import { TableCopier } from "../warehouse/table-copier.ts";
 import { boundedFiles } from "./file-check.ts";
 import { inexactRemark } from "./transaction-cut.ts";
 
@@ -209,4 +211,79 @@ test.each([
   await backup.add(3_000, [[], [batchOf(0, 1_500, inTransaction), batchOf(1, 1_600, asCommit)]], { cut });
   await backup.add(4_000, [], { cut });
   expect((await backup.plan(2_000)).topics[0]?.partitions[1]).toMatchObject({ endOffset: 2, stableEnd });
+});
+
+test("a plan has the state of its moment, the source of the newest file, and the lake of both checkpoints", async () => {
+  const backup = new WrittenBackup();
+  const fieldsOf = (name: string) => ({
+    acls: [aclOf(`allow ${name} read topic:a`)],
+    warehouse: {
+      tables: [name, "same"].map((metadataFile) => ({ metadataFile }) as never),
+      omitted: [{ subject: name, kind: "doubtful", text: name } as const],
+    },
+    sourceAddresses: [name],
+  });
+  using _ = vi.spyOn(TableCopier.prototype, "copy").mockResolvedValue({} as never);
+  await backup.add(1_000, [[batchOf(0, 500)]], {
+    ...fieldsOf("old"),
+    ...groupAt(5),
+    topics: [backup.topic, { ...backup.topic, name: "_catalog", number: 1 }],
+    brokerCount: 2,
+  });
+  await backup.add(2_000, [], { ...fieldsOf("new"), intervalMs: 9, brokerCount: 3 });
+  await backup.store.create("newest/000001-0000000001-2500", []);
+  const old = {
+    acls: [{ principal: "User:old" }],
+    omissions: ["old"],
+    brokerCount: 2,
+    isWhole: true,
+    state: null,
+    unchosenTopics: [],
+    ...groupAt(1),
+  };
+  const lake = (...files: string[]) => ({ warehouse: { tables: files.map((metadataFile) => ({ metadataFile })) } });
+  expect(await backup.plan(1_000)).toMatchObject({
+    ...old,
+    ...lake("old", "same"),
+    sourceAddresses: ["new"],
+    intervalMs: 9,
+    newestMs: 2_500,
+    remarks: [],
+  });
+  expect(await backup.plan(1_500)).toMatchObject({ ...old, ...lake("old", "same", "new") });
+  expect(await backup.plan(600)).toMatchObject({
+    ...old,
+    remarks: [expect.stringContaining("00:01.000Z"), expect.stringContaining("from the first checkpoint")],
+  });
+  expect(await backup.plan(null, { topics: ["orders"] })).toMatchObject({
+    acls: [],
+    omissions: [],
+    isWhole: false,
+    warehouse: null,
+    unchosenTopics: ["_catalog"],
+  });
+  expect((await backup.plan(null, { excluded: ["orders"] })).groups).toEqual([]);
+  await backup.store.create("newest/000001-0000000002-3000", []);
+  for (const atMs of [null, 2_001]) await expect(backup.plan(atMs)).rejects.toThrow("newest files are gone");
+  expect([
+    await backup.plan(2_000),
+    await backup.plan(null, { within: { generation: 1, lastSequence: 0 } }),
+  ]).toMatchObject([{ problems: [] }, { atMs: 1_000 }]);
+});
+
+test("a cut between transactions is a guess unless their producer was steady at a checkpoint between them", async () => {
+  const problemsWith = async (steadyAt: number) => {
+    const backup = new WrittenBackup();
+    const files = [
+      [],
+      [[batchOf(0, 1, inTransaction), batchOf(1, 2, asCommit)], [batchOf(0, 1, inTransaction)]],
+      [],
+      [[], [batchOf(1, 3e6, asCommit)]],
+    ];
+    for (const [at, batches] of files.entries())
+      await backup.add(at * 1e6, batches, { steadyProducers: [at === steadyAt ? 7 : 8] });
+    return (await backup.plan(2e6)).problems;
+  };
+  const guess = [{ subject: "transactions", kind: "doubtful", text: expect.stringContaining("producers 7 ends") }];
+  expect(await Promise.all([0, 1, 2, 3].map(problemsWith))).toMatchObject([guess, [], [], guess]);
 });

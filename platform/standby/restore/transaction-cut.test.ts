@@ -103,3 +103,22 @@ test("the groups come from the last exact checkpoint, unless that is long ago", 
   ];
   expect([producersOf(true), producersOf(false)]).toEqual([[2, 300_002], []]);
 });
+
+test("a cut is not proven by a part that is left out itself, nor before a settled part", () => {
+  expect(takenOf([part("a", 0, 20), part("b", 0, 21), part("a", 0, 120)])).toEqual([]);
+  expect([20, 21].map((lastMs) => takenOf([{ ...part("a", 10, 20), lastMs }, part("b", 30, 120)]))).toEqual([[20], []]);
+  const settled = [part("a", 1, 2), part("b", 3, 9)].map((one) => withCommit(one, { isSettled: true }));
+  const cutWith = (...later: TransactionPart[]) => cutTransactions([...settled, ...later], () => false);
+  expect([cutWith(part("c", 3, 9), part("d", 3, null)), cutWith(part("c", 10, 120))]).toMatchObject([
+    { taken: settled, unproven: [1] },
+    { taken: settled, unproven: [] },
+  ]);
+  expect(cutWith(part("c", 3, 9), part("d", 3, 10), part("e", 3, null)).taken).toHaveLength(3);
+  expect(cutTransactions([part("a", 0, null)], () => false).unproven).toEqual([]);
+  expect(takenOf([part("a", 10, 20, 3), part("b", 30, 120, 3)].map((one) => ({ ...one, epoch: 3 })))).toEqual([20]);
+  const checkpoints = [true, false].map((isExact, atMs) => ({ atMs, cut: { isExact, offsetProducers: [atMs] } }));
+  expect([
+    exactCheckpointOf(checkpoints, 1, true)?.offsetProducers,
+    exactCheckpointOf(checkpoints.slice(1), 0, true),
+  ]).toEqual([new Set([0, 1]), null]);
+});

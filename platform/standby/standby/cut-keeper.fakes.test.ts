@@ -192,3 +192,27 @@ test(
     expect(keeper.cut).toMatchObject({ state: "stored", groups: [] });
   }),
 );
+
+test(
+  "a cut waits neither for offsets that the source has lost nor for a stopped partition",
+  withFakes(async (fakes) => {
+    const { source } = fakes;
+    const { cut, keeper, round } = await keeping(fakes);
+    source.write("__unwanted");
+    source.write("b");
+    await keeper.read();
+    source.logOf("b").end = 1;
+    expect(await round()).toBe("stored null 1");
+    source.transact("a");
+    await round();
+    source.faults["list a"] = refusal;
+    expect(await cut()).toBe("stored null 3");
+    source.write("b");
+    await keeper.read();
+    await keeper.store();
+    expect(keeper.cut?.state).toBe("fetching");
+    source.add("b");
+    source.write("b");
+    expect(await cut()).toBe("fetching null 3");
+  }),
+);

@@ -127,3 +127,50 @@ test(
     expect([await isCompared(), sync.mock.calls]).toEqual([false, [[2_000], [Number.POSITIVE_INFINITY]]]);
   }),
 );
+
+test(
+  "a follower protects the transit topics first, follows a changed policy, and adds up gaps",
+  withFakes(async ({ follow, parts, source, target }) => {
+    target.addAcls("allow ana read topic:*", "deny ana read topic:a");
+    const { follower, state } = await follow();
+    expect(target.acls.size).toBe(2);
+    source.write("a");
+    await follower.settleTopics();
+    expect(target.changes).toEqual(["add-acl User:ana deny __standby_cut_", "create a 1x1"]);
+    for (const start of [0, 4, 6]) {
+      source.write("a", 2).start = start;
+      await follower.copy(1, true);
+    }
+    expect(state.noticesOf("east")[0]?.text).toContain("3 to 3, 5 to 5");
+    source.stored.get("a")!.configs["cleanup.policy"] = "compact";
+    await follower.settleTopics();
+    expect(follower.topics.get("a")?.pair.settings?.own).toEqual({ "cleanup.policy": "compact" });
+    source.faults.list = refusal;
+    await follower.copy(1, true);
+    expect(
+      follower.copyable([
+        { id: "g", isShare: false, positions: [{ topic: "a", partition: 0, offset: 1, metadata: "" }] },
+      ]),
+    ).toEqual([]);
+    const same = await parts(source, source);
+    expect(() => new Follower(same)).toThrow(/^east:1 and east:1 .* id east$/);
+  }),
+);
+
+test(
+  "a removed ACL comes back unless a topic of this source is promoted",
+  withFakes(async ({ follow, source, target }) => {
+    source.write("a");
+    source.addAcls("allow ana read topic:a");
+    const { follower, state } = await follow();
+    const isCopied = async () => {
+      target.acls.clear();
+      await follower.syncState(true);
+      return target.acls.size > 0;
+    };
+    await state.write("promotion", [["a", { sourceId: "east", topicId: "west1" } as never]]);
+    expect([await isCopied(), await isCopied()]).toEqual([true, true]);
+    delete target.stored.get("a")!.configs["blumfeld.follows"];
+    expect(await isCopied()).toBe(false);
+  }),
+);

@@ -50,3 +50,21 @@ test(
     expect((await inspect(await parts())).activeGroups).toEqual(["committed", "assigned"]);
   }),
 );
+
+test(
+  "an inspection finds new leaders in both clusters, and waits for the ends too",
+  withFakes(async ({ follow, parts, source, target }) => {
+    source.write("a");
+    await follow();
+    const all = await parts();
+    source.faults.list = outage;
+    source.healAfter(1);
+    for (const cluster of [source, target]) cluster.timers.after(1, () => cluster.logOf("a").epoch++);
+    const { cursors, obstacles } = await inspect(all);
+    expect([obstacles, ...[source, target].map((cluster) => cluster.leaderOf(cursors[0]!).leaderEpoch)]).toEqual([
+      [],
+      1,
+      1,
+    ]);
+  }),
+);

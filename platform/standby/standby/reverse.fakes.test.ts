@@ -1,11 +1,13 @@
-import { expect, test } from "vitest";
+import { Consumer } from "@blumfeld/client";
+import { expect, test, vi } from "vitest";
 import { allTopics, keyOf } from "../base/index.ts";
 import { sharedWith } from "../inventory/shared-items.ts";
 import { someTopics } from "../inventory/test-support/steps.ts";
 import { type Fakes, refusal, wholeId, withFakes } from "../test-support/fake-cluster.ts";
+import { stubReading } from "../test-support/fake-services.ts";
 import { replacedBy } from "./follows.ts";
 import { promoteForced, standbyTopics } from "./promote.ts";
-import { planReversal, type ReversedTopic, reverse } from "./reverse.ts";
+import { onlyInOld, planReversal, type ReversedTopic, reverse } from "./reverse.ts";
 
 async function switched({ follow, parts, source, target }: Fakes) {
   const { state } = await follow();
@@ -132,6 +134,33 @@ test(
     expect(await timed(run())).toEqual([
       expect.stringContaining("does not follow yet. The standby cannot create"),
       500,
+    ]);
+  }),
+);
+
+test(
+  "the old cluster's own records are those in its ranges that the new one does not show",
+  withFakes(async ({ parts }) => {
+    const assign = vi.spyOn(Consumer.prototype, "assign").mockReturnValue();
+    const close = stubReading();
+    const recordsOf = (...offsets: number[]) =>
+      [[...offsets.map((offset) => ({ partition: 0, offset })), { partition: 1, offset: 2 }]] as never;
+    const batches = vi
+      .spyOn(Consumer.prototype, "batches")
+      .mockReturnValueOnce(recordsOf(2, 3))
+      .mockReturnValueOnce(recordsOf(1, 2, 3, 4));
+    const ranges = [
+      { topic: "a", partition: 0, fromOffset: 1, sharedEnd: 3, endOffset: 4 },
+      { topic: "a", partition: 1, fromOffset: 2, sharedEnd: 2, endOffset: 3 },
+    ];
+    const found: string[] = [];
+    for (const asked of [[], ranges])
+      for await (const messages of onlyInOld(await parts(), asked))
+        found.push(...messages.map(({ offset, partition }) => `${partition}:${offset}`));
+    expect([found, close.mock.calls.length]).toEqual([["0:1", "0:3", "1:2"], 2]);
+    expect([assign.mock.calls[0], batches.mock.calls[0]]).toEqual([
+      [[{ topic: "a", partition: 0, startAt: 1 }]],
+      [{ until: [{ topic: "a", partition: 0, offset: 3 }] }],
     ]);
   }),
 );

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import { allTopics } from "../base/index.ts";
 import { problemLines } from "../inventory/test-support/steps.ts";
 import { type Fakes, outage, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
+import { CutKeeper } from "./cut-keeper.ts";
 import { promoteForced, standbyTopics } from "./promote.ts";
 import { Standby, type StandbyOptions } from "./standby.ts";
 
@@ -272,5 +273,26 @@ test(
     "missing both-written: The old cluster at east:1 has 3 offsets of a, b that this cluster lacks. They were written before a forced switch, or by producers that still write there. [move all producers to this cluster; \`blum standby reverse\` then saves these records]",
   ]
 `);
+  }),
+);
+
+test(
+  "a slow step rests four times as long, but at most ten pauses, and a closed standby ends at once",
+  withFakes(async (fakes) => {
+    const { source, timed, wait } = fakes;
+    source.write("a");
+    const begins: number[] = [];
+    const durations = [0, 200, 2_000];
+    vi.spyOn(CutKeeper.prototype, "read").mockImplementation(async () => {
+      begins.push(source.clock.wallMs() - startMs);
+      if (durations.length === 0) throw source.failure(outage);
+      await wait(durations.shift()!);
+    });
+    const standby = await start(fakes);
+    await wait(9_600);
+    expect([begins, await timed(standby.close())]).toEqual([
+      [100, 600, 1_600, 8_600, 9_600],
+      [undefined, 0],
+    ]);
   }),
 );

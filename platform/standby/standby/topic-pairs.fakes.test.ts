@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { allTopics } from "../base/index.ts";
-import { problemLines } from "../inventory/test-support/steps.ts";
+import { problemLines, someTopics } from "../inventory/test-support/steps.ts";
 import { StoredState } from "../state/index.ts";
 import { outage, refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { replacedBy } from "./follows.ts";
@@ -79,5 +79,27 @@ test(
 `);
     source.faults.describe = outage;
     await expect(describedTopics(source, allTopics)).rejects.toThrow(outage);
+  }),
+);
+
+test(
+  "brokers without roles get no ancestors, whether the copy exists or not",
+  withFakes(async ({ parts, source, target }) => {
+    const configs = { "blumfeld.ancestors": "old", "segment.ms": "5" };
+    for (const name of ["copied", "new", "secret"]) source.add(name, { configs });
+    target.add("copied", { configs: { "blumfeld.follows": "cluster:east:east1" } });
+    source.faults["describe secret"] = refusal;
+    const { state } = await parts();
+    const compare = () => compareTopics(source, target, someTopics("*", "new").selection, state);
+    expect(await compare()).toMatchObject({
+      pairs: [{ settings: { own: configs } }, {}, {}],
+      problems: [{ subject: "settings" }],
+    });
+    delete target.settings["blumfeld.role"];
+    expect((await compare()).pairs.map(({ settings }) => settings?.own)).toEqual([
+      { "segment.ms": "5" },
+      { "segment.ms": "5" },
+      undefined,
+    ]);
   }),
 );

@@ -65,3 +65,32 @@ test("a standby that has stopped or is silent has a problem, unless it has nothi
     "blum backup dismiss own",
   ]);
 });
+
+test("a summary has its owner's notices, the lag at its last report, and the time at which it fell silent", async () => {
+  const state = new StoredState();
+  const notice = { subject: "own", kind: "missing", text: "Lost." } as const;
+  for (const owner of ["/folder", "restore"]) await state.notices.boardOf(owner).raise(notice);
+  const summariesWith = (more: object, nowMs = 102_000) => {
+    state.tables.backup.set("/folder", {
+      intervalMs: 1_000,
+      updatedMs: 101_000,
+      completeMs: 100_500,
+      topicCount: 1,
+      problems: [notice],
+      ...more,
+    } as never);
+    return summariesOf(state, nowMs);
+  };
+  expect(summariesWith({})).toMatchObject([
+    { kind: "backup", owner: "/folder", lagSeconds: 0.5, problems: [{ sinceMs: null }, { owner: "/folder" }] },
+    { owner: "restore", title: "a restore" },
+  ]);
+  expect([null, 101_001].map((completeMs) => summariesWith({ completeMs })[0]?.lagSeconds)).toEqual([null, 0]);
+  expect([
+    summariesWith({ isStopped: true })[0]?.problems[0],
+    summariesWith({ completeMs: 5 })[0]?.problems[1],
+  ]).toMatchObject([
+    { kind: "doubtful", text: expect.stringContaining("00:01:41.000Z") },
+    { kind: "doubtful", text: expect.stringContaining("more than 61 s") },
+  ]);
+});

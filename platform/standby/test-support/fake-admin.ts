@@ -35,7 +35,7 @@ function rawResponses(fake: FakeCluster): Partial<Record<ApiKey, (request: never
       topics: topics.map(({ name, partitions }) => ({
         name,
         partitions: partitions.map(({ partitionIndex, timestamp }) => {
-          const errorCode = codeOf("list", name, partitionIndex);
+          const errorCode = timestamp < 0 ? codeOf("list", name, partitionIndex) : ErrorCode.INVALID_REQUEST;
           const offset = errorCode
             ? -1
             : offsetIn(fake.logOf(name, partitionIndex), timestamp === -2, isolationLevel === 1);
@@ -107,9 +107,15 @@ export function fakeAdmin(fake: FakeCluster): object {
     }
     return { name, error };
   };
-  const settingsOf = ({ name, type }: Resource) => (type === "topic" ? fake.stored.get(name)?.configs : fake.settings);
+  const settingsOf = ({ name, type }: Resource) =>
+    type === "topic"
+      ? fake.stored.get(name)?.configs
+      : ["broker", "group", "clientMetrics"].includes(type)
+        ? fake.settings
+        : undefined;
   return {
-    async request(_: unknown, key: ApiKey, request: never) {
+    async request(broker: unknown, key: ApiKey, request: never) {
+      if (typeof broker === "string" && broker !== "any") throw new Error(`there is no broker ${broker}`);
       require("connect");
       return responses[key]!(request);
     },
@@ -129,11 +135,13 @@ export function fakeAdmin(fake: FakeCluster): object {
       }),
     alterConfigs: async (list: (Resource & { changes: ConfigChange[] })[], { validateOnly = false } = {}) =>
       list.map(({ changes, ...resource }) => {
-        const detail = changes.map((one) => (one.operation === "set" ? `${one.name}=${one.value}` : `-${one.name}`));
+        const detail = changes.map((one) =>
+          one.operation === "set" ? `${one.name}=${one.value}` : one.operation === "delete" && `-${one.name}`,
+        );
         const apply = (): void => {
           for (const one of changes)
             if (one.operation === "set") settingsOf(resource)![one.name] = String(one.value);
-            else delete settingsOf(resource)![one.name];
+            else if (one.operation === "delete") delete settingsOf(resource)![one.name];
         };
         return change("alter", resource.name, detail.join(" "), apply, validateOnly);
       }),
