@@ -43,8 +43,8 @@ test(
     const backup = await written({
       replicationFactor: 3,
       settings: {
-        own: { "blumfeld.ancestors": "older:1", "retention.ms": "10" },
-        inherited: {},
+        own: { "blumfeld.ancestors": "older:1" },
+        inherited: { "retention.ms": "10" },
         storage: { "remote.storage.enable": "true" },
       },
     });

@@ -95,7 +95,7 @@ function rawResponses(fake: FakeCluster): Partial<Record<ApiKey, (request: never
 
 export function fakeAdmin(fake: FakeCluster): object {
   const responses = rawResponses(fake);
-  const require = (action: string): void => {
+  const failAt = (action: string): void => {
     const error = fake.errorOf(action, "");
     if (error !== null) throw error;
   };
@@ -116,7 +116,7 @@ export function fakeAdmin(fake: FakeCluster): object {
   return {
     async request(broker: unknown, key: ApiKey, request: never) {
       if (typeof broker === "string" && broker !== "any") throw new Error(`there is no broker ${broker}`);
-      require("connect");
+      failAt("connect");
       return responses[key]!(request);
     },
     describeCluster: async ({ includeAuthorizedOperations = false } = {}) => ({
@@ -188,7 +188,7 @@ export function fakeAdmin(fake: FakeCluster): object {
       })),
     deleteGroups: async (ids: string[]) => ids.map((id) => change("forget", id, "", () => fake.groups.delete(id))),
     async describeAcls() {
-      require("acls");
+      failAt("acls");
       return [...fake.acls.values()];
     },
     createAcls: async (acls: Acl[]) =>
