@@ -1,8 +1,10 @@
+import { ApiKey } from "@blumfeld/core/protocol";
 import { expect, test, vi } from "vitest";
 import { allTopics } from "../base/index.ts";
 import { problemLines } from "../inventory/test-support/steps.ts";
 import { type Fakes, outage, refusal, startMs, withFakes } from "../test-support/fake-cluster.ts";
 import { CutKeeper } from "./cut-keeper.ts";
+import { Follower } from "./follower.ts";
 import { promoteForced, standbyTopics } from "./promote.ts";
 import { Standby, type StandbyOptions } from "./standby.ts";
 
@@ -293,6 +295,26 @@ test(
     expect([begins, await timed(standby.close())]).toEqual([
       [100, 600, 1_600, 8_600, 9_600],
       [undefined, 0],
+    ]);
+  }),
+);
+
+test(
+  "starts are read every 2 s, and a failed append looks for the leader for at most 4 s",
+  withFakes(async (fakes) => {
+    const { source, target, wait } = fakes;
+    source.write("a");
+    const copy = vi.spyOn(Follower.prototype, "copy");
+    await start(fakes);
+    await wait(2_050);
+    expect(copy.mock.calls.flatMap(([, withStarts], round) => (withStarts ? [round] : []))).toEqual([0, 20]);
+    const request = vi.spyOn(target.admin, "request");
+    source.write("a");
+    target.faults.append = outage;
+    target.healAfter(100);
+    await wait(400);
+    expect(request.mock.calls.filter(([, key]) => key === ApiKey.Metadata).map((call) => call[3])).toEqual([
+      { timeoutMs: 4_000 },
     ]);
   }),
 );
