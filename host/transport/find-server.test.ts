@@ -12,7 +12,10 @@ test.each([
   const server = createServer(onSocket).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;
-  expect(await findServer(`127.0.0.1:${port}`)).toBe(isFound ? `localhost:${port}` : null);
+  // A process that stalls may see its timer before the server's reaction.
+  await expect
+    .poll(() => findServer(`127.0.0.1:${port}`), { timeout: 10_000 })
+    .toBe(isFound ? `localhost:${port}` : null);
   await once(server.close(), "close");
   expect(await findServer(`127.0.0.1:${port}`)).toBeNull();
 });

@@ -1,7 +1,8 @@
 // `blum start --restore`: fills a new cluster from a backup before its services start, and then shows what runs again.
+import { areRelatives } from "@blumfeld/core/model";
 import { type Cluster, timeText } from "@blumfeld/standby/base";
 import { interruptedRestores, type RestorePlan } from "@blumfeld/standby/restore";
-import { planRole, roleOf, setRole } from "@blumfeld/standby/role";
+import { planRole, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
 import type { BackupStore } from "@blumfeld/standby/stores";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import type { CliIo } from "@blumfeld/terminal/io";
@@ -51,8 +52,12 @@ export class StartRestore {
     const restoring = withState(this.#io, connectionTo(surroundings), async (target, state) => {
       const { atMs, clusterId } = this.plan;
       const { restored } = state.tables;
-      // The restored cluster may have continued the backup since.
-      const earlier = clusterId === target.id ? [...restored.values()][0] : restored.get(clusterId);
+      // The restored cluster, or a later primary, may have continued the backup since.
+      const isRelated = this.plan.topics.some(({ name, topicId }) => {
+        const own = target.topics.get(name);
+        return own !== undefined && areRelatives(own.id, topicId);
+      });
+      const earlier = clusterId === target.id || isRelated ? [...restored.values()][0] : restored.get(clusterId);
       if (earlier !== undefined) return await this.#skip(target, earlier.atMs);
       if ((await interruptedRestores(target)).size > 0) await runRestore(this.#io, this.#store, target, this.#flags);
       else if (this.#isIn(target)) await this.#finish(target);
@@ -94,6 +99,8 @@ export class StartRestore {
 
   /** Takes the last step of a restore that was interrupted after its topics had become writable. */
   async #finish(target: Cluster): Promise<void> {
+    // A cluster that was replaced since must keep waiting.
+    if ((await serviceTopicsOf(target)).readOnly.length > 0) return;
     const { role } = await planRole(target, this.plan, this.#store, roleRequestOf(this.#flags, this.plan));
     if (role !== null) await setRole(target, role);
   }

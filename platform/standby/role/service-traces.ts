@@ -5,7 +5,7 @@ import { type Cluster, describeSettings, registryTopic } from "../base/index.ts"
 const serviceTopicPatterns = [
   /^(_schemas|_dek_registry_keys|_catalog|_secrets|mqtt-messages)$/,
   /^(_mqtt_|_sql_|_confluent-ksql-)/,
-  /(^|[-_.])connect([-_.]cluster)?[-_.](configs?|offsets?|status(es)?)$/,
+  /(^|[-_.]|kafka)connect([-_.].+)?[-_.](configs?|offsets?|status(es)?)$/,
   /ksql_processing_log$/,
 ];
 /** The keys of the records that a service writes by itself at its start. */

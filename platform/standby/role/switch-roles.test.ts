@@ -1,11 +1,12 @@
 // The roles of two clusters through a standby's start, a switch and the way back.
 import { expect, test } from "vitest";
 import { allTopics } from "../base/index.ts";
-import { inspect } from "../standby/index.ts";
+import { inspect, planReversal, reverse } from "../standby/index.ts";
 import { inLab, type Lab } from "../test-support/lab.ts";
 import { member, rolesOf } from "../test-support/services.ts";
 import {
   groupsToStop,
+  isWorkTopic,
   movesServices,
   outwaitDeadMembers,
   prepareStandby,
@@ -122,3 +123,23 @@ test("the way back waits for the members of copied groups, and for no others", (
     expect(await target.admin.describeGroups(["billing"])).toMatchObject([{ members: [] }]);
     expect(sites.wallMs - startedMs).toBeLessThan(10_000);
   }));
+
+test("a fail-back in two stages deletes at the second what was deleted meanwhile", () =>
+  inLab(async (lab) => {
+    for (const topic of ["first", "second", "gone"]) await lab.produce(topic, ["1"]);
+    await lab.follow();
+    await lab.promote();
+    const back = await lab.parts(lab.target, lab.source);
+    await reverse(back, await planReversal(back), async () => {});
+    await lab.target.admin.deleteTopics(["gone"]);
+    const stage = { ...back, selection: { topics: ["first"], excluded: [] } };
+    await promoteWithServices(stage, await inspect(stage), { copiesAcls: true, ignoresConsumers: false });
+    expect((await lab.promote({}, lab.target, lab.source)).removedTopics).toEqual(["gone"]);
+  }));
+
+test.each(["connect-prod-configs", "kafkaconnect-offsets", "docker-connect-status"])(
+  "%s is a worker's topic",
+  (name) => {
+    expect(isWorkTopic(name)).toBe(true);
+  },
+);

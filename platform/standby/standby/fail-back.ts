@@ -11,6 +11,7 @@ import {
   creationSettings,
   describeSettings,
   hasTieredStorage,
+  isSelected,
   mayBeCompacted,
 } from "../base/index.ts";
 import { inheritShared, recordShared, sharedWith } from "../inventory/index.ts";
@@ -36,7 +37,12 @@ export async function noteReversal(parts: FollowerParts): Promise<void> {
   await recordShared(state, source.id, reversalKind, [["promotedMs", latest]]);
 }
 
+/** A fail-back in stages lasts until the last of the source's topics is promoted. */
 export async function endFailBack(parts: FollowerParts): Promise<void> {
+  const others = [...parts.target.topics.values()].filter(({ name }) => !isSelected(parts.selection, name));
+  const follows = ({ ancestors = [], name }: ClusterTopic): boolean =>
+    ancestors[0]?.ends === null && ancestors[0].id === parts.source.topics.get(name)?.id;
+  if (others.some(follows)) return;
   if (isFailBack(parts)) await recordShared(parts.state, parts.source.id, reversalKind, [["promotedMs", null]]);
 }
 
