@@ -1,5 +1,5 @@
 // Moves the clocks of all processes of the world, through a file that `preload.ts` reads. The check's own stay real.
-import { renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { letTimePass } from "../../../support/real-time.ts";
 import { shiftOpensslClock } from "./openssl-clock.ts";
@@ -87,6 +87,7 @@ export class Clocks {
 
   #announce(after: Shift, overMs = 0): void {
     const change: ShiftChange = { before: this.#shift, after, overMs, atMs: Date.now() + announcementMs };
+    appendFileSync(`${this.#file}.history`, `${JSON.stringify(change)}\n`);
     writeFileSync(`${this.#file}.new`, JSON.stringify(change));
     renameSync(`${this.#file}.new`, this.#file);
     shiftOpensslClock(after.wallMs);

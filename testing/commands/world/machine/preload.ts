@@ -1,5 +1,6 @@
 // Runs first in every process and thread of the world. It moves their clocks and timers as the file of `clocks.ts` says.
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import fs, { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { Socket } from "node:net";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -44,6 +45,23 @@ performance.now = () => realMonotonicMs() + shift().monotonicMs - first.monotoni
 globalThis.Date = new Proxy(Date, {
   construct: (target, args, subclass) => Reflect.construct(target, args.length > 0 ? args : [Date.now()], subclass),
 });
+
+function wallShiftAt(realMs: number): number {
+  const lines = readFileSync(`${folder}/clocks.json.history`, "utf8").split("\n").slice(0, -1);
+  const changes: ShiftChange[] = lines.map((line) => JSON.parse(line));
+  return changes.findLast(({ atMs }) => atMs <= realMs)?.after.wallMs ?? 0;
+}
+
+// A machine dates its files by its own clock, and a segment with timestamps from the future ages from its file's date.
+const statSync = new Proxy(fs.statSync, {
+  apply(target, self, args) {
+    const status: fs.Stats | undefined = Reflect.apply(target, self, args);
+    if (status !== undefined && String(args[0]).endsWith(".log")) status.mtimeMs += wallShiftAt(status.mtimeMs);
+    return status;
+  },
+});
+Object.assign(fs, { statSync });
+syncBuiltinESMExports();
 
 const dueTimes = new Map<Timer, number>();
 const sockets = new Set<Socket>();
