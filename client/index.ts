@@ -38,6 +38,18 @@ export type {
   DescribeConfigsOptions,
   DescribedConfigs,
 } from "./admin/configs.ts";
+export type {
+  DamagedRange,
+  DamageReport,
+  DamageState,
+  FailedMove,
+  GiveUpOptions,
+  OffsetVerdict,
+  PartitionRange,
+  ScrubOptions,
+  StrayFolder,
+  SuspectOffset,
+} from "./admin/damage.ts";
 export type { RemovedMember } from "./admin/group-members.ts";
 export type { OffsetsOfGroup } from "./admin/group-offsets.ts";
 export type { GroupDescription, GroupMember, GroupOffset, ListedGroup, NewGroupOffset } from "./admin/groups.ts";

@@ -16,6 +16,7 @@ import * as acls from "./acls.ts";
 import { AdminCalls, type CallOptions, type ItemResult, type RequestForm, throwItem } from "./calls.ts";
 import * as cluster from "./cluster.ts";
 import * as configs from "./configs.ts";
+import * as damage from "./damage.ts";
 import { type RemovedMember, removeMembers } from "./group-members.ts";
 import { listOffsetsOfGroups, type OffsetsOfGroup } from "./group-offsets.ts";
 import * as groups from "./groups.ts";
@@ -263,6 +264,26 @@ export class Admin implements AsyncDisposable {
     options: cluster.DescribeLogDirsOptions = {},
   ): Promise<cluster.LogDirDescription[]> {
     return cluster.describeLogDirs(this.#calls, brokerIds, options);
+  }
+
+  /** Describes a broker's damaged ranges, repairs and scrubber. Null for Apache Kafka, and for Blumfeld up to 0.4. */
+  describeDamage(brokerId: number, options: CallOptions = {}): Promise<damage.DamageReport | null> {
+    return damage.describeDamage(this.#calls, brokerId, options);
+  }
+
+  /** Has a broker check its replicas now. Resolves when it has begun; `describeDamage` shows the progress. */
+  scrub(brokerId: number, options: damage.ScrubOptions = {}): Promise<void> {
+    return damage.scrub(this.#calls, brokerId, options);
+  }
+
+  /** Has a broker check the batches at one offset. Needs only the permission to read the topic. */
+  checkOffset(brokerId: number, place: damage.SuspectOffset, options: CallOptions = {}): Promise<damage.OffsetVerdict> {
+    return damage.checkOffset(this.#calls, brokerId, place, options);
+  }
+
+  /** Has a broker drop a lost range from its replica, so that readers pass over it. This cannot be undone. */
+  giveUpRange(brokerId: number, range: damage.PartitionRange, options: damage.GiveUpOptions = {}): Promise<void> {
+    return damage.giveUpRange(this.#calls, brokerId, range, options);
   }
 
   /** Looks up offsets: the beginning or end of a partition, or the first record at or after a time. */

@@ -17,6 +17,7 @@ export interface FetchRequest {
   forgottenTopicsData: FetchRequestForgottenTopic[]; // 7+
   rackId: string; // 11+, default "", ignorable
   takesPointers: boolean; // 15+, tag 10001, default false, ignorable
+  repairEndOffset: bigint; // 15+, tag 10060, default -1, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -34,6 +35,7 @@ export interface FetchRequestInit {
   readonly forgottenTopicsData?: readonly FetchRequestForgottenTopicInit[];
   readonly rackId?: string;
   readonly takesPointers?: boolean;
+  readonly repairEndOffset?: bigint | number;
 }
 
 /** Part of FetchRequest. */
@@ -123,6 +125,7 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
   }
   const rackId: string = version >= 12 ? reader.compactString() : version >= 11 ? reader.string() : "";
   let takesPointers: boolean = false;
+  let repairEndOffset: bigint = -1n;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -144,13 +147,19 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
             takesPointers = reader.bool();
           }
           break;
+        case 10060:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            repairEndOffset = reader.int64();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId, takesPointers };
+  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId, takesPointers, repairEndOffset };
 }
 
 function decodeFetchRequestReplicaState(reader: ByteReader, version: number): FetchRequestReplicaState {
@@ -251,11 +260,13 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
   if (version >= 12) writer.compactString(rackId);
   else if (version >= 11) writer.string(rackId);
   const takesPointers = message.takesPointers ?? false;
+  const repairEndOffset = message.repairEndOffset ?? -1n;
   if (version >= 12) {
     const hasClusterId = clusterId !== null;
     const hasReplicaState = version >= 15 && replicaState !== undefined && !isDefaultFetchRequestReplicaState(replicaState);
     const hasTakesPointers = version >= 15 && takesPointers;
-    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0) + (hasTakesPointers ? 1 : 0));
+    const hasRepairEndOffset = version >= 15 && repairEndOffset != -1n;
+    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0) + (hasTakesPointers ? 1 : 0) + (hasRepairEndOffset ? 1 : 0));
     if (hasClusterId) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactNullableString(clusterId);
@@ -267,6 +278,7 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
       writer.taggedFieldEnd(begin);
     }
     if (hasTakesPointers) { writer.unsignedVarint(10001); writer.unsignedVarint(1); writer.bool(takesPointers); }
+    if (hasRepairEndOffset) { writer.unsignedVarint(10060); writer.unsignedVarint(8); writer.int64(repairEndOffset); }
   }
 }
 
@@ -388,6 +400,7 @@ export interface FetchResponsePartitionData {
   preferredReadReplica: number; // 11+, default -1
   records: Buffer | null; // 0+
   pointers: FetchResponsePointer[] | null; // 15+, tag 10001, default null, ignorable
+  soundRange: FetchResponseSoundRange | null; // 15+, tag 10060, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -404,6 +417,7 @@ export interface FetchResponsePartitionDataInit {
   readonly preferredReadReplica?: number;
   readonly records: RecordsInit | null;
   readonly pointers?: readonly FetchResponsePointerInit[] | null;
+  readonly soundRange?: FetchResponseSoundRangeInit | null;
 }
 
 /** Part of FetchResponse. */
@@ -474,6 +488,20 @@ export interface FetchResponsePointerInit {
   readonly position?: number;
   readonly sizeBytes?: number;
   readonly crc?: number;
+}
+
+/** Part of FetchResponse. */
+export interface FetchResponseSoundRange {
+  startOffset: bigint; // 15+
+  endOffset: bigint; // 15+
+  lastEpoch: number; // 15+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface FetchResponseSoundRangeInit {
+  readonly startOffset?: bigint | number;
+  readonly endOffset?: bigint | number;
+  readonly lastEpoch?: number;
 }
 
 /** Part of FetchResponse. */
@@ -564,6 +592,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
   const preferredReadReplica: number = version >= 11 ? reader.int32() : -1;
   const records: Buffer | null = version >= 12 ? reader.compactNullableBytes() : reader.nullableBytes();
   let pointers: FetchResponsePointer[] | null = null;
+  let soundRange: FetchResponseSoundRange | null = null;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -592,13 +621,19 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
             }
           }
           break;
+        case 10060:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            soundRange = reader.taggedStructPresent() ? decodeFetchResponseSoundRange(reader, version) : null;
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers };
+  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers, soundRange };
 }
 
 function decodeFetchResponseEpochEndOffset(reader: ByteReader, version: number): FetchResponseEpochEndOffset {
@@ -639,6 +674,14 @@ function decodeFetchResponsePointer(reader: ByteReader, version: number): FetchR
   const crc: number = version >= 15 ? reader.uint32() : 0;
   if (version >= 12) reader.skipTaggedFields();
   return { leaderEpoch, firstOffset, nextOffset, object, position, sizeBytes, crc };
+}
+
+function decodeFetchResponseSoundRange(reader: ByteReader, version: number): FetchResponseSoundRange {
+  const startOffset: bigint = version >= 15 ? reader.int64() : 0n;
+  const endOffset: bigint = version >= 15 ? reader.int64() : 0n;
+  const lastEpoch: number = version >= 15 ? reader.int32() : 0;
+  if (version >= 12) reader.skipTaggedFields();
+  return { startOffset, endOffset, lastEpoch };
 }
 
 function decodeFetchResponseNodeEndpoint(reader: ByteReader, version: number): FetchResponseNodeEndpoint {
@@ -718,12 +761,14 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
   if (version >= 12) writer.compactNullableRecords(records);
   else writer.nullableRecords(records);
   const pointers = message.pointers ?? null;
+  const soundRange = message.soundRange ?? null;
   if (version >= 12) {
     const hasDivergingEpoch = divergingEpoch !== undefined && !isDefaultFetchResponseEpochEndOffset(divergingEpoch);
     const hasCurrentLeader = currentLeader !== undefined && !isDefaultFetchResponseLeaderIdAndEpoch(currentLeader);
     const hasSnapshotId = snapshotId !== undefined && !isDefaultFetchResponseSnapshotId(snapshotId);
     const hasPointers = version >= 15 && pointers !== null;
-    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0));
+    const hasSoundRange = version >= 15 && soundRange !== null;
+    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0) + (hasSoundRange ? 1 : 0));
     if (hasDivergingEpoch) {
       const begin = writer.taggedFieldBegin(0);
       encodeFetchResponseEpochEndOffset(writer, divergingEpoch, version);
@@ -743,6 +788,11 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
       const begin = writer.taggedFieldBegin(10001);
       writer.compactArrayCount(pointers === null ? -1 : pointers.length);
       if (pointers !== null) for (const element of pointers) encodeFetchResponsePointer(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasSoundRange) {
+      const begin = writer.taggedFieldBegin(10060);
+      if (soundRange === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeFetchResponseSoundRange(writer, soundRange, version); }
       writer.taggedFieldEnd(begin);
     }
   }
@@ -830,6 +880,19 @@ function encodeFetchResponsePointer(writer: ByteWriter, message: FetchResponsePo
   const crc = message.crc ?? 0;
   if (version < 15 && crc !== 0) throw new UnsupportedVersion("FetchResponse", version, "crc");
   if (version >= 15) writer.uint32(crc);
+  if (version >= 12) writer.int8(0);
+}
+
+function encodeFetchResponseSoundRange(writer: ByteWriter, message: FetchResponseSoundRangeInit, version: number): void {
+  const startOffset = message.startOffset ?? 0n;
+  if (version < 15 && startOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "startOffset");
+  if (version >= 15) writer.int64(startOffset);
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 15 && endOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "endOffset");
+  if (version >= 15) writer.int64(endOffset);
+  const lastEpoch = message.lastEpoch ?? 0;
+  if (version < 15 && lastEpoch !== 0) throw new UnsupportedVersion("FetchResponse", version, "lastEpoch");
+  if (version >= 15) writer.int32(lastEpoch);
   if (version >= 12) writer.int8(0);
 }
 

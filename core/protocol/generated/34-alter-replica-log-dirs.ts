@@ -7,6 +7,8 @@ export interface AlterReplicaLogDirsRequest {
   dirs: AlterReplicaLogDirsRequestAlterReplicaLogDir[]; // 0+
   takesBucket: boolean; // 2+, tag 10020, default false, ignorable
   skippedGaps: AlterReplicaLogDirsRequestSkippedGap[]; // 2+, tag 10021, ignorable
+  scrub: AlterReplicaLogDirsRequestScrub | null; // 2+, tag 10060, default null, ignorable
+  givenUp: AlterReplicaLogDirsRequestGivenUp | null; // 2+, tag 10061, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -14,6 +16,8 @@ export interface AlterReplicaLogDirsRequestInit {
   readonly dirs: readonly AlterReplicaLogDirsRequestAlterReplicaLogDirInit[];
   readonly takesBucket?: boolean;
   readonly skippedGaps?: readonly AlterReplicaLogDirsRequestSkippedGapInit[];
+  readonly scrub?: AlterReplicaLogDirsRequestScrubInit | null;
+  readonly givenUp?: AlterReplicaLogDirsRequestGivenUpInit | null;
 }
 
 /** Part of AlterReplicaLogDirsRequest. */
@@ -56,12 +60,42 @@ export interface AlterReplicaLogDirsRequestSkippedGapInit {
   readonly endOffset?: bigint | number;
 }
 
+/** Part of AlterReplicaLogDirsRequest. */
+export interface AlterReplicaLogDirsRequestScrub {
+  topics: string[] | null; // 2+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterReplicaLogDirsRequestScrubInit {
+  readonly topics?: readonly string[] | null;
+}
+
+/** Part of AlterReplicaLogDirsRequest. */
+export interface AlterReplicaLogDirsRequestGivenUp {
+  topic: string; // 2+
+  partition: number; // 2+
+  startOffset: bigint; // 2+
+  endOffset: bigint; // 2+
+  isForced: boolean; // 2+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AlterReplicaLogDirsRequestGivenUpInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly startOffset?: bigint | number;
+  readonly endOffset?: bigint | number;
+  readonly isForced?: boolean;
+}
+
 export function decodeAlterReplicaLogDirsRequest(reader: ByteReader, version: number): AlterReplicaLogDirsRequest {
   if (version < 1 || version > 2) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version);
   const dirs: AlterReplicaLogDirsRequestAlterReplicaLogDir[] = [];
   for (let left = version >= 2 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) dirs.push(decodeAlterReplicaLogDirsRequestAlterReplicaLogDir(reader, version));
   let takesBucket: boolean = false;
   let skippedGaps: AlterReplicaLogDirsRequestSkippedGap[] = [];
+  let scrub: AlterReplicaLogDirsRequestScrub | null = null;
+  let givenUp: AlterReplicaLogDirsRequestGivenUp | null = null;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -75,13 +109,19 @@ export function decodeAlterReplicaLogDirsRequest(reader: ByteReader, version: nu
           skippedGaps = [];
           for (let left = reader.compactArrayCount(22); left > 0; left--) skippedGaps.push(decodeAlterReplicaLogDirsRequestSkippedGap(reader, version));
           break;
+        case 10060:
+          scrub = reader.taggedStructPresent() ? decodeAlterReplicaLogDirsRequestScrub(reader, version) : null;
+          break;
+        case 10061:
+          givenUp = reader.taggedStructPresent() ? decodeAlterReplicaLogDirsRequestGivenUp(reader, version) : null;
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { dirs, takesBucket, skippedGaps };
+  return { dirs, takesBucket, skippedGaps, scrub, givenUp };
 }
 
 function decodeAlterReplicaLogDirsRequestAlterReplicaLogDir(reader: ByteReader, version: number): AlterReplicaLogDirsRequestAlterReplicaLogDir {
@@ -109,6 +149,32 @@ function decodeAlterReplicaLogDirsRequestSkippedGap(reader: ByteReader, version:
   return { topic, partition, startOffset, endOffset };
 }
 
+function decodeAlterReplicaLogDirsRequestScrub(reader: ByteReader, version: number): AlterReplicaLogDirsRequestScrub {
+  let topics: string[] | null = [];
+  if (version >= 2) {
+    {
+      const count = reader.compactNullableArrayCount(1);
+      if (count < 0) topics = null;
+      else {
+        topics = [];
+        for (let left = count; left > 0; left--) topics.push(reader.compactString());
+      }
+    }
+  }
+  if (version >= 2) reader.skipTaggedFields();
+  return { topics };
+}
+
+function decodeAlterReplicaLogDirsRequestGivenUp(reader: ByteReader, version: number): AlterReplicaLogDirsRequestGivenUp {
+  const topic: string = version >= 2 ? reader.compactString() : "";
+  const partition: number = version >= 2 ? reader.int32() : 0;
+  const startOffset: bigint = version >= 2 ? reader.int64() : 0n;
+  const endOffset: bigint = version >= 2 ? reader.int64() : 0n;
+  const isForced: boolean = version >= 2 ? reader.bool() : false;
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, startOffset, endOffset, isForced };
+}
+
 export function encodeAlterReplicaLogDirsRequest(writer: ByteWriter, message: AlterReplicaLogDirsRequestInit, version: number): void {
   if (version < 1 || version > 2) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version);
   const dirs = message.dirs;
@@ -117,15 +183,29 @@ export function encodeAlterReplicaLogDirsRequest(writer: ByteWriter, message: Al
   for (const element of dirs) encodeAlterReplicaLogDirsRequestAlterReplicaLogDir(writer, element, version);
   const takesBucket = message.takesBucket ?? false;
   const skippedGaps = message.skippedGaps ?? [];
+  const scrub = message.scrub ?? null;
+  const givenUp = message.givenUp ?? null;
   if (version >= 2) {
     const hasTakesBucket = takesBucket;
     const hasSkippedGaps = skippedGaps.length !== 0;
-    writer.unsignedVarint((hasTakesBucket ? 1 : 0) + (hasSkippedGaps ? 1 : 0));
+    const hasScrub = scrub !== null;
+    const hasGivenUp = givenUp !== null;
+    writer.unsignedVarint((hasTakesBucket ? 1 : 0) + (hasSkippedGaps ? 1 : 0) + (hasScrub ? 1 : 0) + (hasGivenUp ? 1 : 0));
     if (hasTakesBucket) { writer.unsignedVarint(10020); writer.unsignedVarint(1); writer.bool(takesBucket); }
     if (hasSkippedGaps) {
       const begin = writer.taggedFieldBegin(10021);
       writer.compactArrayCount(skippedGaps.length);
       for (const element of skippedGaps) encodeAlterReplicaLogDirsRequestSkippedGap(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasScrub) {
+      const begin = writer.taggedFieldBegin(10060);
+      if (scrub === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeAlterReplicaLogDirsRequestScrub(writer, scrub, version); }
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasGivenUp) {
+      const begin = writer.taggedFieldBegin(10061);
+      if (givenUp === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeAlterReplicaLogDirsRequestGivenUp(writer, givenUp, version); }
       writer.taggedFieldEnd(begin);
     }
   }
@@ -169,12 +249,43 @@ function encodeAlterReplicaLogDirsRequestSkippedGap(writer: ByteWriter, message:
   if (version >= 2) writer.int8(0);
 }
 
+function encodeAlterReplicaLogDirsRequestScrub(writer: ByteWriter, message: AlterReplicaLogDirsRequestScrubInit, version: number): void {
+  const topics = message.topics === undefined ? [] : message.topics;
+  if (version < 2 && (topics === null || topics.length !== 0)) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "topics");
+  if (version >= 2) {
+    writer.compactArrayCount(topics === null ? -1 : topics.length);
+    if (topics !== null) for (const element of topics) writer.compactString(element);
+  }
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeAlterReplicaLogDirsRequestGivenUp(writer: ByteWriter, message: AlterReplicaLogDirsRequestGivenUpInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 2 && topic !== "") throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "topic");
+  if (version >= 2) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 2 && partition !== 0) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "partition");
+  if (version >= 2) writer.int32(partition);
+  const startOffset = message.startOffset ?? 0n;
+  if (version < 2 && startOffset != 0n) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "startOffset");
+  if (version >= 2) writer.int64(startOffset);
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 2 && endOffset != 0n) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "endOffset");
+  if (version >= 2) writer.int64(endOffset);
+  const isForced = message.isForced ?? false;
+  if (version < 2 && isForced) throw new UnsupportedVersion("AlterReplicaLogDirsRequest", version, "isForced");
+  if (version >= 2) writer.bool(isForced);
+  if (version >= 2) writer.int8(0);
+}
+
 /** Versions 1-2, flexible: 2+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface AlterReplicaLogDirsResponse {
   throttleTimeMs: number; // 0+
   results: AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult[]; // 0+
   bucketChangeCount: number; // 2+, tag 10020, default -1, ignorable
   bucketError: string | null; // 2+, tag 10021, default null, ignorable
+  healingErrorCode: number; // 2+, tag 10060, default 35, ignorable
+  healingError: string | null; // 2+, tag 10061, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -183,6 +294,8 @@ export interface AlterReplicaLogDirsResponseInit {
   readonly results: readonly AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResultInit[];
   readonly bucketChangeCount?: number;
   readonly bucketError?: string | null;
+  readonly healingErrorCode?: number;
+  readonly healingError?: string | null;
 }
 
 /** Part of AlterReplicaLogDirsResponse. */
@@ -216,6 +329,8 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
   for (let left = version >= 2 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) results.push(decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader, version));
   let bucketChangeCount: number = -1;
   let bucketError: string | null = null;
+  let healingErrorCode: number = 35;
+  let healingError: string | null = null;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -228,13 +343,19 @@ export function decodeAlterReplicaLogDirsResponse(reader: ByteReader, version: n
         case 10021:
           bucketError = reader.compactNullableString();
           break;
+        case 10060:
+          healingErrorCode = reader.int16();
+          break;
+        case 10061:
+          healingError = reader.compactNullableString();
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, results, bucketChangeCount, bucketError };
+  return { throttleTimeMs, results, bucketChangeCount, bucketError, healingErrorCode, healingError };
 }
 
 function decodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(reader: ByteReader, version: number): AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult {
@@ -262,14 +383,24 @@ export function encodeAlterReplicaLogDirsResponse(writer: ByteWriter, message: A
   for (const element of results) encodeAlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult(writer, element, version);
   const bucketChangeCount = message.bucketChangeCount ?? -1;
   const bucketError = message.bucketError ?? null;
+  const healingErrorCode = message.healingErrorCode ?? 35;
+  const healingError = message.healingError ?? null;
   if (version >= 2) {
     const hasBucketChangeCount = bucketChangeCount !== -1;
     const hasBucketError = bucketError !== null;
-    writer.unsignedVarint((hasBucketChangeCount ? 1 : 0) + (hasBucketError ? 1 : 0));
+    const hasHealingErrorCode = healingErrorCode !== 35;
+    const hasHealingError = healingError !== null;
+    writer.unsignedVarint((hasBucketChangeCount ? 1 : 0) + (hasBucketError ? 1 : 0) + (hasHealingErrorCode ? 1 : 0) + (hasHealingError ? 1 : 0));
     if (hasBucketChangeCount) { writer.unsignedVarint(10020); writer.unsignedVarint(4); writer.int32(bucketChangeCount); }
     if (hasBucketError) {
       const begin = writer.taggedFieldBegin(10021);
       writer.compactNullableString(bucketError);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasHealingErrorCode) { writer.unsignedVarint(10060); writer.unsignedVarint(2); writer.int16(healingErrorCode); }
+    if (hasHealingError) {
+      const begin = writer.taggedFieldBegin(10061);
+      writer.compactNullableString(healingError);
       writer.taggedFieldEnd(begin);
     }
   }

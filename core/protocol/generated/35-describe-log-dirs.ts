@@ -8,6 +8,8 @@ export interface DescribeLogDirsRequest {
   replicaId: number; // 4+, tag 10011, default -1, ignorable
   describesTiering: boolean; // 4+, tag 10020, default false, ignorable
   auditsBucket: boolean; // 4+, tag 10021, default false, ignorable
+  describesDamage: boolean; // 4+, tag 10060, default false, ignorable
+  suspect: DescribeLogDirsRequestSuspect | null; // 4+, tag 10061, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -16,6 +18,8 @@ export interface DescribeLogDirsRequestInit {
   readonly replicaId?: number;
   readonly describesTiering?: boolean;
   readonly auditsBucket?: boolean;
+  readonly describesDamage?: boolean;
+  readonly suspect?: DescribeLogDirsRequestSuspectInit | null;
 }
 
 /** Part of DescribeLogDirsRequest. */
@@ -28,6 +32,20 @@ export interface DescribeLogDirsRequestDescribableLogDirTopic {
 export interface DescribeLogDirsRequestDescribableLogDirTopicInit {
   readonly topic: string;
   readonly partitions: readonly number[];
+}
+
+/** Part of DescribeLogDirsRequest. */
+export interface DescribeLogDirsRequestSuspect {
+  topic: string; // 4+
+  partition: number; // 4+
+  offset: bigint; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsRequestSuspectInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly offset?: bigint | number;
 }
 
 export function decodeDescribeLogDirsRequest(reader: ByteReader, version: number): DescribeLogDirsRequest {
@@ -44,6 +62,8 @@ export function decodeDescribeLogDirsRequest(reader: ByteReader, version: number
   let replicaId: number = -1;
   let describesTiering: boolean = false;
   let auditsBucket: boolean = false;
+  let describesDamage: boolean = false;
+  let suspect: DescribeLogDirsRequestSuspect | null = null;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -68,13 +88,25 @@ export function decodeDescribeLogDirsRequest(reader: ByteReader, version: number
             auditsBucket = reader.bool();
           }
           break;
+        case 10060:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            describesDamage = reader.bool();
+          }
+          break;
+        case 10061:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            suspect = reader.taggedStructPresent() ? decodeDescribeLogDirsRequestSuspect(reader, version) : null;
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { topics, replicaId, describesTiering, auditsBucket };
+  return { topics, replicaId, describesTiering, auditsBucket, describesDamage, suspect };
 }
 
 function decodeDescribeLogDirsRequestDescribableLogDirTopic(reader: ByteReader, version: number): DescribeLogDirsRequestDescribableLogDirTopic {
@@ -83,6 +115,14 @@ function decodeDescribeLogDirsRequestDescribableLogDirTopic(reader: ByteReader, 
   for (let left = version >= 2 ? reader.compactArrayCount(4) : reader.arrayCount(4); left > 0; left--) partitions.push(reader.int32());
   if (version >= 2) reader.skipTaggedFields();
   return { topic, partitions };
+}
+
+function decodeDescribeLogDirsRequestSuspect(reader: ByteReader, version: number): DescribeLogDirsRequestSuspect {
+  const topic: string = version >= 4 ? reader.compactString() : "";
+  const partition: number = version >= 4 ? reader.int32() : 0;
+  const offset: bigint = version >= 4 ? reader.int64() : 0n;
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, offset };
 }
 
 export function encodeDescribeLogDirsRequest(writer: ByteWriter, message: DescribeLogDirsRequestInit, version: number): void {
@@ -94,14 +134,24 @@ export function encodeDescribeLogDirsRequest(writer: ByteWriter, message: Descri
   const replicaId = message.replicaId ?? -1;
   const describesTiering = message.describesTiering ?? false;
   const auditsBucket = message.auditsBucket ?? false;
+  const describesDamage = message.describesDamage ?? false;
+  const suspect = message.suspect ?? null;
   if (version >= 2) {
     const hasReplicaId = version >= 4 && replicaId !== -1;
     const hasDescribesTiering = version >= 4 && describesTiering;
     const hasAuditsBucket = version >= 4 && auditsBucket;
-    writer.unsignedVarint((hasReplicaId ? 1 : 0) + (hasDescribesTiering ? 1 : 0) + (hasAuditsBucket ? 1 : 0));
+    const hasDescribesDamage = version >= 4 && describesDamage;
+    const hasSuspect = version >= 4 && suspect !== null;
+    writer.unsignedVarint((hasReplicaId ? 1 : 0) + (hasDescribesTiering ? 1 : 0) + (hasAuditsBucket ? 1 : 0) + (hasDescribesDamage ? 1 : 0) + (hasSuspect ? 1 : 0));
     if (hasReplicaId) { writer.unsignedVarint(10011); writer.unsignedVarint(4); writer.int32(replicaId); }
     if (hasDescribesTiering) { writer.unsignedVarint(10020); writer.unsignedVarint(1); writer.bool(describesTiering); }
     if (hasAuditsBucket) { writer.unsignedVarint(10021); writer.unsignedVarint(1); writer.bool(auditsBucket); }
+    if (hasDescribesDamage) { writer.unsignedVarint(10060); writer.unsignedVarint(1); writer.bool(describesDamage); }
+    if (hasSuspect) {
+      const begin = writer.taggedFieldBegin(10061);
+      if (suspect === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeDescribeLogDirsRequestSuspect(writer, suspect, version); }
+      writer.taggedFieldEnd(begin);
+    }
   }
 }
 
@@ -113,6 +163,19 @@ function encodeDescribeLogDirsRequestDescribableLogDirTopic(writer: ByteWriter, 
   if (version >= 2) writer.compactArrayCount(partitions.length);
   else writer.arrayCount(partitions.length);
   for (const element of partitions) writer.int32(element);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsRequestSuspect(writer: ByteWriter, message: DescribeLogDirsRequestSuspectInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 4 && topic !== "") throw new UnsupportedVersion("DescribeLogDirsRequest", version, "topic");
+  if (version >= 4) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 4 && partition !== 0) throw new UnsupportedVersion("DescribeLogDirsRequest", version, "partition");
+  if (version >= 4) writer.int32(partition);
+  const offset = message.offset ?? 0n;
+  if (version < 4 && offset != 0n) throw new UnsupportedVersion("DescribeLogDirsRequest", version, "offset");
+  if (version >= 4) writer.int64(offset);
   if (version >= 2) writer.int8(0);
 }
 
@@ -131,6 +194,8 @@ export interface DescribeLogDirsResponse {
   tieringGaps: DescribeLogDirsResponseTieringGap[]; // 4+, tag 10023, ignorable
   unauditedCount: number; // 4+, tag 10024, default 0, ignorable
   shareLosses: DescribeLogDirsResponseShareLoss[]; // 4+, tag 10030, ignorable
+  damageReport: DescribeLogDirsResponseDamageReport | null; // 4+, tag 10060, default null, ignorable
+  verdict: string | null; // 4+, tag 10061, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -148,6 +213,8 @@ export interface DescribeLogDirsResponseInit {
   readonly tieringGaps?: readonly DescribeLogDirsResponseTieringGapInit[];
   readonly unauditedCount?: number;
   readonly shareLosses?: readonly DescribeLogDirsResponseShareLossInit[];
+  readonly damageReport?: DescribeLogDirsResponseDamageReportInit | null;
+  readonly verdict?: string | null;
 }
 
 /** Part of DescribeLogDirsResponse. */
@@ -282,6 +349,78 @@ export interface DescribeLogDirsResponseShareLossInit {
   readonly lostCount?: bigint | number;
 }
 
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseDamageReport {
+  isScrubbing: boolean; // 4+
+  checkedBytes: bigint; // 4+
+  totalBytes: bigint; // 4+
+  lastPassMs: bigint; // 4+
+  ranges: DescribeLogDirsResponseDamagedRange[]; // 4+
+  strayFolders: DescribeLogDirsResponseStrayFolder[]; // 4+
+  failedMoves: DescribeLogDirsResponseFailedMove[]; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseDamageReportInit {
+  readonly isScrubbing?: boolean;
+  readonly checkedBytes?: bigint | number;
+  readonly totalBytes?: bigint | number;
+  readonly lastPassMs?: bigint | number;
+  readonly ranges?: readonly DescribeLogDirsResponseDamagedRangeInit[];
+  readonly strayFolders?: readonly DescribeLogDirsResponseStrayFolderInit[];
+  readonly failedMoves?: readonly DescribeLogDirsResponseFailedMoveInit[];
+}
+
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseDamagedRange {
+  topic: string; // 4+
+  partition: number; // 4+
+  startOffset: bigint; // 4+
+  endOffset: bigint; // 4+
+  state: string; // 4+
+  sinceMs: bigint; // 4+
+  detail: string; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseDamagedRangeInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly startOffset?: bigint | number;
+  readonly endOffset?: bigint | number;
+  readonly state?: string;
+  readonly sinceMs?: bigint | number;
+  readonly detail?: string;
+}
+
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseStrayFolder {
+  path: string; // 4+
+  sizeBytes: bigint; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseStrayFolderInit {
+  readonly path?: string;
+  readonly sizeBytes?: bigint | number;
+}
+
+/** Part of DescribeLogDirsResponse. */
+export interface DescribeLogDirsResponseFailedMove {
+  topic: string; // 4+
+  partition: number; // 4+
+  path: string; // 4+
+  reason: string; // 4+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface DescribeLogDirsResponseFailedMoveInit {
+  readonly topic?: string;
+  readonly partition?: number;
+  readonly path?: string;
+  readonly reason?: string;
+}
+
 export function decodeDescribeLogDirsResponse(reader: ByteReader, version: number): DescribeLogDirsResponse {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs: number = reader.int32();
@@ -298,6 +437,8 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
   let tieringGaps: DescribeLogDirsResponseTieringGap[] = [];
   let unauditedCount: number = 0;
   let shareLosses: DescribeLogDirsResponseShareLoss[] = [];
+  let damageReport: DescribeLogDirsResponseDamageReport | null = null;
+  let verdict: string | null = null;
   if (version >= 2) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -376,13 +517,25 @@ export function decodeDescribeLogDirsResponse(reader: ByteReader, version: numbe
             for (let left = reader.compactArrayCount(11); left > 0; left--) shareLosses.push(decodeDescribeLogDirsResponseShareLoss(reader, version));
           }
           break;
+        case 10060:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            damageReport = reader.taggedStructPresent() ? decodeDescribeLogDirsResponseDamageReport(reader, version) : null;
+          }
+          break;
+        case 10061:
+          if (!(version >= 4)) reader.position = end;
+          else {
+            verdict = reader.compactNullableString();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount, shareLosses };
+  return { throttleTimeMs, errorCode, results, bucketProblem, heldBackClientIds, cleanedOffsets, compactionWaits, bucketPlace, bucketRefusal, tieringFailures, tieringGaps, unauditedCount, shareLosses, damageReport, verdict };
 }
 
 function decodeDescribeLogDirsResponseDescribeLogDirsResult(reader: ByteReader, version: number): DescribeLogDirsResponseDescribeLogDirsResult {
@@ -490,6 +643,55 @@ function decodeDescribeLogDirsResponseShareLoss(reader: ByteReader, version: num
   return { groupId, partition, lostCount };
 }
 
+function decodeDescribeLogDirsResponseDamageReport(reader: ByteReader, version: number): DescribeLogDirsResponseDamageReport {
+  const isScrubbing: boolean = version >= 4 ? reader.bool() : false;
+  const checkedBytes: bigint = version >= 4 ? reader.int64() : 0n;
+  const totalBytes: bigint = version >= 4 ? reader.int64() : 0n;
+  const lastPassMs: bigint = version >= 4 ? reader.int64() : 0n;
+  let ranges: DescribeLogDirsResponseDamagedRange[] = [];
+  if (version >= 4) {
+    for (let left = reader.compactArrayCount(32); left > 0; left--) ranges.push(decodeDescribeLogDirsResponseDamagedRange(reader, version));
+  }
+  let strayFolders: DescribeLogDirsResponseStrayFolder[] = [];
+  if (version >= 4) {
+    for (let left = reader.compactArrayCount(10); left > 0; left--) strayFolders.push(decodeDescribeLogDirsResponseStrayFolder(reader, version));
+  }
+  let failedMoves: DescribeLogDirsResponseFailedMove[] = [];
+  if (version >= 4) {
+    for (let left = reader.compactArrayCount(8); left > 0; left--) failedMoves.push(decodeDescribeLogDirsResponseFailedMove(reader, version));
+  }
+  if (version >= 2) reader.skipTaggedFields();
+  return { isScrubbing, checkedBytes, totalBytes, lastPassMs, ranges, strayFolders, failedMoves };
+}
+
+function decodeDescribeLogDirsResponseDamagedRange(reader: ByteReader, version: number): DescribeLogDirsResponseDamagedRange {
+  const topic: string = version >= 4 ? reader.compactString() : "";
+  const partition: number = version >= 4 ? reader.int32() : 0;
+  const startOffset: bigint = version >= 4 ? reader.int64() : 0n;
+  const endOffset: bigint = version >= 4 ? reader.int64() : 0n;
+  const state: string = version >= 4 ? reader.compactString() : "";
+  const sinceMs: bigint = version >= 4 ? reader.int64() : 0n;
+  const detail: string = version >= 4 ? reader.compactString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, startOffset, endOffset, state, sinceMs, detail };
+}
+
+function decodeDescribeLogDirsResponseStrayFolder(reader: ByteReader, version: number): DescribeLogDirsResponseStrayFolder {
+  const path: string = version >= 4 ? reader.compactString() : "";
+  const sizeBytes: bigint = version >= 4 ? reader.int64() : 0n;
+  if (version >= 2) reader.skipTaggedFields();
+  return { path, sizeBytes };
+}
+
+function decodeDescribeLogDirsResponseFailedMove(reader: ByteReader, version: number): DescribeLogDirsResponseFailedMove {
+  const topic: string = version >= 4 ? reader.compactString() : "";
+  const partition: number = version >= 4 ? reader.int32() : 0;
+  const path: string = version >= 4 ? reader.compactString() : "";
+  const reason: string = version >= 4 ? reader.compactString() : "";
+  if (version >= 2) reader.skipTaggedFields();
+  return { topic, partition, path, reason };
+}
+
 export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: DescribeLogDirsResponseInit, version: number): void {
   if (version < 1 || version > 5) throw new UnsupportedVersion("DescribeLogDirsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -510,6 +712,8 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
   const tieringGaps = message.tieringGaps ?? [];
   const unauditedCount = message.unauditedCount ?? 0;
   const shareLosses = message.shareLosses ?? [];
+  const damageReport = message.damageReport ?? null;
+  const verdict = message.verdict ?? null;
   if (version >= 2) {
     const hasBucketProblem = version >= 4 && bucketProblem !== null;
     const hasHeldBackClientIds = version >= 4 && heldBackClientIds.length !== 0;
@@ -521,7 +725,9 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
     const hasTieringGaps = version >= 4 && tieringGaps.length !== 0;
     const hasUnauditedCount = version >= 4 && unauditedCount !== 0;
     const hasShareLosses = version >= 4 && shareLosses.length !== 0;
-    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0) + (hasShareLosses ? 1 : 0));
+    const hasDamageReport = version >= 4 && damageReport !== null;
+    const hasVerdict = version >= 4 && verdict !== null;
+    writer.unsignedVarint((hasBucketProblem ? 1 : 0) + (hasHeldBackClientIds ? 1 : 0) + (hasCleanedOffsets ? 1 : 0) + (hasCompactionWaits ? 1 : 0) + (hasBucketPlace ? 1 : 0) + (hasBucketRefusal ? 1 : 0) + (hasTieringFailures ? 1 : 0) + (hasTieringGaps ? 1 : 0) + (hasUnauditedCount ? 1 : 0) + (hasShareLosses ? 1 : 0) + (hasDamageReport ? 1 : 0) + (hasVerdict ? 1 : 0));
     if (hasBucketProblem) {
       const begin = writer.taggedFieldBegin(10001);
       writer.compactNullableString(bucketProblem);
@@ -572,6 +778,16 @@ export function encodeDescribeLogDirsResponse(writer: ByteWriter, message: Descr
       const begin = writer.taggedFieldBegin(10030);
       writer.compactArrayCount(shareLosses.length);
       for (const element of shareLosses) encodeDescribeLogDirsResponseShareLoss(writer, element, version);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasDamageReport) {
+      const begin = writer.taggedFieldBegin(10060);
+      if (damageReport === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeDescribeLogDirsResponseDamageReport(writer, damageReport, version); }
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasVerdict) {
+      const begin = writer.taggedFieldBegin(10061);
+      writer.compactNullableString(verdict);
       writer.taggedFieldEnd(begin);
     }
   }
@@ -710,5 +926,90 @@ function encodeDescribeLogDirsResponseShareLoss(writer: ByteWriter, message: Des
   const lostCount = message.lostCount ?? 0n;
   if (version < 4 && lostCount != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "lostCount");
   if (version >= 4) writer.int64(lostCount);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseDamageReport(writer: ByteWriter, message: DescribeLogDirsResponseDamageReportInit, version: number): void {
+  const isScrubbing = message.isScrubbing ?? false;
+  if (version < 4 && isScrubbing) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "isScrubbing");
+  if (version >= 4) writer.bool(isScrubbing);
+  const checkedBytes = message.checkedBytes ?? 0n;
+  if (version < 4 && checkedBytes != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "checkedBytes");
+  if (version >= 4) writer.int64(checkedBytes);
+  const totalBytes = message.totalBytes ?? 0n;
+  if (version < 4 && totalBytes != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "totalBytes");
+  if (version >= 4) writer.int64(totalBytes);
+  const lastPassMs = message.lastPassMs ?? 0n;
+  if (version < 4 && lastPassMs != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "lastPassMs");
+  if (version >= 4) writer.int64(lastPassMs);
+  const ranges = message.ranges ?? [];
+  if (version < 4 && ranges.length !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "ranges");
+  if (version >= 4) {
+    writer.compactArrayCount(ranges.length);
+    for (const element of ranges) encodeDescribeLogDirsResponseDamagedRange(writer, element, version);
+  }
+  const strayFolders = message.strayFolders ?? [];
+  if (version < 4 && strayFolders.length !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "strayFolders");
+  if (version >= 4) {
+    writer.compactArrayCount(strayFolders.length);
+    for (const element of strayFolders) encodeDescribeLogDirsResponseStrayFolder(writer, element, version);
+  }
+  const failedMoves = message.failedMoves ?? [];
+  if (version < 4 && failedMoves.length !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "failedMoves");
+  if (version >= 4) {
+    writer.compactArrayCount(failedMoves.length);
+    for (const element of failedMoves) encodeDescribeLogDirsResponseFailedMove(writer, element, version);
+  }
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseDamagedRange(writer: ByteWriter, message: DescribeLogDirsResponseDamagedRangeInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 4 && topic !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "topic");
+  if (version >= 4) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 4 && partition !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "partition");
+  if (version >= 4) writer.int32(partition);
+  const startOffset = message.startOffset ?? 0n;
+  if (version < 4 && startOffset != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "startOffset");
+  if (version >= 4) writer.int64(startOffset);
+  const endOffset = message.endOffset ?? 0n;
+  if (version < 4 && endOffset != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "endOffset");
+  if (version >= 4) writer.int64(endOffset);
+  const state = message.state ?? "";
+  if (version < 4 && state !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "state");
+  if (version >= 4) writer.compactString(state);
+  const sinceMs = message.sinceMs ?? 0n;
+  if (version < 4 && sinceMs != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "sinceMs");
+  if (version >= 4) writer.int64(sinceMs);
+  const detail = message.detail ?? "";
+  if (version < 4 && detail !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "detail");
+  if (version >= 4) writer.compactString(detail);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseStrayFolder(writer: ByteWriter, message: DescribeLogDirsResponseStrayFolderInit, version: number): void {
+  const path = message.path ?? "";
+  if (version < 4 && path !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "path");
+  if (version >= 4) writer.compactString(path);
+  const sizeBytes = message.sizeBytes ?? 0n;
+  if (version < 4 && sizeBytes != 0n) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "sizeBytes");
+  if (version >= 4) writer.int64(sizeBytes);
+  if (version >= 2) writer.int8(0);
+}
+
+function encodeDescribeLogDirsResponseFailedMove(writer: ByteWriter, message: DescribeLogDirsResponseFailedMoveInit, version: number): void {
+  const topic = message.topic ?? "";
+  if (version < 4 && topic !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "topic");
+  if (version >= 4) writer.compactString(topic);
+  const partition = message.partition ?? 0;
+  if (version < 4 && partition !== 0) throw new UnsupportedVersion("DescribeLogDirsResponse", version, "partition");
+  if (version >= 4) writer.int32(partition);
+  const path = message.path ?? "";
+  if (version < 4 && path !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "path");
+  if (version >= 4) writer.compactString(path);
+  const reason = message.reason ?? "";
+  if (version < 4 && reason !== "") throw new UnsupportedVersion("DescribeLogDirsResponse", version, "reason");
+  if (version >= 4) writer.compactString(reason);
   if (version >= 2) writer.int8(0);
 }

@@ -14,6 +14,7 @@ export interface BrokerHeartbeatRequest {
   leaderlessLogs: BrokerHeartbeatRequestLeaderlessLog[] | null; // 0+, tag 10001, default null, ignorable
   sickLogDirs: Uuid[]; // 0+, tag 10002, ignorable
   unreachableBrokers: number[]; // 0+, tag 10003, ignorable
+  damagedReplicas: BrokerHeartbeatRequestDamagedReplica[]; // 0+, tag 10060, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -28,6 +29,7 @@ export interface BrokerHeartbeatRequestInit {
   readonly leaderlessLogs?: readonly BrokerHeartbeatRequestLeaderlessLogInit[] | null;
   readonly sickLogDirs?: readonly Uuid[];
   readonly unreachableBrokers?: readonly number[];
+  readonly damagedReplicas?: readonly BrokerHeartbeatRequestDamagedReplicaInit[];
 }
 
 /** Part of BrokerHeartbeatRequest. */
@@ -50,6 +52,18 @@ export interface BrokerHeartbeatRequestLeaderlessLogInit {
   readonly partitionEpoch: number;
 }
 
+/** Part of BrokerHeartbeatRequest. */
+export interface BrokerHeartbeatRequestDamagedReplica {
+  topicId: Uuid; // 0+
+  partitionId: number; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface BrokerHeartbeatRequestDamagedReplicaInit {
+  readonly topicId: Uuid;
+  readonly partitionId: number;
+}
+
 export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number): BrokerHeartbeatRequest {
   if (version < 0 || version > 2) throw new UnsupportedVersion("BrokerHeartbeatRequest", version);
   const brokerId: number = reader.int32();
@@ -62,6 +76,7 @@ export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number
   let leaderlessLogs: BrokerHeartbeatRequestLeaderlessLog[] | null = null;
   let sickLogDirs: Uuid[] = [];
   let unreachableBrokers: number[] = [];
+  let damagedReplicas: BrokerHeartbeatRequestDamagedReplica[] = [];
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -105,12 +120,16 @@ export function decodeBrokerHeartbeatRequest(reader: ByteReader, version: number
         unreachableBrokers = [];
         for (let left = reader.compactArrayCount(4); left > 0; left--) unreachableBrokers.push(reader.int32());
         break;
+      case 10060:
+        damagedReplicas = [];
+        for (let left = reader.compactArrayCount(21); left > 0; left--) damagedReplicas.push(decodeBrokerHeartbeatRequestDamagedReplica(reader, version));
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs, leaderlessLogs, sickLogDirs, unreachableBrokers };
+  return { brokerId, brokerEpoch, currentMetadataOffset, wantFence, wantShutDown, offlineLogDirs, cordonedLogDirs, leaderlessLogs, sickLogDirs, unreachableBrokers, damagedReplicas };
 }
 
 function decodeBrokerHeartbeatRequestLeaderlessLog(reader: ByteReader, version: number): BrokerHeartbeatRequestLeaderlessLog {
@@ -122,6 +141,13 @@ function decodeBrokerHeartbeatRequestLeaderlessLog(reader: ByteReader, version: 
   const partitionEpoch: number = reader.int32();
   reader.skipTaggedFields();
   return { topicId, partitionId, leaderEpoch, lastEpoch, endOffset, partitionEpoch };
+}
+
+function decodeBrokerHeartbeatRequestDamagedReplica(reader: ByteReader, version: number): BrokerHeartbeatRequestDamagedReplica {
+  const topicId: Uuid = reader.uuid();
+  const partitionId: number = reader.int32();
+  reader.skipTaggedFields();
+  return { topicId, partitionId };
 }
 
 export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: BrokerHeartbeatRequestInit, version: number): void {
@@ -143,12 +169,14 @@ export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: Broker
   const leaderlessLogs = message.leaderlessLogs ?? null;
   const sickLogDirs = message.sickLogDirs ?? [];
   const unreachableBrokers = message.unreachableBrokers ?? [];
+  const damagedReplicas = message.damagedReplicas ?? [];
   const hasOfflineLogDirs = version >= 1 && offlineLogDirs.length !== 0;
   const hasCordonedLogDirs = version >= 2 && cordonedLogDirs !== null;
   const hasLeaderlessLogs = leaderlessLogs !== null;
   const hasSickLogDirs = sickLogDirs.length !== 0;
   const hasUnreachableBrokers = unreachableBrokers.length !== 0;
-  writer.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0) + (hasLeaderlessLogs ? 1 : 0) + (hasSickLogDirs ? 1 : 0) + (hasUnreachableBrokers ? 1 : 0));
+  const hasDamagedReplicas = damagedReplicas.length !== 0;
+  writer.unsignedVarint((hasOfflineLogDirs ? 1 : 0) + (hasCordonedLogDirs ? 1 : 0) + (hasLeaderlessLogs ? 1 : 0) + (hasSickLogDirs ? 1 : 0) + (hasUnreachableBrokers ? 1 : 0) + (hasDamagedReplicas ? 1 : 0));
   if (hasOfflineLogDirs) {
     const begin = writer.taggedFieldBegin(0);
     writer.compactArrayCount(offlineLogDirs.length);
@@ -179,6 +207,12 @@ export function encodeBrokerHeartbeatRequest(writer: ByteWriter, message: Broker
     for (const element of unreachableBrokers) writer.int32(element);
     writer.taggedFieldEnd(begin);
   }
+  if (hasDamagedReplicas) {
+    const begin = writer.taggedFieldBegin(10060);
+    writer.compactArrayCount(damagedReplicas.length);
+    for (const element of damagedReplicas) encodeBrokerHeartbeatRequestDamagedReplica(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeBrokerHeartbeatRequestLeaderlessLog(writer: ByteWriter, message: BrokerHeartbeatRequestLeaderlessLogInit, version: number): void {
@@ -197,6 +231,14 @@ function encodeBrokerHeartbeatRequestLeaderlessLog(writer: ByteWriter, message: 
   writer.int8(0);
 }
 
+function encodeBrokerHeartbeatRequestDamagedReplica(writer: ByteWriter, message: BrokerHeartbeatRequestDamagedReplicaInit, version: number): void {
+  const topicId = message.topicId;
+  writer.uuid(topicId);
+  const partitionId = message.partitionId;
+  writer.int32(partitionId);
+  writer.int8(0);
+}
+
 /** Versions 0-2, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface BrokerHeartbeatResponse {
   throttleTimeMs: number; // 0+
@@ -206,6 +248,7 @@ export interface BrokerHeartbeatResponse {
   shouldShutDown: boolean; // 0+
   cutOffFrom: number[]; // 0+, tag 10001, ignorable
   committedOffset: bigint; // 0+, tag 10002, default -1, ignorable
+  heedsDamage: boolean; // 0+, tag 10060, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -217,6 +260,7 @@ export interface BrokerHeartbeatResponseInit {
   readonly shouldShutDown: boolean;
   readonly cutOffFrom?: readonly number[];
   readonly committedOffset?: bigint | number;
+  readonly heedsDamage?: boolean;
 }
 
 export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: number): BrokerHeartbeatResponse {
@@ -228,6 +272,7 @@ export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: numbe
   const shouldShutDown: boolean = reader.bool();
   let cutOffFrom: number[] = [];
   let committedOffset: bigint = -1n;
+  let heedsDamage: boolean = false;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -240,12 +285,15 @@ export function decodeBrokerHeartbeatResponse(reader: ByteReader, version: numbe
       case 10002:
         committedOffset = reader.int64();
         break;
+      case 10060:
+        heedsDamage = reader.bool();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown, cutOffFrom, committedOffset };
+  return { throttleTimeMs, errorCode, isCaughtUp, isFenced, shouldShutDown, cutOffFrom, committedOffset, heedsDamage };
 }
 
 export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: BrokerHeartbeatResponseInit, version: number): void {
@@ -262,9 +310,11 @@ export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: Broke
   writer.bool(shouldShutDown);
   const cutOffFrom = message.cutOffFrom ?? [];
   const committedOffset = message.committedOffset ?? -1n;
+  const heedsDamage = message.heedsDamage ?? false;
   const hasCutOffFrom = cutOffFrom.length !== 0;
   const hasCommittedOffset = committedOffset != -1n;
-  writer.unsignedVarint((hasCutOffFrom ? 1 : 0) + (hasCommittedOffset ? 1 : 0));
+  const hasHeedsDamage = heedsDamage;
+  writer.unsignedVarint((hasCutOffFrom ? 1 : 0) + (hasCommittedOffset ? 1 : 0) + (hasHeedsDamage ? 1 : 0));
   if (hasCutOffFrom) {
     const begin = writer.taggedFieldBegin(10001);
     writer.compactArrayCount(cutOffFrom.length);
@@ -272,4 +322,5 @@ export function encodeBrokerHeartbeatResponse(writer: ByteWriter, message: Broke
     writer.taggedFieldEnd(begin);
   }
   if (hasCommittedOffset) { writer.unsignedVarint(10002); writer.unsignedVarint(8); writer.int64(committedOffset); }
+  if (hasHeedsDamage) { writer.unsignedVarint(10060); writer.unsignedVarint(1); writer.bool(heedsDamage); }
 }
