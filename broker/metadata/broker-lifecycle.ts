@@ -97,6 +97,7 @@ export class BrokerLifecycle {
   cutOffFrom: readonly number[] = [];
   private readonly options: BrokerLifecycleOptions;
   private readonly metadataLag: MetadataLag;
+  private isDamageIgnored = false;
   private registeredEpoch = -1;
   private targetState: TargetState = "fence";
   private timer: TimerHandle | null = null;
@@ -286,7 +287,7 @@ export class BrokerLifecycle {
     const sentMs = clock.monotonicMs();
     const targetState = this.targetState;
     const offline = [...offlineDirectories()];
-    const { sickDirectories, unreachableBrokers } = this.options.health();
+    const { damagedReplicas = [], sickDirectories, unreachableBrokers } = this.options.health();
     try {
       const answer = await channel.request(
         ApiKey.BrokerHeartbeat,
@@ -300,6 +301,7 @@ export class BrokerLifecycle {
           cordonedLogDirs: [...this.options.cordonedDirectories()],
           sickLogDirs: [...sickDirectories],
           unreachableBrokers: [...unreachableBrokers],
+          damagedReplicas: [...damagedReplicas],
           leaderlessLogs: this.options.leaderlessLogs().map((log) => ({ ...log, endOffset: BigInt(log.endOffset) })),
         },
         ownOrigin(Math.max(1, sessionMs / 2)),
@@ -310,6 +312,7 @@ export class BrokerLifecycle {
       this.failureCount = 0;
       this.onReported(offline);
       this.cutOffFrom = answer.cutOffFrom ?? [];
+      this.noteDamageIgnored(damagedReplicas.length > 0 && answer.heedsDamage !== true);
       if (targetState === "in") this.onCommittedOffset(Number(answer.committedOffset ?? -1));
       if (answer.isFenced !== true) this.acceptedMs = sentMs;
       return this.onAnswer(answer, targetState);
@@ -320,6 +323,16 @@ export class BrokerLifecycle {
         logger.warn({ nodeId, error: error.message }, "the controller did not accept a heartbeat");
       return this.retryMs(this.failureCount++);
     }
+  }
+
+  private noteDamageIgnored(isIgnored: boolean): void {
+    const { logger, nodeId } = this.options;
+    if (isIgnored && !this.isDamageIgnored)
+      logger.warn(
+        { nodeId },
+        "the active controller is Apache Kafka or an earlier release, so this broker's damaged replicas may lead while they are repaired",
+      );
+    this.isDamageIgnored = isIgnored;
   }
 
   private onCommittedOffset(committedOffset: number): void {

@@ -7,6 +7,7 @@ export interface HealthReport {
   /** The broker's log directories that are full or do not respond; all of them while its metadata is stale. */
   readonly sickDirectories: readonly Uuid[];
   readonly unreachableBrokers: readonly number[];
+  readonly damagedReplicas?: readonly { readonly topicId: Uuid; readonly partitionId: number }[];
 }
 
 export interface ReportedHealthOptions {
@@ -22,12 +23,18 @@ export class ReportedHealth implements BrokerHealth {
   readonly #options: ReportedHealthOptions;
   /** By the reporting broker: its recent troubles, and whether its last heartbeat has named them. */
   readonly #troubles = new Map<number, Map<Trouble, { readonly reportedMs: number; isCurrent: boolean }>>();
+  /** By the reporting broker. Damage needs no cooldown, and does not end while its broker is away. */
+  readonly #damaged = new Map<number, ReadonlySet<string>>();
 
   constructor(options: ReportedHealthOptions) {
     this.#options = options;
   }
 
-  onHeartbeat(brokerId: number, { sickDirectories, unreachableBrokers }: HealthReport): void {
+  onHeartbeat(brokerId: number, { damagedReplicas = [], sickDirectories, unreachableBrokers }: HealthReport): void {
+    this.#damaged.set(
+      brokerId,
+      new Set(damagedReplicas.map(({ partitionId, topicId }) => `${topicId} ${partitionId}`)),
+    );
     const troubles = this.#troubles.get(brokerId) ?? new Map();
     for (const [trouble, entry] of troubles) {
       entry.isCurrent = false;
@@ -48,6 +55,10 @@ export class ReportedHealth implements BrokerHealth {
     return this.#has(from, brokerId, span);
   }
 
+  isDamaged(brokerId: number, topicId: Uuid, partitionId: number): boolean {
+    return this.#damaged.get(brokerId)?.has(`${topicId} ${partitionId}`) === true;
+  }
+
   /** The brokers that cannot reach this one. */
   cutOffFrom(brokerId: number): number[] {
     return [...this.#troubles.keys()]
@@ -62,11 +73,13 @@ export class ReportedHealth implements BrokerHealth {
         .filter((trouble) => this.#has(reporter, trouble, "recently"))
         .map((trouble) => `${reporter} ${trouble} ${this.#has(reporter, trouble, "now")}`),
     );
-    return entries.join();
+    const damaged = [...this.#damaged].flatMap(([reporter, names]) => [...names].map((name) => `${reporter} ${name}`));
+    return [...entries, ...damaged].join();
   }
 
   clear(): void {
     this.#troubles.clear();
+    this.#damaged.clear();
   }
 
   #has(reporter: number, trouble: Trouble, span: HealthSpan): boolean {

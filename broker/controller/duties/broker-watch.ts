@@ -132,7 +132,8 @@ export class BrokerWatch {
     const { controller, reportedHealth } = this.options;
     if (!controller.isActive) return [];
     reportedHealth.onHeartbeat(brokerId, report);
-    const isUnfit = report.sickDirectories.length > 0 || isDemoted(controller.image, brokerId);
+    const { damagedReplicas = [], sickDirectories } = report;
+    const isUnfit = sickDirectories.length > 0 || damagedReplicas.length > 0 || isDemoted(controller.image, brokerId);
     for (const suspect of [...(isUnfit ? [brokerId] : []), ...report.unreachableBrokers]) this.relieve(suspect, report);
     return reportedHealth.cutOffFrom(brokerId);
   }
@@ -155,6 +156,8 @@ export class BrokerWatch {
           if (count === 0) return;
           if (isDemoted(controller.image, brokerId))
             logger.info({ brokerId, count }, "a demoted broker has handed over partitions");
+          else if (report.sickDirectories.length === 0 && !report.unreachableBrokers.includes(brokerId))
+            logger.warn({ brokerId, count }, "a broker has damaged replicas, so sound ones lead these partitions");
           else
             logger.warn(
               { brokerId, count, ...report },

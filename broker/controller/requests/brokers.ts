@@ -73,10 +73,11 @@ export const onBrokerHeartbeat: ControllerHandler<typeof ApiKey.BrokerHeartbeat>
     origin,
     request.leaderlessLogs?.map((log) => ({ ...log, endOffset: Number(log.endOffset) })) ?? null,
   );
-  const { sickLogDirs: sickDirectories, unreachableBrokers } = request;
-  const cutOffFrom = parts.watch.onHealth(brokerId, { sickDirectories, unreachableBrokers });
+  const { damagedReplicas, sickLogDirs: sickDirectories, unreachableBrokers } = request;
+  const cutOffFrom = parts.watch.onHealth(brokerId, { sickDirectories, unreachableBrokers, damagedReplicas });
+  const heedsDamage = damagedReplicas.length > 0;
   const answer = { throttleTimeMs, errorCode: ErrorCode.NONE, isCaughtUp, isFenced, shouldShutDown };
-  return { ...answer, cutOffFrom, committedOffset: BigInt(parts.watch.committedOffset) };
+  return { ...answer, cutOffFrom, heedsDamage, committedOffset: BigInt(parts.watch.committedOffset) };
 };
 
 export const onAlterPartition: ControllerHandler<typeof ApiKey.AlterPartition> = (request, origin, parts) => {

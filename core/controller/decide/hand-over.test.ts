@@ -16,6 +16,7 @@ import {
   alterPartition,
   balanceLeaders,
   type DecideContext,
+  electAfterReports,
   fenceBroker,
   handOver,
   registerBroker,
@@ -163,4 +164,53 @@ test("a demoted broker hands over, and a preferred election does not bring it ba
   expect(report(1, {})).toBe("leader 2, in sync 1,2,3");
   apply(balanceLeaders(context));
   expect(state()).toBe("leader 2, in sync 1,2,3");
+});
+
+const damage: Partial<HealthReport> = { damagedReplicas: [{ topicId, partitionId: 0 }] };
+
+test("a damaged leader gives way to a sound replica, even a demoted one, stays in sync, and returns when repaired", () => {
+  expect(report(1, { damagedReplicas: [{ topicId, partitionId: 1 }] })).toBe("leader 1, in sync 1,2,3");
+  demote(3);
+  const { fingerprint } = health;
+  report(2, damage);
+  expect(health.fingerprint).not.toBe(fingerprint);
+  expect(report(1, damage)).toBe("leader 3, in sync 1,2,3");
+  expect(balanceLeaders(context).records).toEqual([]);
+  report(1, {});
+  apply(balanceLeaders(context));
+  expect(partition().leader).toBe(1);
+});
+
+test("a failover prefers the sound replica, but a damaged one to a sick one", () => {
+  report(2, damage);
+  apply(fenceBroker(context, 1));
+  expect(partition().leader).toBe(3);
+  expect(report(3, damage)).toBe("leader 3, in sync 2,3");
+  expect(report(3, fullDisk(3))).toBe("leader 2, in sync 2,3");
+  health.clear();
+  expect(health.isDamaged(2, topicId, 0)).toBe(false);
+});
+
+test("a damaged leader that is alone in sync gives way only to an eligible replica that is sound", () => {
+  const isr = [{ brokerId: 1, brokerEpoch: -1 }];
+  const partitions = [{ partitionIndex: 0, leaderEpoch: 0, partitionEpoch: 0, leaderRecoveryState: 0, isr }];
+  apply(alterPartition(context, { brokerId: 1, brokerEpoch: 0, topics: [{ topicId, partitions }] }));
+  for (const id of [3, 2, 1]) expect(report(id, damage)).toBe("leader 1, in sync 1");
+  expect(report(3, {})).toBe("leader 3, in sync 3");
+});
+
+test.each([
+  [10, 3],
+  [11, 2],
+])("with nobody in sync, a damaged log of %i records against a sound one of 10: %i leads", (endOffset, leader) => {
+  report(2, damage);
+  const value = { topicId, partitionId: 0, leader: -1, isr: [] };
+  apply({ records: [{ type: "PartitionChangeRecord", version: 2, value }] });
+  const reportOf = ({ id }: { id: number }) => ({
+    lastEpoch: 0,
+    endOffset: [0, endOffset, 10][id - 1]!,
+    isOverdue: false,
+  });
+  apply(electAfterReports({ ...context, replicaReports: { reportOf } }, null));
+  expect(partition().leader).toBe(leader);
 });

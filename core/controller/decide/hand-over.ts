@@ -1,7 +1,7 @@
-// Moves leadership away from a broker that is alive, but sick or demoted. No data moves.
+// Moves leadership away from a broker that is alive, but sick, damaged or demoted. No data moves.
 
 import type { MetadataRecordInit } from "../../protocol/index.ts";
-import { type PartitionImage, replicaDirectory } from "../image/index.ts";
+import { replicaDirectory, type TopicImage } from "../image/index.ts";
 import { type DecideContext, type Decision, decisionOf } from "./decision.ts";
 import { hasSickDirectory, isSick } from "./fitness.ts";
 import { TopicRules } from "./leaders.ts";
@@ -20,7 +20,7 @@ export function handOver(context: DecideContext, brokerId: number): Decision<num
     for (const [index, partition] of topic.partitions.entries()) {
       const { isr, leader } = partition;
       if (leader < 0 || !isr.includes(brokerId)) continue;
-      const isAlone = isr.length === 1 && hasEligibleSuccessor(context, partition);
+      const isAlone = isr.length === 1 && hasEligibleSuccessor(context, topic, index);
       const change = isAlone ? { targetIsr: [], mayLead: isOther } : { election: "fitter" as const };
       const election = leader === brokerId ? rules.change(topic, index, change) : null;
       const staysLeader = leader === brokerId && election === null;
@@ -36,12 +36,15 @@ export function handOver(context: DecideContext, brokerId: number): Decision<num
   return decisionOf(movedCount, records);
 }
 
-/** Followers that cannot reach their leader soon leave the in-sync replicas. Those that are eligible can still lead. */
-function hasEligibleSuccessor(context: DecideContext, partition: PartitionImage): boolean {
+/** Followers that cannot reach or read their leader soon leave the in-sync replicas. Those that are eligible can still lead. */
+function hasEligibleSuccessor(context: DecideContext, topic: TopicImage, index: number): boolean {
+  const partition = topic.partitions[index]!;
+  const isDamaged = (replica: number): boolean => context.brokerHealth?.isDamaged(replica, topic.id, index) === true;
   const { cluster } = context.image;
   const isFit = (replica: number): boolean =>
     cluster.isActive(replica) &&
     cluster.isDirectoryOnline(replica, replicaDirectory(partition, replica)) &&
     !isSick(context, partition, replica, "recently");
-  return isSick(context, partition, partition.leader, "now") && partition.elr.some(isFit);
+  if (isSick(context, partition, partition.leader, "now")) return partition.elr.some(isFit);
+  return isDamaged(partition.leader) && partition.elr.some((replica) => isFit(replica) && !isDamaged(replica));
 }

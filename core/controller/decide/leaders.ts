@@ -78,7 +78,7 @@ export class TopicRules {
       election: this.isUncleanAllowed ? "unclean" : "online",
       waitsForReports: change.election === undefined,
       reportOf: replicaReports(this.context, topic, partitionId),
-      unfitnessOf: (replica) => unfitness(this.context, partition, replica),
+      unfitnessOf: (replica) => unfitness(this.context, topic, partitionId, replica),
       ...change,
       mayLead: (replica) => mayLead(replica) && isOnline(replica),
       topicId: topic.id,

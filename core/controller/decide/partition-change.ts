@@ -14,7 +14,7 @@ import { bestAvailableReplica, completeReplica, type ReplicaReport } from "./bes
 
 /**
  * "preferred" may replace a working leader with the preferred one. "online" elects a leader only if the current one cannot lead. "unclean" is like "online",
- * but if necessary elects a replica that is not in sync. "fitter" replaces a leader that is sick or demoted with a replica in sync that is less so.
+ * but if necessary elects a replica that is not in sync. "fitter" replaces a leader that is sick, damaged or demoted with a replica in sync that is less so.
  */
 export type ElectionKind = "fitter" | "preferred" | "online" | "unclean";
 
@@ -146,10 +146,15 @@ function electedLeader(input: PartitionChangeInput, target: Targets): readonly [
   if (recovered !== null) return [recovered, true];
   if (election === "unclean") {
     const { mayLead, reportOf, waitsForReports = false } = input;
-    const best = bestAvailableReplica({ ids: target.replicas, mayLead, reportOf }, waitsForReports);
+    const best = bestAvailableReplica({ ids: fittestFirst(input, target), mayLead, reportOf }, waitsForReports);
     if (best !== null) return [best, true];
   }
   return [leaderNone, false];
+}
+
+/** Fitness only decides between equal logs: damage can be repaired, but the records that a shorter log lacks cannot. */
+function fittestFirst({ unfitnessOf }: PartitionChangeInput, { replicas }: Targets): number[] {
+  return [...replicas].sort((one, other) => unfitnessOf(one) - unfitnessOf(other));
 }
 
 /**
@@ -159,7 +164,7 @@ function electedLeader(input: PartitionChangeInput, target: Targets): readonly [
 function recoveredLeader(input: PartitionChangeInput, target: Targets): number | null {
   if (!input.isElrEnabled || target.isr.length > 0 || target.elr.length > 0) return null;
   const { mayLead, partition, reportOf } = input;
-  const ids = target.replicas;
+  const ids = fittestFirst(input, target);
   const lastLeader = partition.lastKnownElr.length === 1 ? partition.lastKnownElr[0]! : null;
   const areComparable = ids.length > 1 && ids.every((id) => reportOf(id) !== "unsupported");
   if (!areComparable) return lastLeader !== null && mayLead(lastLeader) ? lastLeader : null;

@@ -244,6 +244,8 @@ const logNames: readonly string[] = [
   "blumfeld.log.group.commit.enable",
   "blumfeld.log.reserve.bytes",
   "blumfeld.clock.leap.delay.ms",
+  "blumfeld.log.scrub.bytes.per.second",
+  "blumfeld.log.scrub.interval.ms",
   "blumfeld.log.set.aside.bytes",
   "blumfeld.producer.id.min",
   "blumfeld.role",
