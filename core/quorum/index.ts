@@ -16,6 +16,7 @@ export {
 } from "./base/snapshot-reader.ts";
 export { writeSnapshotNow } from "./base/snapshot-writer.ts";
 export { epochPeriodMs, epochsPerPeriodMax } from "./epoch-allowance.ts";
+export { newLineage } from "./history/lineage.ts";
 export { observerCountMax, observerSessionMs } from "./observers.ts";
 export { type LoadedQuorum, loadQuorum } from "./quorum-loader.ts";
 export * from "./quorum-options.ts";

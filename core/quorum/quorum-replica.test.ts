@@ -193,7 +193,7 @@ test("a node that is no voter grants no vote in an epoch that it must not adopt"
     };
     const topics = [{ topicName: "__cluster_metadata", partitions: [asked] }];
     const answer = await quorum.onVote(
-      { clusterId: null, voterId: -1, topics },
+      { clusterId: null, voterId: -1, topics, lineage: null },
       {
         apiVersion: 2,
         listenerName: "CONTROLLER",

@@ -18,6 +18,7 @@ export interface FetchRequest {
   rackId: string; // 11+, default "", ignorable
   takesPointers: boolean; // 15+, tag 10001, default false, ignorable
   repairEndOffset: bigint; // 15+, tag 10060, default -1, ignorable
+  lineage: Buffer | null; // 15+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -36,6 +37,7 @@ export interface FetchRequestInit {
   readonly rackId?: string;
   readonly takesPointers?: boolean;
   readonly repairEndOffset?: bigint | number;
+  readonly lineage?: Uint8Array | null;
 }
 
 /** Part of FetchRequest. */
@@ -126,6 +128,7 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
   const rackId: string = version >= 12 ? reader.compactString() : version >= 11 ? reader.string() : "";
   let takesPointers: boolean = false;
   let repairEndOffset: bigint = -1n;
+  let lineage: Buffer | null = null;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -153,13 +156,19 @@ export function decodeFetchRequest(reader: ByteReader, version: number): FetchRe
             repairEndOffset = reader.int64();
           }
           break;
+        case 10070:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            lineage = reader.compactNullableBytes();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId, takesPointers, repairEndOffset };
+  return { clusterId, replicaId, replicaState, maxWaitMs, minBytes, maxBytes, isolationLevel, sessionId, sessionEpoch, topics, forgottenTopicsData, rackId, takesPointers, repairEndOffset, lineage };
 }
 
 function decodeFetchRequestReplicaState(reader: ByteReader, version: number): FetchRequestReplicaState {
@@ -261,12 +270,14 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
   else if (version >= 11) writer.string(rackId);
   const takesPointers = message.takesPointers ?? false;
   const repairEndOffset = message.repairEndOffset ?? -1n;
+  const lineage = message.lineage ?? null;
   if (version >= 12) {
     const hasClusterId = clusterId !== null;
     const hasReplicaState = version >= 15 && replicaState !== undefined && !isDefaultFetchRequestReplicaState(replicaState);
     const hasTakesPointers = version >= 15 && takesPointers;
     const hasRepairEndOffset = version >= 15 && repairEndOffset != -1n;
-    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0) + (hasTakesPointers ? 1 : 0) + (hasRepairEndOffset ? 1 : 0));
+    const hasLineage = version >= 15 && lineage !== null;
+    writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasReplicaState ? 1 : 0) + (hasTakesPointers ? 1 : 0) + (hasRepairEndOffset ? 1 : 0) + (hasLineage ? 1 : 0));
     if (hasClusterId) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactNullableString(clusterId);
@@ -279,6 +290,11 @@ export function encodeFetchRequest(writer: ByteWriter, message: FetchRequestInit
     }
     if (hasTakesPointers) { writer.unsignedVarint(10001); writer.unsignedVarint(1); writer.bool(takesPointers); }
     if (hasRepairEndOffset) { writer.unsignedVarint(10060); writer.unsignedVarint(8); writer.int64(repairEndOffset); }
+    if (hasLineage) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableBytes(lineage);
+      writer.taggedFieldEnd(begin);
+    }
   }
 }
 
@@ -361,6 +377,8 @@ export interface FetchResponse {
   sessionId: number; // 7+, default 0
   responses: FetchResponseFetchableTopicResponse[]; // 0+
   nodeEndpoints: FetchResponseNodeEndpoint[]; // 16+, tag 0
+  otherHistory: string | null; // 15+, tag 10070, default null, ignorable
+  leadsOtherHistory: boolean; // 15+, tag 10071, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -370,6 +388,8 @@ export interface FetchResponseInit {
   readonly sessionId?: number;
   readonly responses: readonly FetchResponseFetchableTopicResponseInit[];
   readonly nodeEndpoints?: readonly FetchResponseNodeEndpointInit[];
+  readonly otherHistory?: string | null;
+  readonly leadsOtherHistory?: boolean;
 }
 
 /** Part of FetchResponse. */
@@ -540,6 +560,8 @@ export function decodeFetchResponse(reader: ByteReader, version: number): FetchR
   const responses: FetchResponseFetchableTopicResponse[] = [];
   for (let left = version >= 13 ? reader.compactArrayCount(18) : version >= 12 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) responses.push(decodeFetchResponseFetchableTopicResponse(reader, version));
   let nodeEndpoints: FetchResponseNodeEndpoint[] = [];
+  let otherHistory: string | null = null;
+  let leadsOtherHistory: boolean = false;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -553,13 +575,25 @@ export function decodeFetchResponse(reader: ByteReader, version: number): FetchR
             for (let left = reader.compactArrayCount(11); left > 0; left--) nodeEndpoints.push(decodeFetchResponseNodeEndpoint(reader, version));
           }
           break;
+        case 10070:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            otherHistory = reader.compactNullableString();
+          }
+          break;
+        case 10071:
+          if (!(version >= 15)) reader.position = end;
+          else {
+            leadsOtherHistory = reader.bool();
+          }
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { throttleTimeMs, errorCode, sessionId, responses, nodeEndpoints };
+  return { throttleTimeMs, errorCode, sessionId, responses, nodeEndpoints, otherHistory, leadsOtherHistory };
 }
 
 function decodeFetchResponseFetchableTopicResponse(reader: ByteReader, version: number): FetchResponseFetchableTopicResponse {
@@ -708,15 +742,25 @@ export function encodeFetchResponse(writer: ByteWriter, message: FetchResponseIn
   for (const element of responses) encodeFetchResponseFetchableTopicResponse(writer, element, version);
   const nodeEndpoints = message.nodeEndpoints ?? [];
   if (version < 16 && nodeEndpoints.length !== 0) throw new UnsupportedVersion("FetchResponse", version, "nodeEndpoints");
+  const otherHistory = message.otherHistory ?? null;
+  const leadsOtherHistory = message.leadsOtherHistory ?? false;
   if (version >= 12) {
     const hasNodeEndpoints = version >= 16 && nodeEndpoints.length !== 0;
-    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0));
+    const hasOtherHistory = version >= 15 && otherHistory !== null;
+    const hasLeadsOtherHistory = version >= 15 && leadsOtherHistory;
+    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0) + (hasOtherHistory ? 1 : 0) + (hasLeadsOtherHistory ? 1 : 0));
     if (hasNodeEndpoints) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactArrayCount(nodeEndpoints.length);
       for (const element of nodeEndpoints) encodeFetchResponseNodeEndpoint(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
+    if (hasOtherHistory) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableString(otherHistory);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasLeadsOtherHistory) { writer.unsignedVarint(10071); writer.unsignedVarint(1); writer.bool(leadsOtherHistory); }
   }
 }
 

@@ -7,6 +7,7 @@ export interface VoteRequest {
   clusterId: string | null; // 0+, default null
   voterId: number; // 1+, default -1, ignorable
   topics: VoteRequestTopicData[]; // 0+
+  lineage: Buffer | null; // 0+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -14,6 +15,7 @@ export interface VoteRequestInit {
   readonly clusterId?: string | null;
   readonly voterId?: number;
   readonly topics: readonly VoteRequestTopicDataInit[];
+  readonly lineage?: Uint8Array | null;
 }
 
 /** Part of VoteRequest. */
@@ -58,8 +60,21 @@ export function decodeVoteRequest(reader: ByteReader, version: number): VoteRequ
   const voterId: number = version >= 1 ? reader.int32() : -1;
   const topics: VoteRequestTopicData[] = [];
   for (let left = reader.compactArrayCount(3); left > 0; left--) topics.push(decodeVoteRequestTopicData(reader, version));
-  reader.skipTaggedFields();
-  return { clusterId, voterId, topics };
+  let lineage: Buffer | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10070:
+        lineage = reader.compactNullableBytes();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { clusterId, voterId, topics, lineage };
 }
 
 function decodeVoteRequestTopicData(reader: ByteReader, version: number): VoteRequestTopicData {
@@ -92,7 +107,14 @@ export function encodeVoteRequest(writer: ByteWriter, message: VoteRequestInit, 
   const topics = message.topics;
   writer.compactArrayCount(topics.length);
   for (const element of topics) encodeVoteRequestTopicData(writer, element, version);
-  writer.int8(0);
+  const lineage = message.lineage ?? null;
+  const hasLineage = lineage !== null;
+  writer.unsignedVarint((hasLineage ? 1 : 0));
+  if (hasLineage) {
+    const begin = writer.taggedFieldBegin(10070);
+    writer.compactNullableBytes(lineage);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeVoteRequestTopicData(writer: ByteWriter, message: VoteRequestTopicDataInit, version: number): void {
@@ -130,6 +152,8 @@ export interface VoteResponse {
   errorCode: number; // 0+
   topics: VoteResponseTopicData[]; // 0+
   nodeEndpoints: VoteResponseNodeEndpoint[]; // 1+, tag 0
+  otherHistory: string | null; // 0+, tag 10070, default null, ignorable
+  leadsOtherHistory: boolean; // 0+, tag 10071, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -137,6 +161,8 @@ export interface VoteResponseInit {
   readonly errorCode: number;
   readonly topics: readonly VoteResponseTopicDataInit[];
   readonly nodeEndpoints?: readonly VoteResponseNodeEndpointInit[];
+  readonly otherHistory?: string | null;
+  readonly leadsOtherHistory?: boolean;
 }
 
 /** Part of VoteResponse. */
@@ -189,6 +215,8 @@ export function decodeVoteResponse(reader: ByteReader, version: number): VoteRes
   const topics: VoteResponseTopicData[] = [];
   for (let left = reader.compactArrayCount(3); left > 0; left--) topics.push(decodeVoteResponseTopicData(reader, version));
   let nodeEndpoints: VoteResponseNodeEndpoint[] = [];
+  let otherHistory: string | null = null;
+  let leadsOtherHistory: boolean = false;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -201,12 +229,18 @@ export function decodeVoteResponse(reader: ByteReader, version: number): VoteRes
           for (let left = reader.compactArrayCount(8); left > 0; left--) nodeEndpoints.push(decodeVoteResponseNodeEndpoint(reader, version));
         }
         break;
+      case 10070:
+        otherHistory = reader.compactNullableString();
+        break;
+      case 10071:
+        leadsOtherHistory = reader.bool();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { errorCode, topics, nodeEndpoints };
+  return { errorCode, topics, nodeEndpoints, otherHistory, leadsOtherHistory };
 }
 
 function decodeVoteResponseTopicData(reader: ByteReader, version: number): VoteResponseTopicData {
@@ -244,14 +278,24 @@ export function encodeVoteResponse(writer: ByteWriter, message: VoteResponseInit
   for (const element of topics) encodeVoteResponseTopicData(writer, element, version);
   const nodeEndpoints = message.nodeEndpoints ?? [];
   if (version < 1 && nodeEndpoints.length !== 0) throw new UnsupportedVersion("VoteResponse", version, "nodeEndpoints");
+  const otherHistory = message.otherHistory ?? null;
+  const leadsOtherHistory = message.leadsOtherHistory ?? false;
   const hasNodeEndpoints = version >= 1 && nodeEndpoints.length !== 0;
-  writer.unsignedVarint((hasNodeEndpoints ? 1 : 0));
+  const hasOtherHistory = otherHistory !== null;
+  const hasLeadsOtherHistory = leadsOtherHistory;
+  writer.unsignedVarint((hasNodeEndpoints ? 1 : 0) + (hasOtherHistory ? 1 : 0) + (hasLeadsOtherHistory ? 1 : 0));
   if (hasNodeEndpoints) {
     const begin = writer.taggedFieldBegin(0);
     writer.compactArrayCount(nodeEndpoints.length);
     for (const element of nodeEndpoints) encodeVoteResponseNodeEndpoint(writer, element, version);
     writer.taggedFieldEnd(begin);
   }
+  if (hasOtherHistory) {
+    const begin = writer.taggedFieldBegin(10070);
+    writer.compactNullableString(otherHistory);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasLeadsOtherHistory) { writer.unsignedVarint(10071); writer.unsignedVarint(1); writer.bool(leadsOtherHistory); }
 }
 
 function encodeVoteResponseTopicData(writer: ByteWriter, message: VoteResponseTopicDataInit, version: number): void {

@@ -8,6 +8,7 @@ export interface BeginQuorumEpochRequest {
   voterId: number; // 1+, default -1, ignorable
   topics: BeginQuorumEpochRequestTopicData[]; // 0+
   leaderEndpoints: BeginQuorumEpochRequestLeaderEndpoint[]; // 1+, ignorable
+  lineage: Buffer | null; // 1+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -16,6 +17,7 @@ export interface BeginQuorumEpochRequestInit {
   readonly voterId?: number;
   readonly topics: readonly BeginQuorumEpochRequestTopicDataInit[];
   readonly leaderEndpoints?: readonly BeginQuorumEpochRequestLeaderEndpointInit[];
+  readonly lineage?: Uint8Array | null;
 }
 
 /** Part of BeginQuorumEpochRequest. */
@@ -70,8 +72,23 @@ export function decodeBeginQuorumEpochRequest(reader: ByteReader, version: numbe
   if (version >= 1) {
     for (let left = reader.compactArrayCount(5); left > 0; left--) leaderEndpoints.push(decodeBeginQuorumEpochRequestLeaderEndpoint(reader, version));
   }
-  if (version >= 1) reader.skipTaggedFields();
-  return { clusterId, voterId, topics, leaderEndpoints };
+  let lineage: Buffer | null = null;
+  if (version >= 1) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10070:
+          lineage = reader.compactNullableBytes();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { clusterId, voterId, topics, leaderEndpoints, lineage };
 }
 
 function decodeBeginQuorumEpochRequestTopicData(reader: ByteReader, version: number): BeginQuorumEpochRequestTopicData {
@@ -115,7 +132,16 @@ export function encodeBeginQuorumEpochRequest(writer: ByteWriter, message: Begin
     writer.compactArrayCount(leaderEndpoints.length);
     for (const element of leaderEndpoints) encodeBeginQuorumEpochRequestLeaderEndpoint(writer, element, version);
   }
-  if (version >= 1) writer.int8(0);
+  const lineage = message.lineage ?? null;
+  if (version >= 1) {
+    const hasLineage = lineage !== null;
+    writer.unsignedVarint((hasLineage ? 1 : 0));
+    if (hasLineage) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableBytes(lineage);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeBeginQuorumEpochRequestTopicData(writer: ByteWriter, message: BeginQuorumEpochRequestTopicDataInit, version: number): void {
@@ -159,6 +185,8 @@ export interface BeginQuorumEpochResponse {
   errorCode: number; // 0+
   topics: BeginQuorumEpochResponseTopicData[]; // 0+
   nodeEndpoints: BeginQuorumEpochResponseNodeEndpoint[]; // 1+, tag 0
+  otherHistory: string | null; // 1+, tag 10070, default null, ignorable
+  leadsOtherHistory: boolean; // 1+, tag 10071, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -166,6 +194,8 @@ export interface BeginQuorumEpochResponseInit {
   readonly errorCode: number;
   readonly topics: readonly BeginQuorumEpochResponseTopicDataInit[];
   readonly nodeEndpoints?: readonly BeginQuorumEpochResponseNodeEndpointInit[];
+  readonly otherHistory?: string | null;
+  readonly leadsOtherHistory?: boolean;
 }
 
 /** Part of BeginQuorumEpochResponse. */
@@ -216,6 +246,8 @@ export function decodeBeginQuorumEpochResponse(reader: ByteReader, version: numb
   const topics: BeginQuorumEpochResponseTopicData[] = [];
   for (let left = version >= 1 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) topics.push(decodeBeginQuorumEpochResponseTopicData(reader, version));
   let nodeEndpoints: BeginQuorumEpochResponseNodeEndpoint[] = [];
+  let otherHistory: string | null = null;
+  let leadsOtherHistory: boolean = false;
   if (version >= 1) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -226,13 +258,19 @@ export function decodeBeginQuorumEpochResponse(reader: ByteReader, version: numb
           nodeEndpoints = [];
           for (let left = reader.compactArrayCount(8); left > 0; left--) nodeEndpoints.push(decodeBeginQuorumEpochResponseNodeEndpoint(reader, version));
           break;
+        case 10070:
+          otherHistory = reader.compactNullableString();
+          break;
+        case 10071:
+          leadsOtherHistory = reader.bool();
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { errorCode, topics, nodeEndpoints };
+  return { errorCode, topics, nodeEndpoints, otherHistory, leadsOtherHistory };
 }
 
 function decodeBeginQuorumEpochResponseTopicData(reader: ByteReader, version: number): BeginQuorumEpochResponseTopicData {
@@ -270,15 +308,25 @@ export function encodeBeginQuorumEpochResponse(writer: ByteWriter, message: Begi
   for (const element of topics) encodeBeginQuorumEpochResponseTopicData(writer, element, version);
   const nodeEndpoints = message.nodeEndpoints ?? [];
   if (version < 1 && nodeEndpoints.length !== 0) throw new UnsupportedVersion("BeginQuorumEpochResponse", version, "nodeEndpoints");
+  const otherHistory = message.otherHistory ?? null;
+  const leadsOtherHistory = message.leadsOtherHistory ?? false;
   if (version >= 1) {
     const hasNodeEndpoints = nodeEndpoints.length !== 0;
-    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0));
+    const hasOtherHistory = otherHistory !== null;
+    const hasLeadsOtherHistory = leadsOtherHistory;
+    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0) + (hasOtherHistory ? 1 : 0) + (hasLeadsOtherHistory ? 1 : 0));
     if (hasNodeEndpoints) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactArrayCount(nodeEndpoints.length);
       for (const element of nodeEndpoints) encodeBeginQuorumEpochResponseNodeEndpoint(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
+    if (hasOtherHistory) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableString(otherHistory);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasLeadsOtherHistory) { writer.unsignedVarint(10071); writer.unsignedVarint(1); writer.bool(leadsOtherHistory); }
   }
 }
 

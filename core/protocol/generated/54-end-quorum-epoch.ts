@@ -7,6 +7,7 @@ export interface EndQuorumEpochRequest {
   clusterId: string | null; // 0+, default null
   topics: EndQuorumEpochRequestTopicData[]; // 0+
   leaderEndpoints: EndQuorumEpochRequestLeaderEndpoint[]; // 1+, ignorable
+  lineage: Buffer | null; // 1+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -14,6 +15,7 @@ export interface EndQuorumEpochRequestInit {
   readonly clusterId?: string | null;
   readonly topics: readonly EndQuorumEpochRequestTopicDataInit[];
   readonly leaderEndpoints?: readonly EndQuorumEpochRequestLeaderEndpointInit[];
+  readonly lineage?: Uint8Array | null;
 }
 
 /** Part of EndQuorumEpochRequest. */
@@ -81,8 +83,23 @@ export function decodeEndQuorumEpochRequest(reader: ByteReader, version: number)
   if (version >= 1) {
     for (let left = reader.compactArrayCount(5); left > 0; left--) leaderEndpoints.push(decodeEndQuorumEpochRequestLeaderEndpoint(reader, version));
   }
-  if (version >= 1) reader.skipTaggedFields();
-  return { clusterId, topics, leaderEndpoints };
+  let lineage: Buffer | null = null;
+  if (version >= 1) {
+    let tag = -1;
+    for (let left = reader.taggedFieldCount(); left > 0; left--) {
+      tag = reader.taggedFieldTag(tag);
+      const end = reader.taggedFieldEnd();
+      switch (tag) {
+        case 10070:
+          lineage = reader.compactNullableBytes();
+          break;
+        default:
+          reader.position = end;
+      }
+      reader.taggedFieldDone(end, tag);
+    }
+  }
+  return { clusterId, topics, leaderEndpoints, lineage };
 }
 
 function decodeEndQuorumEpochRequestTopicData(reader: ByteReader, version: number): EndQuorumEpochRequestTopicData {
@@ -138,7 +155,16 @@ export function encodeEndQuorumEpochRequest(writer: ByteWriter, message: EndQuor
     writer.compactArrayCount(leaderEndpoints.length);
     for (const element of leaderEndpoints) encodeEndQuorumEpochRequestLeaderEndpoint(writer, element, version);
   }
-  if (version >= 1) writer.int8(0);
+  const lineage = message.lineage ?? null;
+  if (version >= 1) {
+    const hasLineage = lineage !== null;
+    writer.unsignedVarint((hasLineage ? 1 : 0));
+    if (hasLineage) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableBytes(lineage);
+      writer.taggedFieldEnd(begin);
+    }
+  }
 }
 
 function encodeEndQuorumEpochRequestTopicData(writer: ByteWriter, message: EndQuorumEpochRequestTopicDataInit, version: number): void {
@@ -200,6 +226,8 @@ export interface EndQuorumEpochResponse {
   errorCode: number; // 0+
   topics: EndQuorumEpochResponseTopicData[]; // 0+
   nodeEndpoints: EndQuorumEpochResponseNodeEndpoint[]; // 1+, tag 0
+  otherHistory: string | null; // 1+, tag 10070, default null, ignorable
+  leadsOtherHistory: boolean; // 1+, tag 10071, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -207,6 +235,8 @@ export interface EndQuorumEpochResponseInit {
   readonly errorCode: number;
   readonly topics: readonly EndQuorumEpochResponseTopicDataInit[];
   readonly nodeEndpoints?: readonly EndQuorumEpochResponseNodeEndpointInit[];
+  readonly otherHistory?: string | null;
+  readonly leadsOtherHistory?: boolean;
 }
 
 /** Part of EndQuorumEpochResponse. */
@@ -257,6 +287,8 @@ export function decodeEndQuorumEpochResponse(reader: ByteReader, version: number
   const topics: EndQuorumEpochResponseTopicData[] = [];
   for (let left = version >= 1 ? reader.compactArrayCount(3) : reader.arrayCount(6); left > 0; left--) topics.push(decodeEndQuorumEpochResponseTopicData(reader, version));
   let nodeEndpoints: EndQuorumEpochResponseNodeEndpoint[] = [];
+  let otherHistory: string | null = null;
+  let leadsOtherHistory: boolean = false;
   if (version >= 1) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -267,13 +299,19 @@ export function decodeEndQuorumEpochResponse(reader: ByteReader, version: number
           nodeEndpoints = [];
           for (let left = reader.compactArrayCount(8); left > 0; left--) nodeEndpoints.push(decodeEndQuorumEpochResponseNodeEndpoint(reader, version));
           break;
+        case 10070:
+          otherHistory = reader.compactNullableString();
+          break;
+        case 10071:
+          leadsOtherHistory = reader.bool();
+          break;
         default:
           reader.position = end;
       }
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { errorCode, topics, nodeEndpoints };
+  return { errorCode, topics, nodeEndpoints, otherHistory, leadsOtherHistory };
 }
 
 function decodeEndQuorumEpochResponseTopicData(reader: ByteReader, version: number): EndQuorumEpochResponseTopicData {
@@ -311,15 +349,25 @@ export function encodeEndQuorumEpochResponse(writer: ByteWriter, message: EndQuo
   for (const element of topics) encodeEndQuorumEpochResponseTopicData(writer, element, version);
   const nodeEndpoints = message.nodeEndpoints ?? [];
   if (version < 1 && nodeEndpoints.length !== 0) throw new UnsupportedVersion("EndQuorumEpochResponse", version, "nodeEndpoints");
+  const otherHistory = message.otherHistory ?? null;
+  const leadsOtherHistory = message.leadsOtherHistory ?? false;
   if (version >= 1) {
     const hasNodeEndpoints = nodeEndpoints.length !== 0;
-    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0));
+    const hasOtherHistory = otherHistory !== null;
+    const hasLeadsOtherHistory = leadsOtherHistory;
+    writer.unsignedVarint((hasNodeEndpoints ? 1 : 0) + (hasOtherHistory ? 1 : 0) + (hasLeadsOtherHistory ? 1 : 0));
     if (hasNodeEndpoints) {
       const begin = writer.taggedFieldBegin(0);
       writer.compactArrayCount(nodeEndpoints.length);
       for (const element of nodeEndpoints) encodeEndQuorumEpochResponseNodeEndpoint(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
+    if (hasOtherHistory) {
+      const begin = writer.taggedFieldBegin(10070);
+      writer.compactNullableString(otherHistory);
+      writer.taggedFieldEnd(begin);
+    }
+    if (hasLeadsOtherHistory) { writer.unsignedVarint(10071); writer.unsignedVarint(1); writer.bool(leadsOtherHistory); }
   }
 }
 

@@ -8,6 +8,7 @@ export interface FetchSnapshotRequest {
   replicaId: number; // 0+, default -1
   maxBytes: number; // 0+, default 0x7fffffff
   topics: FetchSnapshotRequestTopicSnapshot[]; // 0+
+  lineage: Buffer | null; // 0+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -16,6 +17,7 @@ export interface FetchSnapshotRequestInit {
   readonly replicaId?: number;
   readonly maxBytes?: number;
   readonly topics: readonly FetchSnapshotRequestTopicSnapshotInit[];
+  readonly lineage?: Uint8Array | null;
 }
 
 /** Part of FetchSnapshotRequest. */
@@ -67,6 +69,7 @@ export function decodeFetchSnapshotRequest(reader: ByteReader, version: number):
   const maxBytes: number = reader.int32();
   const topics: FetchSnapshotRequestTopicSnapshot[] = [];
   for (let left = reader.compactArrayCount(3); left > 0; left--) topics.push(decodeFetchSnapshotRequestTopicSnapshot(reader, version));
+  let lineage: Buffer | null = null;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -75,12 +78,15 @@ export function decodeFetchSnapshotRequest(reader: ByteReader, version: number):
       case 0:
         clusterId = reader.compactNullableString();
         break;
+      case 10070:
+        lineage = reader.compactNullableBytes();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { clusterId, replicaId, maxBytes, topics };
+  return { clusterId, replicaId, maxBytes, topics, lineage };
 }
 
 function decodeFetchSnapshotRequestTopicSnapshot(reader: ByteReader, version: number): FetchSnapshotRequestTopicSnapshot {
@@ -133,11 +139,18 @@ export function encodeFetchSnapshotRequest(writer: ByteWriter, message: FetchSna
   const topics = message.topics;
   writer.compactArrayCount(topics.length);
   for (const element of topics) encodeFetchSnapshotRequestTopicSnapshot(writer, element, version);
+  const lineage = message.lineage ?? null;
   const hasClusterId = clusterId !== null;
-  writer.unsignedVarint((hasClusterId ? 1 : 0));
+  const hasLineage = lineage !== null;
+  writer.unsignedVarint((hasClusterId ? 1 : 0) + (hasLineage ? 1 : 0));
   if (hasClusterId) {
     const begin = writer.taggedFieldBegin(0);
     writer.compactNullableString(clusterId);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasLineage) {
+    const begin = writer.taggedFieldBegin(10070);
+    writer.compactNullableBytes(lineage);
     writer.taggedFieldEnd(begin);
   }
 }
@@ -180,6 +193,8 @@ export interface FetchSnapshotResponse {
   errorCode: number; // 0+
   topics: FetchSnapshotResponseTopicSnapshot[]; // 0+
   nodeEndpoints: FetchSnapshotResponseNodeEndpoint[]; // 1+, tag 0
+  otherHistory: string | null; // 0+, tag 10070, default null, ignorable
+  leadsOtherHistory: boolean; // 0+, tag 10071, default false, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -188,6 +203,8 @@ export interface FetchSnapshotResponseInit {
   readonly errorCode: number;
   readonly topics: readonly FetchSnapshotResponseTopicSnapshotInit[];
   readonly nodeEndpoints?: readonly FetchSnapshotResponseNodeEndpointInit[];
+  readonly otherHistory?: string | null;
+  readonly leadsOtherHistory?: boolean;
 }
 
 /** Part of FetchSnapshotResponse. */
@@ -273,6 +290,8 @@ export function decodeFetchSnapshotResponse(reader: ByteReader, version: number)
   const topics: FetchSnapshotResponseTopicSnapshot[] = [];
   for (let left = reader.compactArrayCount(3); left > 0; left--) topics.push(decodeFetchSnapshotResponseTopicSnapshot(reader, version));
   let nodeEndpoints: FetchSnapshotResponseNodeEndpoint[] = [];
+  let otherHistory: string | null = null;
+  let leadsOtherHistory: boolean = false;
   let tag = -1;
   for (let left = reader.taggedFieldCount(); left > 0; left--) {
     tag = reader.taggedFieldTag(tag);
@@ -285,12 +304,18 @@ export function decodeFetchSnapshotResponse(reader: ByteReader, version: number)
           for (let left = reader.compactArrayCount(8); left > 0; left--) nodeEndpoints.push(decodeFetchSnapshotResponseNodeEndpoint(reader, version));
         }
         break;
+      case 10070:
+        otherHistory = reader.compactNullableString();
+        break;
+      case 10071:
+        leadsOtherHistory = reader.bool();
+        break;
       default:
         reader.position = end;
     }
     reader.taggedFieldDone(end, tag);
   }
-  return { throttleTimeMs, errorCode, topics, nodeEndpoints };
+  return { throttleTimeMs, errorCode, topics, nodeEndpoints, otherHistory, leadsOtherHistory };
 }
 
 function decodeFetchSnapshotResponseTopicSnapshot(reader: ByteReader, version: number): FetchSnapshotResponseTopicSnapshot {
@@ -358,14 +383,24 @@ export function encodeFetchSnapshotResponse(writer: ByteWriter, message: FetchSn
   for (const element of topics) encodeFetchSnapshotResponseTopicSnapshot(writer, element, version);
   const nodeEndpoints = message.nodeEndpoints ?? [];
   if (version < 1 && nodeEndpoints.length !== 0) throw new UnsupportedVersion("FetchSnapshotResponse", version, "nodeEndpoints");
+  const otherHistory = message.otherHistory ?? null;
+  const leadsOtherHistory = message.leadsOtherHistory ?? false;
   const hasNodeEndpoints = version >= 1 && nodeEndpoints.length !== 0;
-  writer.unsignedVarint((hasNodeEndpoints ? 1 : 0));
+  const hasOtherHistory = otherHistory !== null;
+  const hasLeadsOtherHistory = leadsOtherHistory;
+  writer.unsignedVarint((hasNodeEndpoints ? 1 : 0) + (hasOtherHistory ? 1 : 0) + (hasLeadsOtherHistory ? 1 : 0));
   if (hasNodeEndpoints) {
     const begin = writer.taggedFieldBegin(0);
     writer.compactArrayCount(nodeEndpoints.length);
     for (const element of nodeEndpoints) encodeFetchSnapshotResponseNodeEndpoint(writer, element, version);
     writer.taggedFieldEnd(begin);
   }
+  if (hasOtherHistory) {
+    const begin = writer.taggedFieldBegin(10070);
+    writer.compactNullableString(otherHistory);
+    writer.taggedFieldEnd(begin);
+  }
+  if (hasLeadsOtherHistory) { writer.unsignedVarint(10071); writer.unsignedVarint(1); writer.bool(leadsOtherHistory); }
 }
 
 function encodeFetchSnapshotResponseTopicSnapshot(writer: ByteWriter, message: FetchSnapshotResponseTopicSnapshotInit, version: number): void {

@@ -28,6 +28,8 @@ export interface SnapshotHead {
   readonly nowMs: number;
   /** The kraft.version and the voters that the snapshot names. Null with kraft.version 0, whose snapshots do not name the voters. */
   readonly quorum: { readonly kraftVersion: number; readonly voters: readonly Voter[] } | null;
+  /** The encoded identity of the history that the snapshot replaces. */
+  readonly lineage?: Buffer;
 }
 
 /** The bytes of a snapshot in pieces, each with one batch of records. The first also has the header, the last the footer. */
@@ -54,9 +56,12 @@ function* snapshotPieces(head: SnapshotHead, records: Iterable<MetadataRecordIni
   yield Buffer.concat(batches);
 }
 
-function headRecords({ lastContainedMs, quorum }: SnapshotHead): ControlRecordInit[] {
+function headRecords({ lastContainedMs, lineage, quorum }: SnapshotHead): ControlRecordInit[] {
   return [
-    { type: "SnapshotHeader", value: { version: 0, lastContainedLogTimestamp: BigInt(lastContainedMs) } },
+    {
+      type: "SnapshotHeader",
+      value: { version: 0, lastContainedLogTimestamp: BigInt(lastContainedMs), lineage: lineage ?? null },
+    },
     ...(quorum === null ? [] : voterControlRecords(quorum.kraftVersion, quorum.voters)),
   ];
 }

@@ -174,20 +174,35 @@ export function encodeSnapshotFooterRecord(writer: ByteWriter, message: Snapshot
 export interface SnapshotHeaderRecord {
   version: number; // 0+
   lastContainedLogTimestamp: bigint; // 0+
+  lineage: Buffer | null; // 0+, tag 10070, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
 export interface SnapshotHeaderRecordInit {
   readonly version: number;
   readonly lastContainedLogTimestamp: bigint | number;
+  readonly lineage?: Uint8Array | null;
 }
 
 export function decodeSnapshotHeaderRecord(reader: ByteReader, version: number): SnapshotHeaderRecord {
   if (version < 0 || version > 0) throw new UnsupportedVersion("SnapshotHeaderRecord", version);
   const versionField: number = reader.int16();
   const lastContainedLogTimestamp: bigint = reader.int64();
-  reader.skipTaggedFields();
-  return { version: versionField, lastContainedLogTimestamp };
+  let lineage: Buffer | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10070:
+        lineage = reader.compactNullableBytes();
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { version: versionField, lastContainedLogTimestamp, lineage };
 }
 
 export function encodeSnapshotHeaderRecord(writer: ByteWriter, message: SnapshotHeaderRecordInit, version: number): void {
@@ -196,7 +211,14 @@ export function encodeSnapshotHeaderRecord(writer: ByteWriter, message: Snapshot
   writer.int16(versionField);
   const lastContainedLogTimestamp = message.lastContainedLogTimestamp;
   writer.int64(lastContainedLogTimestamp);
-  writer.int8(0);
+  const lineage = message.lineage ?? null;
+  const hasLineage = lineage !== null;
+  writer.unsignedVarint((hasLineage ? 1 : 0));
+  if (hasLineage) {
+    const begin = writer.taggedFieldBegin(10070);
+    writer.compactNullableBytes(lineage);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 /** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
