@@ -420,7 +420,7 @@ export interface FetchResponsePartitionData {
   preferredReadReplica: number; // 11+, default -1
   records: Buffer | null; // 0+
   pointers: FetchResponsePointer[] | null; // 15+, tag 10001, default null, ignorable
-  soundRange: FetchResponseSoundRange | null; // 15+, tag 10060, default null, ignorable
+  soundStartOffset: bigint; // 15+, tag 10060, default -1, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -437,7 +437,7 @@ export interface FetchResponsePartitionDataInit {
   readonly preferredReadReplica?: number;
   readonly records: RecordsInit | null;
   readonly pointers?: readonly FetchResponsePointerInit[] | null;
-  readonly soundRange?: FetchResponseSoundRangeInit | null;
+  readonly soundStartOffset?: bigint | number;
 }
 
 /** Part of FetchResponse. */
@@ -508,20 +508,6 @@ export interface FetchResponsePointerInit {
   readonly position?: number;
   readonly sizeBytes?: number;
   readonly crc?: number;
-}
-
-/** Part of FetchResponse. */
-export interface FetchResponseSoundRange {
-  startOffset: bigint; // 15+
-  endOffset: bigint; // 15+
-  lastEpoch: number; // 15+
-}
-
-/** The form for encoding: optional fields that are missing get their defaults. */
-export interface FetchResponseSoundRangeInit {
-  readonly startOffset?: bigint | number;
-  readonly endOffset?: bigint | number;
-  readonly lastEpoch?: number;
 }
 
 /** Part of FetchResponse. */
@@ -626,7 +612,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
   const preferredReadReplica: number = version >= 11 ? reader.int32() : -1;
   const records: Buffer | null = version >= 12 ? reader.compactNullableBytes() : reader.nullableBytes();
   let pointers: FetchResponsePointer[] | null = null;
-  let soundRange: FetchResponseSoundRange | null = null;
+  let soundStartOffset: bigint = -1n;
   if (version >= 12) {
     let tag = -1;
     for (let left = reader.taggedFieldCount(); left > 0; left--) {
@@ -658,7 +644,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
         case 10060:
           if (!(version >= 15)) reader.position = end;
           else {
-            soundRange = reader.taggedStructPresent() ? decodeFetchResponseSoundRange(reader, version) : null;
+            soundStartOffset = reader.int64();
           }
           break;
         default:
@@ -667,7 +653,7 @@ function decodeFetchResponsePartitionData(reader: ByteReader, version: number): 
       reader.taggedFieldDone(end, tag);
     }
   }
-  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers, soundRange };
+  return { partitionIndex, errorCode, highWatermark, lastStableOffset, logStartOffset, divergingEpoch, currentLeader, snapshotId, abortedTransactions, preferredReadReplica, records, pointers, soundStartOffset };
 }
 
 function decodeFetchResponseEpochEndOffset(reader: ByteReader, version: number): FetchResponseEpochEndOffset {
@@ -708,14 +694,6 @@ function decodeFetchResponsePointer(reader: ByteReader, version: number): FetchR
   const crc: number = version >= 15 ? reader.uint32() : 0;
   if (version >= 12) reader.skipTaggedFields();
   return { leaderEpoch, firstOffset, nextOffset, object, position, sizeBytes, crc };
-}
-
-function decodeFetchResponseSoundRange(reader: ByteReader, version: number): FetchResponseSoundRange {
-  const startOffset: bigint = version >= 15 ? reader.int64() : 0n;
-  const endOffset: bigint = version >= 15 ? reader.int64() : 0n;
-  const lastEpoch: number = version >= 15 ? reader.int32() : 0;
-  if (version >= 12) reader.skipTaggedFields();
-  return { startOffset, endOffset, lastEpoch };
 }
 
 function decodeFetchResponseNodeEndpoint(reader: ByteReader, version: number): FetchResponseNodeEndpoint {
@@ -805,14 +783,14 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
   if (version >= 12) writer.compactNullableRecords(records);
   else writer.nullableRecords(records);
   const pointers = message.pointers ?? null;
-  const soundRange = message.soundRange ?? null;
+  const soundStartOffset = message.soundStartOffset ?? -1n;
   if (version >= 12) {
     const hasDivergingEpoch = divergingEpoch !== undefined && !isDefaultFetchResponseEpochEndOffset(divergingEpoch);
     const hasCurrentLeader = currentLeader !== undefined && !isDefaultFetchResponseLeaderIdAndEpoch(currentLeader);
     const hasSnapshotId = snapshotId !== undefined && !isDefaultFetchResponseSnapshotId(snapshotId);
     const hasPointers = version >= 15 && pointers !== null;
-    const hasSoundRange = version >= 15 && soundRange !== null;
-    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0) + (hasSoundRange ? 1 : 0));
+    const hasSoundStartOffset = version >= 15 && soundStartOffset != -1n;
+    writer.unsignedVarint((hasDivergingEpoch ? 1 : 0) + (hasCurrentLeader ? 1 : 0) + (hasSnapshotId ? 1 : 0) + (hasPointers ? 1 : 0) + (hasSoundStartOffset ? 1 : 0));
     if (hasDivergingEpoch) {
       const begin = writer.taggedFieldBegin(0);
       encodeFetchResponseEpochEndOffset(writer, divergingEpoch, version);
@@ -834,11 +812,7 @@ function encodeFetchResponsePartitionData(writer: ByteWriter, message: FetchResp
       if (pointers !== null) for (const element of pointers) encodeFetchResponsePointer(writer, element, version);
       writer.taggedFieldEnd(begin);
     }
-    if (hasSoundRange) {
-      const begin = writer.taggedFieldBegin(10060);
-      if (soundRange === null) writer.taggedStructPresent(false); else { writer.taggedStructPresent(true); encodeFetchResponseSoundRange(writer, soundRange, version); }
-      writer.taggedFieldEnd(begin);
-    }
+    if (hasSoundStartOffset) { writer.unsignedVarint(10060); writer.unsignedVarint(8); writer.int64(soundStartOffset); }
   }
 }
 
@@ -924,19 +898,6 @@ function encodeFetchResponsePointer(writer: ByteWriter, message: FetchResponsePo
   const crc = message.crc ?? 0;
   if (version < 15 && crc !== 0) throw new UnsupportedVersion("FetchResponse", version, "crc");
   if (version >= 15) writer.uint32(crc);
-  if (version >= 12) writer.int8(0);
-}
-
-function encodeFetchResponseSoundRange(writer: ByteWriter, message: FetchResponseSoundRangeInit, version: number): void {
-  const startOffset = message.startOffset ?? 0n;
-  if (version < 15 && startOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "startOffset");
-  if (version >= 15) writer.int64(startOffset);
-  const endOffset = message.endOffset ?? 0n;
-  if (version < 15 && endOffset != 0n) throw new UnsupportedVersion("FetchResponse", version, "endOffset");
-  if (version >= 15) writer.int64(endOffset);
-  const lastEpoch = message.lastEpoch ?? 0;
-  if (version < 15 && lastEpoch !== 0) throw new UnsupportedVersion("FetchResponse", version, "lastEpoch");
-  if (version >= 15) writer.int32(lastEpoch);
   if (version >= 12) writer.int8(0);
 }
 
