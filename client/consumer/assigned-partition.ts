@@ -6,7 +6,16 @@
 
 import type { Uuid } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
-import { batchAt, type RecordBatchView, storedDamage, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
+import {
+  batchAt,
+  fetchedOrder,
+  isEpochAboveNext,
+  misplacedReason,
+  type RecordBatchView,
+  storedDamage,
+  storedNextOffset,
+  wholeSizeAt,
+} from "@blumfeld/core/model";
 import type { ClientFacts } from "../base/client-facts.ts";
 import { missingCodecError } from "../base/compression.ts";
 import type { KafkaError } from "../base/errors.ts";
@@ -26,7 +35,20 @@ interface Chunk {
   at: number;
   readonly aborted: AbortedTransactions;
   readonly progress: PartitionProgress;
+  readonly nodeId: number;
+  /** Where the batches with doubtful offsets begin; -1 if there are none. */
+  readonly misplacedAt: number;
 }
+
+/** Who has given a response, and how far its headers are trusted. */
+export interface RecordsOrigin {
+  readonly nodeId: number;
+  readonly checksOrder: boolean;
+  /** A later epoch in a batch is damaged, and must not get into commits and position checks. */
+  readonly leaderEpochMax: number;
+}
+
+const trustedOrigin: RecordsOrigin = { nodeId: -1, checksOrder: false, leaderEpochMax: Number.POSITIVE_INFINITY };
 
 /** Without transactions it has no state, so chunks can share it. */
 const noneAborted = new AbortedTransactions([]);
@@ -108,6 +130,13 @@ export class AssignedPartition {
   /** The id of the follower to fetch from until `preferredReplicaUntilMs` (KIP-392). -1: fetch from the leader. */
   preferredReplica = -1;
   preferredReplicaUntilMs = 0;
+  /** The last leader epoch from a batch for which the consumer has waited until the metadata would name its leader. */
+  awaitedEpoch = -1;
+  /**
+   * Whether fetches begin in the batch before `fetchOffset`, because the one after it had a wrong offset. If that is too
+   * low, a broker passes over the batch, which would look like a gap from compaction.
+   */
+  isOverlapping = false;
   readonly #chunks: Chunk[] = [];
   #batch: MessageBatch | null = null;
   /** Where `#batch` begins in the first chunk. */
@@ -139,6 +168,21 @@ export class AssignedPartition {
 
   get hasData(): boolean {
     return this.#batch !== null || this.#chunks.length > 0;
+  }
+
+  /** The offset that the next fetch asks for. */
+  get requestOffset(): number {
+    return this.isOverlapping ? this.fetchOffset - 1 : this.fetchOffset;
+  }
+
+  /** Whether the buffered records end in a batch with a wrong offset, behind which nothing may be fetched. */
+  get endsInDamage(): boolean {
+    return (this.#chunks.at(-1)?.misplacedAt ?? -1) >= 0;
+  }
+
+  /** The broker that has given the records which are being handed out. */
+  get sourceNodeId(): number {
+    return this.#chunks[0]?.nodeId ?? -1;
   }
 
   /** From how many responses the buffered records are. */
@@ -194,9 +238,17 @@ export class AssignedPartition {
     const freed = offset < this.position ? this.#drop() : this.#empty();
     // Messages below the truncation that are not done yet have to come again too.
     if (offset < this.position) this.tracker.moveTo(Math.min(offset, this.tracker.committable));
+    this.isOverlapping &&= this.fetchOffset === this.position;
     this.fetchOffset = this.position;
     this.epochs.cut(this.position, leaderEpoch);
     return freed;
+  }
+
+  /** Drops the buffered records and those in flight, so that they are fetched again. Returns the number of bytes freed. */
+  refetch(): number {
+    this.generation++;
+    this.isFetching = false;
+    return this.truncate(this.position, -1);
   }
 
   /** Drops the buffered records and the position. The new position is looked up later, as `target` says. Returns the number of bytes freed. */
@@ -225,24 +277,41 @@ export class AssignedPartition {
    * Buffers the records of a fetch answer and returns their size. Returns an error if there is no complete batch, or if all records are before `fetchOffset`:
    * otherwise the consumer would fetch the same bytes again and again.
    */
-  addRecords(buffer: Buffer, aborted: readonly AbortedTransaction[], progress: PartitionProgress): number | KafkaError {
+  addRecords(
+    buffer: Buffer,
+    aborted: readonly AbortedTransaction[],
+    progress: PartitionProgress,
+    origin = trustedOrigin,
+  ): number | CorruptBatchError {
     this.progress = progress;
     if (buffer.length === 0) return 0;
+    const order = origin.checksOrder ? fetchedOrder(buffer, this.requestOffset, progress.highWatermark) : null;
     let at = 0;
     let next = this.fetchOffset;
     for (;;) {
-      const size = wholeSizeAt(buffer, at);
+      const size = wholeSizeAt(buffer, at, order?.sizeBytes);
       if (size < 0) break;
-      this.epochs.note(leaderEpochAt(buffer, at), next);
+      const epoch = leaderEpochAt(buffer, at);
+      if (epoch <= origin.leaderEpochMax && !isEpochAboveNext(buffer, at)) this.epochs.note(epoch, next);
       next = storedNextOffset(buffer, at);
       at += size;
     }
-    if (at === 0) return this.#corrupt("the broker's response does not contain a complete batch", null);
-    if (!Number.isSafeInteger(next) || next <= this.fetchOffset) {
-      return this.#corrupt(
-        `the broker's response ends at offset ${next} and does not continue from offset ${this.fetchOffset}`,
-        null,
-      );
+    const misplacedAt = order?.isMisplaced ? at : -1;
+    if (misplacedAt >= 0) {
+      this.isOverlapping ||= at > 0;
+      next = Math.max(next, this.fetchOffset);
+      at = buffer.length;
+    } else {
+      if (at === 0) return this.#corrupt("the broker's response does not contain a complete batch", null);
+      const wasOverlapping = this.isOverlapping;
+      this.isOverlapping = false;
+      if (wasOverlapping && next === this.fetchOffset) return 0;
+      if (!Number.isSafeInteger(next) || next <= this.fetchOffset) {
+        return this.#corrupt(
+          `the broker's response ends at offset ${next} and does not continue from offset ${this.fetchOffset}`,
+          null,
+        );
+      }
     }
     const batches = this.#chunks.length === 0 ? buffer.subarray(0, at) : withoutSurroundings(buffer.subarray(0, at));
     this.#chunks.push({
@@ -250,6 +319,8 @@ export class AssignedPartition {
       at: 0,
       aborted: aborted.length === 0 ? noneAborted : new AbortedTransactions(aborted),
       progress,
+      nodeId: origin.nodeId,
+      misplacedAt,
     });
     this.fetchOffset = next;
     this.bufferedBytes += at;
@@ -297,6 +368,7 @@ export class AssignedPartition {
         this.bufferedBytes -= chunk.buffer.length;
         continue;
       }
+      if (chunk.at === chunk.misplacedAt) throw this.#corrupt(misplacedReason, chunk);
       const damage = storedDamage(chunk.buffer, chunk.at);
       if (damage !== null && (damage !== "crc-mismatch" || options.checkCrcs)) throw this.#corrupt(damage, chunk);
       const size = wholeSizeAt(chunk.buffer, chunk.at);
@@ -348,6 +420,7 @@ export class AssignedPartition {
     this.leaderEpochChecked = -1;
     this.isChecking = false;
     this.isOutOfRange = false;
+    this.isOverlapping = false;
     this.generation++;
     this.lost = null;
     this.isResetting = false;
@@ -367,7 +440,7 @@ export class AssignedPartition {
   #corrupt(reason: string, chunk: Chunk | null): CorruptBatchError {
     const { partition, topic } = this;
     const offset = Math.max(chunk === null ? this.fetchOffset : this.position, 0);
-    const end = chunk === null ? -1 : storedNextOffset(chunk.buffer, chunk.at);
+    const end = chunk === null || chunk.at === chunk.misplacedAt ? -1 : storedNextOffset(chunk.buffer, chunk.at);
     const nextOffset = Number.isSafeInteger(end) && end > offset ? end : offset + 1;
     return new CorruptBatchError({ topic, partition, offset, nextOffset }, reason, "CLIENT_CORRUPT_BATCH");
   }

@@ -315,7 +315,7 @@ describe("bad answers", () => {
     fill(0, range(10), 5);
     corrupt(change);
     make({ checkCrcs: _name === "a wrong checksum" }).assign([here]);
-    await expect(until(consumer.poll(100))).rejects.toMatchObject({
+    await expect(until(consumer.poll(1000))).rejects.toMatchObject({
       code: "CLIENT_CORRUPT_BATCH",
       message: /orders-0 at offset 0/,
     });
@@ -332,7 +332,7 @@ describe("bad answers", () => {
     change(partitionOf(0).batches[1]!.bytes);
     make({ checkCrcs: _name === "a wrong checksum" }).assign([here]);
     expect((await until(consumer.poll(100))).map(({ offset }) => offset)).toEqual([0, 1, 2, 3, 4]);
-    await expect(until(consumer.poll(100))).rejects.toMatchObject({
+    await expect(until(consumer.poll(1000))).rejects.toMatchObject({
       code: "CLIENT_CORRUPT_BATCH",
       message: /orders-0 at offset 5/,
     });
@@ -341,7 +341,7 @@ describe("bad answers", () => {
   test("a batch that unpacks to more than allowed is refused", async () => {
     fill(0, ["x".repeat(1_000_000)], 1, "zstd");
     make({ decompressedBytesMax: 100_000 }).assign([here]);
-    await expect(until(consumer.poll(100))).rejects.toMatchObject({
+    await expect(until(consumer.poll(1000))).rejects.toMatchObject({
       code: "CLIENT_CORRUPT_BATCH",
       message: /too-large/,
     });
@@ -358,7 +358,7 @@ describe("bad answers", () => {
       return { answer: { responses: [{ topicId, partitions: [partition] }] } };
     };
     make().assign([here]);
-    await expect(until(consumer.poll(100))).rejects.toMatchObject({ code: "CLIENT_CORRUPT_BATCH" });
+    await expect(until(consumer.poll(1000))).rejects.toMatchObject({ code: "CLIENT_CORRUPT_BATCH" });
     const before = cluster.requestsOf(ApiKey.Fetch).length;
     await cluster.time.advance(1000);
     expect(cluster.requestsOf(ApiKey.Fetch).length - before).toBeLessThanOrEqual(20);

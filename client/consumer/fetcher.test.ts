@@ -172,6 +172,8 @@ describe("errors", () => {
         fixture.faults.plan(ApiKey.Fetch, () => ({ answer: { errorCode: ErrorCode.INVALID_REQUEST, responses: [] } })),
     ],
   ])("%s ends one read at once, and the next one continues after a pause (%#)", async (code, fail) => {
+    // Damaged records would otherwise be fetched from the other replica.
+    fixture.cluster.fenced.add(2);
     fail();
     const consumer = reader({}, 2);
     const startMs = fixture.cluster.time.nowMs;

@@ -5,12 +5,13 @@
 // connection: while the first lane waits, the second fetches partitions that were moved by a seek or whose buffer ran out, and waits only briefly.
 
 import { uuidZero } from "@blumfeld/core/base";
-import { batchHeaderBytes, numberFromInt64, topicPartitionKey } from "@blumfeld/core/model";
+import { batchHeaderBytes, isEpochAboveNext, numberFromInt64, topicPartitionKey } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, errorOf, type FetchResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
-import { corruptMessageError } from "../log/corrupt-batch.ts";
+import { type CorruptBatchError, corruptMessageError } from "../log/corrupt-batch.ts";
 import { type AssignedPartition, leaderEpochAt, type ResetTarget } from "./assigned-partition.ts";
+import { DamageDetours } from "./damage-detours.ts";
 import { FetchSession, type FetchTarget } from "./fetch-session.ts";
 import type { ResolvedConsumerOptions } from "./options.ts";
 import { PositionCheck, type PositionCheckContext } from "./position-check.ts";
@@ -46,6 +47,8 @@ const secondLaneHaste = 10;
 const bufferBytesPerChunk = 2048;
 /** One is handed out while the next is fetched. */
 const chunksMin = 2;
+/** A batch whose leader epoch is further ahead of the metadata is taken for damaged, without a wait for its leader. */
+const epochLeadMax = 15;
 
 export class Fetcher {
   readonly partitions = new Map<string, AssignedPartition>();
@@ -54,6 +57,7 @@ export class Fetcher {
   readonly #onData: () => void;
   readonly #positions: PositionCheck;
   readonly #topicChange: TopicChange;
+  readonly #detours: DamageDetours;
   readonly #lanes = new Map<number, readonly [FetchLane, FetchLane]>();
   /** The ids of brokers that throttle this consumer. For each of them a timer is running that resumes fetching. */
   readonly #throttled = new Set<number>();
@@ -80,6 +84,7 @@ export class Fetcher {
     };
     this.#positions = new PositionCheck(cluster, host);
     this.#topicChange = new TopicChange(cluster, host, options);
+    this.#detours = new DamageDetours(cluster);
     this.#stopListening = cluster.metadata.onUpdate(() => this.schedule());
   }
 
@@ -103,6 +108,11 @@ export class Fetcher {
   freed(bytes: number): void {
     this.#bufferedBytes -= bytes;
     this.schedule();
+  }
+
+  /** Call this when a buffered batch is damaged. Returns whether to drop it, because it will be fetched again. */
+  retries(partition: AssignedPartition, error: CorruptBatchError): boolean {
+    return this.#detours.retries(partition, partition.sourceNodeId, error);
   }
 
   /** Cancels requests in flight and closes the fetch sessions. */
@@ -186,7 +196,7 @@ export class Fetcher {
   }
 
   #isFetchable(partition: AssignedPartition): boolean {
-    if (partition.isPaused || partition.isFetching || partition.isStarting) return false;
+    if (partition.isPaused || partition.isFetching || partition.isStarting || partition.endsInDamage) return false;
     if (partition.fetchOffset < 0) {
       this.#fail(clientError("CLIENT_NO_POSITION", `${partition.key} has no position, and autoOffsetReset is none`));
       partition.notBeforeMs = this.#cluster.context.clock.monotonicMs() + this.#cluster.context.options.retryBackoffMs;
@@ -241,7 +251,7 @@ export class Fetcher {
         topic: partition.topic,
         topicId: this.#cluster.metadata.topic(partition.topic)?.id ?? uuidZero,
         partition: partition.partition,
-        fetchOffset: partition.fetchOffset,
+        fetchOffset: partition.requestOffset,
         leaderEpoch: this.#cluster.metadata.partition(partition.topic, partition.partition)?.leaderEpoch ?? -1,
         bytesMax: partitionBytesMax,
       };
@@ -321,7 +331,7 @@ export class Fetcher {
         const flight = flights.get(topicPartitionKey(topic, data.partitionIndex));
         if (flight === undefined || flight.partition.isRevoked) continue;
         if (flight.partition.generation !== flight.generation) continue;
-        hasData = this.#onPartition(flight.partition, data, answer) || hasData;
+        hasData = this.#onPartition(lane.nodeId, flight.partition, data, answer) || hasData;
         if (responseBytes === 0 && data.records?.length) responseBytes = data.records.buffer.byteLength;
       }
     }
@@ -330,9 +340,11 @@ export class Fetcher {
   }
 
   /** Processes the answer for one partition. Returns true if the answer has something for a program that waits for messages. */
-  #onPartition(partition: AssignedPartition, data: PartitionData, answer: FetchResponse): boolean {
+  #onPartition(nodeId: number, partition: AssignedPartition, data: PartitionData, answer: FetchResponse): boolean {
     if (data.errorCode !== ErrorCode.NONE) {
       this.#onPartitionError(partition, data, answer);
+      if (data.errorCode === ErrorCode.CORRUPT_MESSAGE)
+        this.#onDamage(nodeId, partition, corruptMessageError(partition));
       return false;
     }
     if (data.preferredReadReplica >= 0) {
@@ -342,18 +354,24 @@ export class Fetcher {
     }
     const records = data.records ?? noBytes;
     partition.isOutOfRange = false;
-    if (this.#isOfNewLeader(partition, records)) return false;
+    const knownEpoch = this.#cluster.metadata.partition(partition.topic, partition.partition)?.leaderEpoch ?? -1;
+    if (this.#isOfNewLeader(partition, records, knownEpoch)) return false;
     const aborted = (data.abortedTransactions ?? []).map(({ producerId, firstOffset }) => ({
       producerId: Number(producerId),
       firstOffset: Number(firstOffset),
     }));
-    const added = partition.addRecords(records, aborted, {
+    const progress = {
       highWatermark: numberFromInt64(data.highWatermark) ?? -1,
       lastStableOffset: numberFromInt64(data.lastStableOffset) ?? -1,
       logStartOffset: numberFromInt64(data.logStartOffset) ?? -1,
+    };
+    const added = partition.addRecords(records, aborted, progress, {
+      nodeId,
+      checksOrder: this.#options.checkCrcs,
+      leaderEpochMax: knownEpoch < 0 ? Number.POSITIVE_INFINITY : knownEpoch,
     });
     if (added instanceof KafkaError) {
-      this.#fail(added);
+      this.#onDamage(nodeId, partition, added);
       this.#delay(new Map([["", { partition, generation: 0 }]]));
       return false;
     }
@@ -366,11 +384,13 @@ export class Fetcher {
    * Whether the records have a later leader epoch than the leader in the metadata. The election of that new leader may have truncated the log, so the records
    * are dropped and fetched again after the position check.
    */
-  #isOfNewLeader(partition: AssignedPartition, records: Buffer): boolean {
+  #isOfNewLeader(partition: AssignedPartition, records: Buffer, known: number): boolean {
     if (partition.epochs.last < 0 || records.length < batchHeaderBytes) return false;
     const epoch = leaderEpochAt(records, 0);
-    const known = this.#cluster.metadata.partition(partition.topic, partition.partition)?.leaderEpoch ?? -1;
     if (known < 0 || epoch <= known) return false;
+    // No checksum covers the epoch, and no leader would ever come for a damaged one.
+    if (epoch > known + epochLeadMax || epoch === partition.awaitedEpoch || isEpochAboveNext(records, 0)) return false;
+    partition.awaitedEpoch = epoch;
     this.#cluster.metadata.noteLeaderEpoch(partition.topic, partition.partition, epoch);
     return true;
   }
@@ -386,8 +406,12 @@ export class Fetcher {
     if (this.#cluster.metadata.applyLeaderHint(partition.topic, partition.partition, hint)) partition.notBeforeMs = 0;
     else if (error.retriable) this.#cluster.metadata.requestRefresh();
     partition.preferredReplica = -1;
-    if (data.errorCode === ErrorCode.CORRUPT_MESSAGE) this.#fail(corruptMessageError(partition));
-    else if (!error.retriable) this.#fail(error);
+    if (!error.retriable) this.#fail(error);
+  }
+
+  #onDamage(nodeId: number, partition: AssignedPartition, error: CorruptBatchError): void {
+    // The buffered records come first. They may have damage of their own, from which this fetch offset stems.
+    if (!partition.hasData && !this.#detours.retries(partition, nodeId, error)) this.#fail(error);
   }
 
   /**
@@ -397,6 +421,10 @@ export class Fetcher {
   #outOfRange(partition: AssignedPartition, error: KafkaError): void {
     if (partition.preferredReplica >= 0) {
       partition.preferredReplica = -1;
+      return;
+    }
+    if (partition.isOverlapping) {
+      partition.isOverlapping = false;
       return;
     }
     // Do nothing while records are buffered: they come before the offset that is out of range, so the program gets them first. The partition is then fetched

@@ -9,6 +9,7 @@ import { lookUpOffsets } from "../base/offset-lookup.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import { Wakers } from "../base/wakers.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
+import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { AssignedPartition } from "./assigned-partition.ts";
 import { Fetcher } from "./fetcher.ts";
 import type { CommittedOffset } from "./group/group-offsets.ts";
@@ -138,6 +139,9 @@ export class PartitionSet {
           tracker.lend(position);
           return item;
         }
+      } catch (error) {
+        if (!(error instanceof CorruptBatchError && this.fetcher.retries(partition, error))) throw error;
+        partition.refetch();
       } finally {
         const freed = before - partition.bufferedBytes;
         if (freed > 0) {

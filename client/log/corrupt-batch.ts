@@ -12,7 +12,10 @@ export interface CorruptBatchLocation {
   readonly nextOffset: number;
 }
 
-/** Records of a partition are damaged, in the broker's log or on the way. Every read throws this error until the program seeks past the damaged records. */
+/**
+ * Records of a partition are damaged, and no in-sync replica has given them whole. Reads throw this error until a replica
+ * is repaired, or the program seeks past the damaged records.
+ */
 export class CorruptBatchError extends KafkaError {
   readonly place: CorruptBatchLocation;
 

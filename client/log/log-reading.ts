@@ -2,13 +2,22 @@
 // partitions that it leads. If a partition cannot be read, its result has an error, and the other partitions are read nevertheless.
 import { mebibyte, unlessAborted, uuidZero } from "@blumfeld/core/base";
 import { DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
-import { numberFromInt64, storedDamage, storedNextOffset, topicPartitionKey, wholeSizeAt } from "@blumfeld/core/model";
+import {
+  fetchedOrder,
+  misplacedReason,
+  numberFromInt64,
+  storedDamage,
+  storedNextOffset,
+  topicPartitionKey,
+  wholeSizeAt,
+} from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchResponse } from "@blumfeld/core/protocol";
 import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
 import { CorruptBatchError } from "./corrupt-batch.ts";
+import { otherReplicas, reportDamage } from "./damage-report.ts";
 import { LogBatch, markOf, type TransactionEnd } from "./log-batch.ts";
 
 /** Where to read in a partition's log. */
@@ -70,9 +79,12 @@ export async function readLogs(
   const read = async (asked: readonly LogRequest[], isCommitted: boolean, waitMsMax: number): Promise<void> => {
     const byLeader = leadersOf(cluster, asked, parts);
     await Promise.all(
-      [...byLeader].map(([nodeId, list]) =>
-        readFrom(cluster, nodeId, list, { ...options, isCommitted, waitMsMax }, parts),
-      ),
+      [...byLeader].map(async ([nodeId, list]) => {
+        await readFrom(cluster, nodeId, list, { ...options, isCommitted, waitMsMax }, parts);
+        for (const request of list)
+          if (isDamaged(parts.get(request)!))
+            await readElsewhere(cluster, nodeId, request, { ...options, isCommitted, waitMsMax: 0 }, parts);
+      }),
     );
   };
   // The first round asks for committed records, because only then does a broker tell which transactions were aborted.
@@ -125,6 +137,30 @@ interface RoundOptions extends LogReadOptions {
   readonly waitMsMax: number;
 }
 
+const isDamaged = ({ error }: LogPart): boolean =>
+  error instanceof CorruptBatchError || error?.code === "CORRUPT_MESSAGE";
+
+/** Reports the damage to the leader, and replaces its result with that of the replica which gets furthest. */
+async function readElsewhere(
+  cluster: ClusterClient,
+  leaderId: number,
+  request: LogRequest,
+  options: RoundOptions,
+  parts: Map<LogRequest, LogPart>,
+): Promise<void> {
+  let best = parts.get(request)!;
+  await unlessAborted(reportDamage(cluster, leaderId, { ...request, offset: best.nextOffset }), options.signal);
+  for (const nodeId of otherReplicas(cluster, request, leaderId)) {
+    await readFrom(cluster, nodeId, [request], options, parts);
+    const part = parts.get(request)!;
+    if (part.nextOffset <= best.nextOffset) continue;
+    // A follower may not know the latest high watermark, up to which the caller has to read.
+    best = { ...part, highWatermark: Math.max(part.highWatermark, best.highWatermark) };
+    if (part.error === null) break;
+  }
+  parts.set(request, best);
+}
+
 async function readFrom(
   cluster: ClusterClient,
   nodeId: number,
@@ -175,7 +211,10 @@ async function readFrom(
     }
     for (const request of requests) {
       const data = found.get(topicPartitionKey(request.topic, request.partition));
-      parts.set(request, data === undefined ? nothing(request) : partOf(request, data, isCommitted));
+      parts.set(
+        request,
+        data === undefined ? nothing(request) : partOf(request, data, isCommitted, requests.length === 1),
+      );
     }
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error;
@@ -197,7 +236,8 @@ const nothing = ({ offset, partition, topic }: LogRequest): LogPart => ({
 
 const failed = (request: LogRequest, error: KafkaError): LogPart => ({ ...nothing(request), error });
 
-function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean): LogPart {
+/** `isAlone`: the request was for this partition only, so the broker had room for a whole batch. */
+function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean, isAlone: boolean): LogPart {
   const { offset, partition, topic } = request;
   const facts = {
     topic,
@@ -215,9 +255,9 @@ function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean):
   const batches: LogBatch[] = [];
   let next = offset;
   let error: KafkaError | null = null;
-  for (let at = 0; ; ) {
+  const { isMisplaced, sizeBytes } = fetchedOrder(buffer, offset, facts.highWatermark);
+  for (let at = 0; at < sizeBytes; ) {
     const size = wholeSizeAt(buffer, at);
-    if (size < 0) break;
     const end = storedNextOffset(buffer, at);
     const view = storedDamage(buffer, at) ?? storedBatch(buffer, at, { outputBytesMax: convertedBytesMax });
     if (typeof view === "string" || view instanceof DecompressionProblem) {
@@ -232,6 +272,14 @@ function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean):
     batches.push(new LogBatch(request, view, ends(view)));
     next = Math.max(next, end);
     at += size;
+  }
+  if (isMisplaced || (isAlone && sizeBytes === 0 && buffer.length > 0)) {
+    const reason = isMisplaced ? misplacedReason : "the broker's response does not contain a complete batch";
+    error ??= new CorruptBatchError(
+      { topic, partition, offset: next, nextOffset: next + 1 },
+      reason,
+      "CLIENT_CORRUPT_BATCH",
+    );
   }
   return { ...facts, batches, nextOffset: next, error };
 }

@@ -205,6 +205,8 @@ export class ModelCluster {
         return { answer: this.#epochEnds(request.body as OffsetForLeaderEpochRequest, nodeId) };
       case ApiKey.Fetch:
         return this.#fetch(request.body as FetchRequest, nodeId);
+      case ApiKey.DescribeLogDirs:
+        return { answer: { results: [] } };
       default:
         throw new Error(`the model serves no ${apis.get(request.key)?.name}`);
     }

@@ -15,6 +15,7 @@ export * from "./cluster-role.ts";
 export * from "./control-record.ts";
 export * from "./copied-log.ts";
 export { crc32c, crc32cIsNative } from "./crc32c.ts";
+export * from "./fetched-order.ts";
 export * from "./gap-ranges.ts";
 export * from "./ids.ts";
 export { writeInt32 } from "./int32.ts";

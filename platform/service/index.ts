@@ -55,6 +55,7 @@ export { readSettings, type SettingsSources } from "./settings/read-settings.ts"
 export { type RunningService, type ServiceOptions, startService } from "./start-service.ts";
 export { freshnessGauges, lossesOf } from "./step-reports.ts";
 export { type CompactedTopic, ensureCompactedTopic, keepSegmentsSmall } from "./topic-table/compacted-topic.ts";
+export { damagedStateError } from "./topic-table/damaged-state.ts";
 export { possibleReplicas } from "./topic-table/replicas.ts";
 export type { DamagedRecord } from "./topic-table/topic-reader.ts";
 export { type TableRecord, TopicTable, type TopicTableOptions } from "./topic-table/topic-table.ts";

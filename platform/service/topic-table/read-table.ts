@@ -63,5 +63,7 @@ function applyBatch(batch: LogBatch, onRecord: OnRecord): number {
       damagedCount++;
     }
   }
+  if (cursor.problem)
+    throw new Error(`${batch.topic} cannot be read at offset ${batch.view.baseOffset}: ${cursor.problem}`);
   return damagedCount;
 }

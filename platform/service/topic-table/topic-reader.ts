@@ -1,8 +1,10 @@
 // Reads a table's topic from the start and then follows it. Knows which records of each partition have been applied to the table, so that writers can wait for
 // theirs.
 //
-// Damaged records and those of other programs are reported and skipped. Only errors that a retry cannot solve end the reader, for example a missing permission.
+// Records of other programs are reported and skipped. Errors that a retry cannot solve end the reader, for example a
+// missing permission. So does a batch that no replica has whole, because the table would be wrong without it.
 import { type Consumer, CorruptBatchError, KafkaError, type Message, type MessageBatch } from "@blumfeld/client";
+import { damagedStateError } from "./damaged-state.ts";
 
 /** One or more successive records that could not be applied to the table. */
 export interface DamagedRecord {
@@ -10,7 +12,7 @@ export interface DamagedRecord {
   readonly offset: number;
   /** The offset at which the table continues after the damaged record. If it is not directly after `offset`, more than one record may be missing. */
   readonly nextOffset: number;
-  /** Why the records could not be applied: what `onRecord` threw, or a CorruptBatchError. */
+  /** Why the records could not be applied: what `onRecord` threw. */
   readonly error: unknown;
 }
 
@@ -37,8 +39,6 @@ interface Wait {
  * that there was no error.
  */
 const interrupted = Symbol("interrupted");
-/** How often a corrupt batch is read again. Another replica may have undamaged records, and may become the leader. */
-const corruptRetriesMax = 5;
 
 export class TopicReader {
   readonly #consumer: Consumer;
@@ -49,7 +49,6 @@ export class TopicReader {
   #waits: Wait[] = [];
   #toEnd: Wait[] = [];
   #interrupt = new AbortController();
-  #corruptRetries = 0;
   #lastTransactionOffset = -1;
   #progress: { readonly start: number; readonly total: number } | null = null;
   #end: { readonly error: unknown } | null = null;
@@ -124,11 +123,10 @@ export class TopicReader {
         else await this.#follow();
       } catch (error) {
         if (error === interrupted || this.#end !== null) continue;
-        if (error instanceof CorruptBatchError) await this.#skip(error);
-        else if (!(error instanceof KafkaError) || !error.retriable) {
-          this.end(error);
-          this.#options.onError(error);
-        }
+        const failure = error instanceof CorruptBatchError ? damagedStateError(error) : error;
+        if (failure instanceof KafkaError && failure.retriable) continue;
+        this.end(failure);
+        this.#options.onError(failure);
       }
     }
   }
@@ -149,16 +147,10 @@ export class TopicReader {
   }
 
   #apply(batch: MessageBatch): void {
-    this.#corruptRetries = 0;
     if (batch.view.isTransactional) this.#lastTransactionOffset = batch.nextOffset - 1;
     const messages = batch[Symbol.iterator]();
-    try {
-      for (let message = messages.nextMessage(); message !== null; message = messages.nextMessage())
-        this.#applyRecord(message);
-    } catch (error) {
-      if (!(error instanceof CorruptBatchError)) throw error;
-      this.#options.onDamaged({ ...error.place, error });
-    }
+    for (let message = messages.nextMessage(); message !== null; message = messages.nextMessage())
+      this.#applyRecord(message);
     this.#advance(batch.partition, batch.nextOffset);
   }
 
@@ -183,19 +175,6 @@ export class TopicReader {
     if (done.length === 0) return;
     this.#waits = this.#waits.filter((wait) => !this.#isApplied(wait));
     for (const { resolve } of done) resolve();
-  }
-
-  async #skip(error: CorruptBatchError): Promise<void> {
-    const { nextOffset, offset, partition, topic } = error.place;
-    const position = await this.#consumer.position({ topic, partition });
-    // Before the damaged records, there are undamaged ones that were not applied yet. So return: the reader applies the undamaged records, and then gets the
-    // same error again.
-    if (position < offset) return;
-    if (error.retriable && this.#corruptRetries++ < corruptRetriesMax) return;
-    this.#corruptRetries = 0;
-    this.#options.onDamaged({ partition, offset, nextOffset, error });
-    this.#consumer.seek({ topic, partition }, nextOffset);
-    this.#advance(partition, nextOffset);
   }
 }
 

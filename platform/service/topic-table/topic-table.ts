@@ -38,7 +38,7 @@ export interface TopicTableOptions extends CompactedTopic {
    * as damaged, and `onDamaged` is called for it.
    */
   onRecord(record: Message): void;
-  /** Called for records that cannot be read or that `onRecord` refused. The table continues after them. Default: logs them. */
+  /** Called for records that `onRecord` refused. The table continues after them. Default: logs them. */
   onDamaged?(damage: DamagedRecord): void;
   /** Called while `open` reads the topic. `done`: how many of its offsets have been read. `total`: how many there are. */
   onProgress?(done: number, total: number): void;

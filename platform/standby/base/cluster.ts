@@ -1,6 +1,6 @@
 // A connection to any Kafka cluster, with its latest metadata. It sends each request about partitions once, to their
 // leaders, and returns an error for each partition that fails. So one dead broker does not hold up the others.
-import { Admin, type ClientOptions, KafkaError } from "@blumfeld/client";
+import { Admin, type ClientOptions, CorruptBatchError, KafkaError } from "@blumfeld/client";
 import {
   type Clock,
   groupBy,
@@ -15,6 +15,7 @@ import { ancestorsProperty, type LogIdentity, topicPartitionKey } from "@blumfel
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { systemClock, systemTimers } from "@blumfeld/host/process";
 import { asKafkaError, CopyFailure } from "./failure.ts";
+import { trustedRecords } from "./fetched-records.ts";
 
 export interface TopicPartition {
   readonly topic: string;
@@ -32,6 +33,7 @@ interface Leader {
   /** -1 if the partition has no leader. */
   readonly leaderId: number;
   readonly leaderEpoch: number;
+  readonly isrNodes?: readonly number[];
 }
 
 export interface FetchPosition extends TopicPartition {
@@ -42,7 +44,7 @@ export interface FetchPosition extends TopicPartition {
 }
 
 export interface Fetched {
-  /** They may end in the middle of a batch. */
+  /** Whole batches, or none if the response had no room. */
   readonly records: Buffer;
   readonly leaderEpoch: number;
 }
@@ -119,7 +121,7 @@ export class Cluster {
         id: topicId,
         ...ancestorsProperty(ancestors),
         replicationFactor: sorted[0]?.replicaNodes.length ?? 1,
-        partitions: sorted.map(({ leaderEpoch, leaderId }) => ({ leaderId, leaderEpoch })),
+        partitions: sorted.map(({ isrNodes, leaderEpoch, leaderId }) => ({ leaderId, leaderEpoch, isrNodes })),
       });
     }
     this.id = id;
@@ -166,9 +168,38 @@ export class Cluster {
 
   /**
    * Reads batches below the high watermark. Only the first partition of each leader is certain to get a whole batch.
+   * What is damaged on the leader is read from another replica.
    */
-  fetch<Item extends FetchPosition>(items: readonly Item[]): Promise<Map<Item, Fetched | KafkaError>> {
-    return this.askLeaders<Item, Fetched>(items, async (nodeId, asked, onResult) => {
+  async fetch<Item extends FetchPosition>(items: readonly Item[]): Promise<Map<Item, Fetched | KafkaError>> {
+    const results = await this.#fetchOnce(items);
+    for (const [item, result] of results)
+      if (result instanceof KafkaError && result.code === "CORRUPT_MESSAGE")
+        results.set(item, await this.#fetchElsewhere(item, result));
+    return results;
+  }
+
+  async #fetchElsewhere(item: FetchPosition, damage: KafkaError): Promise<Fetched | KafkaError> {
+    const { isrNodes = [], leaderId } = this.leaderOf(item);
+    const place = damage instanceof CorruptBatchError ? damage.place : item;
+    await this.admin.checkOffset(leaderId, place, { timeoutMs: lookUpMsMax }).catch((err: unknown) => {
+      this.options.logger?.debug({ leaderId, err }, "the broker could not be told of the damaged batch");
+    });
+    for (const nodeId of isrNodes.filter((id) => id !== leaderId)) {
+      const result = (await this.#fetchOnce([item], nodeId)).get(item)!;
+      if (!(result instanceof KafkaError) && result.records.length > 0) return result;
+    }
+    // The other partitions do not wait for one with such an error. Each round still tries it again.
+    const message = `${keyOf(item)} has a damaged batch at offset ${place.offset} in ${this.address}: ${damage.message}`;
+    return new KafkaError({ code: "CORRUPT_MESSAGE", message, retriable: false });
+  }
+
+  #fetchOnce<Item extends FetchPosition>(
+    items: readonly Item[],
+    replicaId?: number,
+  ): Promise<Map<Item, Fetched | KafkaError>> {
+    return this.askLeaders<Item, Fetched | KafkaError>(items, async (leaderId, asked, onResult) => {
+      const nodeId = replicaId ?? leaderId;
+      const byKey = new Map(asked.map((item) => [keyOf(item), item]));
       const epochs = new Map(asked.map((item) => [keyOf(item), this.leaderOf(item).leaderEpoch]));
       const names = new Map(asked.map(({ topic, topicId }) => [topicId, topic]));
       const topics = [...groupByTopic(asked)].map(([topic, list]) => ({
@@ -188,9 +219,13 @@ export class Cluster {
       if (response.errorCode !== ErrorCode.NONE) throw errorWithCode(response.errorCode, "Fetch");
       for (const { partitions, topic, topicId } of response.responses) {
         const name = topic || (names.get(topicId) ?? "");
-        for (const { errorCode, partitionIndex, records } of partitions) {
-          const leaderEpoch = epochs.get(topicPartitionKey(name, partitionIndex)) ?? -1;
-          onResult(name, partitionIndex, errorCode, { records: records ?? Buffer.alloc(0), leaderEpoch });
+        for (const { errorCode, highWatermark, partitionIndex, records } of partitions) {
+          const key = topicPartitionKey(name, partitionIndex);
+          const item = byKey.get(key);
+          if (item === undefined) continue;
+          const found = trustedRecords(item, records ?? Buffer.alloc(0), Number(highWatermark), item === asked[0]);
+          const result = found instanceof KafkaError ? found : { records: found, leaderEpoch: epochs.get(key)! };
+          onResult(name, partitionIndex, errorCode, result);
         }
       }
     });

@@ -1,4 +1,4 @@
-// Tests a table whose topic is damaged on the broker's disk: the damage is reported, and everything else is in the table.
+// Tests a table whose topic is damaged on the broker's disk: it does not open with a hole.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ async function open(bootstrapServers: string, damaged: DamagedRecord[]) {
   return { rows, table };
 }
 
-test("records that the disk has damaged are reported, and the table goes on", async () => {
+test("records that the disk has damaged keep the table from opening", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "blumfeld-topic-table-"));
   const first = await startBroker({ dataDirectory, port: 0 });
   const written = await open(first.bootstrap, []);
@@ -34,14 +34,11 @@ test("records that the disk has damaged are reported, and the table goes on", as
 
   const second = await startBroker({ dataDirectory, port: 0 });
   const damaged: DamagedRecord[] = [];
-  const { rows, table } = await open(second.bootstrap, damaged);
-  expect([...rows.keys()]).toEqual(["a", "c"]);
-  expect(damaged).toMatchObject([
-    { partition: 0, offset: 1, nextOffset: 2, error: { code: "CLIENT_CORRUPT_BATCH", place: { topic } } },
-  ]);
-  await table.write([{ key: "b", value: "again" }]);
-  expect(rows.get("b")).toBe("again");
-  await table.close();
+  await expect(open(second.bootstrap, damaged)).rejects.toMatchObject({
+    message: expect.stringMatching(/^rows-0 at offset 1: .*the state would be wrong without them/),
+    retriable: false,
+  });
+  expect(damaged).toEqual([]);
   await second.close();
   rmSync(dataDirectory, { recursive: true });
 });

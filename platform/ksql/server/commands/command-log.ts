@@ -5,9 +5,10 @@
 //
 // A log that has failed keeps the history that it has read, but rejects all waits and appends.
 
-import { type ClientOptions, Consumer, KafkaError, type Message, Producer } from "@blumfeld/client";
+import { type ClientOptions, Consumer, CorruptBatchError, KafkaError, type Message, Producer } from "@blumfeld/client";
 import { type Logger, sleep, unlessAborted } from "@blumfeld/core/base";
 import { systemRandom, systemTimers } from "@blumfeld/host/process";
+import { damagedStateError } from "@blumfeld/service";
 import { errorText, refusal } from "../../base/errors.ts";
 import type { Command } from "../../catalog/command.ts";
 import { unavailable } from "../base/failures.ts";
@@ -170,7 +171,8 @@ export class CommandLog {
       try {
         for (const message of await this.#consumer.poll(60_000, { signal })) this.#apply(message);
       } catch (error) {
-        if (error instanceof KafkaError && error.retriable) await sleep(systemTimers, retryMs, signal);
+        if (error instanceof CorruptBatchError) this.#fail(damagedStateError(error));
+        else if (error instanceof KafkaError && error.retriable) await sleep(systemTimers, retryMs, signal);
         else if (!signal.aborted) this.#fail(error);
       }
       if (this.history.last !== last) this.onChange();

@@ -1,0 +1,10 @@
+// The error with which a service stops if a part of its own state cannot be read.
+import { type CorruptBatchError, KafkaError } from "@blumfeld/client";
+
+const nextStep =
+  "Start a broker that has a sound replica, or restore the topic from a backup. On Blumfeld, `blum cluster scrub` shows the damage and how to give the records up.";
+
+export function damagedStateError(cause: CorruptBatchError): KafkaError {
+  const message = `${cause.message}. No in-sync replica has given these records, and the state would be wrong without them. ${nextStep}`;
+  return new KafkaError({ code: cause.code, message, retriable: false, nextStep, cause });
+}
