@@ -26,6 +26,11 @@ export interface PartitionRemote {
   earlierLog(partition: Partition, leaderLocalStart: Offset): Promise<RemoteEarlierLog>;
   /** The first record with this timestamp or a later one; null if remote storage has none. Rejects if remote storage cannot be read. */
   offsetForTimestamp(partition: Partition, timestamp: number): Promise<TimestampedOffset | null>;
+  /**
+   * Whole verified batches from the offset `from` on, at least up to `upTo`. Ends early where remote storage has no sound
+   * copy. Rejects with RemoteStorageError if that cannot be told now.
+   */
+  copiedBatches(partition: Partition, from: number, upTo: number): AsyncIterable<Buffer>;
   /** The offset after the last record in remote storage; null if remote storage has nothing, or if that is not known yet. */
   tieredEnd(partition: Partition): Offset | null;
   /** For a new replica: has all that the log holds now copied to remote storage. Returns whether that is still going on. */

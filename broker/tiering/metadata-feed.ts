@@ -5,6 +5,7 @@ import { readBatchRecords } from "@blumfeld/core/compression";
 import type { MetadataImage } from "@blumfeld/core/controller";
 import { iterateBatches, type LogRecord } from "@blumfeld/core/model";
 import { ApiKey, ErrorCode, type FetchResponsePartitionData } from "@blumfeld/core/protocol";
+import { soundRecords } from "../base/sound-records.ts";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
 
 const feedWaitMsMax = 500;
@@ -40,6 +41,8 @@ interface Followed {
    * low. The broker would then stop too early, and believe that a log has no remote segments although it has some.
    */
   firstEndOffset: number | null;
+  /** The offset of the last damage that was logged. */
+  damagedOffset?: number;
   waiting: { readonly offset: number; readonly done: (isRead: boolean) => void }[];
 }
 
@@ -126,7 +129,15 @@ export class MetadataFeed {
         },
         { timeoutMs: requestMsMax, lane: remoteMetadataLane },
       );
-      const errors = (answer.responses[0]?.partitions ?? []).map((fetched) => this.take(fetched));
+      const fetched = answer.responses[0]?.partitions ?? [];
+      const first = fetched.find(({ records }) => records?.length);
+      const errors = fetched.map((one) => this.take(one, one === first));
+      for (const [index, { partitionIndex: partition }] of fetched.entries()) {
+        if (errors[index] !== ErrorCode.CORRUPT_MESSAGE) continue;
+        const suspect = { topic, partition, offset: this.followed.get(partition)!.damagedOffset! };
+        const options = { timeoutMs: requestMsMax, lane: remoteMetadataLane };
+        await peers.request(address, ApiKey.DescribeLogDirs, { topics: [], suspect }, options);
+      }
       if (errors.includes(ErrorCode.OFFSET_OUT_OF_RANGE)) await this.beginAtStart(address, mine);
       return isEndKnown && errors.length > 0 && errors.every((errorCode) => errorCode === ErrorCode.NONE);
     } catch (error) {
@@ -138,18 +149,21 @@ export class MetadataFeed {
 
   /**
    * Passes the records of one partition to `onRecord`. They are views of the received bytes, so all are handled in this round of the event loop. Returns the
-   * error code in the response.
+   * error code in the response, or CORRUPT_MESSAGE. `isFirst`: the response had room for a whole batch.
    */
-  private take({ errorCode, partitionIndex, records }: FetchResponsePartitionData): number {
+  private take(fetched: FetchResponsePartitionData, isFirst: boolean): number {
+    const { errorCode, highWatermark, partitionIndex, records } = fetched;
     const followed = this.followed.get(partitionIndex);
-    if (followed === undefined || errorCode !== ErrorCode.NONE) return errorCode;
-    for (const batch of iterateBatches(records ?? Buffer.alloc(0))) {
+    if (followed === undefined) return errorCode;
+    if (errorCode === ErrorCode.CORRUPT_MESSAGE) return this.stopAt(followed, followed.nextOffset, "damaged");
+    if (errorCode !== ErrorCode.NONE) return errorCode;
+    const sound = soundRecords(records ?? Buffer.alloc(0), followed.nextOffset, Number(highWatermark));
+    if (sound.isDamaged || (isFirst && sound.records.length === 0))
+      return this.stopAt(followed, sound.nextOffset, "damaged");
+    for (const batch of iterateBatches(sound.records)) {
       const found = batch.isControl ? [] : readBatchRecords(batch, { outputBytesMax: decompressedBytesMax });
-      if (!Array.isArray(found)) {
-        this.parts.logger.error({ partition: partitionIndex }, `remote log metadata cannot be read: ${found.code}`);
-      } else
-        for (const record of found)
-          if (record.offset >= followed.nextOffset) this.parts.onRecord(partitionIndex, record);
+      if (!Array.isArray(found)) return this.stopAt(followed, batch.baseOffset, found.code);
+      for (const record of found) if (record.offset >= followed.nextOffset) this.parts.onRecord(partitionIndex, record);
       followed.nextOffset = Math.max(followed.nextOffset, batch.nextOffset);
     }
     const { nextOffset } = followed;
@@ -157,6 +171,17 @@ export class MetadataFeed {
     followed.waiting = followed.waiting.filter(({ offset }) => offset >= nextOffset);
     for (const one of done) one.done(true);
     return errorCode;
+  }
+
+  /** Without a record, a copied segment would count as an interrupted copy, and be deleted. So none is skipped. */
+  private stopAt(followed: Followed, offset: number, reason: string): number {
+    if (followed.damagedOffset !== offset)
+      this.parts.logger.error(
+        { partition: followed.partition, offset, reason },
+        "remote log metadata cannot be read, so tiered storage waits for its repair; `blum cluster scrub` shows the damage",
+      );
+    followed.damagedOffset = offset;
+    return ErrorCode.CORRUPT_MESSAGE;
   }
 
   /**

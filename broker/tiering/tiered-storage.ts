@@ -32,6 +32,7 @@ import type { BucketOwnership } from "../ownership/bucket-ownership.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import type { PeerAddress, Peers } from "../peers/peers.ts";
+import { copiedBatches } from "./copied-batches.ts";
 import { earlierLogOf } from "./earlier-log.ts";
 import { registerTieringMetrics, type TieringMetrics } from "./metrics.ts";
 import { RemoteReadQueue } from "./remote-cache.ts";
@@ -152,6 +153,7 @@ export class TieredStorage {
       read: (...asked) => reads.read(...asked),
       earlierLog: (...asked) => earlierLogOf({ ...parts, metadata }, ...asked),
       offsetForTimestamp: (...asked) => remoteOffsetForTimestamp(lookUps, ...asked),
+      copiedBatches: (...asked) => copiedBatches(lookUps, ...asked),
       tieredEnd: (partition) => remoteEnd(lookUps, partition),
       hurries: (partition) => this.hurries(partition, remoteEnd(lookUps, partition) ?? 0),
       onLeadership: (partition) =>
