@@ -3,6 +3,7 @@
 // to the members.
 import type { InternalTopic } from "@blumfeld/core/coordinator";
 import { ApiKey, ErrorCode, errorOf } from "@blumfeld/core/protocol";
+import { auditedChannel } from "../audit/audited-channel.ts";
 import type { ControllerOrigin } from "../base/interfaces.ts";
 import type { BrokerParts } from "../parts.ts";
 
@@ -15,11 +16,11 @@ interface Failure {
 }
 
 export class StreamsTopicCreator {
-  private readonly parts: Pick<BrokerParts, "controllerChannel" | "clock" | "logger">;
+  private readonly parts: Pick<BrokerParts, "authorizer" | "controllerChannel" | "clock" | "logger">;
   private readonly underWay = new Set<string>();
   private readonly failures = new Map<string, Failure>();
 
-  constructor(parts: Pick<BrokerParts, "controllerChannel" | "clock" | "logger">) {
+  constructor(parts: Pick<BrokerParts, "authorizer" | "controllerChannel" | "clock" | "logger">) {
     this.parts = parts;
   }
 
@@ -41,10 +42,10 @@ export class StreamsTopicCreator {
   }
 
   private async request(topics: readonly InternalTopic[], origin: ControllerOrigin, keepMs: number): Promise<void> {
-    const { controllerChannel, clock, logger } = this.parts;
+    const { clock, logger } = this.parts;
     const untilMs = (): number => clock.monotonicMs() + keepMs;
     try {
-      const answer = await controllerChannel.request(
+      const answer = await auditedChannel(this.parts).request(
         ApiKey.CreateTopics,
         {
           topics: topics.map((topic) => ({

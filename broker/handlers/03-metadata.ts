@@ -7,6 +7,7 @@ import { type Uuid, uuidZero } from "@blumfeld/core/base";
 import { leaderNone, type MetadataImage, type PartitionImage, type TopicImage } from "@blumfeld/core/controller";
 import { isInternalTopic, topicNameProblem } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode, type RequestOf, type ResponseInitOf } from "@blumfeld/core/protocol";
+import { auditedChannel } from "../audit/audited-channel.ts";
 import { type Handler, type RequestContext, RequestError } from "../base/request-context.ts";
 import {
   AclOperation,
@@ -39,7 +40,7 @@ const topicIdFrom = 12;
 const creationMsMax = 30_000;
 
 export function createMetadataHandler(parts: MetadataParts): Handler<typeof ApiKey.Metadata> {
-  const creator = new TopicCreator(parts.cluster.settings, parts.controllerChannel, parts.logger);
+  const creator = new TopicCreator(parts.cluster.settings, auditedChannel(parts), parts.logger);
   return (request, context) => {
     const { image } = parts.metadata;
     const { apiVersion } = context;

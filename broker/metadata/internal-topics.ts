@@ -62,13 +62,13 @@ function automaticTopic(settings: BrokerSettings, name: string): NewTopic {
 
 export class TopicCreator {
   private readonly settings: BrokerSettings;
-  private readonly channel: ControllerChannel;
+  private readonly channel: Pick<ControllerChannel, "request">;
   private readonly underWay = new Set<string>();
   private readonly logger: Pick<Logger, "warn">;
   /** The last logged refusal of each internal topic. Clients ask again many times a second. */
   private readonly refusals = new Map<string, string>();
 
-  constructor(settings: BrokerSettings, channel: ControllerChannel, logger: Pick<Logger, "warn">) {
+  constructor(settings: BrokerSettings, channel: Pick<ControllerChannel, "request">, logger: Pick<Logger, "warn">) {
     this.logger = logger;
     this.settings = settings;
     this.channel = channel;

@@ -94,10 +94,12 @@ export function declareChanging(declare: Declare, parts: RestParts): void {
   declareRestarts(declare, parts);
   declareOffsets(declare, parts);
   // This route is an addition too. Without `subject`, it dismisses all stored notices.
-  declare("DELETE", "/connectors/:connector/notices", "alter", async ({ params, query }) => {
+  declare("DELETE", "/connectors/:connector/notices", "alter", async ({ announcePart, params, query }) => {
     checkExists(worker, params.connector!);
     const dismissed = await (await worker.currentNotices()).dismiss(params.connector!, query.get("subject"));
-    return { dismissed: dismissed.map(({ subject }) => subject) };
+    const subjects = dismissed.map(({ subject }) => subject);
+    announcePart(`notices ${subjects.join(", ") || "unchanged"}`);
+    return { dismissed: subjects };
   });
   declare("PUT", "/connectors/:connector/topics/reset", "alter", ({ params }) => {
     const { isOn, mayReset } = parts.topicTracking;

@@ -24,9 +24,11 @@ export function declareResyncs(declare: Declare, parts: RestParts): void {
   declare("POST", path, "write", (request) =>
     atTask(parts, request, async (resyncs) => {
       const name = request.params.connector!;
+      const wanted = requestIn(jsonBody(request));
+      request.announcePart(`table ${wanted.table}`);
       if (existing(worker.config, name).target !== "STARTED")
         throw new HttpError(409, `The connector ${name} is paused. Resume it first: blum connector resume ${name}`);
-      const outcome = await resyncs.request(requestIn(jsonBody(request)));
+      const outcome = await resyncs.request(wanted);
       if ("reason" in outcome) throw new HttpError(statuses[outcome.reason], outcome.message);
       return answer({ status: 202, body: outcome });
     }),

@@ -60,6 +60,8 @@ export type RestRequest = Omit<HttpRequest<string, Buffer | undefined>, "params"
   readonly params: Readonly<Record<string, string>>;
   /** Checks the route's rule again. */
   authorize(): Promise<void>;
+  /** Tells the audit log which part of the connector the change is about. */
+  announcePart(what: string): void;
 };
 export type RestHandler = (request: RestRequest) => unknown;
 
@@ -82,9 +84,13 @@ export function declarer(http: ServiceContext["http"], parts: RestParts): Declar
     http.route(method, path, { body, isChange, isOpen: rule === "worker" }, async (request) => {
       const asked = request as unknown as RestRequest;
       asked.authorize = () => authorize(parts, asked, rule);
-      const { connector } = asked.params;
-      if (isChange && connector !== undefined)
-        asked.announceChange({ operation: operationOf(method, path), type: "connector", name: connector });
+      const { connector, task } = asked.params;
+      const announce = (details = {}): void => {
+        if (isChange && connector !== undefined)
+          asked.announceChange({ operation: operationOf(method, path), type: "connector", name: connector }, details);
+      };
+      asked.announcePart = (what) => announce({ what });
+      announce(task === undefined ? {} : { what: `task ${task}` });
       await asked.authorize();
       checkMediaTypes(asked);
       try {

@@ -15,12 +15,17 @@ export function declareNoticeRoutes(
       queries: visible.map(({ folder, query, state }) => ({ id: query.id, state, notices: notices.of(folder) })),
     };
   });
-  context.http.route("DELETE", `${peerPath}/notices/:query`, async ({ params, query, user }) => {
+  context.http.route("DELETE", `${peerPath}/notices/:query`, async (request) => {
+    const { params, query, user } = request;
     const runner = runners.get(params.query);
     if (runner === undefined)
       throw new HttpError(404, `There is no query ${params.query}. SHOW QUERIES lists them.`, { code: 40400 });
+    const change = { operation: "delete-notices", type: "query", name: runner.query.id };
+    request.announceChange(change);
     await permissions.requireControl(user, runner.query);
     const dismissed = await (await notices.current()).dismiss(runner.folder, query.get("subject"));
-    return { dismissed: dismissed.map(({ subject }) => subject) };
+    const subjects = dismissed.map(({ subject }) => subject);
+    request.announceChange(change, { what: `notices ${subjects.join(", ") || "unchanged"}` });
+    return { dismissed: subjects };
   });
 }

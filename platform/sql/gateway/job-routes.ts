@@ -253,9 +253,12 @@ export const jobRoutes = (nowMs: () => number): readonly JobRoute[] => [
     path: "/jobs/:job/notices",
     async handle(request, jobs, access) {
       const job = jobIn(request, jobs);
-      request.announceChange({ operation: "delete-notices", type: "job", name: job.name }, { id: job.id });
+      const change = { operation: "delete-notices", type: "job", name: job.name };
+      request.announceChange(change, { id: job.id });
       await access.alter(request.user, job, null);
-      return { dismissed: await job.notices.dismiss(request.query.get("subject")) };
+      const dismissed = await job.notices.dismiss(request.query.get("subject"));
+      request.announceChange(change, { id: job.id, what: `notices ${dismissed.join(", ") || "unchanged"}` });
+      return { dismissed };
     },
   },
   {

@@ -83,3 +83,15 @@ test("while it is on, attempts and logins are told; a thousand equal ones in few
     await Promise.all([admin.close(), alice.close(), producer.close()]);
   }
 });
+
+test("a topic that is created automatically is a change of the user who has asked for it", async () => {
+  await using admin = new Admin(as("admin", "a"));
+  await using producer = new Producer(as("admin", "a"));
+  const changes = [{ operation: "set", name: "blumfeld.audit.enable", value: "true" }] as const;
+  await admin.alterConfigs([{ type: "broker", name: "", changes }]);
+  await expect.poll(() => broker.settings.get("blumfeld.audit.enable")).toBe(true);
+  await producer.send({ topic: "automatic", value: "1" });
+  const isCreation = ({ event, resource }: Said): boolean => event === "change" && resource === "automatic";
+  const entries = await readAudit((all) => all.some(isCreation));
+  expect(entries.find(isCreation)).toMatchObject({ principal: "User:admin", operation: "CREATE", outcome: "done" });
+});
