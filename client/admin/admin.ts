@@ -163,7 +163,7 @@ export class Admin implements AsyncDisposable {
   }
 
   /** Changes quotas. Each entity may occur only once in `changes`. Quotas that are not named stay as they are. */
-  alterQuotas(changes: readonly quotas.QuotaChange[], options: CallOptions = {}): Promise<quotas.AlteredQuota[]> {
+  alterQuotas(changes: readonly quotas.QuotaChange[], options: ValidateOptions = {}): Promise<quotas.AlteredQuota[]> {
     return quotas.alterQuotas(this.#calls, changes, options);
   }
 

@@ -69,13 +69,17 @@ export async function describeQuotas(calls: AdminCalls, options: CallOptions): P
 export async function alterQuotas(
   calls: AdminCalls,
   changes: readonly QuotaChange[],
-  options: CallOptions,
+  options: CallOptions & { readonly validateOnly?: boolean },
 ): Promise<AlteredQuota[]> {
   const entries = changes.map(({ entity, values }) => ({
     entity: partsOf(entity),
     ops: Object.entries(values).map(([key, value]) => ({ key, value: value ?? 0, remove: value === null })),
   }));
-  const answer = await calls.controller(ApiKey.AlterClientQuotas, { entries, validateOnly: false }, options);
+  const answer = await calls.controller(
+    ApiKey.AlterClientQuotas,
+    { entries, validateOnly: options.validateOnly ?? false },
+    options,
+  );
   return answer.entries.map(({ entity, errorCode, errorMessage }) => ({
     entity: entityOf(entity),
     error: itemError(errorCode, "change a quota", errorMessage),

@@ -111,6 +111,42 @@ test("what cannot be made keeps everything from being made", async () => {
   expect((await blum("topic", "list")).out).not.toContain("fresh");
 });
 
+test.each([
+  ["topic wide", "topics: { fresh: {}, wide: { replicationFactor: 3 } }"],
+  ["topic orders", "topics: { fresh: {}, orders: { partitions: 5, configs: { retention.ms: soon } } }"],
+  ["broker default", "topics: { fresh: {} }\nbrokers: { default: { log.cleaner.threads: many } }"],
+  ["quota user bob", "topics: { fresh: {} }\nquotas: [{ user: bob, connection_creation_rate: 1 }]"],
+])("nothing is made if the cluster would refuse the %s", async (what, text) => {
+  const before = await plan(text);
+  expect((await blum("apply", file)).error).toMatch(new RegExp(`${what}: .*nothing was changed`, "s"));
+  expect(await plan(text)).toEqual(before);
+});
+
+test("a topic may collide with one that the file deletes before", async () => {
+  for (const text of ["topics: { a.b: {} }", "topics: { a.b: absent, a_b: {} }"]) {
+    await plan(text);
+    expect((await blum("apply", file)).code).toBe(0);
+  }
+});
+
+test("a user with few permissions is refused before the first change", async () => {
+  const properties = {
+    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+    "allow.everyone.if.no.acl.found": "true",
+  };
+  await using own = await startBroker({ storage: "memory", port: 0, properties });
+  const run = (...args: string[]) => runBlumWith({ environment: { BLUM_BOOTSTRAP: own.bootstrap } }, ...args);
+  const acls = ["topic:kept", "topic:foreign", "cluster"].map((what) => `allow User:ANONYMOUS describe ${what}`);
+  writeFileSync(file, JSON.stringify({ topics: { kept: {} }, acls }));
+  expect((await run("apply", file)).error).toBe("");
+  expect((await run("backup", "start", join(folder, "backup"), "--once", "-b", broker.bootstrap)).code).toBe(0);
+  writeFileSync(file, "topics: { mine: {}, foreign: {}, kept: absent }\nacls: [allow User:a read topic:mine]");
+  expect((await run("apply", file)).error).toMatch(
+    /topic foreign: .*needs Delete.*needs an administrator.*nothing was changed/s,
+  );
+  expect((await run("restore", join(folder, "backup"), "--yes")).error).toContain("a restore needs an administrator");
+});
+
 test("the file in docs/operations.md", async () => {
   const [, example] = /```yaml\n(.*?)```/s.exec(readFileSync("docs/operations.md", "utf8"))!;
   expect(await plan(example!)).not.toEqual([]);

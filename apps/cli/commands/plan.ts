@@ -9,6 +9,7 @@ import type { PlannedChange } from "@blumfeld/operations/desired/planned-change"
 import { settingChanges } from "@blumfeld/operations/desired/setting-changes";
 import { teamChanges } from "@blumfeld/operations/desired/team-changes";
 import { topicChanges } from "@blumfeld/operations/desired/topic-changes";
+import { validated } from "@blumfeld/operations/desired/validation";
 import { colors } from "@blumfeld/terminal/colors";
 import { type ConnectionFlags, withAdmin, withConnection } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
@@ -78,7 +79,7 @@ async function changesOf(io: CliIo, admin: Admin, desired: DesiredState): Promis
 async function apply(io: CliIo, file: string, flags: ConnectionFlags): Promise<void> {
   const desired = read(file);
   await withAdmin(io, flags, async (admin) => {
-    const changes = await changesOf(io, admin, desired);
+    const changes = await validated(admin, await changesOf(io, admin, desired));
     const hindered = changes.filter(({ obstacle }) => obstacle !== undefined);
     if (hindered.length > 0)
       throw new CliFailure(

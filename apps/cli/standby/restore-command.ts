@@ -76,6 +76,11 @@ export async function runRestore(
   flags: RestoreFlags,
 ): Promise<readonly Problem[]> {
   const { askedMs, selection } = choiceOf(flags);
+  if (isConfirmed(flags) && !(await target.mayAlter()))
+    throw new CliFailure(
+      "a restore needs an administrator, because only a user with Alter on the cluster may write records with their old offsets",
+      "nothing was changed; ask an administrator to run this command",
+    );
   const begun = await begunRestore(target, selection, flags, askedMs);
   return await carryOut(io, store, target, flags, await planFor(io, store, flags, begun));
 }

@@ -107,8 +107,9 @@ export async function quotaChanges(admin: Admin, wanted: readonly DesiredQuota[]
       const from = has[quota];
       return from === undefined ? `${quota}=${value}` : `${quota} ${from} → ${value ?? "none"}`;
     });
-    const make = async (to: Admin): Promise<void> =>
-      throwRefused(await to.alterQuotas([{ entity, values: Object.fromEntries(changed) }]));
-    return [{ action: there.has(name) ? "change" : "create", kind: "quota", name, details, make }];
+    const make = async (to: Admin, validateOnly = false): Promise<void> =>
+      throwRefused(await to.alterQuotas([{ entity, values: Object.fromEntries(changed) }], { validateOnly }));
+    const validate = (to: Admin): Promise<void> => make(to, true);
+    return [{ action: there.has(name) ? "change" : "create", kind: "quota", name, details, make, validate }];
   });
 }

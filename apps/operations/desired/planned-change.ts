@@ -10,5 +10,7 @@ export interface PlannedChange {
   readonly details: readonly string[];
   /** What prevents this change until the user edits the file or alters the cluster. Missing if the change can be made. */
   readonly obstacle?: string;
+  /** Rejects if the cluster would refuse the change. Changes nothing. */
+  validate?(admin: Admin): Promise<void>;
   make(admin: Admin): Promise<void>;
 }

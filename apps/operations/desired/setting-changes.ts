@@ -50,13 +50,14 @@ export async function alter(
   type: ConfigResourceType,
   name: string,
   changed: readonly Difference[],
+  validateOnly = false,
 ): Promise<void> {
   const changes = changed.map(({ name: setting, to }) =>
     to === null
       ? { name: setting, operation: "delete" as const }
       : { name: setting, operation: "set" as const, value: to },
   );
-  throwRefused(await admin.alterConfigs([{ type, name, changes }]));
+  throwRefused(await admin.alterConfigs([{ type, name, changes }], { validateOnly }));
 }
 
 /** Finds the settings of brokers or groups that have to change. Unlike topics, these resources are never created here. */
@@ -77,6 +78,7 @@ export async function settingChanges(
     const changed = differences(type, entries, wanted.get(name)!);
     if (changed.length === 0) return [];
     const make = (to: Admin): Promise<void> => alter(to, type, resource, changed);
-    return [{ action: "change", kind: type, name, details: changed.map(differenceText), make }];
+    const validate = (to: Admin): Promise<void> => alter(to, type, resource, changed, true);
+    return [{ action: "change", kind: type, name, details: changed.map(differenceText), make, validate }];
   });
 }

@@ -1,10 +1,11 @@
 // Finds the topics that have to be created, deleted or changed so that the cluster is in the desired state.
-import type { Admin, TopicDescription } from "@blumfeld/client";
+import { type Admin, KafkaError, type TopicDescription } from "@blumfeld/client";
 import { followsSetting } from "@blumfeld/core/model";
 import { throwRefused } from "../base/refused-items.ts";
 import type { Absent, DesiredTopic } from "./desired-state.ts";
 import type { PlannedChange } from "./planned-change.ts";
 import { alter, differences, differenceText } from "./setting-changes.ts";
+import { isPermitted } from "./validation.ts";
 
 /** A standby would undo the change, or have partitions that its source lacks. */
 const followedPattern = /^(cluster|promoting):/;
@@ -23,7 +24,7 @@ export async function topicChanges(
   ]);
   return [...wanted].flatMap(([name, topic]): PlannedChange[] => {
     const at = known.indexOf(name);
-    if (topic === "absent") return at < 0 ? [] : [deletion(name)];
+    if (topic === "absent") return at < 0 ? [] : [deletion(topics[at]!)];
     if (at < 0) return [creation(name, topic)];
     const described = topics[at]!;
     const { entries } = configs[at]!;
@@ -32,19 +33,34 @@ export async function topicChanges(
     const change = growth(described, topic);
     const details = [...change.details, ...changed.map(differenceText)];
     if (details.length === 0) return [];
-    const make = async (to: Admin): Promise<void> => {
-      if (change.partitions !== null) throwRefused(await to.createPartitions([{ name, count: change.partitions }]));
-      if (changed.length > 0) await alter(to, "topic", name, changed);
+    const make = async (to: Admin, validateOnly = false): Promise<void> => {
+      if (change.partitions !== null)
+        throwRefused(await to.createPartitions([{ name, count: change.partitions }], { validateOnly }));
+      if (changed.length > 0) await alter(to, "topic", name, changed, validateOnly);
     };
+    const validate = (to: Admin): Promise<void> => make(to, true);
     const follows = entries.find((entry) => entry.name === followsSetting)?.value;
     const obstacle = followedPattern.test(follows ?? "") ? followingObstacle : change.obstacle;
-    return [{ action: "change", kind: "topic", name, details, ...(obstacle === null ? {} : { obstacle }), make }];
+    return [
+      { action: "change", kind: "topic", name, details, ...(obstacle === null ? {} : { obstacle }), make, validate },
+    ];
   });
 }
 
-function deletion(name: string): PlannedChange {
+function deletion({ authorizedOperations, name }: TopicDescription): PlannedChange {
   const make = async (admin: Admin): Promise<void> => throwRefused(await admin.deleteTopics([name]));
-  return { action: "delete", kind: "topic", name, details: ["with all its records"], make };
+  const validate = async (admin: Admin): Promise<void> => {
+    if (isPermitted(authorizedOperations, "delete")) return;
+    // Delete on the cluster suffices too. Brokers do not report that permission, so an administrator may try.
+    const cluster = await admin.describeCluster({ includeAuthorizedOperations: true });
+    if (isPermitted(cluster.authorizedOperations, "alter")) return;
+    throw new KafkaError({
+      code: "TOPIC_AUTHORIZATION_FAILED",
+      message: "this needs Delete on the topic",
+      retriable: false,
+    });
+  };
+  return { action: "delete", kind: "topic", name, details: ["with all its records"], make, validate };
 }
 
 function creation(name: string, { configs, partitions, replicationFactor }: DesiredTopic): PlannedChange {
@@ -58,10 +74,13 @@ function creation(name: string, { configs, partitions, replicationFactor }: Desi
     ...(replicationFactor === undefined ? [] : [`${replicationFactor} replicas`]),
     ...set.map(([setting, value]) => `${setting}=${value}`),
   ];
+  const topic = { name, ...shape, configs: Object.fromEntries(set) };
   const make = async (admin: Admin): Promise<void> => {
-    await admin.createTopic({ name, ...shape, configs: Object.fromEntries(set) });
+    await admin.createTopic(topic);
   };
-  return { action: "create", kind: "topic", name, details, make };
+  const validate = async (admin: Admin): Promise<void> =>
+    throwRefused(await admin.createTopics([topic], { validateOnly: true }));
+  return { action: "create", kind: "topic", name, details, make, validate };
 }
 
 interface Growth {

@@ -1,6 +1,6 @@
 // A connection to any Kafka cluster, with its latest metadata. It sends each request about partitions once, to their
 // leaders, and returns an error for each partition that fails. So one dead broker does not hold up the others.
-import { Admin, type ClientOptions, CorruptBatchError, KafkaError } from "@blumfeld/client";
+import { Admin, aclOperations, type ClientOptions, CorruptBatchError, KafkaError } from "@blumfeld/client";
 import {
   type Clock,
   groupBy,
@@ -132,6 +132,12 @@ export class Cluster {
 
   leaderOf({ partition, topic }: TopicPartition): Leader {
     return this.topics.get(topic)?.partitions[partition] ?? { leaderId: -1, leaderEpoch: -1 };
+  }
+
+  /** Whether the user has Alter on the cluster, which every append of copies needs. */
+  async mayAlter(): Promise<boolean> {
+    const { authorizedOperations } = await this.admin.describeCluster({ includeAuthorizedOperations: true });
+    return ((authorizedOperations ?? 0) & (1 << aclOperations.alter)) !== 0;
   }
 
   /** Asks each leader once for the log start offsets, the high watermarks or the last stable offsets. */

@@ -103,7 +103,13 @@ export function appendAll<Item extends Append>(target: Cluster, appends: readonl
  * setting for that, so reading it serves as the test.
  */
 export async function requireBlumfeld(target: Cluster): Promise<number> {
-  const producerIdMin = await producerIdMinOf(target);
+  const producerIdMin = await producerIdMinOf(target).catch((error: unknown) => {
+    if (!(error instanceof KafkaError && error.code === "CLUSTER_AUTHORIZATION_FAILED")) throw error;
+    throw new CopyFailure(
+      `a restore or a standby needs an administrator of the cluster at ${target.address}: ${error.message}`,
+      "ask an administrator to run this command",
+    );
+  });
   if (producerIdMin !== null) return producerIdMin;
   throw new CopyFailure(
     `the cluster at ${target.address} cannot keep the offsets of copies; it is Apache Kafka, or an earlier release of Blumfeld`,

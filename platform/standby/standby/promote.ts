@@ -93,15 +93,8 @@ export async function canFreeze(source: Cluster, names: readonly string[], targe
   const frozen = names.map((name) => ({ name, follows: replacedBy(targetId) }));
   const validateOnly = true;
   const results = await setFollows(source, frozen, validateOnly);
-  return results.every(({ error }) => error === null) && (await mayAlter(source));
-}
-
-/** Whether the user has Alter on the cluster. A switch needs that to ask the read-only source where its logs end. */
-async function mayAlter({ admin }: Cluster): Promise<boolean> {
-  // Kafka reports the permitted operations as a bit for each operation code, and that of Alter is 7.
-  const alterBit = 1 << 7;
-  const { authorizedOperations } = await admin.describeCluster({ includeAuthorizedOperations: true });
-  return ((authorizedOperations ?? 0) & alterBit) !== 0;
+  // A switch needs Alter to ask the read-only source where its logs end.
+  return results.every(({ error }) => error === null) && (await source.mayAlter());
 }
 
 /**
