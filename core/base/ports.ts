@@ -162,6 +162,8 @@ export interface DiskFile {
    * settles.
    */
   readAsync(target: Uint8Array, position: number): Promise<number>;
+  /** Like `readAsync`, but reads from the device and leaves the page cache as it is, if the file system can do that. */
+  readUncached?(target: Uint8Array, position: number): Promise<number>;
   /** Writes all `chunks` one after another from `position` on, with one system call if possible. Throws if not everything was written. */
   write(chunks: readonly Uint8Array[], position: number): void;
   /** Like `write`, but runs on the thread pool. The chunks must not change until the promise settles. */

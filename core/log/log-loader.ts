@@ -43,6 +43,8 @@ export interface LoadOptions {
   readonly isDurable?: boolean;
   /** True for the metadata log, whose offsets have no gaps. If there is a gap all the same, records were lost, and the log is truncated there. */
   readonly isGapless?: boolean;
+  /** The records below this offset were on the device, so damage among them is not a torn write. Default: `recoveryPoint`. */
+  readonly syncedOffset?: number;
   /** The entries of the partition's folder, if the caller has listed them already. */
   readonly entries?: readonly DirectoryEntry[] | undefined;
 }
@@ -113,6 +115,7 @@ export class LogLoader {
     const state = new LogState(environment, place, config);
     this.state = state;
     this.options = options;
+    state.isGapless = options.isGapless === true;
     const names = this.putAwayTemporaries();
     this.findFiles(names);
     state.savedEpochs = this.readEpochs(names);

@@ -1,5 +1,6 @@
 // The state of a partition's log, and the steps that several operations share: finding and deleting segments, writing producer snapshots and replaying batches
 // after them. Internal to core/log; other packages use PartitionLog.
+
 import { type Disk, expiryNowMs, type Uuid } from "../base/index.ts";
 import { batchBaseOffset, batchIsControl, batchProducerId, type Offset, type TopicPartition } from "../model/index.ts";
 import type { LogEnvironment } from "./base/environment.ts";
@@ -9,12 +10,14 @@ import type { HeldRemovals } from "./cleaner/removal-gate.ts";
 import { encodeLeaderEpochs, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import { fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
 import { ReplacedFile } from "./files/replaced-file.ts";
+import { KnownDamage } from "./health/known-damage.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { decodeSnapshot, encodeSnapshot, producerSnapshotBytesMax } from "./producers/producer-snapshot.ts";
 import { isExpired, ProducerState } from "./producers/producer-state.ts";
 import { WaitingFloor } from "./retention/waiting-floor.ts";
-import { DamagedSegment } from "./segment/damaged-segment.ts";
-import { type BatchPlace, Segment } from "./segment/segment.ts";
+import { type AbortedEntry, encodeAborted } from "./segment/aborted-entries.ts";
+import { isSuperfluous, soundSpans } from "./segment/holes.ts";
+import { Segment } from "./segment/segment.ts";
 import { HeaderWalk } from "./segment/segment-reader.ts";
 
 export interface LogPlace {
@@ -81,6 +84,11 @@ export class LogState {
   /** What the last compaction has kept for other replicas; null if nothing. */
   heldRemovals: HeldRemovals | null = null;
   readonly waitingFloor = new WaitingFloor(this);
+  readonly damage = new KnownDamage(this);
+  /** True if a gap in the offsets can only be damage. */
+  isGapless = false;
+  /** The leader epochs below this offset come from a file that nothing vouches for. */
+  epochsTrustedFrom = 0;
   /**
    * Rises whenever the log is truncated, moved or closed. Asynchronous work on the log's files remembers this number when it begins, and begins again if the
    * number has changed in the meantime.
@@ -181,6 +189,35 @@ export class LogState {
     });
   }
 
+  /** Call this when the segments have been truncated to `offset`. */
+  endAt(offset: Offset): void {
+    this.logEndOffset = this.writtenEndOffset = offset;
+    // The truncation is not on the device yet, so after a power failure the segment may have its old end again. Lower the recovery point to the beginning of
+    // the segment, so that recovery then checks all of it.
+    const flushed = Math.min(this.recoveryPoint, offset, this.active.baseOffset) as Offset;
+    if (flushed < this.recoveryPoint) this.isRecoveryPointLowered = true;
+    this.recoveryPoint = flushed;
+    this.highWatermark = Math.min(this.highWatermark, offset) as Offset;
+    this.tieredEndOffset = Math.min(this.tieredEndOffset, offset) as Offset;
+    this.reshapeCount++;
+    this.truncateCount++;
+    this.heldRemovals = null;
+    // After the truncation, the active segment gets new records, which are not compacted yet. So the log counts as compacted only up to the beginning of this
+    // segment.
+    if (this.cleanedOffset !== null)
+      this.cleanedOffset = Math.min(this.cleanedOffset, this.active.baseOffset) as Offset;
+  }
+
+  /** If the log ends with a hole, begins a new segment: only its name can tell where the hole ends. */
+  rollBehindHole(): void {
+    const { active, logEndOffset } = this;
+    const hole = active.holes.at(-1);
+    if (hole?.endOffset !== logEndOffset || logEndOffset === active.baseOffset) return;
+    active.indexes.write();
+    active.indexes.close();
+    void this.addSegment(logEndOffset).log;
+  }
+
   /** Syncs the truncated segment. Throws DiskError if the disk fails. */
   syncTruncation(): void {
     const { truncateSegment, segments } = this;
@@ -201,6 +238,7 @@ export class LogState {
     }
     this.noteFolderChange();
     this.removeAfterDelay(paths, segments);
+    this.damage.review();
   }
 
   /** After file.delete.delay.ms, removes the files and closes their descriptors. The device frees the space of a removed file only when the file is closed. */
@@ -289,52 +327,69 @@ export class LogState {
     this.producers.settle(this.producers.changeCount);
   }
 
+  /** Once no hole is left, replays the batches from the blind spot on, and builds their transaction indexes again. No append may be queued. */
+  clearBlindSpot(): void {
+    const { damage, logEndOffset, logStartOffset, producers, segments } = this;
+    const from = damage.blindSpot?.offset;
+    if (from === undefined || segments.some(({ holes }) => holes.some((hole) => !isSuperfluous(hole, logStartOffset))))
+      return;
+    for (const offset of this.snapshots.filter((one) => one > from)) this.removeSnapshot(offset);
+    this.loadLatestSnapshot();
+    const found: AbortedEntry[] = [];
+    this.replayProducers(producers.endOffset, logEndOffset, found);
+    producers.endOffset = logEndOffset;
+    producers.settle(producers.changeCount);
+    producers.onHighWatermark(this.highWatermark);
+    for (const [index, { baseOffset, indexes, isOnDisk }] of segments.entries()) {
+      if (baseOffset < from || !isOnDisk) continue;
+      const own = found.filter(({ lastOffset }) => this.segmentIndexFor(lastOffset) === index);
+      indexes.replace({ ...indexes.inspect().image, aborted: encodeAborted(own) });
+    }
+    damage.blindSpot = null;
+  }
+
   /**
    * Updates the producers' state with the batches from offset `from` to `upTo`. On the way, writes a snapshot at the base offset of each of the log's last two
-   * segments.
+   * segments. With `aborted`, which collects the aborted transactions, it writes one for every segment.
    */
-  private replayProducers(from: number, upTo: number): void {
+  private replayProducers(from: number, upTo: number, aborted?: AbortedEntry[]): void {
     const first = Math.max(this.segmentIndexFor(from), 0);
     for (let index = first; index < this.segments.length; index++) {
       const segment = this.segments[index]!;
       if (segment.baseOffset >= upTo) break;
-      if (index >= this.segments.length - 2 && segment.baseOffset > this.producers.endOffset) {
+      if (
+        (aborted !== undefined || index >= this.segments.length - 2) &&
+        segment.baseOffset > this.producers.endOffset
+      ) {
         this.producers.endOffset = segment.baseOffset;
         this.producers.settle(this.producers.changeCount);
         this.writeSnapshot();
       }
-      if (segment.writtenBytes === 0) continue;
-      const start = this.placeOf(segment, from);
-      if (start === null) continue;
-      const walk = new HeaderWalk(segment.log, start.position, segment.writtenBytes);
+      this.replaySegment(segment, from, upTo, aborted);
+    }
+  }
+
+  private replaySegment(segment: Segment, from: number, upTo: number, aborted?: AbortedEntry[]): void {
+    if (!segment.isOnDisk) return;
+    const start = segment.writtenBytes === 0 ? 0 : segment.positionFor(from);
+    for (const [index, { endPosition, position }] of soundSpans(segment.holes, segment.writtenBytes).entries()) {
+      const walk = new HeaderWalk(segment.log, Math.max(start, position), endPosition);
       while (walk.next()) {
-        if (walk.baseOffset >= upTo) break;
-        if (batchProducerId(walk.piece, walk.at) < 0) continue;
-        this.replayBatch(segment, walk);
+        if (walk.baseOffset >= upTo) return;
+        if (walk.lastOffset < from || batchProducerId(walk.piece, walk.at) < 0) continue;
+        const entry = this.replayBatch(segment, walk);
+        if (entry !== null) aborted?.push(entry);
       }
+      const hole = segment.holes[index];
+      if (walk.damagedAt >= 0 || (hole !== undefined && !isSuperfluous(hole, from))) this.damage.noteBlindSpot(segment);
+      if (walk.damagedAt >= 0) this.damage.suspect(segment);
     }
   }
 
-  /**
-   * The position in the segment's file of the batch that holds `offset`; null if there is none. Also null if the segment is damaged: the log is then opened
-   * with what can be read, and later reads report the damage.
-   */
-  private placeOf(segment: Segment, offset: number): BatchPlace | null {
-    try {
-      return segment.find(offset);
-    } catch (error) {
-      if (error instanceof DamagedSegment) return null;
-      throw error;
-    }
-  }
-
-  private replayBatch(segment: Segment, walk: HeaderWalk): void {
-    if (!batchIsControl(walk.piece, walk.at)) {
-      this.noteProducer(walk.piece, walk.at);
-      return;
-    }
+  private replayBatch(segment: Segment, walk: HeaderWalk): AbortedEntry | null {
+    if (!batchIsControl(walk.piece, walk.at)) return this.noteProducer(walk.piece, walk.at);
     const whole = Buffer.allocUnsafe(walk.sizeBytes);
-    if (segment.log.read(whole, walk.position) === whole.length) this.noteProducer(whole, 0);
+    return segment.log.read(whole, walk.position) === whole.length ? this.noteProducer(whole, 0) : null;
   }
 
   /** Updates the state of the producers with a batch that is already in the log. The batch cannot be refused, because the leader accepted it. */
@@ -351,9 +406,9 @@ export class LogState {
     for (;;) {
       const offset = this.snapshots.at(-1);
       if (offset === undefined) break;
-      const entries = decodeSnapshot(
-        this.environment.disk.readFile(this.snapshotPath(offset), producerSnapshotBytesMax),
-      );
+      const { disk } = this.environment;
+      const path = this.snapshotPath(offset);
+      const entries = disk.status(path) === null ? null : decodeSnapshot(disk.readFile(path, producerSnapshotBytesMax));
       if (entries === null) {
         this.environment.logger.warn(
           { path: this.snapshotPath(offset) },
@@ -441,7 +496,7 @@ export class LogState {
   renameSnapshotDeleted(offset: number): string {
     const path = this.snapshotPath(offset);
     const target = path + fileSuffix.deleted;
-    this.environment.disk.rename(path, target);
+    if (this.environment.disk.status(path) !== null) this.environment.disk.rename(path, target);
     return target;
   }
 }

@@ -1,6 +1,7 @@
 // One partition's log. Appends change memory only: `writePending`, called once in each round of the event loop, writes the batches to the file, and until then
 // nobody may read or acknowledge them. The log owns the appended bytes until they are written. It decodes records only for a search by timestamp or if the
 // topic's settings demand it, and opens a file only when it needs it.
+
 import { assert, DiskError, type Uuid } from "../base/index.ts";
 import { isBrokerStateTopic, type LeaderEpoch, type Offset, type TopicPartition } from "../model/index.ts";
 import { ErrorCode } from "../protocol/index.ts";
@@ -24,12 +25,14 @@ import type {
 } from "./base/outcomes.ts";
 import { encodePartitionMetadata, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
 import { partitionFile } from "./files/file-names.ts";
+import { checkSuspect } from "./health/segment-check.ts";
 import type { LogState } from "./log-state.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import { activeProducersOf } from "./producers/producer-state.ts";
 import { abortedTransactions, isSliceCommitted, readLog, sliceEndOffset } from "./read/log-read.ts";
 import { runLater, runNow, searchMaxTimestamp, searchTimestamp } from "./read/log-search.ts";
 import { deleteOldSegments, evictSegment, type RetentionActions, totalBytes } from "./retention/log-retention.ts";
+import type { DamagedRange } from "./segment/holes.ts";
 import type { EarlierLog } from "./tiered-log.ts";
 
 const noBytes = Buffer.alloc(0);
@@ -52,6 +55,7 @@ export class PartitionLog {
     this.pending.flushAsync = (upTo) => this.flushAsync(upTo);
     this.appender = new LogAppender(state, this.pending);
     this.flusher = new LogFlush(state);
+    state.damage.suspect = (segment) => void this.suspect(segment.baseOffset);
     this.hasBrokerState = isBrokerStateTopic(state.topicPartition.topic);
   }
 
@@ -157,6 +161,21 @@ export class PartitionLog {
     return this.state.heldRemovals;
   }
 
+  /** The ranges that this replica cannot read, in order. Each lies within one segment. */
+  get damage(): readonly DamagedRange[] {
+    return this.state.damage.ranges;
+  }
+
+  /** Checks the segment that holds `offset` now. When this resolves, `damage` has what was found. */
+  suspect(offset: number): Promise<void> {
+    return checkSuspect(this, offset);
+  }
+
+  /** Whether the roll that has closed the segment is still to be written. */
+  isClosing(segment: LogState["active"]): boolean {
+    return this.pending.isClosing(segment);
+  }
+
   /** Call this when remote storage has all records up to `offset`. Local retention may then delete these. */
   noteTiered(offset: Offset, confirm: LogState["confirmTiered"] = null): void {
     this.state.confirmTiered = confirm;
@@ -165,8 +184,8 @@ export class PartitionLog {
 
   /** Consumers with isolation.level=read_committed can read only below this offset. */
   get lastStableOffset(): Offset {
-    const { highWatermark, logStartOffset, producers } = this.state;
-    const unstable = producers.firstUnstableOffset;
+    const { damage, highWatermark, logStartOffset, producers } = this.state;
+    const unstable = damage.blindSpot?.unstableOffset ?? producers.firstUnstableOffset;
     if (unstable < 0 || unstable >= highWatermark) return highWatermark;
     return Math.max(unstable, logStartOffset) as Offset;
   }
@@ -341,10 +360,12 @@ export class PartitionLog {
     state.active.truncate(offset);
     state.truncateSegment = state.active;
     if (state.active !== active) state.active.indexes.reopen();
-    this.endAt(offset);
+    state.endAt(offset);
     state.epochs.truncateFromEnd(offset);
     state.logStartOffset = Math.min(state.logStartOffset, offset) as Offset;
+    state.rollBehindHole();
     state.rebuildProducers(offset, false);
+    state.damage.review();
     state.writeEpochs();
     return true;
   }
@@ -363,13 +384,14 @@ export class PartitionLog {
     state.epochs.clear();
     for (const { epoch, startOffset } of earlier?.epochs ?? []) state.epochs.assign(epoch, startOffset);
     state.logStartOffset = earlier === null ? offset : (Math.min(earlier.logStartOffset, offset) as Offset);
-    this.endAt(offset);
+    state.endAt(offset);
     state.highWatermark = offset;
     state.tieredEndOffset = offset;
     state.producers.load(decodeSnapshot(earlier?.producers ?? noBytes) ?? [], offset);
     state.snapshotFloor = state.logStartOffset;
     if (earlier?.producers != null) state.writeSnapshot(earlier.producers, offset);
     state.snapshotFloor = offset;
+    state.damage.review();
     state.writeEpochs();
   }
 
@@ -392,6 +414,7 @@ export class PartitionLog {
     state.highWatermark = Math.max(state.highWatermark, Math.min(offset, state.writtenEndOffset)) as Offset;
     state.epochs.truncateFromStart(offset);
     state.producers.onLogStartOffset(offset);
+    state.damage.review();
   }
 
   /** Begins a new segment, unless the active one is empty. Touches the disk only with the next write. */
@@ -567,24 +590,5 @@ export class PartitionLog {
     assert(!this.pending.isInFlight, "a log cannot be truncated during a write");
     this.writePendingOnly();
     this.appender.recent?.clear();
-  }
-
-  private endAt(offset: Offset): void {
-    const { state } = this;
-    state.logEndOffset = state.writtenEndOffset = offset;
-    // The truncation is not on the device yet, so after a power failure the segment may have its old end again. Lower the recovery point to the beginning of
-    // the segment, so that recovery then checks all of it.
-    const flushed = Math.min(state.recoveryPoint, offset, state.active.baseOffset) as Offset;
-    if (flushed < state.recoveryPoint) state.isRecoveryPointLowered = true;
-    state.recoveryPoint = flushed;
-    state.highWatermark = Math.min(state.highWatermark, offset) as Offset;
-    state.tieredEndOffset = Math.min(state.tieredEndOffset, offset) as Offset;
-    state.reshapeCount++;
-    state.truncateCount++;
-    state.heldRemovals = null;
-    // After the truncation, the active segment gets new records, which are not compacted yet. So the log counts as compacted only up to the beginning of this
-    // segment.
-    if (state.cleanedOffset !== null)
-      state.cleanedOffset = Math.min(state.cleanedOffset, state.active.baseOffset) as Offset;
   }
 }

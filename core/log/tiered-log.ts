@@ -1,13 +1,14 @@
 // What a log and remote storage need from each other (KIP-405): remote storage needs the files of closed segments, and a log needs to know about earlier
 // records that are only in remote storage. This module only says which files and bytes to upload; the upload itself is done elsewhere.
 import { type DiskFile, sum } from "../base/index.ts";
-import { batchLastOffset, type LeaderEpoch, type Offset } from "../model/index.ts";
+import type { LeaderEpoch, Offset } from "../model/index.ts";
 import { encodeLeaderEpochs, type LeaderEpochEntry } from "./files/checkpoint-files.ts";
+import { checkSegment } from "./health/segment-check.ts";
 import type { LogState } from "./log-state.ts";
 import type { PartitionLog } from "./partition-log.ts";
 import { localRetention } from "./retention/log-retention.ts";
+import { DamagedSegment } from "./segment/damaged-segment.ts";
 import type { Segment } from "./segment/segment.ts";
-import { checkBatches, readAsync } from "./segment/segment-reader.ts";
 
 /** What a log must know about its earlier records, those before its first local offset, which are only in remote storage. */
 export interface EarlierLog {
@@ -105,19 +106,11 @@ export function closedSegmentFiles(
  * DamagedSegment if a batch is damaged.
  */
 export async function checkClosedSegment(log: PartitionLog, { baseOffset }: ClosedSegment): Promise<void> {
-  const segment = log.forCleaner.segments.find((one) => one.baseOffset === baseOffset);
-  if (segment === undefined) return;
-  const { damage, writtenBytes } = segment;
-  if (damage !== null) throw damage;
-  let end = 0;
-  let nextOffset: number = baseOffset;
-  const reading = checkBatches(segment.log, writtenBytes, (head, at, sizeBytes) => {
-    end += sizeBytes;
-    nextOffset = batchLastOffset(head, at) + 1;
-    return true;
-  });
-  await readAsync(reading, () => Promise.resolve());
-  segment.checkEnd(end < writtenBytes ? end : -1, nextOffset);
+  const find = (): Segment | undefined => log.forCleaner.segments.find((one) => one.baseOffset === baseOffset);
+  if (find()?.holes.length === 0) await checkSegment(log, baseOffset);
+  const segment = find();
+  const hole = segment?.holes[0];
+  if (hole !== undefined) throw new DamagedSegment(segment!.log.path, hole.position, hole.startOffset);
 }
 
 /**

@@ -1,6 +1,6 @@
 // What all logs of one log manager share: disk, clock, random numbers and logger, the index cache, and the callbacks to the manager.
 import type { Clock, Disk, DiskError, Logger, Random } from "../../base/index.ts";
-import type { Offset } from "../../model/index.ts";
+import type { Offset, TopicPartition } from "../../model/index.ts";
 import { IndexCache } from "./index-cache.ts";
 import { type LogSpace, unlimitedSpace } from "./log-space.ts";
 
@@ -34,6 +34,10 @@ export interface LogEnvironment {
   saveRecoveryPoints(directory: string): void;
   /** Called when the device under `directory` has failed, but not when it is only full, because it may have room again. */
   onStorageFailure(directory: string, error: DiskError): void;
+  /** Called when a log's damaged ranges have changed. */
+  onDamage(topicPartition: TopicPartition): void;
+  /** Called when a damaged file was rebuilt without a peer. */
+  onRebuilt(): void;
 }
 
 export const producerIdExpirationMsDefault = 24 * 60 * 60 * 1000;
@@ -63,6 +67,8 @@ export function standaloneEnvironment(
     flushSoon() {},
     saveRecoveryPoints() {},
     onStorageFailure() {},
+    onDamage() {},
+    onRebuilt() {},
     ...parts,
   };
 }

@@ -40,17 +40,38 @@ export async function swapSegments(
   try {
     await finishSwap(state, cleaned, originals);
   } catch (error) {
-    // The old segments are only partly replaced by the compacted one, so the directory goes offline, even if the device is only full. The next start completes
-    // the replacement.
-    if (error instanceof DiskError) {
-      noteFailure(state, error);
-      if (!state.isOffline) {
-        state.isOffline = true;
-        state.environment.onStorageFailure(state.directory, error);
-      }
-    }
-    throw error;
+    throw halfSwapped(state, error);
   }
+}
+
+/** Like `swapSegments`, for one segment, and without letting other work run in between. */
+export function swapSegmentNow(state: LogState, replacement: Segment, original: Segment): void {
+  const { disk } = state.environment;
+  try {
+    replacement.changeSuffix(fileSuffix.swap);
+    disk.syncDirectory(state.folder);
+    state.segments = state.segments.with(state.segments.indexOf(original), replacement);
+    const paths = original.renameDeleted();
+    disk.syncDirectory(state.folder);
+    replacement.changeSuffix("");
+    disk.syncDirectory(state.folder);
+    replacement.indexes.close();
+    // The old file may have been removed, but its descriptor must still be closed.
+    state.removeAfterDelay([...new Set([original.pathOf(fileSuffix.log), ...paths])], [original]);
+  } catch (error) {
+    throw halfSwapped(state, error);
+  }
+}
+
+/** The old segments are only partly replaced, so the directory goes offline, even if the device is only full. The next start completes the replacement. */
+function halfSwapped(state: LogState, error: unknown): unknown {
+  if (!(error instanceof DiskError)) return error;
+  noteFailure(state, error);
+  if (!state.isOffline) {
+    state.isOffline = true;
+    state.environment.onStorageFailure(state.directory, error);
+  }
+  return error;
 }
 
 async function finishSwap(state: LogState, cleaned: Segment, originals: readonly Segment[]): Promise<void> {

@@ -1,5 +1,6 @@
 // All partition logs of a broker: opens them at start-up, creates and deletes them, and runs their background work. Timers start the background work, which is
 // done in steps of bounded size, so that other work can run in between.
+
 import { assert, DiskError, expiryNowMs, sleep, type Uuid } from "../../base/index.ts";
 import { type TopicPartition, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import { type LogEnvironment, producerIdExpirationMsDefault } from "../base/environment.ts";
@@ -31,10 +32,12 @@ import { closeLogs, turnsBetween } from "./many-logs.ts";
 import { DirectoryOpening, type OpeningParts } from "./open-directory.ts";
 import { ReplicaMove, takeOver } from "./replica-move.ts";
 import { RollFlushes } from "./roll-flushes.ts";
+import { StorageHealth } from "./storage-health.ts";
 
 export class LogManager {
   /** Compacts this manager's logs. Works periodically once `startTimers` has been called. */
   readonly cleaner: LogCleaner;
+  readonly health = new StorageHealth();
   private readonly options: LogManagerOptions;
   private readonly environment: LogEnvironment;
   private readonly removal: DelayedRemoval;
@@ -116,6 +119,8 @@ export class LogManager {
         }
       },
       onStorageFailure: (directory, error) => this.onStorageFailure(directory, error),
+      onDamage: (topicPartition) => this.health.noteDamage(topicPartition),
+      onRebuilt: () => void this.health.rebuiltFileCount++,
     };
     this.cleaner = new LogCleaner({
       clock,

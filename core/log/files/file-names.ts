@@ -10,6 +10,8 @@ export const fileSuffix = {
   producerSnapshot: ".snapshot",
   deleted: ".deleted",
   cleaned: ".cleaned",
+  /** Blumfeld's own, for the new files of a repair. Every start treats them like those of a compaction. */
+  repaired: ".repaired.cleaned",
   swap: ".swap",
 } as const;
 
@@ -28,6 +30,9 @@ export const partitionFile = {
   leaderEpochs: "leader-epoch-checkpoint",
   metadata: "partition.metadata",
 } as const;
+
+/** Has a log's damaged ranges. Because of its suffix, Apache Kafka and earlier releases remove it before they change the log. */
+export const damageFileName = "00000000000000000000.damage.deleted";
 
 /** Returns the name of a file that begins at `offset`. The offset has twenty digits, so that sorting by name sorts by offset. */
 export function offsetFileName(offset: number, suffix: string): string {

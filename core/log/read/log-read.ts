@@ -1,6 +1,6 @@
 // Reads a log: turns an offset into a byte range of one segment. Reads batch headers from the file only if RecentBatches does not know the position. Copies no
 // record.
-import { mebibyte } from "../../base/index.ts";
+import { DiskError, mebibyte } from "../../base/index.ts";
 import type { Offset } from "../../model/index.ts";
 import type { RecentBatches } from "../append/recent-batches.ts";
 import type { AbortedTransaction, LogSlice, ReadOptions, ReadOutcome } from "../base/outcomes.ts";
@@ -38,12 +38,25 @@ export function readLog(
     if (segment.baseOffset >= upTo) return empty;
     const isActive = index === state.segments.length - 1;
     const ends = { upTo, segmentEnd: state.segmentEnd(index) };
-    const outcome = readSegment(segment, isActive ? recent : null, from, ends, options);
+    let outcome: ReadOutcome | null;
+    try {
+      outcome = readSegment(segment, isActive ? recent : null, Math.max(from, segment.baseOffset), ends, options);
+    } catch (error) {
+      throw readFailure(state, segment, Math.max(from, segment.baseOffset), error);
+    }
     // If `outcome` is null, the segment has no batch at `from` or later, because compaction may leave a gap at a segment's end. Then the next segment is
     // searched.
     if (outcome !== null) return outcome;
   }
   return empty;
+}
+
+/** Has the segment checked if a read has met damage that is not known yet. A removed file is damage, not a failed device. */
+export function readFailure(state: LogState, segment: Segment, offset: number, error: unknown): unknown {
+  const isRemoved = error instanceof DiskError && error.code === "ENOENT";
+  const failure = isRemoved ? new DamagedSegment(error.path, 0, offset) : error;
+  if (failure instanceof DamagedSegment && segment.holeAt(offset) === undefined) state.damage.suspect(segment);
+  return failure;
 }
 
 function readSegment(
@@ -56,6 +69,7 @@ function readSegment(
   let position: number;
   let batchBytes: number;
   let firstBatchOffset: number;
+  segment.refuseHole(from);
   const slot = recent === null ? -1 : recent.find(from);
   if (slot >= 0) {
     position = recent!.positionAt(slot);
@@ -68,10 +82,13 @@ function readSegment(
     batchBytes = place.sizeBytes;
     firstBatchOffset = place.baseOffset;
   }
+  // Without this, a batch whose offset is too high would hide all that follow it, and nobody would read it to find out.
+  if (firstBatchOffset >= segmentEnd && position < segment.writtenBytes)
+    throw new DamagedSegment(segment.log.path, position, from);
   if (firstBatchOffset >= upTo) return empty;
   const end = upTo >= segmentEnd ? segment.writtenBytes : endPosition(segment, recent, upTo);
   const wanted = options.minOneBatch ? Math.max(options.bytesMax, batchBytes) : options.bytesMax;
-  const sizeBytes = Math.min(wanted, end - position);
+  const sizeBytes = Math.min(wanted, Math.min(end, segment.soundEnd(from)) - position);
   if (sizeBytes <= 0) return empty;
   const isRecent = position >= Math.max(segment.recentFrom, segment.writtenBytes - recentBytesMax);
   return {
@@ -109,7 +126,7 @@ export function sliceEndOffset(state: LogState, { firstBatchOffset, position, si
   // Begin at a batch before `end`. The index may already have an entry for the batch at `end`. If that batch is not written yet, no batch header could be read
   // there. So search the index from `end - 1`.
   const start = Math.max(position, segment.batchStartBefore(end - 1));
-  const walk = new HeaderWalk(segment.log, start, segment.writtenBytes);
+  const walk = new HeaderWalk(segment.log, start, segment.soundEnd(firstBatchOffset));
   let next: number = firstBatchOffset;
   while (walk.next()) {
     if (walk.position + walk.sizeBytes > end) return walk.baseOffset;
@@ -150,7 +167,7 @@ export function abortedEntries(state: LogState, from: number, upTo: number): Abo
   for (let index = Math.max(state.segmentIndexFor(from), 0); index < state.segments.length; index++) {
     const { indexes } = state.segments[index]!;
     if (!indexes.mayHaveAborted) continue;
-    const count = indexes.abortedCount;
+    const count = abortedCountOf(state, state.segments[index]!);
     for (let entryIndex = 0; entryIndex < count; entryIndex++) {
       const entry = indexes.abortedEntry(entryIndex);
       if (entry.lastOffset >= from && entry.firstOffset < upTo) found.push(entry);
@@ -160,4 +177,12 @@ export function abortedEntries(state: LogState, from: number, upTo: number): Abo
     }
   }
   return found;
+}
+
+function abortedCountOf(state: LogState, segment: Segment): number {
+  try {
+    return segment.indexes.abortedCount;
+  } catch (error) {
+    throw readFailure(state, segment, segment.baseOffset, error);
+  }
 }

@@ -83,7 +83,7 @@ export function* searchTimestamp(state: LogState, timestamp: number): Search<Tim
     const from = Math.max(segment.indexes.offsetForTime(timestamp), logStartOffset);
     const found = yield* searchRecords(
       segment,
-      segment.positionFor(from),
+      from,
       (maxTimestamp) => maxTimestamp >= timestamp,
       (cursor) => cursor.timestamp >= timestamp && cursor.offset >= logStartOffset,
     );
@@ -103,7 +103,7 @@ export function* searchMaxTimestamp(state: LogState): Search<TimestampedOffset |
   const { maxTimestamp, maxTimestampOffset } = latest;
   return yield* searchRecords(
     latest,
-    latest.positionFor(maxTimestampOffset),
+    maxTimestampOffset,
     (batchTimestamp) => batchTimestamp === maxTimestamp,
     (cursor) => cursor.timestamp === maxTimestamp,
   );
@@ -111,12 +111,13 @@ export function* searchMaxTimestamp(state: LogState): Search<TimestampedOffset |
 
 function* searchRecords(
   segment: Segment,
-  position: number,
+  from: number,
   mayHold: (batchMaxTimestamp: number) => boolean,
   matches: (cursor: RecordCursor) => boolean,
 ): Search<TimestampedOffset | null> {
   const file = segment.log;
-  const end = segment.writtenBytes;
+  const position = segment.positionFor(from);
+  const end = segment.soundEnd(from);
   const piece = Buffer.allocUnsafe(Math.min(pieceBytes, Math.max(end - position, 0)));
   let pieceStart = 0;
   let pieceEnd = 0;
@@ -145,7 +146,8 @@ function* searchRecords(
     nextOffset = storedNextOffset(piece, at - pieceStart);
     at += size;
   }
-  segment.checkEnd(-1, nextOffset);
+  segment.refuseHole(Math.max(from, nextOffset));
+  segment.checkEnd(end < segment.writtenBytes ? end : -1, nextOffset);
   return null;
 }
 

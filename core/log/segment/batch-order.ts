@@ -11,6 +11,15 @@ export interface OffsetGap {
   readonly position: number;
 }
 
+/**
+ * The header of a compressed message of magic 0 or 1 has only its last offset. The first offset is then assumed to be `nextOffset`, which follows the previous
+ * batch, if the last offset allows that.
+ */
+export function firstOffsetOf(head: Buffer, at: number, nextOffset: number): number {
+  const isWrapper = isOldMessage(head, at) && batchCodecId(head, at) !== 0;
+  return isWrapper ? Math.min(nextOffset, batchLastOffset(head, at)) : batchBaseOffset(head, at);
+}
+
 export class BatchOrder {
   /**
    * The latest gap in the offsets, or null if there is none. Only recorded if `gaps` is "doubtful", that is, if a gap may come from compaction or from damage.
@@ -41,10 +50,7 @@ export class BatchOrder {
   belongs(head: Buffer, at: number, position: number): boolean {
     const { gap, gaps, nextOffset } = this;
     const lastOffset = batchLastOffset(head, at);
-    // The header of a compressed message of magic 0 or 1 has only its last offset. The first offset is then assumed to follow the previous batch without a gap,
-    // if the last offset allows that.
-    const isWrapper = isOldMessage(head, at) && batchCodecId(head, at) !== 0;
-    const baseOffset = isWrapper ? Math.min(nextOffset, lastOffset) : batchBaseOffset(head, at);
+    const baseOffset = firstOffsetOf(head, at, nextOffset);
     if (baseOffset < nextOffset) {
       this.isGapWrong = gap !== null && baseOffset >= gap.nextOffset && baseOffset < gap.endOffset;
       return false;

@@ -4,27 +4,35 @@
 //   .txnindex   version int16, producer id, first, last, last stable offset int64     one per aborted transaction
 // New entries gather in memory and are written in larger steps. An unclean shutdown loses the entries that are not written yet, but they are all after the
 // recovery point, where the indexes are rebuilt from the log. Indexes of closed segments are read on demand and kept in a cache of limited size.
+
 import type { DiskFile } from "../../base/index.ts";
 import { type Offset, readInt64, writeInt32, writeInt64 } from "../../model/index.ts";
 import type { LogEnvironment } from "../base/environment.ts";
 import type { CachedIndex } from "../base/index-cache.ts";
 import { fileSuffix } from "../files/file-names.ts";
+import { readIfThere } from "../files/sealed-file.ts";
+import { type AbortedEntry, abortedEntryBytes, readAborted, writeAborted } from "./aborted-entries.ts";
+import { DamagedSegment } from "./damaged-segment.ts";
 
 export const offsetEntryBytes = 8;
 export const timeEntryBytes = 12;
-export const abortedEntryBytes = 34;
+
+export { type AbortedEntry, abortedEntryBytes };
 
 export interface OffsetEntry {
   readonly offset: number;
   readonly position: number;
 }
 
-export interface AbortedEntry {
-  readonly producerId: number;
-  readonly firstOffset: number;
-  readonly lastOffset: number;
-  readonly lastStableOffset: number;
+/** The content of the three index files. */
+export interface IndexImage {
+  readonly offsets: Buffer;
+  readonly times: Buffer;
+  readonly aborted: Buffer;
 }
+
+const suffixes = { offsets: fileSuffix.offsetIndex, times: fileSuffix.timeIndex, aborted: fileSuffix.transactionIndex };
+const kinds = ["offsets", "times", "aborted"] as const;
 
 /** A growing buffer of entries of equal size. */
 class EntryTable {
@@ -155,11 +163,7 @@ export class SegmentIndexes implements CachedIndex {
   addAborted(entry: AbortedEntry): void {
     const table = this.abortedTable();
     const at = this.addEntry(table);
-    table.bytes.writeInt16BE(0, at);
-    writeInt64(table.bytes, at + 2, entry.producerId);
-    writeInt64(table.bytes, at + 10, entry.firstOffset);
-    writeInt64(table.bytes, at + 18, entry.lastOffset);
-    writeInt64(table.bytes, at + 26, entry.lastStableOffset);
+    writeAborted(table.bytes, at, entry);
   }
 
   private addEntry(table: EntryTable): number {
@@ -238,20 +242,54 @@ export class SegmentIndexes implements CachedIndex {
   }
 
   abortedEntry(index: number): AbortedEntry {
-    const { bytes } = this.abortedTable();
-    const at = index * abortedEntryBytes;
-    return {
-      producerId: readInt64(bytes, at + 2),
-      firstOffset: readInt64(bytes, at + 10),
-      lastOffset: readInt64(bytes, at + 18),
-      lastStableOffset: readInt64(bytes, at + 26),
-    };
+    return readAborted(this.abortedTable().bytes, index * abortedEntryBytes);
   }
 
   /** The content that each index file will have once all entries are written. The buffers are views, not copies. */
-  image(): { offsets: Buffer; times: Buffer; aborted: Buffer } {
+  image(): IndexImage {
     const view = (table: EntryTable): Buffer => table.bytes.subarray(0, table.count * table.entryBytes);
     return { offsets: view(this.offsetTable()), times: view(this.timeTable()), aborted: view(this.abortedTable()) };
+  }
+
+  /**
+   * A copy of the entries that readers would get, without the last ones from `endOffset` on, and whether the files have what was written to them. Leaves the
+   * index cache alone.
+   */
+  inspect(endOffset = Number.POSITIVE_INFINITY): { image: IndexImage; areFilesRight: boolean } {
+    const { disk } = this.environment;
+    let areFilesRight = this.filePaths().every((path) => disk.status(path) !== null);
+    const entriesOf = (kind: keyof IndexImage, offsetAt: (bytes: Buffer, at: number) => number): Buffer => {
+      const file = readIfThere(disk, this.pathOf(kind));
+      if (this[kind] === null) return file;
+      const { bytes, count, entryBytes, written } = this[kind];
+      areFilesRight &&= file.subarray(0, written * entryBytes).equals(bytes.subarray(0, written * entryBytes));
+      let end = count * entryBytes;
+      while (end > 0 && offsetAt(bytes, end - entryBytes) >= endOffset) end -= entryBytes;
+      return Buffer.from(bytes.subarray(0, end));
+    };
+    const offsets = entriesOf("offsets", (bytes, at) => this.baseOffset + bytes.readInt32BE(at));
+    const times = entriesOf("times", (bytes, at) => this.baseOffset + bytes.readInt32BE(at + 8));
+    const aborted = entriesOf("aborted", (bytes, at) => readAborted(bytes, at).lastOffset);
+    return { image: { offsets, times, aborted }, areFilesRight };
+  }
+
+  /** Replaces the files that differ from `image`, each as a whole and durably, and returns their paths. */
+  replace(image: IndexImage): string[] {
+    const { disk } = this.environment;
+    const changed = kinds.filter((kind) => {
+      const isMissing = disk.status(this.pathOf(kind)) === null;
+      return (isMissing && kind !== "aborted") || !readIfThere(disk, this.pathOf(kind)).equals(image[kind]);
+    });
+    for (const kind of changed) disk.writeFileAtomic(this.pathOf(kind), image[kind]);
+    this.forget();
+    this.isFileMade = true;
+    this.isFileLonger = false;
+    this.hasAbortedFile = disk.status(this.pathOf("aborted")) !== null;
+    return changed.map((kind) => this.pathOf(kind));
+  }
+
+  private pathOf(kind: keyof IndexImage): string {
+    return this.prefix + suffixes[kind] + this.suffix;
   }
 
   /** Removes all entries, for a rebuild. */
@@ -377,9 +415,9 @@ export class SegmentIndexes implements CachedIndex {
   /** The paths of the index files that exist. */
   filePaths(): string[] {
     if (!this.isFileMade) return [];
-    const suffixes: string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex];
-    if (this.hasAbortedFile) suffixes.push(fileSuffix.transactionIndex);
-    return suffixes.map((suffix) => this.prefix + suffix + this.suffix);
+    const made: string[] = [fileSuffix.offsetIndex, fileSuffix.timeIndex];
+    if (this.hasAbortedFile) made.push(fileSuffix.transactionIndex);
+    return made.map((suffix) => this.prefix + suffix + this.suffix);
   }
 
   /** Call this for a segment that was already closed at start-up. Its indexes are not in memory yet. */
@@ -454,7 +492,12 @@ export class SegmentIndexes implements CachedIndex {
 
   private load(suffix: string, isThere: boolean, entryBytes: number): Buffer {
     if (!isThere) return noBytes;
-    const bytes = this.environment.disk.readFile(this.prefix + suffix + this.suffix);
+    const { disk } = this.environment;
+    const path = this.prefix + suffix + this.suffix;
+    // Without the other indexes, searches are only slower. Without this one, consumers would get aborted records.
+    if (suffix === fileSuffix.transactionIndex && disk.status(path) === null)
+      throw new DamagedSegment(path, 0, this.baseOffset);
+    const bytes = readIfThere(disk, path);
     return bytes.subarray(0, bytes.length - (bytes.length % entryBytes));
   }
 

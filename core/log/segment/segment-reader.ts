@@ -100,7 +100,7 @@ export class HeaderWalk {
  * Recovery can be sure to have at least this many bytes from the beginning of each batch in memory, or the whole batch if it is smaller. It mostly needs only
  * the batch's header, but for a transaction marker it also needs the record.
  */
-const headBytes = 1024;
+export const headBytes = 1024;
 const noBytes = Buffer.alloc(0);
 
 /** A request to read part of a file into `target`. */
@@ -132,14 +132,18 @@ export function readNow<T>(reading: Reading<T>): T {
  * Runs the generator, with its reads on the thread pool. `onRead` is called after each piece that was read. The generator continues when the promise that
  * `onRead` returns has settled.
  */
-export async function readAsync<T>(reading: Reading<T>, onRead: (bytes: number) => Promise<unknown>): Promise<T> {
+export async function readAsync<T>(
+  reading: Reading<T>,
+  onRead: (bytes: number) => Promise<unknown>,
+  read = ({ file, position, target }: PieceRead): Promise<number> => file.readAsync(target, position),
+): Promise<T> {
   let answer = 0;
   let underWay = Promise.resolve(0);
   for (;;) {
     const step = reading.next(answer);
     if (step.done === true) return step.value;
     const before = underWay;
-    underWay = step.value?.file.readAsync(step.value.target, step.value.position) ?? Promise.resolve(0);
+    underWay = step.value === null ? Promise.resolve(0) : read(step.value);
     // The error is handled where the promise is awaited. If the generator ends before that, the error must not become an unhandled rejection.
     underWay.catch(() => {});
     answer = await before;
@@ -158,12 +162,13 @@ class PieceWindow {
   private readonly end: number;
   private readonly pieceBytes: number;
   private next: Buffer;
-  private askedTo = 0;
+  private askedTo: number;
 
-  constructor(file: DiskFile, end: number) {
+  constructor(file: DiskFile, start: number, end: number) {
+    this.position = this.askedTo = start;
     this.file = file;
     this.end = end;
-    this.pieceBytes = Math.min(wholePieceBytes, end);
+    this.pieceBytes = Math.min(wholePieceBytes, end - start);
     // The buffer has additional room before each piece, for the end of the previous piece that is not processed yet.
     this.next = Buffer.allocUnsafeSlow(headBytes + this.pieceBytes);
   }
@@ -177,7 +182,7 @@ class PieceWindow {
    * end of the file.
    */
   *advance(from: number): Reading<boolean> {
-    if (this.askedTo === 0) yield this.ask();
+    if (this.bytes === noBytes) yield this.ask();
     const left = this.stop - this.indexOf(from);
     const filled = this.next;
     this.bytes.copy(filled, headBytes - left, this.stop - left, this.stop);
@@ -201,7 +206,7 @@ class PieceWindow {
 }
 
 /**
- * Passes each whole batch with a correct checksum in the file's first `end` bytes to `take`. Ends before the first batch that is incomplete or has a wrong
+ * Passes each whole batch with a correct checksum from `start` to `end` of the file to `take`. Ends before the first batch that is incomplete or has a wrong
  * checksum, and when `take` returns false. Reads each byte once, in pieces, so a wrong length field cannot make it allocate much memory. `take` gets a buffer
  * and the position of the header in it, with at least `headBytes` of the batch, valid during the call.
  */
@@ -209,11 +214,12 @@ export function* checkBatches(
   file: DiskFile,
   end: number,
   take: (buffer: Buffer, at: number, sizeBytes: number) => boolean,
+  start = 0,
 ): Reading<void> {
-  if (end < messageBytesMin) return;
-  const window = new PieceWindow(file, end);
+  if (end - start < messageBytesMin) return;
+  const window = new PieceWindow(file, start, end);
   const head = Buffer.allocUnsafeSlow(headBytes);
-  for (let position = 0; position + messageBytesMin <= end; ) {
+  for (let position = start; position + messageBytesMin <= end; ) {
     if (window.stop - window.indexOf(position) < Math.min(headBytes, end - position)) yield* window.advance(position);
     const { bytes, stop } = window;
     const at = window.indexOf(position);

@@ -1,5 +1,6 @@
 // One segment of a log: the file with the batches from its base offset on, and its indexes. Finds batches by offset; makes no decisions about the log. Opens
 // its file on first use. Queued bytes that are not written yet count in `sizeBytes` only.
+
 import type { DiskFile } from "../../base/index.ts";
 import type { Offset } from "../../model/index.ts";
 import { batchMaxTimestamp } from "../../model/index.ts";
@@ -8,6 +9,7 @@ import { type LogConfig, segmentMsMax } from "../base/log-config.ts";
 import { fileSuffix, offsetFileName } from "../files/file-names.ts";
 import type { ReplacedFile } from "../files/replaced-file.ts";
 import { DamagedSegment } from "./damaged-segment.ts";
+import { type Hole, noHoles } from "./holes.ts";
 import { fitsBatches, rebuildOffsets } from "./offset-index-check.ts";
 import { SegmentIndexes } from "./segment-indexes.ts";
 import { HeaderWalk } from "./segment-reader.ts";
@@ -73,15 +75,15 @@ export class Segment {
   private isPreallocated = false;
   /** What creates the file on the thread pool; null if nothing does. */
   private creator: ReplacedFile | null = null;
-  /** The first damage that was found in the segment; null if none was. */
-  damage: DamagedSegment | null = null;
+  /** The damage that a check has found, in the order of the file. */
+  holes = noHoles;
 
   constructor(
     environment: LogEnvironment,
     folder: string,
     baseOffset: Offset,
     files: SegmentFiles | null,
-    suffix: "" | typeof fileSuffix.cleaned = "",
+    suffix: "" | typeof fileSuffix.cleaned | typeof fileSuffix.repaired = "",
   ) {
     this.environment = environment;
     this.suffix = suffix;
@@ -259,12 +261,33 @@ export class Segment {
   /** Returns the position, from the offset index, where a search for `offset` begins. If no batch begins there, the index is wrong and is rebuilt first. */
   positionFor(offset: number): number {
     const entry = this.indexes.entryFor(offset);
+    if (this.holes.length > 0) {
+      const start = this.holes.findLast(({ endOffset }) => endOffset <= offset)?.endPosition ?? 0;
+      const isInSpan = entry !== null && entry.position > start && entry.position < this.soundEnd(offset);
+      return isInSpan && fitsBatches(this, entry) ? entry.position : start;
+    }
     if (entry === null || entry.position === 0) return 0;
     if (entry.position >= this.writtenBytes && this.sizeBytes > this.writtenBytes) return entry.position;
     if (fitsBatches(this, entry)) return entry.position;
     this.environment.logger.warn({ path: this.log.path }, "an offset index does not match its segment and is rebuilt");
     rebuildOffsets(this);
     return this.indexes.entryFor(offset)?.position ?? 0;
+  }
+
+  holeAt(offset: number): Hole | undefined {
+    return this.holes.find(({ endOffset, startOffset }) => startOffset <= offset && offset < endOffset);
+  }
+
+  /** The position up to which the file can be read from `offset` on. */
+  soundEnd(offset: number): number {
+    if (this.holes.length === 0) return this.writtenBytes;
+    return this.holes.find(({ endOffset }) => endOffset > offset)?.position ?? this.writtenBytes;
+  }
+
+  /** Throws DamagedSegment if `offset` is in a hole. */
+  refuseHole(offset: number): void {
+    const hole = this.holes.length === 0 ? undefined : this.holeAt(offset);
+    if (hole !== undefined) throw new DamagedSegment(this.log.path, hole.position, hole.startOffset);
   }
 
   /** The position of a batch that begins at `position` or earlier, but at most about one index interval earlier. */
@@ -276,6 +299,7 @@ export class Segment {
   /** The first written batch that ends at `offset` or later; null if there is none. Throws DamagedSegment if the batch is missing because of damage. */
   find(offset: number): BatchPlace | null {
     if (!this.isFileMade) return null;
+    this.refuseHole(offset);
     const walk = new HeaderWalk(this.log, this.positionFor(offset), this.writtenBytes);
     let next: number = this.baseOffset;
     while (walk.next()) {
@@ -296,14 +320,7 @@ export class Segment {
   checkEnd(damagedAt: number, next: number, offset: number = next): void {
     const isEmptied = this.sizeBytes === 0 && this.indexes.lastOffset >= offset;
     if (damagedAt < 0 && !isEmptied) return;
-    const error = new DamagedSegment(this.log.path, damagedAt < 0 ? this.writtenBytes : damagedAt, next);
-    if (this.damage === null)
-      this.environment.logger.error(
-        { path: error.path, position: error.position, offset: next },
-        "a segment is damaged: its records from this offset on cannot be read; run `blum fsck` to see which records are lost",
-      );
-    this.damage ??= error;
-    throw error;
+    throw new DamagedSegment(this.log.path, damagedAt < 0 ? this.writtenBytes : damagedAt, next);
   }
 
   /** One past the last offset in the file; the base offset if there is no batch. */
@@ -317,13 +334,14 @@ export class Segment {
 
   /**
    * The position from which the file must be truncated to remove the records from `offset` on; null if nothing is to be removed. Throws DamagedSegment if
-   * records before `offset` are missing.
+   * records before `offset` are missing, unless their hole is known.
    */
   truncatedPosition(offset: number): number | null {
     try {
       return this.find(offset)?.position ?? null;
     } catch (error) {
-      if (error instanceof DamagedSegment && error.offset === offset) return error.position;
+      if (error instanceof DamagedSegment && (error.offset === offset || this.holeAt(offset) !== undefined))
+        return error.position;
       throw error;
     }
   }
@@ -332,6 +350,12 @@ export class Segment {
   truncate(offset: number): number {
     const position = this.truncatedPosition(offset);
     this.indexes.truncate(offset);
+    const cut = this.holeAt(offset);
+    const before = this.holes.filter(({ endOffset, startOffset }) => startOffset < offset && endOffset <= offset);
+    if (cut !== undefined) this.indexes.truncate(cut.startOffset);
+    if (cut !== undefined && cut.startOffset < offset)
+      before.push({ ...cut, endOffset: offset as Offset, endPosition: cut.position });
+    this.holes = before;
     return position === null ? 0 : this.truncateBytes(position);
   }
 
@@ -358,6 +382,15 @@ export class Segment {
     this.maxTimestampOffsetRead = this.baseOffset;
     this.firstTimestampRead = -1;
     this.sizeBytes = 0;
+  }
+
+  /** Call this when the time index has been replaced. */
+  forgetTimestamps(): void {
+    this.maxTimestampRead = timestampUnread;
+  }
+
+  pathOf(suffix: string): string {
+    return this.prefix + suffix + this.suffix;
   }
 
   filePaths(): string[] {
@@ -410,7 +443,7 @@ export class Segment {
   private readMaxTimestamp(): void {
     let maxTimestamp = this.indexes.lastTimestamp();
     let maxTimestampOffset = this.indexes.lastTimeOffset();
-    const walk = new HeaderWalk(this.log, this.positionFor(maxTimestampOffset), this.writtenBytes);
+    const walk = new HeaderWalk(this.log, this.positionFor(maxTimestampOffset), this.soundEnd(maxTimestampOffset));
     while (walk.next()) {
       const timestamp = batchMaxTimestamp(walk.piece, walk.at);
       if (timestamp <= maxTimestamp) continue;

@@ -164,6 +164,9 @@ class ReservingFile implements DiskFile {
   readAsync(target: Uint8Array, position: number): Promise<number> {
     return this.file.readAsync(target, position);
   }
+  readUncached(target: Uint8Array, position: number): Promise<number> {
+    return this.file.readUncached?.(target, position) ?? this.file.readAsync(target, position);
+  }
   sync(): void {
     this.file.sync();
   }
