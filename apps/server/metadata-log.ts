@@ -1,4 +1,5 @@
 // Opens the metadata log. All of it is checked at every start, even after a clean shutdown, as in Kafka.
+
 import type { Clock, Disk, Logger, Random } from "@blumfeld/core/base";
 import {
   createLog,
@@ -11,11 +12,12 @@ import {
 } from "@blumfeld/core/log";
 import { type Offset, partitionIndexOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
-import { quorumBatchBytesMax, type Storage } from "@blumfeld/core/quorum";
+import { inspectMetadataFolder, quorumBatchBytesMax, type Storage } from "@blumfeld/core/quorum";
+import { StartRefused } from "./start-refused.ts";
 
 export const metadataTopic = "__cluster_metadata";
 
-/** Opens the log of `__cluster_metadata`. Throws DiskError if a file cannot be read or written. */
+/** Opens the log of `__cluster_metadata`. Throws DiskError if a file cannot be read or written, and StartRefused if the only copy is damaged. */
 export function openMetadataLog(
   settings: BrokerSettings,
   storage: Storage,
@@ -29,6 +31,8 @@ export function openMetadataLog(
   };
   const config = metadataLogConfig(settings);
   if (ports.disk.status(place.folder) === null) return createLog(environment, place, config, null);
+  const refusal = inspectMetadataFolder(ports, place.folder);
+  if (refusal !== null) throw new StartRefused("disk", refusal.message, "");
   const start = 0 as Offset;
   const options = {
     hadCleanShutdown: false,
@@ -42,7 +46,7 @@ export function openMetadataLog(
   if (report.truncatedBytes > 0)
     ports.logger.warn(
       { path: place.folder, truncatedBytes: report.truncatedBytes },
-      "the metadata log ended with an incomplete batch, which was removed: it had not been acknowledged",
+      "the metadata log ended with an incomplete batch, which was removed",
     );
   return log;
 }

@@ -76,9 +76,11 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
       "the node stops: its metadata or its disks failed, so it cannot acknowledge anything more",
     );
     options.onFailure?.(error);
-    close().catch((err: unknown) => logger.error({ err }, "the node did not close cleanly"));
+    if (started === null) failedStart ??= { error };
+    else close().catch((err: unknown) => logger.error({ err }, "the node did not close cleanly"));
   };
   let started: RunningNode | null = null;
+  let failedStart = null as { readonly error: unknown } | null;
   // The metrics page starts before the node, so that a long recovery can be watched.
   const kminion = new MetricRegistry();
   const registries = { registry, kminion };
@@ -113,6 +115,10 @@ export async function startBroker(options: StartOptions = {}): Promise<RunningBr
     closing ??= Promise.all([page?.close(), node.close()]).then(() => {});
     return closing;
   };
+  if (failedStart !== null) {
+    await close();
+    throw failedStart.error;
+  }
   return {
     bootstrap: node.bootstrap,
     host: node.host,

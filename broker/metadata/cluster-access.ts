@@ -2,7 +2,7 @@
 // or many.
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import type { ApiKey, RequestOf } from "@blumfeld/core/protocol";
-import type { LeaderAndEpoch, QuorumDescription } from "@blumfeld/core/quorum";
+import type { LeaderAndEpoch, MetadataDamage, QuorumDescription } from "@blumfeld/core/quorum";
 import type { HandlerResult, RequestContext } from "../base/request-context.ts";
 
 export type TransactionalInit = (
@@ -23,6 +23,9 @@ export interface ClusterAccess {
   readonly mayBeReplaced: boolean;
   /** The state of the quorum. Null if this node does not lead the quorum: the quorum's leader must then be asked. */
   describeQuorum(nowMs: number): QuorumDescription | null;
+  /** Checks this node's metadata folder now, and begins to repair it. */
+  checkMetadata?(): Promise<void>;
+  metadataDamage?(): MetadataDamage[];
   /** Adds a voter to the quorum (KIP-853). Null if this node does not lead the quorum. */
   addRaftVoter?(request: RequestOf<typeof ApiKey.AddRaftVoter>): HandlerResult<typeof ApiKey.AddRaftVoter> | null;
   removeRaftVoter?(

@@ -47,7 +47,9 @@ import {
   type RemoveRaftVoterResponseInit,
 } from "@blumfeld/core/protocol";
 import {
+  hasPartitions,
   type LeaderAndEpoch,
+  type MetadataDamage,
   NotLeader,
   type QuorumDescription,
   type QuorumLog,
@@ -269,6 +271,11 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
         retentionBytes: settings.get("metadata.max.retention.bytes"),
         retentionMs: settings.get("metadata.max.retention.ms"),
       },
+      hasPartitions: isController && options.log.logEndOffset === 0 && hasPartitions(options.disk, storage),
+      scrubbing: () => ({
+        intervalMs: housekeepingMs(options.timers, settings.get("blumfeld.log.scrub.interval.ms")),
+        bytesPerSecond: settings.get("blumfeld.log.scrub.bytes.per.second"),
+      }),
       listeners: [publisher],
       snapshotSource: () => publisher.snapshotRecords(),
       needsSnapshot: () => publisher.needsSnapshot,
@@ -401,6 +408,14 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     return this.quorum.leaderAndEpoch.leaderId === this.quorum.nodeId;
   }
 
+  checkMetadata(): Promise<void> {
+    return this.quorum.checkNow();
+  }
+
+  metadataDamage(): MetadataDamage[] {
+    return this.quorum.damage;
+  }
+
   describeQuorum(nowMs: number): QuorumDescription | null {
     return this.leader.leaderId === this.options.storage.nodeId ? this.quorum.describe(nowMs) : null;
   }
@@ -441,6 +456,7 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     const { clock, logger, timers } = this.options;
     let loggedMs = clock.monotonicMs();
     while (!this.isClosed && !(await this.isCaughtUp())) {
+      if (this.quorum.failure !== null) throw this.quorum.failure;
       if (this.foreign.isForeign) throw new ForeignCluster(this.clusterId);
       if (clock.monotonicMs() - loggedMs > catchUpSilenceMs) {
         loggedMs = clock.monotonicMs();

@@ -75,6 +75,9 @@ export class CommitFeed {
     const end = Math.min(highWatermark, this.appended[0]?.baseOffset ?? highWatermark);
     const batches: CommittedBatch[] = [];
     for (const batch of this.batchesUpTo(end)) {
+      const expected = (batches.at(-1)?.lastOffset ?? nextOffset - 1) + 1;
+      if (batches.length === 0 ? batch.baseOffset > expected : batch.baseOffset !== expected)
+        throw new SnapshotDamaged(this.log.path, 0, `there is no batch with offset ${expected}`);
       if (batch.lastOffset >= end) break;
       if (batch.lastOffset < nextOffset) continue;
       batches.push(nextOffset > batch.baseOffset ? batchFrom(batch, nextOffset) : batch);

@@ -16,6 +16,9 @@ export {
 } from "./base/snapshot-reader.ts";
 export { writeSnapshotNow } from "./base/snapshot-writer.ts";
 export { epochPeriodMs, epochsPerPeriodMax } from "./epoch-allowance.ts";
+export { inspectMetadataFolder } from "./healing/folder-inspection.ts";
+export type { MetadataDamage } from "./healing/metadata-healer.ts";
+export { OtherHistory } from "./history/history-guard.ts";
 export { newLineage } from "./history/lineage.ts";
 export { observerCountMax, observerSessionMs } from "./observers.ts";
 export { type LoadedQuorum, loadQuorum } from "./quorum-loader.ts";
@@ -26,6 +29,7 @@ export type { RoleName } from "./roles/role.ts";
 export { caughtUpMsMax } from "./roles/voter-changes.ts";
 export { kraftVersionRange } from "./roles/voter-updater.ts";
 export { type SnapshotLimits, snapshotLimitsDefault } from "./snapshot-keeper.ts";
+export { commitMarkName, readCommitMark } from "./storage/commit-mark.ts";
 export * from "./storage/meta-properties.ts";
 export * from "./storage/quorum-state.ts";
 export * from "./storage/storage-directories.ts";

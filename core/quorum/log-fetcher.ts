@@ -3,19 +3,13 @@
 // other nodes to find it.
 
 import { backoffMs, rareBranch, type TimerHandle, uuidMetadataTopic } from "../base/index.ts";
-import {
-  batchBaseOffset,
-  batchHeaderBytes,
-  batchIsControl,
-  batchLastOffset,
-  batchLeaderEpoch,
-  batchSizeAt,
-  clusterMetadataTopic,
-  RecordBatchView,
-} from "../model/index.ts";
+import { clusterMetadataTopic } from "../model/index.ts";
 import { ApiKey, ErrorCode, type FetchRequestInit, type FetchResponse } from "../protocol/index.ts";
 import { endOfEpoch } from "./base/replicated-log.ts";
 import { decodeMetadataBatch } from "./base/snapshot-reader.ts";
+import { mendLog } from "./healing/log-mending.ts";
+import { BatchChain, wholeBatches } from "./healing/sound-batches.ts";
+import { OtherHistory } from "./history/history-guard.ts";
 import { committedOrigin, expectOrigin } from "./log-origin.ts";
 import type { QuorumCore } from "./quorum-core.ts";
 import type { QuorumAddress } from "./quorum-options.ts";
@@ -49,7 +43,8 @@ export class LogFetcher {
 
   constructor(core: QuorumCore) {
     this.core = core;
-    this.uncheckedOrigin = committedOrigin(core.log);
+    // A log that must be mended asks for its end from the start.
+    this.uncheckedOrigin = core.isIncomplete ? null : committedOrigin(core.log);
   }
 
   /** Starts fetching again after this node's role has changed or its leader has stopped answering. Responses to earlier fetches are ignored. */
@@ -250,6 +245,8 @@ export class LogFetcher {
     if (!this.isCurrent(turn) || core.role !== role || core.epoch !== epoch) return;
     const isFromLeader = role instanceof Follower && leaderEpoch === epoch && leaderId === role.leaderId;
     if (partition.errorCode !== ErrorCode.NONE || !isFromLeader) {
+      const records = partition.records as Buffer | null;
+      if (records !== null && mendLog(core, records, (bytes) => this.appendRecords(bytes))) this.failures = 0;
       this.retryLater();
       return;
     }
@@ -287,6 +284,9 @@ export class LogFetcher {
       const own = endOfEpoch(core.log, core.keeper.earliest, epoch);
       const offset =
         own.epoch === epoch ? Math.min(own.endOffset, endOffset) : Math.min(own.endOffset, core.log.logEndOffset);
+      const { committedEnd } = core.lineage;
+      if (offset < committedEnd)
+        throw new OtherHistory(core.log.path, `the leader lacks the offsets ${offset} to ${committedEnd - 1}`);
       core.options.logger.info({ offset, epoch }, "the metadata log differs from the leader's log and is truncated");
       rareBranch("sim-quorum", "a follower truncates its metadata log");
       core.truncateTo(offset);
@@ -310,7 +310,7 @@ export class LogFetcher {
     }
     const committedEnd = Number(partition.highWatermark);
     core.onHighWatermark(Math.min(committedEnd, core.log.logEndOffset));
-    if (committedEnd > 0 && core.log.logEndOffset >= committedEnd) core.emptyVoter = null;
+    if (committedEnd > 0 && core.log.logEndOffset >= committedEnd) core.onCaughtUp();
     if (this.isCurrent(turn)) this.askNext();
   }
 
@@ -324,7 +324,10 @@ export class LogFetcher {
     const bytes = Buffer.from(records);
     const size = this.wholeBytes(bytes);
     if (size === 0) {
-      logger.warn({ offset: log.logEndOffset }, "the leader's records do not continue the metadata log");
+      logger.warn(
+        { leader: core.role.leaderId, offset: log.logEndOffset },
+        "the leader's records are refused: they are damaged, or do not continue the metadata log",
+      );
       return false;
     }
     const whole = bytes.subarray(0, size);
@@ -339,9 +342,10 @@ export class LogFetcher {
     }
     core.tail.add(whole);
     core.syncer.write();
-    for (let at = 0; at < size; at += batchSizeAt(whole, at)) {
-      if (!batchIsControl(whole, at)) continue;
-      const batch = decodeMetadataBatch(new RecordBatchView(whole, at), log.path, at);
+    for (const fetched of wholeBatches(whole)) {
+      core.lineage.onBatch(fetched);
+      if (!fetched.isControl) continue;
+      const batch = decodeMetadataBatch(fetched.view, log.path, fetched.view.position);
       for (const [index, control] of batch.controls.entries())
         core.history.onControl(control, batch.baseOffset + index);
     }
@@ -350,37 +354,28 @@ export class LogFetcher {
   }
 
   /**
-   * Returns the size of those batches at the beginning of `bytes` that can be appended: they are complete, continue this log without a gap, and have no later
+   * Returns the size of those batches at the beginning of `bytes` that can be appended: they are sound, continue this log without a gap, and have no later
    * epoch than the leader's.
    */
   private wholeBytes(bytes: Buffer): number {
     const { core } = this;
-    let next: number = core.log.logEndOffset;
-    let epoch = core.logEnd.epoch;
-    let at = 0;
-    while (at < bytes.length) {
-      const size = batchSizeAt(bytes, at);
-      if (size < batchHeaderBytes || at + size > bytes.length) break;
-      const batchEpoch = batchLeaderEpoch(bytes, at);
-      if (batchBaseOffset(bytes, at) !== next || batchEpoch < epoch || batchEpoch > core.epoch) break;
-      next = batchLastOffset(bytes, at) + 1;
-      epoch = batchEpoch;
-      at += size;
+    const chain = new BatchChain(core.logEnd, core.lineage);
+    let size = 0;
+    for (const batch of wholeBatches(bytes)) {
+      if (batch.epoch > core.epoch || !chain.takes(batch)) break;
+      size += batch.view.sizeBytes;
     }
-    return at;
+    return size;
   }
 
   // --- snapshots ---------------------------------------------------------------------------------
 
   private beginDownload(turn: number, id: { readonly endOffset: number; readonly epoch: number }): void {
     const { core } = this;
-    if (id.endOffset < core.highWatermark) {
-      core.options.logger.warn(
-        { ...id },
-        "the leader offers a snapshot that ends before the records that are committed on this node",
-      );
-      this.retryLater();
-      return;
+    const { committedEnd } = core.lineage;
+    if (id.endOffset < Math.min(committedEnd, core.log.logEndOffset)) {
+      const reason = `the leader replaces the records before offset ${committedEnd} by a snapshot that ends at ${id.endOffset}`;
+      throw new OtherHistory(core.log.path, reason);
     }
     this.download?.abandon();
     const download: SnapshotDownload = new SnapshotDownload(core, id, {

@@ -1,8 +1,9 @@
-// Tells whether a leader's metadata log is of the same cluster as this node's. If most controllers lose their disks and
-// start without the others, they begin a new log with the old cluster id, and its epochs and offsets repeat the old
-// ones. A follower would mix the two logs, or give up its own. Their first batches differ, at least in their time.
+// Tells whether the metadata log of a leader that compares no lineages (Apache Kafka, or an earlier release) has the
+// same beginning as this node's. The first batches of a cluster that was founded twice differ, at least in their time.
+
 import { iterateBatches, type Offset } from "../model/index.ts";
 import type { QuorumLog } from "./base/quorum-log.ts";
+import { wholeBatches } from "./healing/sound-batches.ts";
 
 /** Only a few small control batches come before the first metadata. */
 const lookedBytesMax = 64 * 1024;
@@ -22,7 +23,7 @@ export function committedOrigin(log: QuorumLog): number | null {
 
 /** `records` is the leader's response to a fetch of offset 0. It is empty if the leader offers a snapshot instead. */
 export function expectOrigin(origin: number, records: Buffer | null, leaderId: number, path: string): void {
-  const [first] = iterateBatches(records ?? Buffer.alloc(0));
+  const [first] = wholeBatches(records ?? Buffer.alloc(0));
   if (first === undefined || first.baseOffset !== 0 || first.crc === origin) return;
   throw new Error(
     `the metadata log of controller ${leaderId} has another beginning than ${path}, so controllers with empty disks ` +

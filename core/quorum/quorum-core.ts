@@ -4,12 +4,18 @@
 import { assert, backoffMs, DiskError, uuidZero } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { ApiKey, RequestInitOf, ResponseOf } from "../protocol/index.ts";
-import { EmptyVoter } from "./base/empty-voter.ts";
+import { EmptyVoter, isUpToDate } from "./base/empty-voter.ts";
 import type { LeaderAndEpoch, QuorumListener, SnapshotId, Voter, VoterEndpoint } from "./base/metadata-quorum.ts";
 import type { ReplicaKey } from "./base/replicated-log.ts";
 import { isVoterKey, type VoterHistory } from "./base/voter-set.ts";
 import { CommitFeed } from "./commit-feed.ts";
 import { EpochAllowance } from "./epoch-allowance.ts";
+import { MetadataHealer } from "./healing/metadata-healer.ts";
+import { MetadataScrubber } from "./healing/metadata-scrubber.ts";
+import { hasLostSomething } from "./healing/start-losses.ts";
+import { CommitMemory } from "./history/commit-memory.ts";
+import { HistoryGuard, type HistoryVerdict } from "./history/history-guard.ts";
+import type { Lineage } from "./history/lineage.ts";
 import { LogFetcher } from "./log-fetcher.ts";
 import { LogSyncer } from "./log-syncer.ts";
 import { LogTail } from "./log-tail.ts";
@@ -29,7 +35,7 @@ import { Resigned } from "./roles/resigned.ts";
 import type { LeaderPlace, QuorumRole } from "./roles/role.ts";
 import { Unattached } from "./roles/unattached.ts";
 import { SnapshotKeeper } from "./snapshot-keeper.ts";
-import { formatQuorumState, writeQuorumState } from "./storage/quorum-state.ts";
+import { formatQuorumState, quorumStateName, withChecksum } from "./storage/quorum-state.ts";
 import { QuorumStateWriter } from "./storage/quorum-state-writer.ts";
 
 /**
@@ -48,6 +54,11 @@ export class QuorumCore {
   readonly nodeId: number;
   readonly clusterId: string | null;
   readonly history: VoterHistory;
+  readonly lineage: Lineage;
+  readonly guard: HistoryGuard;
+  readonly memory: CommitMemory;
+  readonly scrubber: MetadataScrubber;
+  readonly healer: MetadataHealer;
   readonly keeper: SnapshotKeeper;
   readonly feed: CommitFeed;
   readonly tail: LogTail;
@@ -62,14 +73,18 @@ export class QuorumCore {
   lastFollowed: { readonly leaderId: number; readonly heardMs: number; readonly isGone?: boolean } | null = null;
   /** How many elections this node has lost in a row. */
   electionTries = 0;
-  /** Null unless this node is a static voter that has started with an empty log, and has not caught up since. */
+  /** Null unless this node has started incomplete, or as a static voter with an empty log, and has not caught up since. */
   emptyVoter: EmptyVoter | null;
+  /** Whether a start has found that this node has lost records or its vote, and it has not caught up since. */
+  isIncomplete: boolean;
+  truncationCount = 0;
   failure: unknown = null;
   /** May be ahead of this node's own writes, if a majority of other voters has the records. */
   highWatermark: number;
   /** Whether the node is taking its first role. It serves nobody yet, and so waits for the disk on the event loop. */
   isStarting = true;
   isClosed = false;
+  private readonly formerPeerIds: readonly number[] | null;
   private votedFor: ReplicaKey | null;
   private announcedLeader: LeaderAndEpoch;
   private readonly advanceListeners = new Set<() => void>();
@@ -82,9 +97,13 @@ export class QuorumCore {
     this.clusterId = options.clusterId ?? null;
     this.history = history;
     this.listeners = [...options.listeners];
-    const { state } = loaded;
-    const isStateCurrent = state !== null && state.leaderEpoch >= loaded.lastEpoch;
-    this.epoch = isStateCurrent ? state.leaderEpoch : loaded.lastEpoch;
+    const { lineage, mark, state } = loaded;
+    this.lineage = lineage;
+    this.formerPeerIds = mark?.peerIds ?? null;
+    this.isIncomplete = (this.formerPeerIds !== null || !this.isOnlyVoter) && hasLostSomething(options, loaded);
+    const epochMin = Math.max(loaded.lastEpoch, mark?.epoch ?? 0);
+    const isStateCurrent = state !== null && state.leaderEpoch >= epochMin;
+    this.epoch = isStateCurrent ? state.leaderEpoch : epochMin;
     this.votedFor =
       isStateCurrent && state.votedId >= 0
         ? { id: state.votedId, directoryId: state.votedDirectoryId ?? uuidZero }
@@ -92,12 +111,14 @@ export class QuorumCore {
     this.announcedLeader = { leaderId: -1, epoch: this.epoch };
     this.keeper = new SnapshotKeeper(options, loaded, (endOffset) => {
       const { kraftVersion, voters } = history.before(endOffset);
-      return kraftVersion > 0 && voters !== null ? { kraftVersion, voters } : null;
+      const quorum = kraftVersion > 0 && voters !== null ? { kraftVersion, voters } : null;
+      return { quorum, lineage: lineage.before(endOffset).encode() };
     });
     this.tail = new LogTail(options.log);
     this.feed = new CommitFeed(options.log, this.tail, loaded.snapshotEnd.endOffset, (batches) => {
       for (const listener of this.listeners) listener.onCommit(batches);
       this.keeper.onCommit(batches);
+      if (batches.some(({ records }) => records.some(({ type }) => type !== "NoOpRecord"))) this.memory.store();
     });
     this.syncer = new LogSyncer({
       log: options.log,
@@ -107,16 +128,20 @@ export class QuorumCore {
       onFailure: (error) => this.fail(error),
     });
     this.stateWriter = new QuorumStateWriter(options.disk, options.log.path, (error) => this.fail(error));
+    this.guard = new HistoryGuard(this);
+    this.memory = new CommitMemory(this, Math.min(mark?.storedEnd ?? 0, options.log.logEndOffset));
+    this.scrubber = new MetadataScrubber(this);
+    this.healer = new MetadataHealer(this);
     this.fetcher = new LogFetcher(this);
     this.allowance = new EpochAllowance(options.clock);
     this.role = new Unattached(this);
     this.highWatermark = options.log.setHighWatermark(loaded.snapshotEnd.endOffset as Offset);
     // In a dynamic quorum a new disk has a new directory id, and so is not taken for the old voter.
     const mayBeWiped = this.kraftVersion === 0 && this.isVoter && this.logEnd.endOffset === 0;
-    const otherVoterIds = this.voters.map(({ id }) => id).filter((id) => id !== this.nodeId);
+    const otherVoterIds = this.peerIds ?? [];
     const { clock, logger } = options;
     const waitMs = this.settings.emptyVoterWaitMs;
-    this.emptyVoter = mayBeWiped ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;
+    this.emptyVoter = mayBeWiped || this.isIncomplete ? new EmptyVoter({ otherVoterIds, waitMs, clock, logger }) : null;
   }
 
   get log() {
@@ -133,6 +158,14 @@ export class QuorumCore {
   }
   get isVoter(): boolean {
     return this.options.isController !== false && this.voters.some((voter) => isVoterKey(voter, this.ownKey));
+  }
+  get isOnlyVoter(): boolean {
+    return this.isVoter && this.voters.length === 1;
+  }
+  /** The other voters; null if this node is the only one. An incomplete log may name voters of long ago. */
+  get peerIds(): readonly number[] | null {
+    if (this.isIncomplete && this.formerPeerIds !== null) return this.formerPeerIds;
+    return this.isOnlyVoter ? null : this.voters.map(({ id }) => id).filter((id) => id !== this.nodeId);
   }
   /**
    * Whether this node may stand for election. A voter may do so until it knows that its removal is committed (Raft dissertation, 4.2.2). In a quorum of two
@@ -196,10 +229,17 @@ export class QuorumCore {
       votedDirectoryId: votedFor === null || votedFor.directoryId === uuidZero ? null : votedFor.directoryId,
       voterIds: this.voters.map(({ id }) => id),
     };
-    if (this.isStarting) writeQuorumState(this.options.disk, this.log.path, state, this.kraftVersion);
-    else this.stateWriter.store(formatQuorumState(state, this.kraftVersion));
+    const plain = formatQuorumState(state, this.kraftVersion);
+    // A wrong digit cannot harm the only voter, which begins a new epoch at each start.
+    const content = this.isOnlyVoter ? plain : withChecksum(plain);
+    if (this.isStarting) this.options.disk.writeFileAtomic(`${this.log.path}/${quorumStateName}`, Buffer.from(content));
+    else this.stateWriter.store(content);
     this.epoch = epoch;
     this.votedFor = votedFor;
+  }
+
+  persistAgain(): void {
+    this.persist(this.epoch, this.role.leaderId, this.votedFor);
   }
 
   /** Calls `work` when the current epoch, leader and vote are on disk, which is usually at once; never if that fails. */
@@ -237,7 +277,8 @@ export class QuorumCore {
 
   toLeader(grantedBy: readonly number[]): void {
     this.electionTries = 0;
-    this.emptyVoter = null;
+    this.onCaughtUp();
+    this.guard.onLeader();
     this.persist(this.epoch, this.nodeId, null);
     this.become(new Leader(this, grantedBy));
   }
@@ -256,6 +297,22 @@ export class QuorumCore {
   }
 
   // --- votes and epochs --------------------------------------------------------------------------
+
+  /** Whether what this node knows beyond its own log lets it help to elect a node, also itself, whose log ends there. */
+  supports(logEnd: SnapshotId): boolean {
+    if (!isUpToDate(logEnd, this.lineage.committedLogEnd)) return false;
+    if (logEnd.endOffset === 0 && !this.guard.mayFound()) return false;
+    return this.emptyVoter?.supports(logEnd) ?? true;
+  }
+
+  /** Call this when this node has all committed records. */
+  onCaughtUp(): void {
+    this.emptyVoter = null;
+    if (!this.isIncomplete) return;
+    this.isIncomplete = false;
+    this.options.logger.info({ path: this.log.path }, "the metadata is repaired");
+    this.memory.store();
+  }
 
   /** Whether this node has given its vote in this epoch to `candidate`; null if it has not voted. */
   hasVotedFor(candidate: ReplicaKey): boolean | null {
@@ -363,9 +420,15 @@ export class QuorumCore {
       void Promise.resolve().then(() => this.run(() => onError(new Error(`node ${to.id} has no address`))));
       return;
     }
+    const sent = this.guard.withLineage(key, request);
+    const onResponse = (response: ResponseOf<Key>): void => {
+      if (this.guard.isRefused(to.id, response as HistoryVerdict))
+        onError(new Error(`node ${to.id} has another history`));
+      else onAnswer(response);
+    };
     this.whenStored(() => {
-      send(address, key, request, this.settings.requestTimeoutMs).then(
-        (response) => this.run(() => onAnswer(response)),
+      send(address, key, sent, this.settings.requestTimeoutMs).then(
+        (response) => this.run(() => onResponse(response)),
         (error: unknown) => this.run(() => onError(error)),
       );
     });
@@ -377,6 +440,10 @@ export class QuorumCore {
   onHighWatermark(offset: number): void {
     if (offset <= this.highWatermark) return;
     this.highWatermark = Math.min(offset, this.log.logEndOffset);
+    const before = this.lineage.committedLogEnd;
+    this.lineage.commit(this.highWatermark);
+    const hasNewVoters = this.history.before(offset).offset >= before.endOffset;
+    if (hasNewVoters || this.lineage.committedLogEnd.epoch > before.epoch) this.memory.store();
     this.feed.advance(offset);
     this.history.onHighWatermark(offset);
     this.advance();
@@ -392,6 +459,8 @@ export class QuorumCore {
     this.tail.clear();
     this.syncer.onTruncated(offset);
     this.history.truncateTo(offset);
+    this.lineage.truncateTo(offset);
+    this.truncationCount++;
     this.feed.forgetAppended();
   }
 

@@ -1,6 +1,7 @@
 // Loads a metadata log at the start of a node. Passes the newest snapshot to the quorum's listeners, which follow the metadata. Finds the voters in the
 // snapshot and the log, and checks that snapshot, log and quorum-state file fit together. Never replays records of the log, because they may not be committed.
 // Changes the log only by removing records that a newer snapshot replaces, that precede the oldest snapshot, or that follow a gap.
+
 import { type Disk, DiskError, MalformedMessage, mebibyte } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { MetadataRecord } from "../protocol/index.ts";
@@ -9,13 +10,22 @@ import type { QuorumLog } from "./base/quorum-log.ts";
 import { listSnapshots, removeSnapshotRemains, snapshotFileName } from "./base/snapshot-id.ts";
 import { readMetadataBatches, readSnapshot, SnapshotDamaged } from "./base/snapshot-reader.ts";
 import type { VoterHistory } from "./base/voter-set.ts";
-import { type QuorumState, quorumStateName, readQuorumState } from "./storage/quorum-state.ts";
+import { BatchChain } from "./healing/sound-batches.ts";
+import { Lineage } from "./history/lineage.ts";
+import { type CommitMark, commitMarkName, readCommitMark } from "./storage/commit-mark.ts";
+import { type QuorumState, type QuorumStateOutcome, quorumStateName, readQuorumState } from "./storage/quorum-state.ts";
 import { type StorageRefusal, storageRefusal } from "./storage/storage-directories.ts";
 
 export interface LoadedQuorum {
   readonly kind: "loaded";
   /** The content of the quorum-state file; null before the first election. */
   readonly state: QuorumState | null;
+  /** Why a node without peers cannot start, if quorum-state is damaged or missing. `state` is then null. */
+  readonly stateRefusal: StorageRefusal | null;
+  readonly mark: CommitMark | null;
+  /** The paths of quorum-state and quorum-committed, if they are damaged. */
+  readonly damagedPaths: readonly string[];
+  readonly lineage: Lineage;
   readonly snapshots: readonly SnapshotId[];
   /** The end offset of the newest snapshot and the epoch of its last record; both 0 if there is no snapshot. */
   readonly snapshotEnd: SnapshotId;
@@ -62,20 +72,25 @@ function load(
   history: VoterHistory,
 ): LoadedQuorum | StorageRefusal {
   const state = readQuorumState(disk, log.path);
-  if (state.kind === "damaged") {
-    const path = `${log.path}/${quorumStateName}`;
-    return storageRefusal("damaged", `${path} cannot be used: ${state.problem}. Restore it from a backup.`);
-  }
-  if (state.kind === "missing" && log.logEndOffset > log.logStartOffset) {
-    return storageRefusal(
-      "quorum-state-missing",
-      `${log.path} contains records up to offset ${log.logEndOffset}, but no ${quorumStateName}: this node may have forgotten a vote. Restore the file from a backup, or restore the whole folder.`,
-    );
-  }
+  const stateRefusal = refusalOfState(state, log);
+  const foundMark = readCommitMark(disk, log.path);
+  const mark = typeof foundMark === "string" ? null : foundMark;
   removeSnapshotRemains(disk, log.path);
   const found = listSnapshots(disk, log.path);
   const newest = found.at(-1);
   if (newest !== undefined) loadSnapshot(disk, log, newest, listeners, history);
+  const lineage = mark?.lineage.committed ?? new Lineage();
+  if (newest !== undefined) {
+    const path = `${log.path}/${snapshotFileName(newest)}`;
+    const ofSnapshot = snapshotLineage(disk, path, newest);
+    const contradiction = lineage.contradiction(ofSnapshot);
+    if (contradiction !== null)
+      return storageRefusal(
+        "damaged",
+        `${path} contradicts what this node knew to be committed: ${contradiction}. Restore the whole folder, or remove ${commitMarkName} there to accept the snapshot.`,
+      );
+    lineage.onSnapshot(ofSnapshot);
+  }
   const start = newest?.endOffset ?? 0;
   if (log.logStartOffset > start) {
     return storageRefusal(
@@ -92,15 +107,54 @@ function load(
   const snapshots = found.filter(({ endOffset }) => endOffset >= log.logStartOffset);
   for (const id of found) if (!snapshots.includes(id)) disk.removeFile(`${log.path}/${snapshotFileName(id)}`);
   raiseStart(log, snapshots[0]?.endOffset ?? 0, start);
-  const scanned = scanLog(log, start, history);
+  const scanned = scanLog(log, newest ?? { endOffset: 0, epoch: 0 }, history, lineage);
   return {
     kind: "loaded",
     snapshots,
+    stateRefusal,
+    mark,
+    damagedPaths: [
+      ...(state.kind === "damaged" ? [`${log.path}/${quorumStateName}`] : []),
+      ...(foundMark === "damaged" ? [`${log.path}/${commitMarkName}`] : []),
+    ],
+    lineage,
     snapshotEnd: newest ?? { endOffset: 0, epoch: 0 },
     state: state.kind === "read" ? state.state : null,
     lastEpoch: Math.max(scanned.lastEpoch, newest?.epoch ?? 0),
     bytesAfterSnapshot: scanned.bytes,
   };
+}
+
+function refusalOfState(state: QuorumStateOutcome, log: QuorumLog): StorageRefusal | null {
+  if (state.kind === "damaged") {
+    const path = `${log.path}/${quorumStateName}`;
+    return storageRefusal("damaged", `${path} cannot be used: ${state.problem}. Restore it from a backup.`);
+  }
+  if (state.kind === "missing" && log.logEndOffset > log.logStartOffset) {
+    return storageRefusal(
+      "quorum-state-missing",
+      `${log.path} contains records up to offset ${log.logEndOffset}, but no ${quorumStateName}: this node may have forgotten a vote. Restore the file from a backup, or restore the whole folder.`,
+    );
+  }
+  return null;
+}
+
+/** A snapshot of Apache Kafka or of an earlier release tells only the epoch and the time of its last record. */
+export function snapshotLineage(disk: Disk, path: string, { endOffset, epoch }: SnapshotId): Lineage {
+  const [first] = readSnapshot(disk, path);
+  const header = first?.controls[0];
+  if (header?.type !== "SnapshotHeader" || endOffset === 0) return new Lineage();
+  const { lastContainedLogTimestamp, lineage: bytes } = header.value;
+  const lineage = bytes === null ? new Lineage() : Lineage.decode(bytes);
+  lineage.add({
+    epoch,
+    startOffset: endOffset - 1,
+    endOffset,
+    crc: -1,
+    timestampMs: Number(lastContainedLogTimestamp),
+  });
+  lineage.commit(endOffset);
+  return lineage;
 }
 
 /**
@@ -146,9 +200,16 @@ function sliceAt(log: QuorumLog, offset: number, upTo: Offset): ReturnType<Quoru
 
 /**
  * Finds the voters that the log names, committed or not. A power failure may remove the end of one segment and leave the next segment. The log is truncated at
- * such a gap, because the records after it had not been synced either.
+ * such a gap, because the records after it had not been synced either. It is also truncated at a batch with a wrong epoch.
  */
-function scanLog(log: QuorumLog, start: number, history: VoterHistory): { lastEpoch: number; bytes: number } {
+function scanLog(
+  log: QuorumLog,
+  snapshot: SnapshotId,
+  history: VoterHistory,
+  lineage: Lineage,
+): { lastEpoch: number; bytes: number } {
+  const start = snapshot.endOffset;
+  const chain = new BatchChain(snapshot, lineage);
   let next = start;
   let lastEpoch = 0;
   let bytes = 0;
@@ -163,10 +224,17 @@ function scanLog(log: QuorumLog, start: number, history: VoterHistory): { lastEp
     const from = next;
     // A slice of the log may end inside a batch. Only the whole batches before that one are read.
     for (const batch of readMetadataBatches(file, position, position + sizeBytes, file.path, true, true)) {
-      if (batch.baseOffset > next) {
+      const isControl = batch.controls.length > 0;
+      const { crc, epoch, lastOffset, timestampMs } = batch;
+      // A snapshot may end inside a batch.
+      const facts = { baseOffset: Math.max(batch.baseOffset, start), lastOffset, epoch, crc, timestampMs, isControl };
+      if (!chain.takes(facts)) {
         log.truncateTo(next as Offset);
         break;
       }
+      lineage.onBatch(facts);
+      // A controller writes metadata only when the first record of its epoch is committed.
+      if (!isControl) lineage.commit(lineage.spanAt(lastOffset)!.startOffset + 1);
       bytes += batch.sizeBytes;
       lastEpoch = batch.epoch;
       batch.controls.forEach((control, index) => {

@@ -83,6 +83,10 @@ export interface QuorumOptions {
   readonly snapshotSource: SnapshotSource;
   /** Whether a snapshot is due after the next commit, whatever the limits say. */
   readonly needsSnapshot?: () => boolean;
+  /** Whether this node has replicas of partitions, which proves that its cluster has been founded. */
+  readonly hasPartitions?: boolean;
+  /** How often and how fast the files are checked in the background. Without this, or at a rate of 0, they are not. */
+  readonly scrubbing?: () => { readonly intervalMs: number; readonly bytesPerSecond: number };
   /** Sends requests to other nodes. Null if this node cannot reach others; it can then only be a quorum's single voter. */
   readonly send?: QuorumSend | null;
   /** Called when another node says that it belongs to a different cluster. This node continues to send requests to that node. */

@@ -2,6 +2,7 @@
 // replicates the log and never votes. A quorum's only voter leads as soon as it has started.
 //
 // This class answers the requests of other nodes; the transport only carries them. An append is acknowledged when a majority has synced it.
+
 import { assert, type TimerHandle, type Uuid, within } from "../base/index.ts";
 import type { ReadOutcome } from "../log/index.ts";
 import type { Offset } from "../model/index.ts";
@@ -50,6 +51,9 @@ import {
 } from "./base/metadata-quorum.ts";
 import { checkPosition, type PositionOutcome, type ReplicatedLog } from "./base/replicated-log.ts";
 import { VoterHistory } from "./base/voter-set.ts";
+import type { MetadataDamage } from "./healing/metadata-healer.ts";
+import { lossRefusal, recordLosses } from "./healing/start-losses.ts";
+import type { RequestWithLineage } from "./history/history-guard.ts";
 import { QuorumCore } from "./quorum-core.ts";
 import { loadQuorum, loadRefusal } from "./quorum-loader.ts";
 import type { QuorumAddress, QuorumOptions } from "./quorum-options.ts";
@@ -84,8 +88,11 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     const refusal = voterRefusal(options, history);
     if (refusal !== null) return refusal;
     const core = new QuorumCore(options, loaded, history);
+    const loss = lossRefusal(core, loaded);
+    if (loss !== null) return loss;
     const quorum = new QuorumReplica(core);
     try {
+      recordLosses(core, loaded);
       quorum.begin(loaded.state);
     } catch (error) {
       core.isClosed = true;
@@ -96,13 +103,14 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     }
     core.isStarting = false;
     quorum.scheduleCleaning();
+    core.scrubber.schedule();
     return { kind: "started", quorum };
   }
 
   private begin(state: QuorumState | null): void {
     const { core } = this;
     // If this node is the only voter, it becomes the leader at once. Its first step as the leader is to sync its records, which are then committed.
-    if (core.isVoter && core.voters.length === 1) return core.toCandidate();
+    if (core.peerIds === null) return core.toCandidate();
     // The last process may have ended between renaming quorum-state and syncing its folder.
     if (state !== null) core.options.disk.syncDirectory(core.log.path);
     // This node will report its log end offset to other voters, so its records must survive a crash.
@@ -119,6 +127,7 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     const { limits, timers } = this.core.options;
     this.cleaning = timers.after(limits.cleaningIntervalMs, () => {
       this.core.keeper.clean();
+      if (this.core.highWatermark > 0) this.core.memory.store();
       this.scheduleCleaning();
     });
   }
@@ -168,6 +177,21 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     return this.core.highWatermark;
   }
 
+  /** The error that has stopped this node; null if there is none. */
+  get failure(): unknown {
+    return this.core.failure;
+  }
+
+  /** The damage that this process has found in its metadata folder, repaired or not. */
+  get damage(): MetadataDamage[] {
+    return this.core.healer.damage;
+  }
+
+  /** Checks the log, the snapshots and the state files at full speed, and begins to repair what is damaged. */
+  checkNow(): Promise<void> {
+    return this.core.scrubber.check();
+  }
+
   addListener(listener: QuorumListener): void {
     this.core.addListener(listener);
   }
@@ -195,15 +219,15 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
   // --- requests of other nodes -------------------------------------------------------------------
 
   onVote(request: VoteRequest, context: PeerContext): Promise<VoteResponseInit> {
-    return this.answered(() => onVote(this.core, request, context));
+    return this.answered(() => this.refusalOf(request) ?? onVote(this.core, request, context));
   }
 
   onBeginQuorumEpoch(request: BeginQuorumEpochRequest, context: PeerContext): Promise<BeginQuorumEpochResponseInit> {
-    return this.answered(() => onBeginQuorumEpoch(this.core, request, context));
+    return this.answered(() => this.refusalOf(request) ?? onBeginQuorumEpoch(this.core, request, context));
   }
 
   onEndQuorumEpoch(request: EndQuorumEpochRequest, context: PeerContext): Promise<EndQuorumEpochResponseInit> {
-    return this.answered(() => onEndQuorumEpoch(this.core, request, context));
+    return this.answered(() => this.refusalOf(request) ?? onEndQuorumEpoch(this.core, request, context));
   }
 
   /** Answers a fetch. The answer is null if the client has disconnected. */
@@ -230,6 +254,11 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
   /** Upgrades kraft.version from 0 to 1. An answer without an error means that the change is committed or, with `isValidateOnly`, that it would be accepted. */
   upgradeKraftVersion(version: number, isValidateOnly: boolean): Promise<VoterChangeAnswer> {
     return upgradeKraftVersion(this.core, version, isValidateOnly);
+  }
+
+  private refusalOf(request: RequestWithLineage): Whole | null {
+    const refusal = this.core.guard.refusalOf(request);
+    return refusal === null ? null : { ...whole(refusal.errorCode), ...refusal };
   }
 
   /** Runs the work for a request from another node. If the disk cannot store an epoch or a vote, the request fails and this node stops. */
@@ -295,13 +324,17 @@ export class QuorumReplica implements MetadataQuorum, ReplicatedLog {
     core.isClosed = true;
     core.role.end();
     core.fetcher.stop();
+    core.scrubber.stop();
     core.advance();
     await core.syncer.idle();
     // A failure of the state's write has already been reported, or no longer matters: nobody has heard of that state.
     await Promise.allSettled([core.stateWriter.unfinished]);
     await core.fetcher.downloadFiles;
     await core.keeper.close();
+    await core.healer.close();
+    await core.memory.stop();
     core.log.close();
+    await core.memory.storeLast();
   }
 
   private async resign(): Promise<void> {

@@ -1,5 +1,6 @@
 // Downloads a snapshot from the leader in pieces (KIP-630). The file gets its final name only after it is complete, checked and synced. Then the log starts at
 // the snapshot's end, and the listeners replace their state by that of the snapshot.
+
 import { DiskError, type DiskFile, MalformedMessage, rareBranch } from "../base/index.ts";
 import { createFileAsync } from "../log/index.ts";
 import { clusterMetadataTopic, type Offset } from "../model/index.ts";
@@ -7,8 +8,9 @@ import { ApiKey, ErrorCode, type FetchSnapshotResponse } from "../protocol/index
 import type { SnapshotId } from "./base/metadata-quorum.ts";
 import { snapshotFileName, snapshotPartSuffix, snapshotSuffix } from "./base/snapshot-id.ts";
 import { readSnapshot, SnapshotDamaged } from "./base/snapshot-reader.ts";
+import { OtherHistory } from "./history/history-guard.ts";
 import type { QuorumCore } from "./quorum-core.ts";
-import { loadSnapshot } from "./quorum-loader.ts";
+import { loadSnapshot, snapshotLineage } from "./quorum-loader.ts";
 import { Follower } from "./roles/follower.ts";
 
 /** The maximum size of a snapshot that this node downloads. Larger ones are refused: even a million partitions take only some hundred MiB. */
@@ -178,18 +180,24 @@ export class SnapshotDownload {
       this.giveUp();
       return;
     }
+    const lineage = snapshotLineage(disk, this.partPath, id);
+    const contradiction = core.lineage.committed.contradiction(lineage);
+    if (contradiction !== null) throw new OtherHistory(core.log.path, contradiction);
     this.file!.close();
     this.file = null;
     disk.rename(this.partPath, this.path);
     disk.syncDirectory(core.log.path);
     core.log.truncateFullyAndStartAt(id.endOffset as Offset);
     core.tail.clear();
+    core.truncationCount++;
+    core.lineage.onSnapshot(lineage);
     core.syncer.onTruncated(0);
     core.syncer.syncNow();
     core.highWatermark = id.endOffset;
     core.feed.jumpTo(id.endOffset);
     core.keeper.onFetched(id);
     loadSnapshot(disk, core.log, id, core.listeners, core.history);
+    core.memory.store();
     core.advance();
     this.options.onEnd(true);
   }

@@ -3,10 +3,10 @@
 import { type Clock, type Disk, expiryNowMs, type Logger, mebibyte, OneAtATime, type Timers } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { MetadataRecordInit } from "../protocol/index.ts";
-import type { CommittedBatch, SnapshotId, SnapshotSource, Voter } from "./base/metadata-quorum.ts";
+import type { CommittedBatch, SnapshotId, SnapshotSource } from "./base/metadata-quorum.ts";
 import type { QuorumLog } from "./base/quorum-log.ts";
 import { snapshotFileName } from "./base/snapshot-id.ts";
-import { writeSnapshotAsync } from "./base/snapshot-writer.ts";
+import { type SnapshotHead, writeSnapshotAsync } from "./base/snapshot-writer.ts";
 
 export interface SnapshotLimits {
   /** metadata.log.max.record.bytes.between.snapshots: a snapshot is due when the log has grown by this many bytes. */
@@ -46,10 +46,8 @@ interface KeptSnapshot {
   readonly lastContainedMs: number;
 }
 
-/** Returns the kraft.version and the voters in force for the records before `endOffset`. Null with kraft.version 0, whose snapshots do not name the voters. */
-export type SnapshotQuorum = (
-  endOffset: number,
-) => { readonly kraftVersion: number; readonly voters: readonly Voter[] } | null;
+/** Returns the voters and the lineage of the records before `endOffset`. */
+export type SnapshotQuorum = (endOffset: number) => Pick<SnapshotHead, "lineage" | "quorum">;
 
 export class SnapshotKeeper {
   private readonly ports: KeeperPorts;
@@ -85,6 +83,10 @@ export class SnapshotKeeper {
     return this.kept.at(-1)?.id ?? null;
   }
 
+  get ids(): SnapshotId[] {
+    return this.kept.map(({ id }) => id);
+  }
+
   has({ endOffset, epoch }: SnapshotId): boolean {
     return this.kept.some(({ id }) => id.endOffset === endOffset && id.epoch === epoch);
   }
@@ -103,7 +105,8 @@ export class SnapshotKeeper {
 
   /** Removes the snapshots before `id`. The log now starts where `id` ends, so it no longer has the records that follow an older snapshot. */
   private removeBefore(id: SnapshotId): void {
-    while (this.kept.length > 1 && this.kept[0]!.id.endOffset < id.endOffset) this.remove(this.kept.shift()!.id);
+    const isOlder = (other: SnapshotId): boolean => (other.endOffset - id.endOffset || other.epoch - id.epoch) < 0;
+    while (this.kept.length > 1 && isOlder(this.kept[0]!.id)) this.remove(this.kept.shift()!.id);
   }
 
   private remove(id: SnapshotId): void {
@@ -124,8 +127,29 @@ export class SnapshotKeeper {
     if ((isLarge || isLate || this.ports.needsSnapshot?.() === true) && last !== undefined) this.begin(last);
   }
 
+  /** Writes a snapshot of the metadata as it is now, which `id` must name. Resolves with false if that is not possible now. */
+  async writeNow(id: SnapshotId): Promise<boolean> {
+    if (this.writing !== null) return false;
+    this.begin({ lastOffset: id.endOffset - 1, epoch: id.epoch, timestampMs: this.ports.clock.wallMs() });
+    await this.writing;
+    return this.has(id);
+  }
+
+  /**
+   * Removes the records and snapshots that the snapshot `id` replaces. Returns false if this node has not written these
+   * records to its log yet. Throws DiskError if the disk fails.
+   */
+  startAt(id: SnapshotId): boolean {
+    const { clock, log } = this.ports;
+    if (log.setHighWatermark(id.endOffset as Offset) < id.endOffset) return false;
+    if (id.endOffset > log.logStartOffset) log.deleteRecordsBefore(id.endOffset as Offset);
+    log.deleteOldSegments(expiryNowMs(clock));
+    this.removeBefore(id);
+    return true;
+  }
+
   /** Takes the metadata as it is right after the batch `last` was committed, and writes the snapshot over as many turns of Node's event loop as needed. */
-  private begin(last: CommittedBatch): void {
+  private begin(last: Pick<CommittedBatch, "epoch" | "lastOffset" | "timestampMs">): void {
     if (this.writing !== null || this.stopped) return;
     const source = this.ports.snapshotSource();
     if (source === null) return;
@@ -144,13 +168,15 @@ export class SnapshotKeeper {
 
   private async write(id: SnapshotId, lastContainedMs: number, records: Iterable<MetadataRecordInit>): Promise<void> {
     const { clock, disk, log, timers } = this.ports;
-    const head = { id, lastContainedMs, nowMs: clock.wallMs(), quorum: this.quorumBefore(id.endOffset) };
+    const head = { id, lastContainedMs, nowMs: clock.wallMs(), ...this.quorumBefore(id.endOffset) };
     const sizeBytes = await writeSnapshotAsync(disk, log.path, head, records, async () => {
       await new Promise<void>((resolve) => timers.atTurnEnd(resolve));
       return !this.stopped && !this.isSuperseded(id);
     });
     if (sizeBytes === null) return;
     if (this.isSuperseded(id)) return this.remove(id);
+    // A repair may have written a damaged snapshot again.
+    if (this.has(id)) this.kept.pop();
     this.kept.push({ id, sizeBytes, lastContainedMs });
     this.clean();
   }
@@ -175,16 +201,12 @@ export class SnapshotKeeper {
       const totalBytes = this.kept.reduce((sum, each) => sum + each.sizeBytes, log.sizeBytes);
       const isLarge = limits.retentionBytes >= 0 && totalBytes > limits.retentionBytes;
       if (!isOld && !isLarge) return;
-      // A snapshot contains only committed records, but this node may not have written them to its log yet.
-      if (log.setHighWatermark(next!.id.endOffset as Offset) < next!.id.endOffset) return;
       try {
-        if (next!.id.endOffset > log.logStartOffset) log.deleteRecordsBefore(next!.id.endOffset as Offset);
-        log.deleteOldSegments(nowMs);
+        if (!this.startAt(next!.id)) return;
       } catch (error) {
         logger.warn({ snapshot: snapshotFileName(oldest!.id), error: String(error) }, "cannot remove an old snapshot");
         return;
       }
-      this.remove(this.kept.shift()!.id);
     }
   }
 

@@ -127,7 +127,7 @@ function controlText(key: Buffer, bytes: Buffer): string {
     case "LeaderChange":
       return `LeaderChange: ${protocolJson("LeaderChangeMessage", record.value, record.value.version)}`;
     case "SnapshotHeader":
-      return `SnapshotHeader ${protocolJson("SnapshotHeaderRecord", record.value, record.value.version)}`;
+      return `SnapshotHeader ${protocolJson("SnapshotHeaderRecord", { ...record.value, lineage: null }, record.value.version)}`;
     case "SnapshotFooter":
       return `SnapshotFooter ${protocolJson("SnapshotFooterRecord", record.value, record.value.version)}`;
     case "KRaftVersion":

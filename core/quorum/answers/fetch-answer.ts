@@ -3,10 +3,11 @@
 // and from v18 on its high watermark (KIP-1166). A fetch that finds nothing waits until the log end, the high watermark or the leader changes, or its maximum
 // wait is over. `onFetch` returns null if the client has disconnected.
 import { uuidMetadataTopic, uuidZero } from "../../base/index.ts";
-import type { ReadOutcome } from "../../log/index.ts";
-import { clusterMetadataTopic, type Offset } from "../../model/index.ts";
+import { clusterMetadataTopic } from "../../model/index.ts";
 import { ErrorCode, type FetchRequest, type FetchResponseInit } from "../../protocol/index.ts";
 import { checkPosition, quorumFetchBytesMax } from "../base/replicated-log.ts";
+import { lineageOf } from "../history/history-guard.ts";
+import type { Lineage } from "../history/lineage.ts";
 import type { QuorumCore } from "../quorum-core.ts";
 import { Leader } from "../roles/leader.ts";
 import { clusterProblem, leaderEndpoints, leaderProblem } from "./peer-answers.ts";
@@ -29,6 +30,10 @@ export async function onFetch(
   if (cluster !== null) return refusal(cluster);
   const partition = onlyPartition(request);
   if (partition === undefined) return refusal(ErrorCode.INVALID_REQUEST);
+  const stranger = core.guard.refusalOf(request, partition.currentLeaderEpoch);
+  if (stranger !== null) return { ...refusal(stranger.errorCode), ...stranger };
+  // Apache Kafka and earlier releases send no lineage. Without a high watermark, the field has the largest value.
+  if (partition.highWatermark > 0n && partition.highWatermark <= partition.fetchOffset) core.guard.onFounded();
   const fetch = new QuorumFetch(core, request, context, partition);
   const now = await fetch.answer(context.nowMs);
   if (fetch.isWorthAnswering(now)) return fetch.response(now);
@@ -54,12 +59,14 @@ class QuorumFetch {
   private readonly request: FetchRequest;
   private readonly context: PeerContext;
   private readonly partition: Partition;
+  private readonly lineage: Lineage;
 
   constructor(core: QuorumCore, request: FetchRequest, context: PeerContext, partition: Partition) {
     this.core = core;
     this.request = request;
     this.context = context;
     this.partition = partition;
+    this.lineage = lineageOf(request);
   }
 
   async answer(nowMs: number): Promise<PartitionAnswer> {
@@ -70,7 +77,13 @@ class QuorumFetch {
     }
     const { core } = this;
     const problem = leaderProblem(core, currentLeaderEpoch);
-    if (problem !== null) return this.empty(problem);
+    if (problem !== null) return this.refused(problem, offset);
+    // A voter that forgot its vote has let an epoch have two leaders. The replica's records of it are not committed.
+    const twin = this.lineage.firstTwin(core.lineage);
+    if (twin !== undefined) {
+      const epoch = this.lineage.spanAt(twin.startOffset - 1)?.epoch ?? 0;
+      return { ...this.empty(ErrorCode.NONE), divergingEpoch: { epoch, endOffset: twin.startOffset } };
+    }
     const answer = await this.found(offset, lastFetchedEpoch, nowMs);
     // Check again that this node leads in this epoch. If it lost the leadership during the read, it may have truncated its log, and the read may have returned
     // records of the new leader.
@@ -90,14 +103,24 @@ class QuorumFetch {
         return { ...answer, divergingEpoch: { epoch: position.epoch, endOffset: position.endOffset } };
       case "snapshot":
         return { ...answer, snapshotId: position.id };
-      case "valid": {
-        const { log, tail } = core;
-        const inMemory = tail.read(offset, this.bytesMax);
-        if (inMemory !== null) return { ...answer, records: Buffer.concat(inMemory) };
-        const how = { bytesMax: this.bytesMax, upTo: log.logEndOffset, minOneBatch: true };
-        return { ...answer, records: await bytesOf(log.read(offset as Offset, how)) };
-      }
+      case "valid":
+        return { ...answer, records: await this.recordsFrom(offset) };
     }
+  }
+
+  private async recordsFrom(offset: number): Promise<Buffer> {
+    const { scrubber, tail } = this.core;
+    const inMemory = tail.read(offset, this.bytesMax);
+    return inMemory === null ? (await scrubber.read(offset, this.bytesMax)).bytes : Buffer.concat(inMemory);
+  }
+
+  /** A replica that has lost committed records gets them along with the error, and verifies them itself (`mendLog`). */
+  private async refused(errorCode: ErrorCode, offset: number): Promise<PartitionAnswer> {
+    const { isRunning, log } = this.core;
+    const canHelp =
+      isRunning && offset >= log.logStartOffset && offset < Math.min(this.lineage.committedEnd, log.logEndOffset);
+    const records = canHelp ? await this.recordsFrom(offset) : Buffer.alloc(0);
+    return { ...this.empty(errorCode), records };
   }
 
   private note(offset: number, nowMs: number): void {
@@ -165,14 +188,4 @@ class QuorumFetch {
       nodeEndpoints: endpoints.map((endpoint) => ({ ...endpoint, rack: null })),
     };
   }
-}
-
-/** Reads recently written bytes from the page cache, and older ones through the thread pool. */
-async function bytesOf(outcome: ReadOutcome): Promise<Buffer> {
-  if (outcome.kind !== "slice") return Buffer.alloc(0);
-  const bytes = Buffer.allocUnsafeSlow(outcome.sizeBytes);
-  const count = outcome.isRecent
-    ? outcome.file.read(bytes, outcome.position)
-    : await outcome.file.readAsync(bytes, outcome.position);
-  return bytes.subarray(0, count);
 }

@@ -1,5 +1,6 @@
 // Answers FetchSnapshot v0–1 (KIP-630): one piece of a metadata snapshot, from any position. Never sends the bootstrap snapshot, which a node writes when its
 // directory is formatted: the records of that snapshot are in the log too.
+import { within } from "../../base/index.ts";
 import { clusterMetadataTopic } from "../../model/index.ts";
 import { ErrorCode, type FetchSnapshotRequest, type FetchSnapshotResponseInit } from "../../protocol/index.ts";
 import type { SnapshotId } from "../base/metadata-quorum.ts";
@@ -28,6 +29,8 @@ export async function onFetchSnapshot(
     clusterProblem(core.clusterId, request.clusterId) ??
     (request.topics.length !== 1 || topic!.partitions.length !== 1 ? ErrorCode.INVALID_REQUEST : null);
   if (problem !== null) return { throttleTimeMs: 0, errorCode: problem, topics: [], nodeEndpoints: [] };
+  const stranger = core.guard.refusalOf(request, asked!.currentLeaderEpoch);
+  if (stranger !== null) return { throttleTimeMs: 0, topics: [], nodeEndpoints: [], ...stranger };
   const { role } = core;
   if (role instanceof Leader) role.onSnapshotFetch({ id: request.replicaId, directoryId: asked!.replicaDirectoryId });
   const partition = await answerOf(core, topic!, asked!, request.maxBytes);
@@ -61,6 +64,8 @@ async function answerOf(
   const id: SnapshotId = { endOffset: Number(asked.snapshotId.endOffset), epoch: asked.snapshotId.epoch };
   const isBootstrap = id.endOffset === bootstrapSnapshotId.endOffset && id.epoch === bootstrapSnapshotId.epoch;
   const path = `${log.path}/${snapshotFileName(id)}`;
+  if (!isBootstrap && core.keeper.has(id) && Number(asked.position) === 0 && !(await mayBeSound(core, id)))
+    return refused(ErrorCode.SNAPSHOT_NOT_FOUND);
   // The thread pool may be removing the file of a snapshot that is no longer kept.
   const isHere = !isBootstrap && core.keeper.has(id) && disk.status(path) !== null;
   if (!isHere) return refused(ErrorCode.SNAPSHOT_NOT_FOUND);
@@ -84,4 +89,9 @@ async function answerOf(
   } finally {
     file.close();
   }
+}
+
+/** The check of a large snapshot goes on beside its download, so that the request does not time out. */
+async function mayBeSound({ options, scrubber, settings }: QuorumCore, id: SnapshotId): Promise<boolean> {
+  return (await within(options.timers, settings.requestTimeoutMs / 4, scrubber.checkSnapshot(id))) !== false;
 }

@@ -130,7 +130,7 @@ export function onVote(core: QuorumCore, request: VoteRequest, context: PeerCont
   if (!isForThisVoter(core, request.voterId, voterDirectoryId)) return answer(ErrorCode.INVALID_VOTER_KEY);
   const logEnd = { epoch: lastOffsetEpoch, endOffset: lastOffset };
   core.emptyVoter?.onVoteRequest(replicaId, logEnd);
-  const isFit = isUpToDate(logEnd, core.logEnd) && (core.emptyVoter?.supports(logEnd) ?? true);
+  const isFit = isUpToDate(logEnd, core.logEnd) && core.supports(logEnd);
   const candidate = { id: replicaId, directoryId: asked.replicaDirectoryId };
   const isGranted = core.role.grantsVote(candidate, isFit, preVote);
   if (isGranted && !preVote) {

@@ -1,6 +1,7 @@
 // A voter of a static quorum that starts with an empty log may have lost its disk, and with it records that were
 // committed with its help. Its vote could then elect a voter that lacks them. So until it has copied a leader's log, it
 // supports only the best of all voters' logs. Voters without a leader tell it their logs in their pre-votes.
+// The same holds for any voter whose start has found records or its vote missing.
 import type { Clock, Logger } from "../../base/index.ts";
 import type { SnapshotId } from "./metadata-quorum.ts";
 
@@ -48,7 +49,7 @@ export class EmptyVoter {
       this.waitingSinceMs = clock.monotonicMs();
       logger.warn(
         { absent, waitMs },
-        "this controller has an empty disk, so it votes only when it has compared the metadata logs of all other " +
+        "this controller has an empty or damaged disk, so it votes only when it has compared the metadata logs of all other " +
           "controllers; start those that are absent",
       );
     }

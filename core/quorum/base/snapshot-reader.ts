@@ -29,6 +29,7 @@ export interface MetadataBatch {
   readonly baseOffset: number;
   readonly lastOffset: number;
   readonly epoch: number;
+  readonly crc: number;
   readonly timestampMs: number;
   readonly sizeBytes: number;
   readonly records: readonly MetadataRecord[];
@@ -103,6 +104,7 @@ export function decodeMetadataBatch(batch: RecordBatchView, path: string, positi
     epoch: batch.leaderEpoch,
     timestampMs: batch.maxTimestamp,
     sizeBytes: batch.sizeBytes,
+    crc: batch.crc,
     records,
     controls,
   };
@@ -116,6 +118,7 @@ function decodeControlsOnly(batch: RecordBatchView, path: string, position: numb
     epoch: batch.leaderEpoch,
     timestampMs: batch.maxTimestamp,
     sizeBytes: batch.sizeBytes,
+    crc: batch.crc,
     records: [],
     controls: [],
   };

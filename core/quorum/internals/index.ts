@@ -6,6 +6,8 @@ export { VoterProgress } from "../base/voter-progress.ts";
 export { VoterHistory } from "../base/voter-set.ts";
 export { CommitFeed } from "../commit-feed.ts";
 export { EpochAllowance } from "../epoch-allowance.ts";
+export { HistoryGuard } from "../history/history-guard.ts";
+export { Lineage } from "../history/lineage.ts";
 export { LogFetcher } from "../log-fetcher.ts";
 export { LogSyncer } from "../log-syncer.ts";
 export { QuorumCore } from "../quorum-core.ts";

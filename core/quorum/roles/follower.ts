@@ -56,6 +56,7 @@ export class Follower extends QuorumRole {
   /** Called when the leader has answered. The fetch timeout then starts again. */
   onFetched(): void {
     this.hasFetched = true;
+    this.core.guard.onLeader();
     this.core.lastFollowed = { leaderId: this.place.id, heardMs: this.core.options.clock.monotonicMs() };
     this.isLeaderSilent = false;
     this.isLeaderGone = false;

@@ -5,7 +5,7 @@
 //
 // The leader resigns if a majority has not fetched for one and a half fetch timeouts: without a majority it could not commit anything.
 import { assert, mebibyte, rareBranch, type TimerHandle } from "../../base/index.ts";
-import { clusterMetadataTopic, RecordBatchBuilder, recordBytesMax } from "../../model/index.ts";
+import { batchCrc, clusterMetadataTopic, RecordBatchBuilder, recordBytesMax } from "../../model/index.ts";
 import { ApiKey, type ControlRecordInit, decodeControlRecord, encodeControlRecord } from "../../protocol/index.ts";
 import {
   type AppendedRecords,
@@ -221,6 +221,13 @@ export class Leader extends QuorumRole {
     );
     const { firstOffset, lastOffset } = outcome;
     tail.add(bytes);
+    this.core.lineage.onBatch({
+      baseOffset: firstOffset,
+      lastOffset,
+      epoch,
+      crc: batchCrc(bytes, 0),
+      timestampMs: nowMs,
+    });
     feed.onAppended({ baseOffset: firstOffset, lastOffset, epoch, timestampMs: nowMs, sizeBytes, records });
     return { firstOffset, lastOffset };
   }
@@ -304,6 +311,15 @@ export class Leader extends QuorumRole {
       );
       core.toResigned(this.successors());
     });
+  }
+
+  /** Whether another voter has all committed records and has fetched lately, so that it can lead instead. */
+  get isDispensable(): boolean {
+    const { core, progress } = this;
+    const sinceMs = core.options.clock.wallMs() - core.settings.fetchTimeoutMs;
+    return this.successors().some(
+      ({ id }) => progress.offsetOf(id) >= core.highWatermark && progress.lastFetchMsOf(id) > sinceMs,
+    );
   }
 
   /** The other voters, in the order in which they should lead next: first the one that has most of the log. */

@@ -44,7 +44,7 @@ export class Prospective extends QuorumRole {
       // Two voters with empty disks must not begin a new cluster while a third one has the old cluster's log.
       needsAll: core.emptyVoter !== null && core.logEnd.endOffset === 0,
       retryLater: (callback) => void this.after(core.settings.retryBackoffMs, callback),
-      onWon: () => (core.emptyVoter?.supports(core.logEnd) === false ? this.giveUp() : core.toCandidate()),
+      onWon: () => (core.supports(core.logEnd) ? core.toCandidate() : this.giveUp()),
       onLost: () => this.giveUp(),
     });
     ballot.begin();

@@ -1,6 +1,8 @@
 // Reads and writes quorum-state, which holds the epoch, its leader and this node's vote as Kafka's JSON. The whole file is written and synced before
 // another node hears of a vote or a new leader.
+
 import { type Disk, type Uuid, uuidZero } from "../../base/index.ts";
+import { crc32c } from "../../model/index.ts";
 
 export const quorumStateName = "quorum-state";
 /** The maximum size of a quorum-state file that is read. The file usually has some hundred bytes, and more with a list of voters. */
@@ -41,6 +43,9 @@ export function parseQuorumState(bytes: Buffer): QuorumStateOutcome {
   for (const name of ["leaderId", "leaderEpoch", "votedId"]) {
     if (!Number.isInteger(fields[name])) return { kind: "damaged", problem: `${name} is ${fields[name]}` };
   }
+  const { crc, ...checked } = fields;
+  if (crc !== undefined && crc !== crc32c(Buffer.from(JSON.stringify(checked))))
+    return { kind: "damaged", problem: "its checksum is wrong" };
   const voters = Array.isArray(fields.currentVoters) ? (fields.currentVoters as { voterId: number }[]) : null;
   return {
     kind: "read",
@@ -74,6 +79,11 @@ export function formatQuorumState(state: QuorumState, kraftVersion: number): str
   }
   const votedDirectoryId = state.votedDirectoryId ?? uuidZero;
   return JSON.stringify({ leaderId, leaderEpoch, votedId, votedDirectoryId, data_version: 1 });
+}
+
+/** Adds a field with the checksum of the others. Apache Kafka and earlier releases ignore it, and drop it when they write. */
+export function withChecksum(content: string): string {
+  return `${content.slice(0, -1)},"crc":${crc32c(Buffer.from(content))}}`;
 }
 
 export function writeQuorumState(disk: Disk, metadataPath: string, state: QuorumState, kraftVersion: number): void {

@@ -1,6 +1,8 @@
 // Checks a node's log directories when the node starts: whether they belong to this node and cluster, and which one holds the metadata log. Writes only
 // meta.properties, for a new directory or to add a missing directory id. All files have Kafka's format. A refusal contains a message for the operator.
+
 import { type Disk, DiskError, type Random, randomUuid, type Uuid, uuidZero } from "../../base/index.ts";
+import { parsePartitionFolder, partitionFile } from "../../log/index.ts";
 import {
   formatMetaProperties,
   type MetaProperties,
@@ -178,4 +180,17 @@ function completeDirectories(
       metadataPath: `${metadataDirectory}/${metadataLogFolder}`,
     },
   };
+}
+
+/** Whether a log directory has a replica of a topic that a controller has created. */
+export function hasPartitions(disk: Disk, { directories }: Storage): boolean {
+  return directories.some(({ path }) =>
+    disk
+      .listDirectory(path)
+      .filter(
+        ({ isDirectory, name }) =>
+          isDirectory && name !== metadataLogFolder && parsePartitionFolder(name)?.state === "live",
+      )
+      .some(({ name }) => disk.status(`${path}/${name}/${partitionFile.metadata}`) !== null),
+  );
 }

@@ -290,7 +290,7 @@ export const inventory: readonly InventoryRow[] = [
     fate: "local",
     how: "they depend on a cluster's machines and release",
     topics: ["__cluster_metadata"],
-    files: ["DATA/__cluster_metadata-0/quorum-state"],
+    files: ["DATA/__cluster_metadata-0/quorum-state", "DATA/__cluster_metadata-0/quorum-committed"],
     records: recordTypes(
       "RegisterController UnregisterController FeatureLevel NoOp ZkMigrationState BeginTransaction EndTransaction AbortTransaction",
     ),

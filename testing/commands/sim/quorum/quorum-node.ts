@@ -27,6 +27,7 @@ import {
 import {
   type CommittedBatch,
   decodeMetadataBatch,
+  inspectMetadataFolder,
   type LeaderAndEpoch,
   type PreparedRecord,
   type QuorumAddress,
@@ -255,6 +256,11 @@ export class QuorumProcess implements RpcServer, SimProcess, QuorumListener {
   private openLog(): PartitionLog {
     const { disk, id, plan } = this.node;
     const { checker, world } = this.parts;
+    const refusal = inspectMetadataFolder(
+      { disk, clock: world.clockOf(this), logger: world.loggerOf(this) },
+      metadataPath,
+    );
+    if (refusal !== null) throw new InvariantBroken(`node ${id} does not start again: ${refusal.message}`);
     const environment = standaloneEnvironment({ disk, clock: world.clockOf(this), random: world.random });
     const topicPartition = { topic: "__cluster_metadata", partition: partitionIndexOf(0) };
     const place = { topicPartition, directory: "/data", folder: metadataPath };
