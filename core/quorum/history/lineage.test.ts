@@ -1,0 +1,44 @@
+import { expect, test } from "vitest";
+import { Lineage, newLineage } from "./lineage.ts";
+
+type Span = [epoch: number, startOffset: number, endOffset: number, crc: number, timestampMs?: number];
+
+function lineage(...spans: Span[]): Lineage {
+  const made = new Lineage();
+  for (const [epoch, startOffset, endOffset, crc, timestampMs = 100] of spans)
+    made.add({ epoch, startOffset, endOffset, crc, timestampMs });
+  return made;
+}
+
+const own = lineage([1, 0, 10, 11], [3, 10, 20, 33]);
+
+test.each<[string, Span, RegExp | null]>([
+  ["a prefix", [1, 0, 5, 11], null],
+  ["a snapshot without a lineage", [3, 10, 11, -1, 1], null],
+  ["a continuation", [4, 20, 30, 44], null],
+  ["a continuation without a time", [9, 90, 91, -1, 0], null],
+  ["another first batch", [1, 0, 5, 12], /new cluster/],
+  ["another first epoch", [2, 0, 5, 12], /new cluster/],
+  ["a continuation that is older than the beginning", [9, 90, 91, -1, 99], /new cluster/],
+  ["the same epoch at the same offsets", [3, 10, 20, 34], /epoch 3 has different records/],
+  ["a record before its epoch's beginning", [3, 9, 10, -1], /epoch 3 has different records/],
+  ["a longer epoch", [1, 0, 11, 11], /epoch 3 at offset 10.*epoch 1 up to offset 10/],
+  ["an epoch in between", [2, 10, 11, 22], /epoch 2 up to offset 10/],
+])("a lineage is compared with %s", (_name, span, reason) => {
+  const expected = reason === null ? null : expect.stringMatching(reason);
+  expect([own.contradiction(lineage(span)), lineage(span).contradiction(own)]).toEqual([expected, expected]);
+});
+
+test("a recovered history contradicts every part of the old one", () => {
+  const recovered = Lineage.decode(newLineage({ endOffset: 1_000, epoch: 50 }, { uint32: () => 7 }, 5));
+  expect(recovered.committed.contradiction(lineage([3, 15, 16, -1]))).toMatch(/by a recovery/);
+});
+
+test("the encoding keeps the first epoch, the last committed ones and all uncommitted ones", () => {
+  const long = lineage(...[0, 1, 2, 3, 4, 5].map((at): Span => [at + 1, at, at + 1, at]));
+  long.commit(4);
+  expect(Lineage.decode(long.encode())).toEqual(long);
+  expect(Lineage.decode(long.encode(1)).spans.map(({ epoch }) => epoch)).toEqual([1, 4, 5, 6]);
+  expect(() => Lineage.decode(Buffer.alloc(9))).toThrow("9 bytes");
+  expect(() => Lineage.decode(Buffer.alloc(8, 0xff))).toThrow("no integer");
+});
