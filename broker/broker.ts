@@ -32,6 +32,7 @@ import { DelayedDelivery } from "./delivery/index.ts";
 import { FetchSessionCache } from "./fetch/fetch-session.ts";
 import { ResponseBuffers } from "./fetch/response-buffers.ts";
 import { createHandlers, type HandlerTable } from "./handlers/index.ts";
+import { Healing } from "./healing/healing.ts";
 import { ConnectionLimits } from "./listener/connection-limits.ts";
 import { Listener } from "./listener/listener.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
@@ -110,6 +111,8 @@ export class Broker {
     const ownership = ownershipOf(options, () => this.endpoints()[0]);
     const bucket = ownership && { ownership, storage: ownedStorage(options.remoteStorage!, ownership) };
     this.previousHost = ownership && registeredHost(options);
+    const peers = options.peers ?? null;
+    const replication = replicationOf(options, partitions, bucket);
     this.parts = {
       ...options,
       ownership,
@@ -118,8 +121,9 @@ export class Broker {
       quotas: options.quotas ?? new NodeQuotas({ ...options, settings: options.cluster.settings }),
       transactionVerifier: options.transactionVerifier ?? null,
       schemaValidator: options.schemaValidator ?? null,
-      peers: options.peers ?? null,
-      replication: replicationOf(options, partitions, bucket),
+      peers,
+      replication,
+      healing: new Healing({ ...options, partitions, peers, replication }),
       cleanedOffsets: null,
       tieredStorage: null,
       delayedDelivery: new DelayedDelivery({ ...options, partitions }),
@@ -196,12 +200,15 @@ export class Broker {
   /** Opens the partitions of the metadata image and starts to answer requests. Binds the listeners if that was not done. */
   async start(): Promise<void> {
     const { metadata } = this.parts;
+    this.parts.healing.start();
     this.parts.partitions.loadImage(metadata.image);
     this.forgetImage = metadata.onImage((delta, image) => {
       if (delta.isWhole || delta.changedConfigs.size > 0 || delta.removedTopics.length > 0)
         this.parts.replication?.onTopicSettings();
       this.parts.partitions.onImage(delta, image);
-      if (delta.changedBrokers.size > 0) this.parts.ownership?.look();
+      if (delta.changedBrokers.size === 0) return;
+      this.parts.ownership?.look();
+      this.parts.healing.onBrokersChanged();
     });
     this.isOpen = true;
     if (!this.isBound) await this.bind();
@@ -238,6 +245,7 @@ export class Broker {
   async stop(): Promise<void> {
     for (const listener of this.listeners) await listener.stopAccepting();
     this.forgetImage?.();
+    this.parts.healing.close();
     this.parts.tieredStorage?.close();
     this.parts.ownership?.close();
     this.parts.delayedDelivery.close();

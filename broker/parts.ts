@@ -16,6 +16,7 @@ import type { BrokerConfig } from "./broker-config.ts";
 import type { DelayedDelivery } from "./delivery/index.ts";
 import type { FetchSessionCache } from "./fetch/fetch-session.ts";
 import type { ResponseBuffers } from "./fetch/response-buffers.ts";
+import type { Healing } from "./healing/healing.ts";
 import type { ClusterAccess } from "./metadata/cluster-access.ts";
 import type { BucketOwnership } from "./ownership/bucket-ownership.ts";
 import type { PartitionManager } from "./partition/partition-manager.ts";
@@ -48,6 +49,7 @@ export interface BrokerParts {
   readonly tieredStorage: TieredStorage | null;
   /** Whether this broker may change the bucket. Null without remote storage. */
   readonly ownership: BucketOwnership | null;
+  readonly healing: Healing;
   readonly delayedDelivery: DelayedDelivery;
   readonly fetchSessions: FetchSessionCache;
   readonly responseBuffers: ResponseBuffers;

@@ -11,7 +11,10 @@ function setUp() {
     cutOffFrom: [] as number[],
     settings: new Map([["broker.session.timeout.ms", 9000]]),
   };
+  const ranges: { state: string }[] = [];
+  const repairs = { damaged: [] as object[], ranges: () => ranges };
   const parts = {
+    healing: { repairs },
     partitions: { writeTurn: { waitedMs: (path: string) => state.waitedMs.get(path) ?? 0 } },
     logManager: { isRefusingProducers: (path: string) => state.full.includes(path) },
     replication: { unreachableLeaders: { ids: state.unreachable } },
@@ -26,14 +29,24 @@ function setUp() {
     state.nowMs = nowMs;
     return health.report().sickDirectories;
   };
-  return { health, node, sickAt, state, texts: () => health.troubles().map(({ kind, text }) => `${kind}: ${text}`) };
+  return {
+    health,
+    node,
+    sickAt,
+    state,
+    repairs,
+    texts: () => health.troubles().map(({ kind, text }) => `${kind}: ${text}`),
+  };
 }
 
 test("a healthy broker has nothing to say, and one that cannot reach others is not sick itself", () => {
   const { health, state, texts } = setUp();
-  expect(health.report()).toEqual({ sickDirectories: [], unreachableBrokers: [] });
+  expect(health.report()).toEqual({ sickDirectories: [], unreachableBrokers: [], damagedReplicas: [] });
   state.unreachable.push(4);
-  expect([health.report(), texts()]).toEqual([{ sickDirectories: [], unreachableBrokers: [4] }, []]);
+  expect([health.report(), texts()]).toEqual([
+    { sickDirectories: [], unreachableBrokers: [4], damagedReplicas: [] },
+    [],
+  ]);
 });
 
 test("a disk is sick when it has been full for 3 s without a break", () => {
@@ -66,4 +79,16 @@ test("the pages name a lost controller, and the brokers that cannot reach this o
   expect(texts()).toEqual([expect.stringContaining("no controller: "), "unreachable: broker 2 cannot reach this one"]);
   node.cutOffFrom = [2, 3];
   expect(texts()[1]).toBe("unreachable: the brokers 2, 3 cannot reach this one");
+});
+
+test.each([
+  ["repairing", "repair"],
+  ["waiting", "damage"],
+  ["lost", "damage"],
+])("a replica with a range that is %s is reported, as a trouble of the kind %s", (state, kind) => {
+  const { health, repairs } = setUp();
+  repairs.damaged.push({ topicId: "id", index: 3 });
+  repairs.ranges().push({ state });
+  expect(health.report().damagedReplicas).toEqual([{ topicId: "id", partitionId: 3 }]);
+  expect(health.troubles()).toMatchObject([{ kind }]);
 });

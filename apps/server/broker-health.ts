@@ -5,7 +5,7 @@ import type { Clock, Uuid } from "@blumfeld/core/base";
 import type { HealthReport } from "@blumfeld/core/controller";
 
 export interface Trouble {
-  readonly kind: "no controller" | "stale metadata" | "unreachable" | "hung disk" | "full disk";
+  readonly kind: "no controller" | "stale metadata" | "unreachable" | "hung disk" | "full disk" | "repair" | "damage";
   readonly text: string;
 }
 
@@ -35,6 +35,10 @@ export class BrokerHealth {
     return {
       sickDirectories: sick.map(({ directoryId }) => directoryId),
       unreachableBrokers: broker.parts.replication?.unreachableLeaders.ids ?? [],
+      damagedReplicas: broker.parts.healing.repairs.damaged.map(({ index, topicId }) => ({
+        topicId,
+        partitionId: index,
+      })),
     };
   }
 
@@ -54,6 +58,17 @@ export class BrokerHealth {
     const { cutOffFrom } = node;
     const others = `${cutOffFrom.length === 1 ? "broker" : "the brokers"} ${cutOffFrom.join(", ")}`;
     if (cutOffFrom.length > 0) troubles.push({ kind: "unreachable", text: `${others} cannot reach this one` });
+    return [...troubles, ...this.#damage()];
+  }
+
+  /** The pages need no login, so they name no topic. */
+  #damage(): Trouble[] {
+    const ranges = this.#parts.broker.parts.healing.repairs.ranges();
+    const troubles: Trouble[] = [];
+    if (ranges.some(({ state }) => state === "repairing"))
+      troubles.push({ kind: "repair", text: "damaged records are being repaired" });
+    if (ranges.some(({ state }) => state !== "repairing"))
+      troubles.push({ kind: "damage", text: "damaged records cannot be repaired now; `blum doctor` names them" });
     return troubles;
   }
 

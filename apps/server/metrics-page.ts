@@ -37,7 +37,10 @@ export async function startMetricsPage(
       if (node === null) return probePage("starting");
       const count = node.replicasOutOfSync();
       // A startup probe asks this page, and a cluster with full disks has to start so that topics can be deleted.
-      const troubles = node.troubles().flatMap(({ kind, text }) => (kind === "full disk" ? [] : text));
+      // Likewise a broker has to start so that lost records can be given up.
+      const troubles = node
+        .troubles()
+        .flatMap(({ kind, text }) => (kind === "full disk" || kind === "damage" ? [] : text));
       if (count > 0) troubles.push(`${counted(count, "replica is", "replicas are")} not in sync`);
       return probePage(troubles.length > 0 ? troubles.join("; ") : null);
     },

@@ -194,9 +194,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
   });
   const { isBroker, nodeId } = settings.shape;
   showControllerMetrics(node, nodeId, parts.registry, ports.timers);
-  const broker = isBroker ? await composeBroker(composition, node) : null;
-  const health =
-    broker === null ? null : watchHealth({ broker, node, directories: storage.directories, clock: ports.clock });
+  const { broker, health } = isBroker ? await composeBroker(composition, node) : { broker: null, health: null };
   openAudit(composition, node, broker);
   if (isBroker && parts.topics !== undefined) await createFirstTopics(node, parts.topics, ports);
   const { clusterId } = storage;
@@ -221,7 +219,8 @@ function watchHealth(parts: BrokerHealthParts): BrokerHealth {
   const { broker, node } = parts;
   const health = new BrokerHealth(parts);
   node.health = () => health.report();
-  const { replication } = broker.parts;
+  const { healing, replication } = broker.parts;
+  healing.onFitness = () => node.heartbeatNow();
   if (replication !== null) replication.unreachableLeaders.onFound = () => node.heartbeatNow();
   return health;
 }
@@ -316,7 +315,10 @@ async function composeMetadata(
   return { node, controllerServer };
 }
 
-async function composeBroker(composition: Composition, node: MetadataNode): Promise<Broker> {
+async function composeBroker(
+  composition: Composition,
+  node: MetadataNode,
+): Promise<{ broker: Broker; health: BrokerHealth }> {
   const { closers, incarnationId, network, parts, ports, security, storage } = composition;
   const peers = peersTowards("brokers", composition);
   const { logger, registry, settings } = parts;
@@ -379,9 +381,10 @@ async function composeBroker(composition: Composition, node: MetadataNode): Prom
   // would then truncate their logs to what the crash left in this broker's log.
   await broker.start();
   node.leaderlessLogs = () => leaderlessLogs(broker.parts.partitions.all());
+  const health = watchHealth({ broker, node, directories: storage.directories, clock: ports.clock });
   await node.unfence();
   logManager.startTimers();
-  return broker;
+  return { broker, health };
 }
 
 function tcpLimitsFrom(settings: BrokerSettings): Partial<TcpLimits> {

@@ -146,9 +146,19 @@ export class FetchItem {
       preferredReadReplica: this.preferredReadReplica,
       records: this.lent ?? this.records ?? noRecords,
       pointers: this.pointers,
+      soundStartOffset: this.errorCode === ErrorCode.CORRUPT_MESSAGE ? this.lostEndOffset : -1,
       ...(this.divergingEpoch === null ? {} : { divergingEpoch: this.divergingEpoch }),
       ...(currentLeader === undefined ? {} : { currentLeader }),
     };
+  }
+
+  /** Where a consumer that has met a lost range can continue; -1 if that is not known. */
+  private get lostEndOffset(): number {
+    return (
+      this.partition?.lostRanges.find(
+        ({ startOffset, endOffset }) => startOffset <= this.fetchOffset && this.fetchOffset < endOffset,
+      )?.endOffset ?? -1
+    );
   }
 }
 

@@ -2,10 +2,11 @@
 
 import { DiskError } from "@blumfeld/core/base";
 import type { MetadataImage, TopicImage } from "@blumfeld/core/controller";
-import { type PartitionLog, type ReadOptions, readErrorCode } from "@blumfeld/core/log";
+import type { PartitionLog, ReadOptions } from "@blumfeld/core/log";
 import { type Offset, offsetOf } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import type { Pointer } from "@blumfeld/core/replication";
+import { awaitsRepair, replicaErrorCode } from "../healing/read-errors.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { PartitionManager } from "../partition/partition-manager.ts";
 import type { FetchItem } from "./fetch-item.ts";
@@ -92,7 +93,7 @@ export interface FetchPlan {
    * read from another replica.
    */
   readonly isUrgent: boolean;
-  /** True if some records are being read from remote storage. */
+  /** True if some records are being read from remote storage, or repaired. */
   readonly isAwaited: boolean;
 }
 
@@ -110,9 +111,9 @@ export function planFetch(items: readonly FetchItem[], bounds: FetchBounds, guid
   for (const item of items) {
     if (item.isRefusedEarly) continue;
     planItem(item, bounds, guide, left, minOneBatch);
-    if (item.errorCode !== ErrorCode.NONE || item.divergingEpoch !== null || item.preferredReadReplica >= 0)
-      isUrgent = true;
     if (item.isAwaited) isAwaited = true;
+    else if (item.errorCode !== ErrorCode.NONE || item.divergingEpoch !== null || item.preferredReadReplica >= 0)
+      isUrgent = true;
     const size = item.recordsBytes;
     if (size > 0) minOneBatch = false;
     bytes += size;
@@ -176,7 +177,9 @@ function planItem(
   } catch (error) {
     // A DiskError means that a batch header could not be read or is corrupt. Only this partition gets an error in the response.
     if (!(error instanceof DiskError)) throw error;
-    item.refuse(readErrorCode(error));
+    item.refuse(replicaErrorCode(partition, error));
+    // Most repairs end within the wait. If not, the wait keeps the consumer from retrying in a tight loop.
+    item.isAwaited = bounds.replicaId < 0 && awaitsRepair(partition, error);
   }
 }
 

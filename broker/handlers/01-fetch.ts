@@ -35,6 +35,7 @@ import {
 } from "../fetch/fetch-plan.ts";
 import { readItems } from "../fetch/fetch-read.ts";
 import type { SessionWatch } from "../fetch/session-watch.ts";
+import { answerRepairFetch } from "../healing/repair-fetch.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { WaitingFetch } from "../partition/waiting.ts";
 import type { BrokerParts } from "../parts.ts";
@@ -47,6 +48,7 @@ export const fetchWaitMsMax = 300_000;
 const leaderHintVersion = 16;
 const replicaStateVersion = 15;
 const rackVersion = 11;
+const storageErrorVersion = 6;
 const readCommitted = 1;
 const consumerId = -1;
 /**
@@ -57,6 +59,7 @@ const namedPerTurnMax = 2000;
 
 export function createFetchHandler(parts: BrokerParts): Handler<typeof ApiKey.Fetch> {
   return (request, context) => {
+    if (request.repairEndOffset >= 0n) return answerRepairFetch(parts, request, context as RequestContext);
     const version = context.apiVersion;
     const { image } = parts.metadata;
     const found = fetchContextOf(request, version, parts.fetchSessions, (id) => image.topics.byId.get(id)?.name);
@@ -358,6 +361,9 @@ class Fetch extends WheelTimer implements WaitingFetch {
         last = { topic: item.topic, topicId: item.topicId, partitions: [] };
         responses.push(last);
       }
+      // Older clients do not know this error, and would not retry.
+      if (item.errorCode === ErrorCode.KAFKA_STORAGE_ERROR && version < storageErrorVersion)
+        item.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
       last.partitions.push(item.toResponse(hints?.of(item.topic, item.index, item.errorCode)));
       const bytes = (item.lent ?? item.records)?.length ?? 0;
       if (bytes > 0 && item.partition !== null) {
@@ -365,7 +371,10 @@ class Fetch extends WheelTimer implements WaitingFetch {
         else item.partition.traffic.bytesOut += bytes;
       }
     }
-    if (this.isFollower) parts.replication?.onFollowerAnswer(this.bounds.replicaId, wording.items);
+    if (this.isFollower) {
+      parts.replication?.onFollowerAnswer(this.bounds.replicaId, wording.items);
+      parts.healing.complaints.onFollowerAnswer(this.bounds.replicaId, wording.items);
+    }
     if (wording.errorCode === ErrorCode.NONE) this.watch?.settle(this.items, this.bounds);
     for (const item of this.items) item.release();
     return {

@@ -9,7 +9,7 @@
 // part of the log is there, then the local log on the thread pool. The timeout is for the part in remote storage.
 
 import { DiskError, timedOut, within } from "@blumfeld/core/base";
-import { type PartitionLog, readErrorCode, type TimestampedOffset } from "@blumfeld/core/log";
+import type { PartitionLog, TimestampedOffset } from "@blumfeld/core/log";
 import { offsetOf } from "@blumfeld/core/model";
 import {
   type ApiKey,
@@ -20,6 +20,7 @@ import {
 import { RemoteStorageError } from "@blumfeld/core/tiering";
 import type { Handler, RequestContext } from "../base/request-context.ts";
 import { AclOperation, ResourceType } from "../base/security-interfaces.ts";
+import { replicaErrorCode } from "../healing/read-errors.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { BrokerParts } from "../parts.ts";
 
@@ -190,7 +191,7 @@ function find(
       }
       if (!(error instanceof DiskError)) throw error;
       parts.logger.error({ partition: partition.name, code: error.code }, `look-up failed: ${error.message}`);
-      answer.errorCode = readErrorCode(error);
+      answer.errorCode = replicaErrorCode(partition, error);
     },
   );
 }

@@ -6,16 +6,25 @@
 // - 39 (INVALID_REPLICA_ASSIGNMENT): the directory is cordoned (KIP-1066).
 // - 9 (REPLICA_NOT_AVAILABLE): this broker does not have the replica yet, and will create it in that directory.
 // Blumfeld's own tags hand the bucket over to this cluster, or skip records that are missing there.
+// Others begin a check of the replicas, or give up a damaged range.
 import { DiskError } from "@blumfeld/core/base";
 import { partitionIndexOf, topicNameProblem } from "@blumfeld/core/model";
 import { type ApiKey, ErrorCode } from "@blumfeld/core/protocol";
 import { type Handler, RequestError } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
+import { changeReplicas } from "../healing/healing-requests.ts";
 import type { BrokerParts } from "../parts.ts";
 import { changeBucket } from "../tiering/operator-requests.ts";
 
+function healingResponse(healingErrorCode: number, healingError: string | null) {
+  return { throttleTimeMs: 0, results: [], healingErrorCode, healingError };
+}
+
 export function createAlterReplicaLogDirsHandler(
-  parts: Pick<BrokerParts, "authorizer" | "logManager" | "partitions" | "ownership" | "tieredStorage">,
+  parts: Pick<
+    BrokerParts,
+    "authorizer" | "logManager" | "partitions" | "ownership" | "tieredStorage" | "healing" | "metadata"
+  >,
 ): Handler<typeof ApiKey.AlterReplicaLogDirs> {
   const { authorizer, logManager, partitions } = parts;
 
@@ -41,7 +50,22 @@ export function createAlterReplicaLogDirsHandler(
   };
 
   return (request, context) => {
-    if (!authorizer.authorize(context, AclOperation.Alter, ResourceType.Cluster, clusterResourceName)) {
+    const isAllowed = authorizer.authorize(context, AclOperation.Alter, ResourceType.Cluster, clusterResourceName);
+    if (request.scrub !== null || request.givenUp !== null) {
+      if (!isAllowed)
+        return healingResponse(
+          ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+          "this requires the Alter permission on the cluster",
+        );
+      return changeReplicas(parts, request).then(
+        () => healingResponse(ErrorCode.NONE, null),
+        (error: unknown) => {
+          if (!(error instanceof RequestError)) throw error;
+          return healingResponse(error.errorCode, error.message);
+        },
+      );
+    }
+    if (!isAllowed) {
       throw new RequestError(
         ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
         "moving replicas requires the Alter permission on the cluster",

@@ -5,14 +5,16 @@ import { metadataVersions } from "@blumfeld/core/controller";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { clusterMetadataTopic } from "@blumfeld/core/model";
 import { type ApiKey, type DescribeLogDirsResponseInit, ErrorCode, type RequestOf } from "@blumfeld/core/protocol";
-import type { Handler } from "../base/request-context.ts";
+import type { Handler, RequestContext } from "../base/request-context.ts";
 import { AclOperation, clusterResourceName, ResourceType } from "../base/security-interfaces.ts";
 import type { ShareLosses } from "../coordinators/share-losses.ts";
+import { answerComplaint, describeDamage, type HealingRequestParts } from "../healing/healing-requests.ts";
 import type { BrokerParts } from "../parts.ts";
 import { describeTiering, type TieringParts } from "../tiering/operator-requests.ts";
 
 type Parts = Pick<BrokerParts, "replication" | "cleanedOffsets" | "authorizer" | "logManager" | "disk" | "metadata"> &
-  TieringParts;
+  TieringParts &
+  HealingRequestParts;
 type Directory = DescribeLogDirsResponseInit["results"][number];
 
 /** Kafka's value for the size of a file system if that size is unknown. */
@@ -23,6 +25,7 @@ export function createDescribeLogDirsHandler(
   losses: ShareLosses,
 ): Handler<typeof ApiKey.DescribeLogDirs> {
   return (request, context) => {
+    if (request.suspect !== null) return answerComplaint(parts, request, context as RequestContext);
     if (request.replicaId >= 0) {
       const { ClusterAction } = AclOperation;
       const isAllowed = parts.authorizer.authorize(context, ClusterAction, ResourceType.Cluster, clusterResourceName);
@@ -68,8 +71,11 @@ export function createDescribeLogDirsHandler(
       shareLosses,
       ...ofBucket,
     };
-    if (!request.describesTiering) return response;
-    return describeTiering(parts, request.auditsBucket).then((tiering) => ({ ...response, ...tiering }));
+    if (!request.describesTiering && !request.describesDamage) return response;
+    return Promise.all([
+      request.describesTiering ? describeTiering(parts, request.auditsBucket) : {},
+      request.describesDamage ? describeDamage(parts) : null,
+    ]).then(([tiering, damageReport]) => ({ ...response, ...tiering, damageReport }));
   };
 }
 

@@ -23,6 +23,7 @@ export function registerSecurityHandlers(
     | "controllerChannel"
     | "logManager"
     | "partitions"
+    | "healing"
     | "ownership"
     | "tieredStorage"
     | "timers"

@@ -118,6 +118,7 @@ describe("the way to the active controller", () => {
       leaderlessLogs: null,
       sickLogDirs: [],
       unreachableBrokers: [],
+      damagedReplicas: [],
     };
     expect(await router.request(ApiKey.BrokerHeartbeat, heartbeat, own)).toMatchObject({ errorCode: 0 });
     const request = { ...registration, topics: [] };

@@ -55,6 +55,8 @@ export class PartitionManager implements PartitionContext {
   remote: PartitionRemote | null = null;
   /** An observer that is notified about the partitions of all topics. */
   everyTopic: PartitionObserver | null = null;
+  /** Is called when a partition has got new metadata or its log. */
+  onApplied: (partition: Partition) => void = () => {};
   /** The traffic counters by topic, for topics that have a replica on this broker. */
   readonly traffic = new Map<string, TopicTraffic>();
   private readonly parts: PartitionManagerParts;
@@ -212,6 +214,7 @@ export class PartitionManager implements PartitionContext {
     if (partition === undefined) partition = this.addPartition(topic, index, directoryId);
     const change = partition.apply(image);
     this.replication.onPartition(partition, directoryId);
+    this.onApplied(partition);
     if (change === "same") return;
     this.remote?.onLeadership(partition);
     for (const observer of this.observersOf(topic.name)) {
@@ -225,6 +228,7 @@ export class PartitionManager implements PartitionContext {
     const image = this.image?.topics.byId.get(partition.topicId)?.partitions[partition.index];
     if (image === undefined) return;
     this.replication.onPartition(partition, image.directories[image.replicas.indexOf(this.nodeId)]);
+    this.onApplied(partition);
   }
 
   private addPartition(topic: TopicImage, index: number, directoryId: Uuid | undefined): Partition {

@@ -4,7 +4,7 @@
 // never in this object.
 import { AssertionFailure, type Uuid } from "@blumfeld/core/base";
 import type { PartitionImage } from "@blumfeld/core/controller";
-import type { AppendOptions, AppendOutcome, PartitionLog, ReadOptions } from "@blumfeld/core/log";
+import type { AppendOptions, AppendOutcome, DamagedRange, PartitionLog, ReadOptions } from "@blumfeld/core/log";
 import type { Offset } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import {
@@ -106,6 +106,8 @@ export class Partition {
   replicas: readonly number[] = [];
   /** The log end offset when this leader's epoch began. */
   leaderEpochStartOffset = -1;
+  /** The damaged ranges of the log of which no sound copy exists. */
+  lostRanges: readonly DamagedRange[] = [];
   private waitingDeletions: readonly WaitingDeletion[] = noDeletions;
   private isRetired = false;
   /** The log end offset when waiting followers were last woken; -1 if they have never been woken. They are woken again only after the log has grown. */

@@ -7,6 +7,7 @@ import { ErrorCode, errorOf, type FetchResponsePartitionData } from "@blumfeld/c
 import {
   afterTruncation,
   type FetchPosition,
+  fetchedOrder,
   type Pointer,
   positionAtStart,
   rangeStepOf,
@@ -14,6 +15,7 @@ import {
   type Truncation,
 } from "@blumfeld/core/replication";
 import type { Partition } from "../partition/partition.ts";
+import type { LeaderVerdict } from "./leader-checks.ts";
 import type { SavedRecords, SetAside } from "./set-aside.ts";
 
 /**
@@ -38,6 +40,7 @@ export interface FetchEntryParts {
   readonly setAside: Pick<SetAside, "save">;
   /** Is called when a replica gives up records below its high watermark, which were committed. */
   readonly onCommittedTruncated: () => void;
+  readonly askLeaderToCheck: (partition: Partition, offset: number) => Promise<LeaderVerdict>;
   readonly logger: Logger;
   /** replica.fetch.backoff.ms: the pause after an error, before the partition is fetched again. */
   readonly backoffMs: () => number;
@@ -59,6 +62,11 @@ export class FetchEntry {
   /** Whether the last records from the leader were dropped because the disk had no room for them. */
   private isOutOfSpace = false;
   private isSettingAside = false;
+  /** The unusual batch that the leader has last found sound, or could not check. */
+  private clearedDoubt: string | null = null;
+  /** The partition is not fetched while the leader checks its log. */
+  isAskingLeader = false;
+  private hasSaidUnchecked = false;
   private readonly parts: FetchEntryParts;
 
   constructor(partition: Partition, log: PartitionLog, parts: FetchEntryParts) {
@@ -160,8 +168,10 @@ export class FetchEntry {
         position.lastFetchedEpoch = log.latestLeaderEpoch;
         return 0;
       }
+      const trusted = this.trustedPartOf(records);
+      if (trusted === null) return 0;
       // A replica without room still takes the leader's log start offset, because that may free its disk.
-      if (this.append(log, records)) bytes = records.length;
+      if (this.append(log, trusted)) bytes = trusted.length;
       else if (!this.isOutOfSpace) return 0;
       position.fetchOffset = log.logEndOffset;
       position.lastFetchedEpoch = log.latestLeaderEpoch;
@@ -170,6 +180,37 @@ export class FetchEntry {
     this.lagOffsets = Math.max(0, highWatermark - log.logEndOffset);
     partition.followLeader(highWatermark, Number(fetched.logStartOffset));
     return bytes;
+  }
+
+  /** The batches whose offsets and epochs can be believed. Null if the leader has to check the first one. */
+  private trustedPartOf(records: Buffer): Buffer | null {
+    const { doubt, trustedBytes } = fetchedOrder(records, this.position);
+    if (doubt === null) return trustedBytes === records.length ? records : records.subarray(0, trustedBytes);
+    if (doubt === this.clearedDoubt) return records.subarray(0, wholeSizeAt(records, 0));
+    this.complain(doubt);
+    return null;
+  }
+
+  /** Has the leader check what it has sent. `doubt` is null if the batches are certainly corrupt. */
+  private complain(doubt: string | null): void {
+    const { partition, parts, position } = this;
+    this.isAskingLeader = true;
+    const { fetchOffset } = position;
+    void parts.askLeaderToCheck(partition, fetchOffset).then((verdict) => {
+      this.isAskingLeader = false;
+      if (verdict === "unconfirmed") this.delay();
+      else if (doubt !== null) {
+        this.clearedDoubt = doubt;
+        this.delay(0);
+        this.onReady();
+      } else if (verdict === "unsupported" && !this.hasSaidUnchecked) {
+        this.hasSaidUnchecked = true;
+        parts.logger.warn(
+          { partition: partition.name, leaderId: this.leaderId, fetchOffset },
+          "the leader is Apache Kafka or an earlier release, and cannot check or repair its log; let another replica lead",
+        );
+      }
+    });
   }
 
   private append(log: PartitionLog, records: Buffer): boolean {
@@ -196,6 +237,7 @@ export class FetchEntry {
         `the replica could not append records from the leader and fetches them again: ${outcome.message}`,
       );
       this.delay();
+      this.complain(null);
     } else {
       logger.error(fields, `the replica stops following its leader: ${outcome.message}`);
       position.state = "failed";

@@ -233,7 +233,8 @@ export class ReplicaFetcher {
     if (log === null || position.state === "fenced" || position.state === "failed") return null;
     // A fetch acknowledges its offset, and the partition's former fetcher may have left records that are not written yet.
     const isUnwritten = position.fetchOffset > log.writtenEndOffset && log.logEndOffset > log.writtenEndOffset;
-    if ((isUnwritten || position.state === "resolving") && position.readyAtMs <= nowMs) entry.delay(busyLogRetryMs);
+    const isBusy = isUnwritten || position.state === "resolving" || entry.isAskingLeader;
+    if (isBusy && position.readyAtMs <= nowMs) entry.delay(busyLogRetryMs);
     if (!entry.isReady(nowMs)) {
       this.delayed.add(entry);
       return null;

@@ -19,6 +19,7 @@ import { DirectoryAssignments } from "./directory-assignments.ts";
 import { FetchEntry, type FetchEntryParts } from "./fetch-entry.ts";
 import { FollowerCalls } from "./follower-calls.ts";
 import { IsrChanges } from "./isr-changes.ts";
+import { askLeaderToCheck } from "./leader-checks.ts";
 import { registerReplicationMetrics } from "./metrics.ts";
 import { ReplicaFetcher, type ReplicaFetcherParts } from "./replica-fetcher.ts";
 import { SetAside } from "./set-aside.ts";
@@ -105,6 +106,7 @@ export class Replication implements PartitionReplication {
     this.entryParts = {
       setAside: new SetAside({ disk: parts.disk, logger, wallMs, bytesMax }),
       onCommittedTruncated: () => this.committedTruncationCount++,
+      askLeaderToCheck: (partition, offset) => askLeaderToCheck(this.fetcherParts, partition, offset),
       logger,
       backoffMs,
       startsAfterTiered: ({ isr, topic }) =>

@@ -30,6 +30,7 @@ export type { LogTrouble, StorageHealth } from "./directories/storage-health.ts"
 export * from "./files/checkpoint-files.ts";
 export * from "./files/file-names.ts";
 export { createFileAsync, ReplacedFile } from "./files/replaced-file.ts";
+export { encodeSealed, readSealed } from "./files/sealed-file.ts";
 export type { BatchStream, RepairOptions } from "./health/range-copy.ts";
 export { giveUpRange, type RepairOutcome, repairRange } from "./health/range-repair.ts";
 export { checkSegment, type SegmentCheckReport } from "./health/segment-check.ts";

@@ -8,6 +8,7 @@ export {
   FetchSessionClient,
   type SessionRequest,
 } from "./fetch-session.ts";
+export * from "./fetched-order.ts";
 export * from "./follower-state.ts";
 export * from "./leader-replicas.ts";
 export * from "./offered-ranges.ts";

@@ -1,6 +1,7 @@
 // The broker settings that are intervals of periodic checks. Lint fails if the code reads an interval that is missing.
 
 export const housekeepingSettings = [
+  "blumfeld.log.scrub.interval.ms",
   "delegation.token.expiry.check.interval.ms",
   "leader.imbalance.check.interval.seconds",
   "log.cleaner.backoff.ms",
