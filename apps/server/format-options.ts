@@ -82,7 +82,7 @@ export function checkInitialControllers(settings: BrokerSettings, initial: Initi
  * would tell the two apart, because they have the same id.
  */
 export function checkNamesNoOtherController(settings: BrokerSettings): void {
-  const others = settings.shape.quorumBootstrapServers.filter((address) => !isOwnAddress(settings, address));
+  const others = otherBootstrapServers(settings);
   if (others.length === 0) return;
   throw wrong(
     "controller.quorum.bootstrap.servers",
@@ -91,6 +91,10 @@ export function checkNamesNoOtherController(settings: BrokerSettings): void {
       "cluster, --initial-controllers on each node of a new one, or --standalone on its first node alone. " +
       "In a container, put that option into STORAGE_FORMAT_ARGS",
   );
+}
+
+export function otherBootstrapServers(settings: BrokerSettings): string[] {
+  return settings.shape.quorumBootstrapServers.filter((address) => !isOwnAddress(settings, address));
 }
 
 const wildcardHosts = ["", "0.0.0.0", "::"];

@@ -3,7 +3,7 @@ import type { Disk, Random } from "@blumfeld/core/base";
 import { formatStorage as formatDirectories } from "@blumfeld/core/controller";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
 import type { MetadataRecordInit } from "@blumfeld/core/protocol";
-import { metaPropertiesName, parseMetaProperties } from "@blumfeld/core/quorum";
+import { metaPropertiesName, parseMetaProperties, type Voter } from "@blumfeld/core/quorum";
 import { FileDisk } from "@blumfeld/host/disk";
 import { systemClock, systemRandom } from "@blumfeld/host/process";
 import { checkInitialControllers, checkNamesNoOtherController, type InitialControllers } from "./format-options.ts";
@@ -33,15 +33,12 @@ export function formatNode(
   ports: FormatPlan & { readonly disk: Disk; readonly random: Random; readonly nowMs: number },
 ): Formatted {
   const { features, initialControllers = { kind: "default" }, metadataVersion, records } = ports;
-  const { controllerListenerNames, isController, listeners, logDirectories, metadataLogDirectory, nodeId } =
-    settings.shape;
+  const { isController, logDirectories, metadataLogDirectory, nodeId } = settings.shape;
   const isAlone =
     initialControllers.kind === "standalone" ||
     (initialControllers.kind === "default" && isController && settings.shape.quorumVoters.length === 0);
   if (isAlone && initialControllers.kind === "default") checkNamesNoOtherController(settings);
-  const endpoints = listeners
-    .filter(({ listenerName }) => controllerListenerNames.includes(listenerName))
-    .map(({ listenerName: name, host, port }) => ({ name, host, port }));
+  const endpoints = controllerEndpointsOf(settings);
   const { clusterId } = formatDirectories({
     disk: ports.disk,
     random: ports.random,
@@ -83,4 +80,10 @@ export function formatStorage(
     );
   }
   return formatNode(settings, { ...options, disk, random: systemRandom, nowMs: systemClock.wallMs() });
+}
+
+export function controllerEndpointsOf({ shape }: BrokerSettings): Voter["endpoints"] {
+  return shape.listeners
+    .filter(({ listenerName }) => shape.controllerListenerNames.includes(listenerName))
+    .map(({ listenerName: name, host, port }) => ({ name, host, port }));
 }

@@ -27,6 +27,8 @@ export {
   parseAddress,
   SettingsRefused,
 } from "./options.ts";
+export { recoverNode } from "./recovery/recover-node.ts";
+export type { RecoveryOptions, RecoveryReport } from "./recovery/recovery-report.ts";
 export { type RunningBroker, type StartOptions, startBroker } from "./start-broker.ts";
 export {
   type ClusterNode,

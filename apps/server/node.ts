@@ -58,6 +58,7 @@ import { cleanerSettingsFrom, logConfigFrom } from "./log-config.ts";
 import { showLogMetrics, showVolumeMetrics } from "./log-metrics.ts";
 import { openMetadataLog } from "./metadata-log.ts";
 import { followOpening, type OpeningProgress } from "./opening-progress.ts";
+import { adoptPendingFolders } from "./recovery/adopt-folders.ts";
 import { remoteStorageFrom } from "./remote-storage.ts";
 import { schemaValidatorFrom } from "./schema-validator.ts";
 import { type NodeSecurity, nodeSecurityFrom } from "./security.ts";
@@ -324,6 +325,7 @@ async function composeBroker(
   const { logger, registry, settings } = parts;
   const remoteStorage = parts.remoteStorage ?? remoteStorageFrom(settings, ports.disk);
   await node.catchUp();
+  await adoptPendingFolders(node, ports);
   const onOffline: ((directory: string) => void)[] = [(directory) => node.onDirectoryFailure(directory)];
   const onMoved: NonNullable<LogManagerOptions["onMoved"]>[] = [];
   const { spaceOf } = composition.reserves;

@@ -6,6 +6,7 @@ import type { MetadataRecordInit } from "@blumfeld/core/protocol";
 import { openStorage, type Storage, type StorageRefusal } from "@blumfeld/core/quorum";
 import { formatNode } from "./format.ts";
 import { isNodeFolder } from "./node-folders.ts";
+import { refuseUnfinishedRecovery } from "./recovery/metadata-swap.ts";
 import { StartRefused } from "./start-refused.ts";
 
 export interface NodeStorage {
@@ -34,6 +35,7 @@ export function openNodeStorage(
   };
   try {
     for (const path of paths) locks.push(lockDirectory(disk, path));
+    refuseUnfinishedRecovery(disk, metadataLogDirectory);
     const options = { disk, random, logDirectories, metadataDirectory: metadataLogDirectory, nodeId };
     let opened = openStorage(options);
     if (opened.kind === "refused" && opened.code === "unformatted") {
@@ -56,7 +58,7 @@ export function openNodeStorage(
   }
 }
 
-function lockDirectory(disk: Disk, path: string): DiskLock {
+export function lockDirectory(disk: Disk, path: string): DiskLock {
   disk.makeDirectory(path);
   const file = `${path}/${lockFileName}`;
   const lock = disk.lock(file);

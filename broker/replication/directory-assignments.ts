@@ -80,7 +80,12 @@ export class DirectoryAssignments {
     const { brokerEpoch, channel, logger, nodeId } = this.parts;
     const asked = [...this.wanted].slice(0, assignmentsPerRequestMax);
     const origin = { principal: anonymousPrincipal, clientAddress: "", listenerName: "", clientId: null };
-    const request = { brokerId: nodeId, brokerEpoch: BigInt(brokerEpoch()), directories: directoriesOf(asked) };
+    const request = {
+      brokerId: nodeId,
+      brokerEpoch: BigInt(brokerEpoch()),
+      directories: directoriesOf(asked),
+      adoptions: null,
+    };
     const answer = await channel.request(ApiKey.AssignReplicasToDirs, request, {
       ...origin,
       timeoutMs: assignmentRequestMsMax,

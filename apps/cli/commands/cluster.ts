@@ -10,6 +10,7 @@ import { Command } from "commander";
 import { addBalanceCommands } from "../balance/balance-commands.ts";
 import { addCostCommand } from "../bucket/cost-command.ts";
 import { nodeFacts, nodesText } from "../cluster/node-list.ts";
+import { addRecoverCommand } from "../cluster/recover.ts";
 import { addReplicaCommands } from "../cluster/replica-commands.ts";
 
 interface ClusterFlags extends ConnectionFlags {
@@ -30,6 +31,7 @@ Examples:
   blum cluster drain 3                         empty broker 3
   blum cluster remove 3                        empty it, wait for its stop, and unregister it
   blum cluster moves --cancel                  cancel the moves in progress
+  blum cluster recover -c server.properties    what a cluster rebuilt from this stopped node would keep and lose
   blum cluster --bootstrap broker.example:9092 --json`;
 
 export function createClusterCommand(io: CliIo): Command {
@@ -62,6 +64,7 @@ export function createClusterCommand(io: CliIo): Command {
   addReplicaCommands(io, command);
   addBalanceCommands(io, command);
   addCostCommand(io, command);
+  addRecoverCommand(io, command);
   return command;
 }
 

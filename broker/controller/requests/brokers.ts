@@ -1,6 +1,7 @@
 // Requests of other nodes to the active controller: registrations, heartbeats, changes of in-sync replicas, replica directories. Each needs ClusterAction on
 // the cluster.
 import {
+  adoptTopic,
   alterPartition,
   assignReplicasToDirectories,
   type RegisteredEndpoint,
@@ -120,12 +121,18 @@ export const onControllerRegistration: ControllerHandler<typeof ApiKey.Controlle
   return { throttleTimeMs, errorCode: answer.errorCode, errorMessage: answer.errorMessage ?? "" };
 };
 
-export const onAssignReplicasToDirs: ControllerHandler<typeof ApiKey.AssignReplicasToDirs> = (
+export const onAssignReplicasToDirs: ControllerHandler<typeof ApiKey.AssignReplicasToDirs> = async (
   request,
   origin,
   parts,
 ) => {
   requireOnCluster(parts, origin, AclOperation.ClusterAction);
+  if (request.adoptions !== null) {
+    const adoptions = [];
+    for (const topic of request.adoptions)
+      adoptions.push(await parts.controller.execute((context) => adoptTopic(context, request.brokerId, topic)));
+    return { throttleTimeMs, errorCode: ErrorCode.NONE, directories: [], adoptions };
+  }
   return parts.controller.execute((context) =>
     assignReplicasToDirectories(context, { ...request, brokerEpoch: Number(request.brokerEpoch) }),
   );

@@ -147,7 +147,7 @@ function createTopic(
   return { records, result: resultOf(context, topic.name, topicId, placement, configs, rights) };
 }
 
-function newNameRefusal(context: DecideContext, name: string): Refusal | null {
+export function newNameRefusal(context: DecideContext, name: string): Refusal | null {
   const { topics } = context.image;
   const problem = topicNameProblem(name);
   if (problem !== null) return refusal(ErrorCode.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${problem}`);

@@ -1,4 +1,5 @@
 export * from "./acls.ts";
+export * from "./adopt-topic.ts";
 export * from "./alter-configs.ts";
 export * from "./alter-partition.ts";
 export * from "./best-replica.ts";

@@ -7,6 +7,7 @@ export interface AssignReplicasToDirsRequest {
   brokerId: number; // 0+
   brokerEpoch: bigint; // 0+, default -1
   directories: AssignReplicasToDirsRequestDirectoryData[]; // 0+
+  adoptions: AssignReplicasToDirsRequestAdoption[] | null; // 0+, tag 10080, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -14,6 +15,7 @@ export interface AssignReplicasToDirsRequestInit {
   readonly brokerId: number;
   readonly brokerEpoch?: bigint | number;
   readonly directories: readonly AssignReplicasToDirsRequestDirectoryDataInit[];
+  readonly adoptions?: readonly AssignReplicasToDirsRequestAdoptionInit[] | null;
 }
 
 /** Part of AssignReplicasToDirsRequest. */
@@ -50,14 +52,80 @@ export interface AssignReplicasToDirsRequestPartitionDataInit {
   readonly partitionIndex: number;
 }
 
+/** Part of AssignReplicasToDirsRequest. */
+export interface AssignReplicasToDirsRequestAdoption {
+  name: string; // 0+
+  topicId: Uuid; // 0+
+  partitionCount: number; // 0+
+  replicationFactor: number; // 0+
+  producerIdMin: bigint; // 0+
+  configs: AssignReplicasToDirsRequestAdoptedConfig[]; // 0+
+  partitions: AssignReplicasToDirsRequestAdoptedPartition[]; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AssignReplicasToDirsRequestAdoptionInit {
+  readonly name: string;
+  readonly topicId: Uuid;
+  readonly partitionCount: number;
+  readonly replicationFactor: number;
+  readonly producerIdMin: bigint | number;
+  readonly configs: readonly AssignReplicasToDirsRequestAdoptedConfigInit[];
+  readonly partitions: readonly AssignReplicasToDirsRequestAdoptedPartitionInit[];
+}
+
+/** Part of AssignReplicasToDirsRequest. */
+export interface AssignReplicasToDirsRequestAdoptedConfig {
+  name: string; // 0+
+  value: string; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AssignReplicasToDirsRequestAdoptedConfigInit {
+  readonly name: string;
+  readonly value: string;
+}
+
+/** Part of AssignReplicasToDirsRequest. */
+export interface AssignReplicasToDirsRequestAdoptedPartition {
+  partitionIndex: number; // 0+
+  leaderEpoch: number; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AssignReplicasToDirsRequestAdoptedPartitionInit {
+  readonly partitionIndex: number;
+  readonly leaderEpoch: number;
+}
+
 export function decodeAssignReplicasToDirsRequest(reader: ByteReader, version: number): AssignReplicasToDirsRequest {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AssignReplicasToDirsRequest", version);
   const brokerId: number = reader.int32();
   const brokerEpoch: bigint = reader.int64();
   const directories: AssignReplicasToDirsRequestDirectoryData[] = [];
   for (let left = reader.compactArrayCount(18); left > 0; left--) directories.push(decodeAssignReplicasToDirsRequestDirectoryData(reader, version));
-  reader.skipTaggedFields();
-  return { brokerId, brokerEpoch, directories };
+  let adoptions: AssignReplicasToDirsRequestAdoption[] | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10080:
+        {
+          const count = reader.compactNullableArrayCount(34);
+          if (count < 0) adoptions = null;
+          else {
+            adoptions = [];
+            for (let left = count; left > 0; left--) adoptions.push(decodeAssignReplicasToDirsRequestAdoption(reader, version));
+          }
+        }
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { brokerId, brokerEpoch, directories, adoptions };
 }
 
 function decodeAssignReplicasToDirsRequestDirectoryData(reader: ByteReader, version: number): AssignReplicasToDirsRequestDirectoryData {
@@ -82,6 +150,34 @@ function decodeAssignReplicasToDirsRequestPartitionData(reader: ByteReader, vers
   return { partitionIndex };
 }
 
+function decodeAssignReplicasToDirsRequestAdoption(reader: ByteReader, version: number): AssignReplicasToDirsRequestAdoption {
+  const name: string = reader.compactString();
+  const topicId: Uuid = reader.uuid();
+  const partitionCount: number = reader.int32();
+  const replicationFactor: number = reader.int16();
+  const producerIdMin: bigint = reader.int64();
+  const configs: AssignReplicasToDirsRequestAdoptedConfig[] = [];
+  for (let left = reader.compactArrayCount(3); left > 0; left--) configs.push(decodeAssignReplicasToDirsRequestAdoptedConfig(reader, version));
+  const partitions: AssignReplicasToDirsRequestAdoptedPartition[] = [];
+  for (let left = reader.compactArrayCount(9); left > 0; left--) partitions.push(decodeAssignReplicasToDirsRequestAdoptedPartition(reader, version));
+  reader.skipTaggedFields();
+  return { name, topicId, partitionCount, replicationFactor, producerIdMin, configs, partitions };
+}
+
+function decodeAssignReplicasToDirsRequestAdoptedConfig(reader: ByteReader, version: number): AssignReplicasToDirsRequestAdoptedConfig {
+  const name: string = reader.compactString();
+  const value: string = reader.compactString();
+  reader.skipTaggedFields();
+  return { name, value };
+}
+
+function decodeAssignReplicasToDirsRequestAdoptedPartition(reader: ByteReader, version: number): AssignReplicasToDirsRequestAdoptedPartition {
+  const partitionIndex: number = reader.int32();
+  const leaderEpoch: number = reader.int32();
+  reader.skipTaggedFields();
+  return { partitionIndex, leaderEpoch };
+}
+
 export function encodeAssignReplicasToDirsRequest(writer: ByteWriter, message: AssignReplicasToDirsRequestInit, version: number): void {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AssignReplicasToDirsRequest", version);
   const brokerId = message.brokerId;
@@ -91,7 +187,15 @@ export function encodeAssignReplicasToDirsRequest(writer: ByteWriter, message: A
   const directories = message.directories;
   writer.compactArrayCount(directories.length);
   for (const element of directories) encodeAssignReplicasToDirsRequestDirectoryData(writer, element, version);
-  writer.int8(0);
+  const adoptions = message.adoptions ?? null;
+  const hasAdoptions = adoptions !== null;
+  writer.unsignedVarint((hasAdoptions ? 1 : 0));
+  if (hasAdoptions) {
+    const begin = writer.taggedFieldBegin(10080);
+    writer.compactArrayCount(adoptions === null ? -1 : adoptions.length);
+    if (adoptions !== null) for (const element of adoptions) encodeAssignReplicasToDirsRequestAdoption(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeAssignReplicasToDirsRequestDirectoryData(writer: ByteWriter, message: AssignReplicasToDirsRequestDirectoryDataInit, version: number): void {
@@ -118,11 +222,48 @@ function encodeAssignReplicasToDirsRequestPartitionData(writer: ByteWriter, mess
   writer.int8(0);
 }
 
+function encodeAssignReplicasToDirsRequestAdoption(writer: ByteWriter, message: AssignReplicasToDirsRequestAdoptionInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const topicId = message.topicId;
+  writer.uuid(topicId);
+  const partitionCount = message.partitionCount;
+  writer.int32(partitionCount);
+  const replicationFactor = message.replicationFactor;
+  writer.int16(replicationFactor);
+  const producerIdMin = message.producerIdMin;
+  writer.int64(producerIdMin);
+  const configs = message.configs;
+  writer.compactArrayCount(configs.length);
+  for (const element of configs) encodeAssignReplicasToDirsRequestAdoptedConfig(writer, element, version);
+  const partitions = message.partitions;
+  writer.compactArrayCount(partitions.length);
+  for (const element of partitions) encodeAssignReplicasToDirsRequestAdoptedPartition(writer, element, version);
+  writer.int8(0);
+}
+
+function encodeAssignReplicasToDirsRequestAdoptedConfig(writer: ByteWriter, message: AssignReplicasToDirsRequestAdoptedConfigInit, version: number): void {
+  const name = message.name;
+  writer.compactString(name);
+  const value = message.value;
+  writer.compactString(value);
+  writer.int8(0);
+}
+
+function encodeAssignReplicasToDirsRequestAdoptedPartition(writer: ByteWriter, message: AssignReplicasToDirsRequestAdoptedPartitionInit, version: number): void {
+  const partitionIndex = message.partitionIndex;
+  writer.int32(partitionIndex);
+  const leaderEpoch = message.leaderEpoch;
+  writer.int32(leaderEpoch);
+  writer.int8(0);
+}
+
 /** Versions 0, flexible: 0+. The decoded form: fields that the version does not have are set to their defaults. */
 export interface AssignReplicasToDirsResponse {
   throttleTimeMs: number; // 0+
   errorCode: number; // 0+
   directories: AssignReplicasToDirsResponseDirectoryData[]; // 0+
+  adoptions: AssignReplicasToDirsResponseAdoptionResult[] | null; // 0+, tag 10080, default null, ignorable
 }
 
 /** The form for encoding: optional fields that are missing get their defaults. */
@@ -130,6 +271,7 @@ export interface AssignReplicasToDirsResponseInit {
   readonly throttleTimeMs: number;
   readonly errorCode: number;
   readonly directories: readonly AssignReplicasToDirsResponseDirectoryDataInit[];
+  readonly adoptions?: readonly AssignReplicasToDirsResponseAdoptionResultInit[] | null;
 }
 
 /** Part of AssignReplicasToDirsResponse. */
@@ -168,14 +310,46 @@ export interface AssignReplicasToDirsResponsePartitionDataInit {
   readonly errorCode: number;
 }
 
+/** Part of AssignReplicasToDirsResponse. */
+export interface AssignReplicasToDirsResponseAdoptionResult {
+  errorMessage: string | null; // 0+
+  endOffset: bigint; // 0+
+}
+
+/** The form for encoding: optional fields that are missing get their defaults. */
+export interface AssignReplicasToDirsResponseAdoptionResultInit {
+  readonly errorMessage: string | null;
+  readonly endOffset: bigint | number;
+}
+
 export function decodeAssignReplicasToDirsResponse(reader: ByteReader, version: number): AssignReplicasToDirsResponse {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AssignReplicasToDirsResponse", version);
   const throttleTimeMs: number = reader.int32();
   const errorCode: number = reader.int16();
   const directories: AssignReplicasToDirsResponseDirectoryData[] = [];
   for (let left = reader.compactArrayCount(18); left > 0; left--) directories.push(decodeAssignReplicasToDirsResponseDirectoryData(reader, version));
-  reader.skipTaggedFields();
-  return { throttleTimeMs, errorCode, directories };
+  let adoptions: AssignReplicasToDirsResponseAdoptionResult[] | null = null;
+  let tag = -1;
+  for (let left = reader.taggedFieldCount(); left > 0; left--) {
+    tag = reader.taggedFieldTag(tag);
+    const end = reader.taggedFieldEnd();
+    switch (tag) {
+      case 10080:
+        {
+          const count = reader.compactNullableArrayCount(10);
+          if (count < 0) adoptions = null;
+          else {
+            adoptions = [];
+            for (let left = count; left > 0; left--) adoptions.push(decodeAssignReplicasToDirsResponseAdoptionResult(reader, version));
+          }
+        }
+        break;
+      default:
+        reader.position = end;
+    }
+    reader.taggedFieldDone(end, tag);
+  }
+  return { throttleTimeMs, errorCode, directories, adoptions };
 }
 
 function decodeAssignReplicasToDirsResponseDirectoryData(reader: ByteReader, version: number): AssignReplicasToDirsResponseDirectoryData {
@@ -201,6 +375,13 @@ function decodeAssignReplicasToDirsResponsePartitionData(reader: ByteReader, ver
   return { partitionIndex, errorCode };
 }
 
+function decodeAssignReplicasToDirsResponseAdoptionResult(reader: ByteReader, version: number): AssignReplicasToDirsResponseAdoptionResult {
+  const errorMessage: string | null = reader.compactNullableString();
+  const endOffset: bigint = reader.int64();
+  reader.skipTaggedFields();
+  return { errorMessage, endOffset };
+}
+
 export function encodeAssignReplicasToDirsResponse(writer: ByteWriter, message: AssignReplicasToDirsResponseInit, version: number): void {
   if (version < 0 || version > 0) throw new UnsupportedVersion("AssignReplicasToDirsResponse", version);
   const throttleTimeMs = message.throttleTimeMs;
@@ -210,7 +391,15 @@ export function encodeAssignReplicasToDirsResponse(writer: ByteWriter, message: 
   const directories = message.directories;
   writer.compactArrayCount(directories.length);
   for (const element of directories) encodeAssignReplicasToDirsResponseDirectoryData(writer, element, version);
-  writer.int8(0);
+  const adoptions = message.adoptions ?? null;
+  const hasAdoptions = adoptions !== null;
+  writer.unsignedVarint((hasAdoptions ? 1 : 0));
+  if (hasAdoptions) {
+    const begin = writer.taggedFieldBegin(10080);
+    writer.compactArrayCount(adoptions === null ? -1 : adoptions.length);
+    if (adoptions !== null) for (const element of adoptions) encodeAssignReplicasToDirsResponseAdoptionResult(writer, element, version);
+    writer.taggedFieldEnd(begin);
+  }
 }
 
 function encodeAssignReplicasToDirsResponseDirectoryData(writer: ByteWriter, message: AssignReplicasToDirsResponseDirectoryDataInit, version: number): void {
@@ -236,5 +425,13 @@ function encodeAssignReplicasToDirsResponsePartitionData(writer: ByteWriter, mes
   writer.int32(partitionIndex);
   const errorCode = message.errorCode;
   writer.int16(errorCode);
+  writer.int8(0);
+}
+
+function encodeAssignReplicasToDirsResponseAdoptionResult(writer: ByteWriter, message: AssignReplicasToDirsResponseAdoptionResultInit, version: number): void {
+  const errorMessage = message.errorMessage;
+  writer.compactNullableString(errorMessage);
+  const endOffset = message.endOffset;
+  writer.int64(endOffset);
   writer.int8(0);
 }
