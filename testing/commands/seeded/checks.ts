@@ -57,6 +57,14 @@ export const seededChecks: readonly SeededCheck[] = [
     longSeeds: 100,
   },
   {
+    name: "sim-damage",
+    words: "sim damage",
+    runSeed: ["sim/damage/damage-sim", "runDamageSeed"],
+    folders: ["core/log", "core/quorum", "broker/healing"],
+    ciSeeds: 8,
+    longSeeds: 300,
+  },
+  {
     name: "sim-bucket",
     words: "sim bucket",
     runSeed: ["sim/cluster/cluster-sim", "runBucketSeed"],

@@ -61,6 +61,8 @@ export interface ClusterPlan {
   readonly bucket?: SimBucket;
   /** Whether the faults are long and overlap (second-failures.ts). */
   readonly hasSecondFailures?: boolean;
+  /** Whether the settings let the coordinators' logs be compacted within a run, so that their replicas differ. */
+  readonly compactsInternalTopics?: boolean;
   /** For a world with several clusters: what the nodes' names begin with (default: "node"), and the cluster's id. */
   readonly prefix?: string;
   readonly clusterId?: Uuid;
@@ -85,6 +87,8 @@ export class ClusterNode {
   diskMsMax = 2;
   /** While this is set, no read, write or sync on the thread pool ends, and the node sends its writes there. */
   isDiskHung = false;
+  /** The messages with which the node may end, each once, and what happens after that. */
+  readonly expectedFailures = new Map<RegExp, () => void>();
   private lastingBytesMax = Number.POSITIVE_INFINITY;
   private readonly world: SimWorld;
   private readonly links: SimLinks<SimProcess>;
@@ -111,7 +115,7 @@ export class ClusterNode {
     return this.process !== null && this.process.running !== null && !this.process.isClosing;
   }
 
-  private newDisk(): FaultyDisk {
+  newDisk(): FaultyDisk {
     const { world } = this;
     return new FaultyDisk({
       seed: world.random.uint32(),
@@ -240,6 +244,18 @@ export class ClusterNode {
     this.disk = this.newDisk();
     this.limitDisk(Number.POSITIVE_INFINITY);
     this.format({ kind: this.plan.isDynamic ? "none" : "default" });
+  }
+
+  endIfExpected(): void {
+    const failure = this.process?.failure;
+    if (!(failure instanceof Error)) return;
+    const [pattern, onEnded] = [...this.expectedFailures].find(([each]) => each.test(failure.message)) ?? [];
+    if (pattern === undefined) return;
+    this.world.trace.add(`${this.name} ends by itself`);
+    this.world.trace.note(failure.message);
+    this.expectedFailures.delete(pattern);
+    this.kill();
+    onEnded!();
   }
 
   /** The disk error that ended the process, or null. Any other failure is a bug of Blumfeld and is thrown. */

@@ -51,6 +51,13 @@ export interface ScenarioParts {
   readonly clients: SimClients;
 }
 
+export interface DrivenParts extends ScenarioParts {
+  readonly admin: Admin;
+  readonly done: <Value>(promise: Promise<Value>, timeoutMs: number, problem: string) => Promise<Value>;
+  /** Needs all nodes to be ready. */
+  readonly outOfSync: () => string[];
+}
+
 /**
  * A simulated run whose load and faults are fixed in the code. In other runs, random numbers from the seed decide them. Fixed runs are for tests that reproduce
  * a known bug.
@@ -60,6 +67,8 @@ export interface ClusterScenario extends ClusterPlan {
   /** Schedules the faults, beginning now. They end after `lengthMs`. */
   readonly plan: (parts: ScenarioParts) => void;
   readonly lengthMs: number;
+  /** Follows after `lengthMs`, for faults that wait for the cluster. It lets the time pass itself. */
+  readonly drive?: (parts: DrivenParts) => Promise<void>;
 }
 
 export const runBucketSeed = (seed: number, keepsTrace = false) => runClusterSeed(seed, keepsTrace, null, true);
@@ -189,6 +198,7 @@ class ClusterSim {
   private check(owner: SimProcess | null): void {
     for (const node of this.nodes) {
       if (owner !== null && owner !== node.process) continue;
+      node.endIfExpected();
       const failure = node.diskFailure();
       if (failure === null) this.checker.check(node);
       else if (node.hasLostData) {
@@ -199,7 +209,7 @@ class ClusterSim {
   }
 
   async run(): Promise<void> {
-    const { admin, loads, nodes, world } = this;
+    const { admin, clients, links, loads, nodes, world } = this;
     this.format();
     for (const node of nodes) world.at(world.below(1000), null, () => node.start());
     await world.runUntil(startMsMax, () => this.present.every(({ isReady }) => isReady));
@@ -212,6 +222,8 @@ class ClusterSim {
     for (const load of loads) load.start();
     const faultsMs = this.startFaults();
     await world.runUntil(world.nowMs + faultsMs);
+    const waits = { done: this.done.bind(this), outOfSync: () => this.outOfSync() };
+    await this.scenario?.drive?.({ world, links, nodes, clients, admin, ...waits });
     await this.heal();
     await this.judge();
     world.trace.add(`${this.confirmedCount} records confirmed, all as they should be`);
@@ -318,7 +330,7 @@ class ClusterSim {
       judgeOffsets(await this.done(readAll(commitTopic), 30_000, "the commits could not be read"));
     // A reassignment that was requested during the faults may have reached the controller only now.
     if (this.outOfSync().length > 0) await this.untilWell();
-    const unequal = unequalReplica(this.nodes);
+    const unequal = unequalReplica(this.nodes, this.plan.compactsInternalTopics);
     if (unequal !== null) throw new InvariantBroken(unequal);
   }
 }

@@ -9,8 +9,12 @@ import {
 } from "../../../support/replicas/replica-files.ts";
 import type { ClusterNode } from "./cluster-node.ts";
 
-function comparisonOf(topic: string, configs: ReadonlyMap<string, unknown>): Comparison {
-  if (isInternalTopic(topic)) return compareLogs;
+function comparisonOf(
+  topic: string,
+  configs: ReadonlyMap<string, unknown>,
+  compactsInternalTopics: boolean,
+): Comparison {
+  if (isInternalTopic(topic)) return compactsInternalTopics ? compareTables : compareLogs;
   if (configs.get("cleanup.policy") === "compact") return compareTables;
   return configs.has("retention.ms") ? compareEnds : compareLogs;
 }
@@ -26,10 +30,10 @@ function abortedTransactions(node: ClusterNode, topic: string, index: number): s
 }
 
 /** Describes the first replica that differs; null if all are equal. */
-export function unequalReplica(nodes: readonly ClusterNode[]): string | null {
+export function unequalReplica(nodes: readonly ClusterNode[], compactsInternalTopics = false): string | null {
   const image = nodes[0]!.process!.metadata!.image;
   for (const { name, partitions } of image.topics.byName.values()) {
-    const compare = comparisonOf(name, image.configs.topic(name));
+    const compare = comparisonOf(name, image.configs.topic(name), compactsInternalTopics);
     for (const [index, { leader, replicas }] of partitions.entries()) {
       const on = (id: number) => ({ disk: nodes[id - 1]!.disk, path: `/data/${name}-${index}` });
       const abortedAt = (id: number) => abortedTransactions(nodes[id - 1]!, name, index);
