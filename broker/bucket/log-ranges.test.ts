@@ -64,10 +64,16 @@ test("ranges end where the log cannot be read, but a bug is not hidden", () => {
   expect(() => logRangesOf(log, 0, 1, mebibyte)).toThrow("bug");
 });
 
+test("a damaged batch is not uploaded", async () => {
+  const { bucket, log, send } = setUp(10, 10);
+  log.forCleaner.segments[0]!.log.write([Buffer.from("damage")], 68);
+  expect([await send(logRangesOf(log, 0, 2, mebibyte)), bucket.puts]).toEqual([null, []]);
+});
+
 function rangesReadBy(read: (how: string) => number, sizeBytes = 10, isRecent = true): LogRange[] {
   const file = { path: "log", read: () => read("at once"), readAsync: async () => read("later") };
   const slice = { file, position: 0, sizeBytes, isRecent } as unknown as LogSlice;
-  return [{ firstOffset: 0, nextOffset: 1, slice }];
+  return [{ firstOffset: 0, nextOffset: 1, slice, isSound: () => true }];
 }
 
 test("nothing is stored if the file is shorter or fails, and nothing is pointed to if the upload fails", async () => {

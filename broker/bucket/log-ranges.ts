@@ -3,7 +3,7 @@
 // A leader does this so that its followers can read the records from a bucket. If it fails, they fetch from the leader
 // as usual, which is called a direct fetch.
 import { DiskError, mebibyte, sum } from "@blumfeld/core/base";
-import type { LogSlice, PartitionLog } from "@blumfeld/core/log";
+import { type LogSlice, type PartitionLog, soundBytes } from "@blumfeld/core/log";
 import { crc32c, offsetOf } from "@blumfeld/core/model";
 import type { Pointer } from "@blumfeld/core/replication";
 import type { ObjectUploader } from "./object-uploader.ts";
@@ -13,6 +13,8 @@ export interface LogRange {
   readonly firstOffset: number;
   readonly nextOffset: number;
   readonly slice: LogSlice;
+  /** Checks the bytes that were read from the slice. */
+  isSound(bytes: Buffer): boolean;
 }
 
 /** A follower checks and writes a range in one turn of its event loop. */
@@ -40,7 +42,8 @@ export function logRangesOf(log: PartitionLog, from: number, to: number, bytesMa
       const slice = endOffset < to ? read(endOffset) : longest;
       if (slice.kind !== "slice") break;
       const nextOffset = endOfBatches(log, firstOffset, endOffset);
-      logRanges.push({ firstOffset, nextOffset, slice });
+      const isSound = (read: Buffer): boolean => soundBytes(log, slice, read) === slice.sizeBytes;
+      logRanges.push({ firstOffset, nextOffset, slice, isSound });
       bytes += slice.sizeBytes;
       firstOffset = nextOffset;
     }
@@ -89,7 +92,7 @@ export async function uploadRanges(
   const places: Omit<Pointer, "leaderEpoch" | "object">[] = [];
   let position = 0;
   try {
-    for (const { firstOffset, nextOffset, slice } of logRanges) {
+    for (const { firstOffset, isSound, nextOffset, slice } of logRanges) {
       const { file, isRecent, sizeBytes } = slice;
       const target = buffer.subarray(position, position + sizeBytes);
       // Recently written bytes are probably in the page cache, so a small range of them is read synchronously.
@@ -97,7 +100,7 @@ export async function uploadRanges(
         isRecent && sizeBytes < pooledReadBytesMin
           ? file.read(target, slice.position)
           : await file.readAsync(target, slice.position);
-      if (count < sizeBytes) return null;
+      if (count < sizeBytes || !isSound(target)) return null;
       places.push({ firstOffset, nextOffset, position, sizeBytes, crc: crc32c(target) });
       position += sizeBytes;
     }

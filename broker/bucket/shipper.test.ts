@@ -112,8 +112,12 @@ describe("a window", () => {
     const large = lead();
     const small = lead();
     // Half a mebibyte for each offset, without the cost of a real log of that size.
-    const file = { readAsync: async ({ length }: Uint8Array) => length };
+    const sample = new LedPartition();
+    const overheadBytes = 72;
+    sample.append(mebibyte / 2 - overheadBytes, 32);
+    const file = { readAsync: async (target: Uint8Array) => sample.batches.get(32)!.copy(target) };
     const log = {
+      forCleaner: { segments: [] },
       writtenEndOffset: 33,
       logEndOffset: 33,
       read: (from: number) => ({ kind: "slice", file, sizeBytes: mebibyte / 2, firstBatchOffset: from }),

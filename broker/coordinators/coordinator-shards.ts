@@ -3,6 +3,7 @@
 // coordinator's rules are in the shards, never in this class.
 import {
   type Clock,
+  DiskError,
   expiryNowMs,
   type Logger,
   MalformedMessage,
@@ -29,6 +30,8 @@ import { loadShard } from "./shard-loader.ts";
 
 /** How many due timers of one coordinator partition are handled before the event loop can do other work. */
 const dueTimersPerTurnMax = 500;
+/** How often a shard that could not be loaded looks whether its log has been repaired. */
+const reloadMs = 1000;
 
 export interface CoordinatorShardsParts {
   readonly partitions: PartitionManager;
@@ -56,6 +59,7 @@ interface Running<S extends Shard<Entry, Timer>, Entry, Timer> {
   readonly partition: Partition;
   readonly runtime: ShardRuntime<S, Entry, Timer>;
   isFlushQueued: boolean;
+  reload?: TimerHandle;
 }
 
 export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> implements PartitionObserver {
@@ -172,7 +176,19 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
       if (running.runtime.currentState !== "loading") return;
       running.runtime.failLoading();
       const reason = error instanceof MalformedMessage ? error.message : String(error);
-      logger.error({ partition: partition.name, err: error }, `the coordinator's log cannot be read: ${reason}`);
+      const next =
+        error instanceof DiskError ? "; its clients wait until the damage is repaired or another replica leads" : "";
+      logger.error({ partition: partition.name, err: error }, `the coordinator's log cannot be read: ${reason}${next}`);
+      if (error instanceof DiskError) this.reloadWhenSound(running);
+    });
+  }
+
+  /** Loads from the beginning, because compaction may meanwhile remove tombstones of what has been loaded. */
+  private reloadWhenSound(running: Running<S, Entry, Timer>): void {
+    const { partition } = running;
+    running.reload = this.parts.timers.after(reloadMs, () => {
+      if (partition.log?.damage.length === 0) this.onLeader(partition);
+      else this.reloadWhenSound(running);
     });
   }
 
@@ -193,6 +209,7 @@ export class CoordinatorShards<S extends Shard<Entry, Timer>, Entry, Timer> impl
     const running = this.running.get(index);
     if (running === undefined) return;
     this.running.delete(index);
+    running.reload?.cancel();
     running.runtime.close();
   }
 

@@ -3,6 +3,7 @@ import { type Clock, type Logger, mebibyte, sleep, type Timers } from "@blumfeld
 import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import type { Shard, ShardRuntime, TransactionalWriter } from "@blumfeld/core/coordinator";
 import { type Offset, parseControlKey, type RecordBatchView, RecordCursor, wholeSizeAt } from "@blumfeld/core/model";
+import { readSoundSlice } from "../base/sound-slice.ts";
 import type { Partition } from "../partition/partition.ts";
 
 /** How many bytes of the log are read at a time when a coordinator loads its state. */
@@ -20,7 +21,7 @@ interface LoadPorts {
 
 type Runtime = ShardRuntime<Shard<unknown, unknown>, unknown, unknown>;
 
-/** Loads the coordinator's partition into its shard. Rejects if a record cannot be read. Stops early if the shard is closed before everything is loaded. */
+/** Loads the coordinator's partition into its shard. Rejects if a batch is damaged. Stops early if the shard is closed before everything is loaded. */
 export async function loadShard<S extends Shard<Entry, Timer>, Entry, Timer>(
   runtime: ShardRuntime<S, Entry, Timer>,
   partition: Partition,
@@ -38,12 +39,10 @@ export async function loadShard<S extends Shard<Entry, Timer>, Entry, Timer>(
     if (slice.kind === "out-of-range" || slice.kind === "tiered")
       throw new Error(`${partition.name} does not contain offset ${offset}`);
     if (slice.kind === "empty") break;
-    const bytes = Buffer.allocUnsafe(slice.sizeBytes);
-    const count = await slice.file.readAsync(bytes, slice.position);
+    const bytes = await readSoundSlice(log, slice);
     if (runtime.currentState !== "loading") return;
-    const next = await load.batches(bytes.subarray(0, count), offset, endOffset);
+    const next = await load.batches(bytes, offset, endOffset);
     if (runtime.currentState !== "loading") return;
-    if (next === offset) throw new Error(`${partition.name} has no complete batch at offset ${offset}`);
     offset = next;
   }
   const loadMs = Math.round(clock.monotonicMs() - startedMs);

@@ -2,13 +2,14 @@
 import { mebibyte } from "@blumfeld/core/base";
 import type { PartitionLog } from "@blumfeld/core/log";
 import { isOldMessage, offsetOf, RecordBatchView, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
+import { readSoundSlice } from "../base/sound-slice.ts";
 
 /** How many bytes of the log are read at a time. */
 const walkSliceBytes = mebibyte;
 
 /**
  * Reads the batches of the log that begin at offset `from` or later and before `upTo`: up to `bytesMax` bytes, but at least one batch. Null if there are none.
- * Throws DiskError if the log cannot be read.
+ * Throws DiskError if the log cannot be read, or the first batch is damaged.
  */
 export async function readSlice(
   log: PartitionLog,
@@ -17,9 +18,7 @@ export async function readSlice(
   bytesMax: number,
 ): Promise<Buffer | null> {
   const slice = log.read(offsetOf(from), { bytesMax, upTo: offsetOf(upTo), minOneBatch: true });
-  if (slice.kind !== "slice") return null;
-  const bytes = Buffer.allocUnsafe(slice.sizeBytes);
-  return bytes.subarray(0, await slice.file.readAsync(bytes, slice.position));
+  return slice.kind === "slice" ? await readSoundSlice(log, slice) : null;
 }
 
 /**
@@ -38,7 +37,6 @@ export async function walkLog(
     // Nothing was read. If the log was closed meanwhile, or its beginning was deleted, the next call tries again from `offset`. Otherwise there is no batch
     // before `upTo`, for example because compaction has removed them all, and the next call continues at `upTo`.
     if (bytes === null) return log.isClosed || offset < log.localLogStartOffset ? offset : upTo;
-    const before = offset;
     for (let at = 0, size = wholeSizeAt(bytes, 0); size >= 0; at += size, size = wholeSizeAt(bytes, at)) {
       // Messages of magic 0 and 1 are older than delayed delivery and cannot belong to it, so they are skipped.
       const batch = isOldMessage(bytes, at) ? null : new RecordBatchView(bytes, at);
@@ -46,7 +44,6 @@ export async function walkLog(
       if (batch !== null && !visit(batch)) return Math.max(batch.baseOffset, offset);
       offset = Math.max(offset, storedNextOffset(bytes, at));
     }
-    if (offset === before) throw new Error(`${log.path} has no complete batch at offset ${offset}`);
   }
   return offset;
 }

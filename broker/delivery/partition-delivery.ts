@@ -17,7 +17,7 @@ import {
   WaitingRecords,
 } from "@blumfeld/core/delivery";
 import { type BatchDivider, decompressedRecordsBytesMax, type PartitionLog } from "@blumfeld/core/log";
-import { batchDamage, iterateBatches, offsetOf, type RecordBatchView, RecordCursor } from "@blumfeld/core/model";
+import { iterateBatches, offsetOf, type RecordBatchView, RecordCursor } from "@blumfeld/core/model";
 import { ErrorCode } from "@blumfeld/core/protocol";
 import type { Partition } from "../partition/partition.ts";
 import { readSlice, walkLog } from "./log-walk.ts";
@@ -84,6 +84,8 @@ export class PartitionDelivery {
   /** True if the last append was refused, or could not be made because too few replicas are in sync. It is tried again after `retryMs`. */
   private isHeldUp = false;
   private isWorking = false;
+  /** The error that was logged last. Damage gives the same one until it is repaired. */
+  private failure: string | null = null;
   private isWoken = false;
   private isClosed = false;
 
@@ -161,12 +163,18 @@ export class PartitionDelivery {
         this.isHeldUp = false;
         await this.work();
       }
+      this.failure = null;
       this.sleep();
     } catch (error) {
       if (!this.isCurrent) return;
       const { logger } = this.ports;
       const code = error instanceof DiskError ? error.code : null;
-      logger.error({ partition: this.partition.name, code, err: error }, `delayed delivery cannot continue: ${error}`);
+      if (this.failure !== String(error))
+        logger.error(
+          { partition: this.partition.name, code, err: error },
+          `delayed delivery cannot continue: ${error}`,
+        );
+      this.failure = String(error);
       this.sleepFor(retryMs);
     }
   }
@@ -210,11 +218,13 @@ export class PartitionDelivery {
    * If an earlier leader wrote the control record, the batch may have been lost when the leader changed. The leader epoch at the batch's offset shows this. If
    * it is the same as that of the control record, the batch is "here", otherwise "missing".
    */
-  private readonly partner: Partner = ({ leaderEpoch, position }, offset) => {
+  private readonly partner: Partner = (position, offset) => {
     const start = this.partition.leaderEpochStartOffset;
     // Copies have the epoch in which they were copied, which may change between the two batches.
     const { copiedEndOffset } = this.log;
     if (position < copiedEndOffset) return offset < copiedEndOffset ? "here" : "missing";
+    // No checksum covers the epoch in the control record's header, so the log is asked for both.
+    const leaderEpoch = this.log.epochForOffset(offsetOf(position));
     if (position < start)
       return offset < start && this.log.epochForOffset(offsetOf(offset)) === leaderEpoch ? "here" : "missing";
     return offset < this.log.highWatermark ? "here" : "awaited";
@@ -286,7 +296,7 @@ export class PartitionDelivery {
     return true;
   }
 
-  /** Reads the delayed records, in the given order. One that cannot be read stays in the log: another replica may have it undamaged. */
+  /** Reads the delayed records, in the given order. Rejects at damage, and leaves out records that were given up. */
   private async heldRecords(wanted: readonly WaitingRecord[]): Promise<HeldRecord[]> {
     const { log } = this;
     const found = new Map<number, HeldRecord>();
@@ -297,7 +307,7 @@ export class PartitionDelivery {
       let end = positions[next]! + 1;
       for (const batch of iterateBatches(bytes ?? Buffer.alloc(0))) {
         end = Math.max(end, batch.nextOffset);
-        if (batch.isControl && batchDamage(batch.buffer, batch.position) === null) takeHeld(batch, asked, found);
+        if (batch.isControl) takeHeld(batch, asked, found);
       }
       while (next < positions.length && positions[next]! < end) next++;
     }

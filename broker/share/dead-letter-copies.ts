@@ -4,6 +4,7 @@ import { mebibyte } from "@blumfeld/core/base";
 import { batchRecordsBytesAsync, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
 import { decompressedRecordsBytesMax, type PartitionLog } from "@blumfeld/core/log";
 import { offsetOf, type RecordBatchView, RecordCursor, storedNextOffset, wholeSizeAt } from "@blumfeld/core/model";
+import { readSoundSlice } from "../base/sound-slice.ts";
 
 const copyReadBytesMax = mebibyte;
 /** How many bytes one call may decompress to copy records for dead letters. The batch that reaches this limit is still copied, and the call ends after it. */
@@ -39,8 +40,7 @@ export async function recordCopies(log: PartitionLog, offsets: readonly number[]
   const upTo = offsetOf(log.highWatermark);
   const slice = log.read(offsetOf(from), { bytesMax: copyReadBytesMax, upTo, minOneBatch: true });
   if (slice.kind !== "slice" || slice.sizeBytes === 0) return { records: nothing, through: last };
-  const target = Buffer.allocUnsafe(slice.sizeBytes);
-  const bytes = target.subarray(0, await slice.file.readAsync(target, slice.position));
+  const bytes = await readSoundSlice(log, slice);
   const wanted = new Set(offsets);
   const records = new Map<number, RecordCopy>();
   let through = from - 1;

@@ -4,6 +4,7 @@
 // while they are being written.
 import { backoffMs, DiskError, mebibyte, type TimerHandle } from "@blumfeld/core/base";
 import type { DeadLetterRange, OffsetSpan, ShareKey } from "@blumfeld/core/coordinator";
+import { DamagedSegment } from "@blumfeld/core/log";
 import { RecordBatchBuilder, recordBytesMax } from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import type { DeadLetterTarget } from "../coordinators/share-config.ts";
@@ -205,7 +206,8 @@ export class DeadLetterWriter {
     try {
       return await this.parts.deadLetterTopics.inTurn(() => recordCopies(log, offsets));
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
+      // After damage the letters wait, because a repair brings their records back.
+      if (!(error instanceof DiskError) || error instanceof DamagedSegment) throw error;
       this.parts.logger.error(
         { err: error, ...this.names() },
         "records cannot be read to write them to the dead-letter topic",

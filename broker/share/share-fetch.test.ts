@@ -45,11 +45,12 @@ test.each(cases)("a share fetch ends with the error that occurs when $what", asy
   const timers = new Set<unknown>();
   const closeListeners = new Set<unknown>();
   const responseBuffers = new ResponseBuffers();
-  const slice = { kind: "slice", isFirstBatchWhole: true, position: 0, sizeBytes: bytes.length };
+  const slice = { kind: "slice", isFirstBatchWhole: true, firstBatchOffset: 0, position: 0, sizeBytes: bytes.length };
   let isReadable = false;
   const log = {
     logStartOffset: 0,
     logEndOffset: 1,
+    forCleaner: { segments: [] },
     get highWatermark(): number {
       return isReadable ? 1 : 0;
     },

@@ -11,6 +11,7 @@ import { planFetch } from "../fetch/fetch-plan.ts";
 import { readItems } from "../fetch/fetch-read.ts";
 import type { WaitingFetch } from "../partition/waiting.ts";
 import type { BrokerParts } from "../parts.ts";
+import { dropDamage } from "./damaged-records.ts";
 import type { HostedSharePartition, ShareWaiter } from "./hosted-partition.ts";
 import { abortedRanges, fetchedBatches, rangesWithout } from "./share-batches.ts";
 import type { FoundShare } from "./share-broker.ts";
@@ -178,6 +179,7 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
       this.isReading = false;
       if (isAny) this.ask.onSent(() => responseBuffers.give(buffer));
       else responseBuffers.give(buffer);
+      hasError ||= found.some(({ share }) => share.errorCode !== ErrorCode.NONE);
       if (isAny || hasError || this.isOverdue) this.finish();
     };
     const fail = (error: unknown): void => {
@@ -227,6 +229,7 @@ export class ShareFetch extends WheelTimer implements WaitingFetch, ShareWaiter 
   }
 
   private acquire(share: ShareFetchItem, fetch: FetchItem): boolean {
+    dropDamage(fetch, this.parts.logger);
     const { records } = fetch;
     const { hosted } = share;
     if (this.noteProblem(share, fetch) || records === null || hosted?.state == null || this.isDone) return false;

@@ -1,13 +1,7 @@
 // Tracks a partition's waiting records, which consumers must not see before their delivery time. All state comes from the partition's log, which is read in
 // order, so every leader has the same state. Keeps only where a record is, not its bytes, so each waiting record takes only some hundred bytes of memory.
 import { BinaryHeap } from "../base/index.ts";
-import {
-  batchLeaderEpoch,
-  originalProducerId,
-  parseControlKey,
-  type RecordBatchView,
-  RecordCursor,
-} from "../model/index.ts";
+import { originalProducerId, parseControlKey, type RecordBatchView, RecordCursor } from "../model/index.ts";
 import { type DeliveryRecord, deliveryRecordAt, heldRecordBytesMax } from "./held-record.ts";
 
 export interface WaitingRecord {
@@ -27,13 +21,10 @@ export interface WaitingRecord {
  * Before some batches, a leader writes a control record of the type "held" or "delivered", which announces the batch. After a crash or a change of leaders, the
  * log may have the control record without the batch. The control record is then ignored; the producer got no response for that batch.
  *
- * This function tells whether the log has the announced batch. "awaited": this is not known yet. `note`: the offset (`position`) and the leader epoch of the
+ * This function tells whether the log has the announced batch. "awaited": this is not known yet. `position`: the offset of the
  * control record. `offset`: an offset in the announced batch.
  */
-export type Partner = (
-  note: { position: number; leaderEpoch: number },
-  offset: number,
-) => "here" | "missing" | "awaited";
+export type Partner = (position: number, offset: number) => "here" | "missing" | "awaited";
 
 export class WaitingRecords {
   private readonly byOffset = new Map<number, WaitingRecord>();
@@ -86,7 +77,6 @@ export class WaitingRecords {
       this.endTransaction(batch);
       return true;
     }
-    const leaderEpoch = batchLeaderEpoch(batch.buffer, batch.position);
     const entries: { position: number; note: DeliveryRecord; isHere: boolean }[] = [];
     const cursor = this.cursor.openRecords(batch, batch.recordsBytes);
     while (cursor.next()) {
@@ -94,7 +84,7 @@ export class WaitingRecords {
       if (note === null) continue;
       const position = cursor.offset;
       const partnerOffset = note.type === "held" ? note.record.offset : note.type === "delivered" ? position + 1 : null;
-      const found = partnerOffset === null ? "here" : partner({ position, leaderEpoch }, partnerOffset);
+      const found = partnerOffset === null ? "here" : partner(position, partnerOffset);
       if (found === "awaited") return false;
       entries.push({ position, note, isHere: found === "here" });
     }
