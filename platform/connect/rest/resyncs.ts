@@ -21,18 +21,18 @@ export function declareResyncs(declare: Declare, parts: RestParts): void {
     }),
   );
   // A resync empties the table's copies, so it takes the same right as a change of the connector's offsets.
-  declare("POST", path, "write", (request) =>
-    atTask(parts, request, async (resyncs) => {
+  declare("POST", path, "write", (request) => {
+    const wanted = requestIn(jsonBody(request));
+    request.announcePart(`table ${wanted.table}`);
+    return atTask(parts, request, async (resyncs) => {
       const name = request.params.connector!;
-      const wanted = requestIn(jsonBody(request));
-      request.announcePart(`table ${wanted.table}`);
       if (existing(worker.config, name).target !== "STARTED")
         throw new HttpError(409, `The connector ${name} is paused. Resume it first: blum connector resume ${name}`);
       const outcome = await resyncs.request(wanted);
       if ("reason" in outcome) throw new HttpError(statuses[outcome.reason], outcome.message);
       return answer({ status: 202, body: outcome });
-    }),
-  );
+    });
+  });
 }
 
 function requestIn(body: unknown): ResyncRequest {

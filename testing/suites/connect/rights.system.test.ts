@@ -266,6 +266,10 @@ describe.concurrent("Connect with logins", { timeout: 180_000 }, () => {
       resource: "olga-owned",
       allowed: true,
     });
+    await ask("walter", `POST ${path}/resyncs`, { table: "public.pay" });
+    await ask("admin", `DELETE ${path}/notices`);
+    for (const what of ["table public.pay", "notices unchanged"])
+      await cluster.audited({ event: "change", resource: "olga-owned", what });
   });
 
   test("a connector of an earlier release runs as the worker, and only administrators change it", async ({
