@@ -46,7 +46,7 @@ const clientErrors = {
   ],
   CLIENT_CORRUPT_BATCH: [
     false,
-    "The log on the broker is damaged there, or the data was damaged on the network: look at it with the dump tools, or seek past the batch.",
+    "No in-sync replica has given the batch whole. Read again after a repair, which `blum cluster scrub` shows, or seek past the batch.",
   ],
 } as const;
 

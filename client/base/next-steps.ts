@@ -20,7 +20,7 @@ export const nextSteps: Readonly<Record<ErrorName, string>> = {
   OFFSET_OUT_OF_RANGE:
     "Seek to an offset that the partition still has, or set auto.offset.reset to earliest or latest.",
   CORRUPT_MESSAGE:
-    "A producer sends the records again. A consumer has reached a damaged part of the log: seek past it to read on, and check the partition with `blum fsck` while its broker is stopped.",
+    "A producer sends the records again. A consumer has reached a damaged part of the log: seek past it to read on, and look at the damage with `blum cluster scrub`.",
   UNKNOWN_TOPIC_OR_PARTITION: "Create the topic, or correct the name of the topic or the number of the partition.",
   INVALID_FETCH_SIZE: "Set fetch.max.bytes and max.partition.fetch.bytes to values above 0.",
   LEADER_NOT_AVAILABLE: soon,

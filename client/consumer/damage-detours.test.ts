@@ -32,7 +32,13 @@ function fetchFrom(nodeId: number, { topics }: FetchRequest) {
   const { partitions, topicId } = topics[0]!;
   const first = batches.findIndex((bytes) => storedNextOffset(bytes, 0) > partitions[0]!.fetchOffset);
   const errorCode = flip === "refuses" ? ErrorCode.CORRUPT_MESSAGE : 0;
-  const data = { partitionIndex: 0, errorCode, highWatermark: 10, records: first < 0 ? [] : batches.slice(first) };
+  const data = {
+    partitionIndex: 0,
+    errorCode,
+    soundStartOffset: 6,
+    highWatermark: 10,
+    records: first < 0 ? [] : batches.slice(first),
+  };
   return { answer: { responses: [{ topicId, partitions: [data] }] }, afterMs: first < 0 ? 500 : 1 };
 }
 
@@ -88,6 +94,13 @@ describe.each<[string, Flip | "refuses", number]>([
     flips.set(3, flip);
     expect(await read()).toMatchObject({ nextOffset: offset, error: { code: expect.stringContaining("CORRUPT") } });
   });
+});
+
+test("the error says where the damage ends if the broker knows that", async () => {
+  flips.set(1, "refuses").set(2, "refuses").set(3, "refuses");
+  const error = { place: { offset: 0, nextOffset: 6 } };
+  await expect(fixture.poll(reader())).rejects.toMatchObject(error);
+  expect(await fixture.until(readLogs(fixture.client(), [{ ...orders0, offset: 0 }], {}))).toMatchObject([{ error }]);
 });
 
 test("replicas that are damaged in different places give everything together", async () => {

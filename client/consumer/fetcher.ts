@@ -344,7 +344,7 @@ export class Fetcher {
     if (data.errorCode !== ErrorCode.NONE) {
       this.#onPartitionError(partition, data, answer);
       if (data.errorCode === ErrorCode.CORRUPT_MESSAGE)
-        this.#onDamage(nodeId, partition, corruptMessageError(partition));
+        this.#onDamage(nodeId, partition, corruptMessageError(partition, Number(data.soundStartOffset)));
       return false;
     }
     if (data.preferredReadReplica >= 0) {

@@ -28,13 +28,16 @@ export class CorruptBatchError extends KafkaError {
   }
 }
 
-/** The error if the broker found the damage in its log and returned no records. */
-export function corruptMessageError(where: {
-  readonly topic: string;
-  readonly partition: number;
-  readonly fetchOffset: number;
-}): CorruptBatchError {
+/** The error if the broker found the damage in its log and returned no records. Blumfeld also says where it ends. */
+export function corruptMessageError(
+  where: {
+    readonly topic: string;
+    readonly partition: number;
+    readonly fetchOffset: number;
+  },
+  soundStartOffset: number,
+): CorruptBatchError {
   const { fetchOffset: offset, partition, topic } = where;
-  const place = { topic, partition, offset, nextOffset: offset + 1 };
+  const place = { topic, partition, offset, nextOffset: Math.max(offset + 1, soundStartOffset) };
   return new CorruptBatchError(place, errorOf(ErrorCode.CORRUPT_MESSAGE).message, "CORRUPT_MESSAGE");
 }

@@ -16,7 +16,7 @@ import { clientError, errorFromCode, KafkaError } from "../base/errors.ts";
 import type { TopicPartitionInput } from "../base/records.ts";
 import type { ClusterClient } from "../connection/cluster-client.ts";
 import { AbortedTransactions } from "./aborted-transactions.ts";
-import { CorruptBatchError } from "./corrupt-batch.ts";
+import { CorruptBatchError, corruptMessageError } from "./corrupt-batch.ts";
 import { otherReplicas, reportDamage } from "./damage-report.ts";
 import { LogBatch, markOf, type TransactionEnd } from "./log-batch.ts";
 
@@ -82,7 +82,7 @@ export async function readLogs(
       [...byLeader].map(async ([nodeId, list]) => {
         await readFrom(cluster, nodeId, list, { ...options, isCommitted, waitMsMax }, parts);
         for (const request of list)
-          if (isDamaged(parts.get(request)!))
+          if (parts.get(request)!.error instanceof CorruptBatchError)
             await readElsewhere(cluster, nodeId, request, { ...options, isCommitted, waitMsMax: 0 }, parts);
       }),
     );
@@ -136,9 +136,6 @@ interface RoundOptions extends LogReadOptions {
   readonly isCommitted: boolean;
   readonly waitMsMax: number;
 }
-
-const isDamaged = ({ error }: LogPart): boolean =>
-  error instanceof CorruptBatchError || error?.code === "CORRUPT_MESSAGE";
 
 /** Reports the damage to the leader, and replaces its result with that of the replica which gets furthest. */
 async function readElsewhere(
@@ -247,7 +244,10 @@ function partOf(request: LogRequest, data: PartitionData, isCommitted: boolean, 
     lastStableOffset: numberFromInt64(data.lastStableOffset) ?? -1,
   };
   if (data.errorCode !== ErrorCode.NONE) {
-    const error = errorFromCode(data.errorCode, `${topicPartitionKey(topic, partition)} at offset ${offset}`);
+    const error =
+      data.errorCode === ErrorCode.CORRUPT_MESSAGE
+        ? corruptMessageError({ topic, partition, fetchOffset: offset }, Number(data.soundStartOffset))
+        : errorFromCode(data.errorCode, `${topicPartitionKey(topic, partition)} at offset ${offset}`);
     return { ...facts, batches: [], nextOffset: offset, error };
   }
   const buffer = data.records ?? Buffer.alloc(0);

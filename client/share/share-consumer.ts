@@ -15,7 +15,15 @@
 
 import { unlessAborted } from "@blumfeld/core/base";
 import { batchRecordsBytes, DecompressionProblem, storedBatch } from "@blumfeld/core/compression";
-import { batchBaseOffset, type RecordBatchView, RecordCursor, storedDamage, wholeSizeAt } from "@blumfeld/core/model";
+import {
+  batchBaseOffset,
+  fetchedOrder,
+  misplacedReason,
+  type RecordBatchView,
+  RecordCursor,
+  storedDamage,
+  wholeSizeAt,
+} from "@blumfeld/core/model";
 import { ErrorCode, errorOf } from "@blumfeld/core/protocol";
 import { clientFacts } from "../base/client-facts.ts";
 import { decompressionError } from "../base/compression.ts";
@@ -29,6 +37,7 @@ import { pollIntervalMsDefault } from "../consumer/group/options.ts";
 import { MessageOrigin } from "../consumer/message.ts";
 import { isCalledByStream } from "../consumer/open-loops.ts";
 import { checkHandlers } from "../handlers/handler-run.ts";
+import { CorruptBatchError } from "../log/corrupt-batch.ts";
 import { FailedMessages } from "../retry/failed-messages.ts";
 import { resolveRetry } from "../retry/options.ts";
 import { acquiredOffsets, deliveryCountOf } from "./acquired-records.ts";
@@ -415,7 +424,11 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       return;
     }
     try {
-      for (const batch of this.#batches(where, data.records ?? Buffer.alloc(0))) {
+      for (const batch of this.#batches(
+        where,
+        data.records ?? Buffer.alloc(0),
+        Number(data.acquiredRecords[0]?.firstOffset ?? 0),
+      )) {
         if (batch.view.isControl) continue;
         const cursor = new RecordCursor().openRecords(batch.view, batch.records);
         const origin = new MessageOrigin(where.topic, where.partition, cursor);
@@ -432,7 +445,10 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
       this.#error ??= error;
       // Records that cannot be decoded are rejected. Otherwise the broker would deliver them again when their acquisition lock expires.
       const acks = node.acknowledgementsOf(where);
-      for (const offset of gaps) acks.set(offset, "reject");
+      // But another replica may have damaged ones whole, and the batches behind them are sound. The delivery limit
+      // bounds these attempts.
+      const type = error instanceof CorruptBatchError ? "release" : "reject";
+      for (const offset of gaps) acks.set(offset, type);
       return;
     }
     if (gaps.size === 0) return;
@@ -440,21 +456,30 @@ export class ShareConsumer implements AsyncIterable<ShareMessage>, AsyncDisposab
     for (const offset of gaps) acks.set(offset, "gap");
   }
 
-  *#batches(where: SharePartition, buffer: Buffer): Iterable<{ view: RecordBatchView; records: Buffer }> {
+  *#batches(where: SharePartition, buffer: Buffer, from: number): Iterable<{ view: RecordBatchView; records: Buffer }> {
     const { checkCrcs, decompressedBytesMax } = this.#options;
+    const { isMisplaced, sizeBytes } = fetchedOrder(buffer, from, -1);
+    const misplacedAt = isMisplaced && checkCrcs ? sizeBytes : -1;
+    const { partition, topic } = where;
+    let offset = from;
     for (let at = 0; ; ) {
       const size = wholeSizeAt(buffer, at);
       if (size < 0) return;
-      const damage = storedDamage(buffer, at);
+      const damage = at === misplacedAt ? misplacedReason : storedDamage(buffer, at);
       const place = `${where.topic}-${where.partition}`;
       if (damage !== null && (damage !== "crc-mismatch" || checkCrcs))
-        throw clientError("CLIENT_CORRUPT_BATCH", `${place}: ${damage}`);
+        throw new CorruptBatchError(
+          { topic, partition, offset, nextOffset: offset + 1 },
+          damage,
+          "CLIENT_CORRUPT_BATCH",
+        );
       const bounds = { outputBytesMax: decompressedBytesMax };
       const view = storedBatch(buffer, at, bounds);
       const records = view instanceof DecompressionProblem ? view : batchRecordsBytes(view, bounds);
       if (view instanceof DecompressionProblem || records instanceof DecompressionProblem)
         throw decompressionError(`${place} at offset ${batchBaseOffset(buffer, at)}`, records as DecompressionProblem);
       yield { view, records };
+      offset = view.nextOffset;
       at += size;
     }
   }

@@ -12,9 +12,10 @@ import {
   ShareConsumer,
   type ShareConsumerOptions,
 } from "@blumfeld/client";
+import { ShareNode } from "@blumfeld/client/share/share-node.ts";
 import { seededRandom } from "@blumfeld/core/base";
 import { silentLogger } from "@blumfeld/host/logging";
-import { afterAll, test as anyTest, beforeAll, describe, expect } from "vitest";
+import { afterAll, test as anyTest, beforeAll, describe, expect, vi } from "vitest";
 import { letTimePass } from "../../support/real-time.ts";
 import { isOlderKafka, type Subject, startMsMax, startSubject } from "./subject.ts";
 
@@ -80,6 +81,30 @@ test("implicit: what was handed out is accepted with the next asking", { timeout
   while (polled.length === 0) polled = await second.poll(3000);
   expect(polled.map((message) => message.valueText())).toEqual(["new"]);
 });
+
+test.each([7, 17])(
+  "a batch that arrives with a flipped bit in byte %i comes again, with those behind it",
+  async (at) => {
+    const topic = `damaged-${at}`;
+    await filled(topic, 1);
+    await producer.send({ topic, value: "1" });
+    const { fetch } = ShareNode.prototype;
+    const spy = vi.spyOn(ShareNode.prototype, "fetch").mockImplementation(async function (this: ShareNode, ...asked) {
+      const answer = await fetch.apply(this, asked);
+      const records = answer.responses[0]?.partitions[0]?.records;
+      if (records?.length) {
+        records[at]! ^= 1;
+        spy.mockRestore();
+      }
+      return answer;
+    });
+    await using member = memberOf(topic);
+    await expect(member.poll(20_000)).rejects.toMatchObject({ code: "CLIENT_CORRUPT_BATCH" });
+    const values: unknown[] = [];
+    for await (const message of member) if (values.push(message.valueText()) === 2) break;
+    expect(values).toEqual(["0", "1"]);
+  },
+);
 
 test("implicit: one loop does not accept the message of another, which comes again if that fails", async () => {
   await filled("two-loops", 6);
