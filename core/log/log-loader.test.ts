@@ -131,7 +131,9 @@ describe("after an unclean stop", () => {
     damaged[70]! ^= 1;
     world.disk.writeFileAtomic(name(0, ".log"), damaged);
     expect(world.load({ recoveryPoint: 8 as Offset }).logEndOffset).toBe(16);
-    expect(world.load({ recoveryPoint: 3 as Offset }).logEndOffset).toBe(0);
+    expect(world.load({ recoveryPoint: 8 as Offset }).damage).toEqual([]);
+    const log = world.load({ recoveryPoint: 3 as Offset });
+    expect([log.logEndOffset, log.damage]).toEqual([16, [{ startOffset: 0, endOffset: 2, cause: "checksum" }]]);
   });
 
   test("a file of zeros, allocated ahead, is empty", () => {

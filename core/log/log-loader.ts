@@ -1,5 +1,6 @@
 // Opens a partition's folder: finishes or undoes an interrupted deletion or compaction, finds the segments, checks and truncates them after an unclean
 // shutdown, and restores leader epochs and producers. Reads no segment after a clean shutdown.
+
 import { type DirectoryEntry, DiskError, sum, type Uuid } from "../base/index.ts";
 import {
   batchBaseOffset,
@@ -19,11 +20,15 @@ import {
   encodePartitionMetadata,
   MalformedCheckpoint,
 } from "./files/checkpoint-files.ts";
-import { fileNameOffset, fileSuffix, partitionFile } from "./files/file-names.ts";
+import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
+import { EpochCheck } from "./health/epoch-check.ts";
+import type { LogInventory } from "./health/log-inventory.ts";
+import { StartCheck } from "./health/start-check.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
 import { type LogPlace, LogState, writePlainFile } from "./log-state.ts";
 import { PartitionLog } from "./partition-log.ts";
 import { BatchOrder, type OffsetGap } from "./segment/batch-order.ts";
+import { isSuperfluous, soundSpans } from "./segment/holes.ts";
 import { relativeOffsetMax, Segment } from "./segment/segment.ts";
 import { checkBatches, HeaderWalk, type Reading, readNow, writeAgain } from "./segment/segment-reader.ts";
 
@@ -45,6 +50,8 @@ export interface LoadOptions {
   readonly isGapless?: boolean;
   /** The records below this offset were on the device, so damage among them is not a torn write. Default: `recoveryPoint`. */
   readonly syncedOffset?: number;
+  /** What the previous process has recorded about the log's files. */
+  readonly inventory?: LogInventory | undefined;
   /** The entries of the partition's folder, if the caller has listed them already. */
   readonly entries?: readonly DirectoryEntry[] | undefined;
 }
@@ -53,6 +60,13 @@ export interface LoadOptions {
 export interface LoadReport {
   readonly recoveredSegments: number;
   readonly truncatedBytes: number;
+}
+
+interface Replay {
+  endOffset: number;
+  isSuperseded: boolean;
+  readonly order: BatchOrder;
+  syncedBytes: number;
 }
 
 /** Creates the partition's folder. The first segment's file is created by the first append or by `FirstSegmentFiles`. Throws DiskError if the disk fails. */
@@ -85,6 +99,8 @@ export function createLog(
 export interface LogOpened {
   readonly log: PartitionLog;
   readonly report: LoadReport;
+  /** Why the log has less than its clean stop had left; null if it has all. */
+  readonly shortfall: string | null;
 }
 
 /** Opens the folder of a partition and returns its log. Does all reading synchronously. Throws DiskError if the disk fails. */
@@ -107,6 +123,9 @@ export class LogLoader {
   private readonly state: LogState;
   private readonly options: LoadOptions;
   private readonly damaged = new Set<Segment>();
+  private readonly check: StartCheck;
+  private readonly surveyed = new Set<Segment>();
+  private hadTemporaries = false;
   private recoveredSegments = 0;
   private truncatedBytes = 0;
 
@@ -117,13 +136,25 @@ export class LogLoader {
     this.options = options;
     state.isGapless = options.isGapless === true;
     const names = this.putAwayTemporaries();
-    this.findFiles(names);
+    const orphans = this.findFiles(names);
     state.savedEpochs = this.readEpochs(names);
     state.epochs = new LeaderEpochCache(state.savedEpochs ?? []);
     state.topicId = this.readTopicId(names);
-    state.logStartOffset = options.logStartOffset;
+    state.epochsTrustedFrom = Number.POSITIVE_INFINITY;
+    this.check = new StartCheck(state, options, names, this.hadTemporaries ? [] : lostSegments(orphans));
+    this.options = this.check.options;
+    state.logStartOffset = this.options.logStartOffset;
+    // An index without its segment is useless, and would be in the way of a new segment with that base offset.
+    for (const name of orphans)
+      if (!state.segments.some(({ baseOffset }) => baseOffset === fileNameOffset(name)))
+        environment.disk.removeFile(`${state.folder}/${name}`);
+    for (const segment of state.segments.slice(0, -1)) segment.indexes.markClosed();
+    const areEpochsLost = state.savedEpochs === null && this.check.endOffset === null;
+    for (const segment of areEpochsLost ? state.segments : this.check.misindexed) this.damaged.add(segment);
     this.uncheckedBytes = sum(
-      state.segments.filter((segment, index) => this.damaged.has(segment) || this.isUnsure(index)),
+      state.segments.filter(
+        (segment, index) => this.damaged.has(segment) || this.check.suspects.has(segment) || this.isUnsure(index),
+      ),
       ({ sizeBytes }) => sizeBytes,
     );
   }
@@ -134,6 +165,8 @@ export class LogLoader {
     yield* this.recover();
     const end = this.findEnd();
     state.logEndOffset = state.writtenEndOffset = end;
+    state.epochsTrustedFrom = this.check.endOffset === null ? end : 0;
+    state.rollBehindHole();
     state.recoveryPoint = options.hadCleanShutdown ? end : (Math.min(options.recoveryPoint, end) as Offset);
     state.isRecoveryPointLowered = options.recoveryPoint > state.recoveryPoint;
     if (!state.isTiered)
@@ -141,15 +174,22 @@ export class LogLoader {
     state.epochs.truncateFromEnd(end);
     state.epochs.truncateFromStart(state.logStartOffset);
     state.removeStraySnapshots();
-    state.rebuildProducers(end, options.hadCleanShutdown && this.recoveredSegments === 0);
+    state.rebuildProducers(
+      end,
+      options.hadCleanShutdown && this.recoveredSegments === 0 && this.check.endOffset === null,
+    );
     if (!options.hadCleanShutdown || this.recoveredSegments > 0) this.leaveSnapshot();
     state.highWatermark = Math.max(Math.min(options.highWatermark, end), state.logStartOffset) as Offset;
     state.producers.onHighWatermark(state.highWatermark);
     state.cleanedOffset = options.cleanedOffset ?? null;
     if (this.truncatedBytes > 0 && state.cleanedOffset !== null)
       state.cleanedOffset = Math.min(state.cleanedOffset, state.active.baseOffset) as Offset;
+    // A crash may have come between the last repair and this replay.
+    if (this.check.suspects.size > 0) state.clearBlindSpot();
+    if (this.surveyed.size > 0) state.damage.publish();
+    else state.damage.review();
     const report = { recoveredSegments: this.recoveredSegments, truncatedBytes: this.truncatedBytes };
-    return { log: new PartitionLog(state), report };
+    return { log: new PartitionLog(state), report, shortfall: this.check.shortfall };
   }
 
   /** Cleans up after a crash during a deletion or a compaction. Returns the names of the remaining files. */
@@ -163,11 +203,13 @@ export class LogLoader {
     );
     const remove = (name: string): void => {
       disk.removeFile(`${folder}/${name}`);
+      this.hadTemporaries = true;
       names.delete(name);
     };
     const swaps: string[] = [];
     let cleanedFrom = Number.POSITIVE_INFINITY;
     for (const name of [...names]) {
+      if (name === damageFileName) continue;
       if (name.endsWith(fileSuffix.deleted) || name.endsWith(".tmp")) remove(name);
       else if (name.endsWith(fileSuffix.swap)) swaps.push(name);
       else if (name.endsWith(fileSuffix.cleaned)) {
@@ -227,7 +269,9 @@ export class LogLoader {
     }
   }
 
-  private findFiles(names: Set<string>): void {
+  /** Returns the names of the indexes that have no segment. */
+  private findFiles(names: Set<string>): string[] {
+    const orphans: string[] = [];
     const { state } = this;
     const { disk } = state.environment;
     const segments: Segment[] = [];
@@ -250,13 +294,12 @@ export class LogLoader {
         if (!hasIndexes && status.sizeBytes > 0) this.damaged.add(segment);
         segments.push(segment);
       } else if (isSegmentFile(name) && !names.has(stem + fileSuffix.log)) {
-        // An index without its segment is useless, and would be in the way of a new segment with that base offset.
-        disk.removeFile(`${state.folder}/${name}`);
+        orphans.push(name);
       }
     }
     state.segments = segments.sort((one, other) => one.baseOffset - other.baseOffset);
     state.snapshots.sort((one, other) => one - other);
-    for (const segment of state.segments.slice(0, -1)) segment.indexes.markClosed();
+    return orphans;
   }
 
   /** Reads the leader-epoch file. Returns null if the file is damaged: the leader epochs are then restored from the batches. */
@@ -265,12 +308,18 @@ export class LogLoader {
     const { state } = this;
     const path = `${state.folder}/${partitionFile.leaderEpochs}`;
     try {
-      return decodeLeaderEpochs(state.environment.disk.readFile(path, checkpointBytesMax));
+      const entries = decodeLeaderEpochs(state.environment.disk.readFile(path, checkpointBytesMax));
+      const wrong = entries.findIndex(
+        ({ epoch, startOffset }, index) =>
+          index > 0 && (epoch <= entries[index - 1]!.epoch || startOffset < entries[index - 1]!.startOffset),
+      );
+      if (wrong >= 0)
+        throw new MalformedCheckpoint(wrong + 3, `${entries[wrong]!.epoch} ${entries[wrong]!.startOffset}`);
+      return entries;
     } catch (error) {
       if (!(error instanceof MalformedCheckpoint)) throw error;
       // After a power failure even a log that was never written to may have a damaged leader-epoch file. The leader epochs are then restored from the batches.
       state.environment.logger.warn({ path }, `the leader epochs are rebuilt from the log: ${error.message}`);
-      for (const segment of state.segments) this.damaged.add(segment);
       return null;
     }
   }
@@ -284,11 +333,14 @@ export class LogLoader {
   /** Checks segments that may not be on the device or lack their indexes. Truncates at the first incomplete batch. */
   private *recover(): Reading<void> {
     const { state } = this;
+    let lastIndex: number | null = null;
     for (const [index, segment] of [...state.segments].entries()) {
       const end = this.endOf(index);
       const isUnsure = this.isUnsure(index);
+      if (this.check.suspects.has(segment)) yield* this.survey(segment, end, isUnsure);
       if (!isUnsure && !this.damaged.has(segment)) continue;
-      if (this.recoveredSegments === 0) state.rebuildProducers(segment.baseOffset, false);
+      if (lastIndex !== index - 1) state.rebuildProducers(segment.baseOffset, false);
+      lastIndex = index;
       const { truncatedBytes, isDamaged } = yield* this.recoverSegment(segment, end, isUnsure);
       this.recoveredSegments++;
       this.truncatedBytes += truncatedBytes;
@@ -321,6 +373,7 @@ export class LogLoader {
   private isGapBefore(segment: Segment, end: number): boolean {
     const { options, state } = this;
     const mayBeCompacted = options.recoveryPoint === 0 || state.config.cleanupPolicy.compact;
+    if (segment.holes.at(-1)?.endOffset === end) return false;
     if (mayBeCompacted && options.isGapless !== true) return false;
     return end !== Number.POSITIVE_INFINITY && segment.readNextOffset() < end;
   }
@@ -329,8 +382,7 @@ export class LogLoader {
    * Reads the segment's batches, and rebuilds its indexes, the leader epochs and the producers from them. Truncates the segment before the first damaged batch,
    * and before a batch whose offsets the next segment has too.
    *
-   * But a closed segment that had reached the device as a whole (`isUnsure` is false) keeps its damaged end. Some records there may still be readable, and
-   * nothing would ever be written in their place.
+   * But damage that no power failure explains becomes a hole. The records behind it stay, because they may be the last sound copy.
    */
   private *recoverSegment(
     segment: Segment,
@@ -338,37 +390,34 @@ export class LogLoader {
     isUnsure: boolean,
   ): Reading<{ truncatedBytes: number; isDamaged: boolean }> {
     const { state } = this;
-    const { indexIntervalBytes } = state.config;
     const fileBytes = segment.writtenBytes;
-    segment.beginRebuild();
-    let isSuperseded = false;
-    let syncedBytes = 0;
-    const isCompacted = state.config.cleanupPolicy.compact;
-    const order = new BatchOrder(
-      segment.baseOffset,
-      this.options.isGapless === true ? "impossible" : isCompacted ? "usual" : "doubtful",
-    );
-    let endOffset: number = segment.baseOffset;
-    yield* checkBatches(segment.log, fileBytes, (head, at, sizeBytes) => {
-      const lastOffset = batchLastOffset(head, at);
-      if (lastOffset - segment.baseOffset > relativeOffsetMax) return false;
-      if (!order.belongs(head, at, segment.sizeBytes)) return false;
-      // The next segment contains this batch's offsets too. So the log was truncated before this batch and then continued in the next segment, but a crash has
-      // undone the truncation. Repeat it now.
-      isSuperseded = lastOffset >= end;
-      if (isSuperseded) return false;
-      segment.noteBatch(sizeBytes, lastOffset, batchMaxTimestamp(head, at), indexIntervalBytes);
-      const epoch = batchLeaderEpoch(head, at);
-      if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, batchBaseOffset(head, at));
-      if (batchProducerId(head, at) >= 0) {
-        const aborted = state.noteProducer(head, at);
-        if (aborted !== null) segment.indexes.addAborted(aborted);
-      }
-      endOffset = lastOffset + 1;
-      if (endOffset <= this.options.recoveryPoint) syncedBytes = segment.sizeBytes;
-      return true;
-    });
+    const listed = state.epochs.entries;
+    const epochs = new EpochCheck(state);
+    const { endOffset, isSuperseded, order, syncedBytes } = yield* this.replay(segment, end, epochs);
     const { gap } = order;
+    const isIncomplete =
+      segment.sizeBytes < fileBytes || (state.isGapless && segment !== state.active && endOffset < end);
+    const isKnown =
+      !isUnsure || (gap?.nextOffset ?? endOffset) < Math.max(this.check.syncedOffset, this.options.highWatermark);
+    const mayHaveHoles = isIncomplete && !isSuperseded && isKnown;
+    if (!this.surveyed.has(segment) && (mayHaveHoles || epochs.mendBatches(segment, this.options.recoveryPoint))) {
+      state.epochs.restore(listed);
+      yield* this.survey(segment, end, isUnsure);
+      state.rebuildProducers(segment.baseOffset, false);
+      return yield* this.recoverSegment(segment, end, isUnsure);
+    }
+    // No successor contradicts the offset of the log's last batch. But it is wrong if the log should end where it would without the gap.
+    if (
+      gap !== null &&
+      segment === state.active &&
+      state.config.follows === "" &&
+      this.options.cleanedOffset === undefined
+    ) {
+      const gaplessEnd = endOffset - (gap.endOffset - gap.nextOffset);
+      const isLast = !isIncomplete && segment.find(endOffset - 1)?.position === gap.position;
+      order.isGapWrong ||=
+        isLast && [this.options.recoveryPoint, this.options.highWatermark].includes(gaplessEnd as Offset);
+    }
     const isKept = !isUnsure && !isSuperseded && segment !== state.active;
     if (gap !== null && order.isGapWrong && !isKept) return yield* this.recoverBefore(segment, end, gap, isUnsure);
     if (gap !== null && gap.position < segment.sizeBytes)
@@ -376,6 +425,7 @@ export class LogLoader {
         { path: segment.log.path, position: gap.position, offset: gap.nextOffset },
         "offsets are missing here. This is correct only if the topic was compacted at some time; otherwise records are lost",
       );
+    if (segment.holes.length === 0) epochs.mendCheckpoint(endOffset);
     const rest = fileBytes - segment.sizeBytes;
     // `truncate` is the number of removed bytes that count as lost. Preallocated bytes that were never written do not count.
     const truncate = isKept || (state.config.preallocate && isZero(segment, fileBytes)) ? 0 : rest;
@@ -390,6 +440,56 @@ export class LogLoader {
     state.producers.settle(state.producers.changeCount);
     this.leaveSnapshot();
     return { truncatedBytes: truncate, isDamaged: truncate > 0 && !isSuperseded };
+  }
+
+  private *survey(segment: Segment, end: number, isUnsure: boolean): Reading<void> {
+    this.surveyed.add(segment);
+    yield* this.check.findHoles(segment, end, isUnsure);
+  }
+
+  /** Passes the batches around the segment's holes to its indexes, the leader epochs and the producers, up to the first that is damaged or out of place. */
+  private *replay(segment: Segment, end: number, epochs: EpochCheck): Reading<Replay> {
+    const { state } = this;
+    const { cleanupPolicy, indexIntervalBytes } = state.config;
+    const gaps = state.isGapless ? "impossible" : cleanupPolicy.compact ? "usual" : "doubtful";
+    const lastHole = segment.holes.at(-1);
+    const order = new BatchOrder(lastHole?.endOffset ?? segment.baseOffset, gaps);
+    const replay: Replay = { endOffset: segment.baseOffset, isSuperseded: false, order, syncedBytes: 0 };
+    const take = (head: Buffer, at: number, sizeBytes: number): boolean => {
+      const baseOffset = batchBaseOffset(head, at);
+      const lastOffset = batchLastOffset(head, at);
+      if (lastOffset - segment.baseOffset > relativeOffsetMax) return false;
+      const isSurveyed = segment.sizeBytes < (lastHole?.position ?? 0);
+      if (!isSurveyed && !order.belongs(head, at, segment.sizeBytes)) return false;
+      if (lastOffset >= Math.min(end, this.check.endOffset ?? end)) {
+        // The next segment contains this batch's offsets too. So the log was truncated before this batch and then continued in the next segment, but a crash
+        // has undone the truncation. Repeat it now. Behind a gap, the batch's offset may be damaged instead, which a survey finds out.
+        replay.isSuperseded =
+          baseOffset === replay.endOffset ||
+          replay.endOffset === end ||
+          (gaps === "usual" && this.surveyed.has(segment));
+        return false;
+      }
+      epochs.visit(head, segment.sizeBytes, at);
+      segment.noteBatch(sizeBytes, lastOffset, batchMaxTimestamp(head, at), indexIntervalBytes);
+      const epoch = batchLeaderEpoch(head, at);
+      if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, baseOffset);
+      const aborted = batchProducerId(head, at) < 0 ? null : state.noteProducer(head, at);
+      if (aborted !== null) segment.indexes.addAborted(aborted);
+      replay.endOffset = lastOffset + 1;
+      if (replay.endOffset <= this.options.recoveryPoint) replay.syncedBytes = segment.sizeBytes;
+      return true;
+    };
+    segment.beginRebuild();
+    for (const [index, { endPosition, position }] of soundSpans(segment.holes, segment.writtenBytes).entries()) {
+      yield* checkBatches(segment.log, endPosition, take, position);
+      const hole = segment.holes[index];
+      if (hole === undefined) break;
+      if (!isSuperfluous(hole, state.logStartOffset)) state.damage.noteBlindSpot(segment);
+      segment.sizeBytes = hole.endPosition;
+      replay.endOffset = hole.endOffset;
+    }
+    return replay;
   }
 
   /** Truncates the segment before the misplaced batch at `position`, and recovers it again. */
@@ -423,7 +523,7 @@ export class LogLoader {
       this.recoveredSegments === 0 &&
       known >= active.baseOffset &&
       known === state.snapshots.at(-1);
-    const end = (isKnown ? known : active.readNextOffset()) as Offset;
+    const end = this.check.endOffset ?? ((isKnown ? known : active.readNextOffset()) as Offset);
     active.indexes.reopen();
     // The last segment has lost its records: its file is empty, but its indexes are not. Readers recognise the loss by this, so the file must stay empty. New
     // records go into a new segment.
@@ -463,6 +563,12 @@ function isZero(segment: Segment, fileBytes: number): boolean {
   const header = Buffer.alloc(Math.min(batchHeaderBytes, fileBytes - segment.sizeBytes));
   segment.log.read(header, segment.sizeBytes);
   return header.every((byte) => byte === 0);
+}
+
+/** The base offsets of the segments of which both indexes are among the `orphans`. */
+function lostSegments(orphans: readonly string[]): Offset[] {
+  const offsets = orphans.filter((name) => name.endsWith(fileSuffix.offsetIndex)).map((name) => fileNameOffset(name)!);
+  return offsets.filter((offset) => orphans.includes(offsetFileName(offset, fileSuffix.timeIndex)));
 }
 
 const segmentSuffixes = [fileSuffix.log, fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];

@@ -213,7 +213,7 @@ export class LogState {
     const { active, logEndOffset } = this;
     const hole = active.holes.at(-1);
     if (hole?.endOffset !== logEndOffset || logEndOffset === active.baseOffset) return;
-    active.indexes.write();
+    active.trim();
     active.indexes.close();
     void this.addSegment(logEndOffset).log;
   }
@@ -381,7 +381,7 @@ export class LogState {
         if (entry !== null) aborted?.push(entry);
       }
       const hole = segment.holes[index];
-      if (walk.damagedAt >= 0 || (hole !== undefined && !isSuperfluous(hole, from))) this.damage.noteBlindSpot(segment);
+      if (hole !== undefined && !isSuperfluous(hole, from)) this.damage.noteBlindSpot(segment);
       if (walk.damagedAt >= 0) this.damage.suspect(segment);
     }
   }

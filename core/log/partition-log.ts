@@ -29,7 +29,7 @@ import { checkSuspect } from "./health/segment-check.ts";
 import type { LogState } from "./log-state.ts";
 import { decodeSnapshot } from "./producers/producer-snapshot.ts";
 import { activeProducersOf } from "./producers/producer-state.ts";
-import { abortedTransactions, isSliceCommitted, readLog, sliceEndOffset } from "./read/log-read.ts";
+import { abortedTransactions, checkTruncation, isSliceCommitted, readLog, sliceEndOffset } from "./read/log-read.ts";
 import { runLater, runNow, searchMaxTimestamp, searchTimestamp } from "./read/log-search.ts";
 import { deleteOldSegments, evictSegment, type RetentionActions, totalBytes } from "./retention/log-retention.ts";
 import type { DamagedRange } from "./segment/holes.ts";
@@ -354,8 +354,7 @@ export class PartitionLog {
       return true;
     }
     const { active } = state;
-    // Called only for its check: it throws if the position of `offset` in the segment cannot be found. This must happen before anything is changed.
-    state.segments[state.segmentIndexFor(offset)]!.truncatedPosition(offset);
+    checkTruncation(state, offset);
     state.dropSegments(state.segments.filter((segment) => segment.baseOffset > offset));
     state.active.truncate(offset);
     state.truncateSegment = state.active;

@@ -1,5 +1,6 @@
 // Implements the DiskFile interface (core/base/ports.ts) for one file of the operating system. Opens its descriptor when needed. FileDisk may close it between
 // two operations; the next one opens it again. Reads and writes use the caller's buffers directly, without a copy.
+
 import {
   constants,
   fstatSync,
@@ -20,6 +21,7 @@ import { OpenFile } from "./open-file.ts";
 import { renamePatiently } from "./refused-rename.ts";
 import { syncDirectory } from "./sync-directory.ts";
 import { syncPath, syncPathAsync } from "./sync-path.ts";
+import { readUncached } from "./uncached-read.ts";
 
 export type OpenMode = "read" | "append" | "create";
 
@@ -78,6 +80,11 @@ export class SystemFile implements DiskFile {
 
   readAsync(target: Uint8Array, position: number): Promise<number> {
     return this.later("read", (file, settle) => file.readAsync(target, position, settle));
+  }
+
+  async readUncached(target: Uint8Array, position: number): Promise<number> {
+    const inode = this.attempt("stat", (descriptor) => fstatSync(descriptor).ino);
+    return (await readUncached(this.path, inode, target, position)) ?? this.readAsync(target, position);
   }
 
   write(chunks: readonly Uint8Array[], position: number): void {

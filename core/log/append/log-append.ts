@@ -203,8 +203,9 @@ export class LogAppender {
       if (how.leaderEpoch >= 0 && storedLeaderEpoch(bytes, at) > how.leaderEpoch) break;
       const baseOffset = batchBaseOffset(bytes, at);
       if (baseOffset < nextOffset || !Number.isSafeInteger(baseOffset)) {
+        // Batches that overlap each other are damaged on the leader. If only the first is too early, this log is at fault.
         return refusal(
-          ErrorCode.OFFSET_OUT_OF_RANGE,
+          at > 0 && how.origin === "replication" ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.OFFSET_OUT_OF_RANGE,
           `a batch with offset ${baseOffset} cannot follow offset ${nextOffset - 1}`,
         );
       }

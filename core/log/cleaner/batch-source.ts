@@ -4,10 +4,12 @@
 import { limits } from "../../base/index.ts";
 import { DecompressionProblem, storedBatch } from "../../compression/index.ts";
 import {
+  batchBaseOffset,
   batchHeaderBytes,
   batchSizeAt,
   isOldMessage,
   storedDamage,
+  storedNextOffset,
   storedSizeAt,
   wholeSizeAt,
 } from "../../model/index.ts";
@@ -16,7 +18,7 @@ import type { Segment } from "../segment/segment.ts";
 
 /**
  * Thrown if a segment has a batch that cannot be read, or has lost its records, so that compaction cannot continue in it. The partition is not compacted again
- * until a restart.
+ * until it is repaired.
  */
 export class UncleanableSegment extends Error {
   override name = "UncleanableSegment";
@@ -32,6 +34,10 @@ export interface Chunk {
 
 export class BatchSource {
   private buffer: Buffer;
+  /** The segment that was read last. */
+  private segment: Segment | null = null;
+  private nextOffset = 0;
+  private nextPosition = 0;
 
   constructor(chunkBytes: number) {
     this.buffer = Buffer.allocUnsafeSlow(Math.max(chunkBytes, batchHeaderBytes));
@@ -42,6 +48,8 @@ export class BatchSource {
    * DiskError if the disk fails.
    */
   async read(segment: Segment, position: number): Promise<Chunk | null> {
+    if (segment !== this.segment || position !== this.nextPosition) this.nextOffset = segment.baseOffset;
+    this.segment = segment;
     const left = segment.writtenBytes - position;
     // Compaction may leave an empty segment, but its indexes are then empty too. This segment's indexes are not, so it has lost its records.
     if (segment.writtenBytes === 0 && segment.indexes.lastOffset >= 0)
@@ -58,14 +66,19 @@ export class BatchSource {
     }
   }
 
-  /** Checks the batch at `at` in the chunk and returns its size. Throws UncleanableSegment if it is damaged. */
-  check(segment: Segment, chunk: Chunk, at: number): number {
-    const damage = storedDamage(chunk.bytes, at, chunk.end);
+  /** Checks the batch at `at` in the chunk and returns its size. Its segment ends at `endOffset`. Throws UncleanableSegment if it is damaged. */
+  check(segment: Segment, chunk: Chunk, at: number, endOffset: number): number {
+    const nextOffset = storedNextOffset(chunk.bytes, at);
+    const isInOrder = batchBaseOffset(chunk.bytes, at) >= this.nextOffset && nextOffset <= endOffset;
+    const damage = storedDamage(chunk.bytes, at, chunk.end) ?? (isInOrder ? null : "its offsets are out of order");
     if (damage !== null)
       throw new UncleanableSegment(
         `the batch at byte ${chunk.position + at} of ${segment.log.path} is damaged: ${damage}`,
       );
-    return batchSizeAt(chunk.bytes, at, chunk.end);
+    const size = batchSizeAt(chunk.bytes, at, chunk.end);
+    this.nextOffset = nextOffset;
+    this.nextPosition = chunk.position + at + size;
+    return size;
   }
 
   /**

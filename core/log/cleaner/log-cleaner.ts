@@ -1,10 +1,13 @@
 // Compacts a broker's logs, one at a time, the dirtiest first, until none needs compaction. Belongs to the log manager, which calls `tick`. Keeps the metrics
 // of Kafka's cleaner, and skips logs that it could not clean.
+
 import { type Clock, DiskError, expiryNowMs, type Logger, mebibyte, type Timers } from "../../base/index.ts";
 import type { Offset } from "../../model/index.ts";
 import { noteFailure } from "../append/pending-writes.ts";
 import { isFull } from "../base/environment.ts";
+import { checkSegment } from "../health/segment-check.ts";
 import type { PartitionLog } from "../partition-log.ts";
+import { DamagedSegment } from "../segment/damaged-segment.ts";
 import { UncleanableSegment } from "./batch-source.ts";
 import { type CleanableRange, cleanableRange, dirtyFrom, isWorthCleaning } from "./cleanable-range.ts";
 import { CleanerPace } from "./pace.ts";
@@ -91,7 +94,7 @@ export class LogCleaner {
    */
   replicasCleanedOffset: (log: PartitionLog) => number = () => Number.POSITIVE_INFINITY;
   private readonly parts: CleanerParts;
-  private readonly uncleanable = new Set<PartitionLog>();
+  private readonly uncleanable = new WeakSet<PartitionLog>();
   private lastRunMs: number;
   private running: Promise<void> | null = null;
   private isStopping = false;
@@ -111,8 +114,8 @@ export class LogCleaner {
   uncleanableIn(directory: string): { readonly partitionCount: number; readonly bytes: number } {
     let partitionCount = 0;
     let bytes = 0;
-    for (const log of this.uncleanable) {
-      if (log.directory !== directory || log.isOffline) continue;
+    for (const log of this.parts.logs()) {
+      if (log.directory !== directory || log.isOffline || !this.isUncleanable(log)) continue;
       partitionCount++;
       bytes += this.rangeOf(log)?.cleanableBytes ?? 0;
     }
@@ -149,12 +152,32 @@ export class LogCleaner {
     }
   }
 
+  private isUncleanable(log: PartitionLog): boolean {
+    return this.uncleanable.has(log) || (log.config.cleanupPolicy.compact && log.damage.length > 0);
+  }
+
+  /**
+   * Checks the segments of a range. Without `isAll`, only those with damage that compaction would not notice, and would
+   * make permanent: an end that was lost before this process began, or a wrong transaction index. Returns whether it found any.
+   */
+  private async findDamage({ log, range }: Candidate, isAll: boolean): Promise<boolean> {
+    const goOn = async (): Promise<void> => {
+      if (this.isStopping) throw new CleaningAborted("the cleaner stops");
+    };
+    let isMended = false;
+    for (const { baseOffset, indexes, isChecked } of log.forCleaner.segments) {
+      if (baseOffset >= range.firstUncleanableOffset || !(isAll || !isChecked || indexes.mayHaveAborted)) continue;
+      if ((await checkSegment(log, baseOffset, goOn)).rebuiltFiles.length > 0) isMended = true;
+    }
+    return isMended || log.damage.length > 0;
+  }
+
   private dirtiest(): Candidate | null {
     let best: Candidate | null = null;
     let delayMs = 0;
     let dirtyRatio = 0;
     for (const log of this.parts.logs()) {
-      if (!log.config.cleanupPolicy.compact || log.isOffline || this.uncleanable.has(log)) continue;
+      if (!log.config.cleanupPolicy.compact || log.isOffline || this.isUncleanable(log)) continue;
       const isRepeated = log.heldRemovals !== null && isReleased(log.heldRemovals, this.removalFloorOf(log));
       const range = this.rangeOf(log, isRepeated);
       if (range === null) continue;
@@ -180,7 +203,7 @@ export class LogCleaner {
       return cleanableRange(log.forCleaner, log.lastStableOffset, expiryNowMs(this.parts.clock), isRepeated);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      noteFailure(log.forCleaner, error);
+      if (!isLostFile(error)) noteFailure(log.forCleaner, error);
       return null;
     }
   }
@@ -191,10 +214,13 @@ export class LogCleaner {
     const { dedupeBufferBytes, ioBufferBytes, loadFactor } = settings();
     const { topic, partition } = log.topicPartition;
     const startMs = clock.monotonicMs();
+    const { reshapeCount } = log.forCleaner;
     try {
       // Compaction removes a record because there is a newer one with its key. The newer one must be on the device first, otherwise a power failure could lose
       // both.
       await log.flushAsync(range.firstUncleanableOffset);
+      await this.findDamage({ log, range }, false);
+      if (log.isClosed || log.forCleaner.reshapeCount !== reshapeCount) return false;
       this.pace = new CleanerPace(clock, timers, () => settings().ioBytesPerSecondMax);
       if (this.isStopping) this.pace.stop();
       const report = await cleanPartition(log.forCleaner, range, {
@@ -212,7 +238,12 @@ export class LogCleaner {
       this.parts.saveOffsets(log.directory);
       return true;
     } catch (error) {
-      return this.onFailure(log, error);
+      if (!(error instanceof UncleanableSegment || isLostFile(error))) return this.onFailure(log, error);
+      // Known damage holds compaction back only until it is repaired.
+      return this.findDamage({ log, range }, true).then(
+        (isFound) => (isFound || isLostFile(error) ? log.damage.length > 0 : this.onFailure(log, error)),
+        (failure: unknown) => this.onFailure(log, failure),
+      );
     }
   }
 
@@ -249,4 +280,9 @@ export class LogCleaner {
     figures.bytesRead += report.bytesMapped + report.bytesRead;
     figures.bytesWritten += report.bytesWritten;
   }
+}
+
+/** Whether a file is damaged or removed, while the device works. */
+function isLostFile(error: unknown): boolean {
+  return error instanceof DamagedSegment || (error instanceof DiskError && error.code === "ENOENT");
 }

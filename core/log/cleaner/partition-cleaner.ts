@@ -174,12 +174,13 @@ class PartitionCleaner {
    * compaction.
    */
   private async mapSegment(segment: Segment, transactions: CleanedTransactions): Promise<boolean> {
+    const endOffset = this.endOf(segment);
     let position = segment.positionFor(this.range.firstDirtyOffset);
     for (;;) {
       const chunk = await this.read(segment, position);
       if (chunk === null) return true;
       for (let at = 0; at < chunk.end; ) {
-        const size = this.source.check(segment, chunk, at);
+        const size = this.source.check(segment, chunk, at, endOffset);
         const source = this.source.readable(segment, chunk, at);
         const from = source === chunk ? at : 0;
         // Small batches are decompressed synchronously: a promise for each would cost more than the batch itself.
@@ -257,7 +258,8 @@ class PartitionCleaner {
   }
 
   private endOf(segment: Segment): number {
-    return this.state.segmentEnd(this.state.segments.indexOf(segment));
+    const index = this.state.segments.indexOf(segment);
+    return index < 0 ? Number.POSITIVE_INFINITY : this.state.segmentEnd(index);
   }
 
   private filterOf(transactions: CleanedTransactions): BatchFilter {
@@ -280,12 +282,13 @@ class PartitionCleaner {
   }
 
   private async cleanInto(cleaned: Segment, segment: Segment, filter: BatchFilter): Promise<void> {
+    const endOffset = this.endOf(segment);
     for (let position = 0; ; ) {
       const chunk = await this.read(segment, position);
       if (chunk === null) return;
       this.out.begin(cleaned);
       for (let at = 0; at < chunk.end; ) {
-        const size = this.source.check(segment, chunk, at);
+        const size = this.source.check(segment, chunk, at, endOffset);
         const source = this.source.readable(segment, chunk, at);
         const from = source === chunk ? at : 0;
         const records =
@@ -399,6 +402,7 @@ class PartitionCleaner {
   private checkGoOn(): void {
     const { state } = this;
     if (this.options.isStopping()) throw new CleaningAborted("the cleaner stops");
+    if (state.damage.ranges.length > 0) throw new CleaningAborted("the log is damaged");
     if (state.isOffline) throw new CleaningAborted("the log directory is offline");
     if (state.reshapeCount !== this.reshapeCount) throw new CleaningAborted("the log was truncated, moved or closed");
   }

@@ -1,9 +1,9 @@
 // One of a broker's log directories: its lock, its clean-shutdown file and its checkpoints. Each checkpoint names all partitions of the directory and is always
 // written as a whole.
+
 import { type Disk, DiskError, type DiskLock, type Logger, OneAtATime } from "../../base/index.ts";
 import { crc32c, type Offset, type TopicPartitionKey, topicPartitionKey } from "../../model/index.ts";
 import {
-  checkpointBytesMax,
   decodeCleanShutdown,
   decodeOffsetCheckpoint,
   encodeCleanShutdown,
@@ -11,9 +11,12 @@ import {
   MalformedCheckpoint,
   type OffsetCheckpointEntry,
 } from "../files/checkpoint-files.ts";
-import { directoryFile, isPartitionFile } from "../files/file-names.ts";
+import { directoryFile, fileSuffix, isPartitionFile } from "../files/file-names.ts";
 import { ReplacedFile } from "../files/replaced-file.ts";
+import { differsInOneBit, encodeSealed, readIfThere, readSealed } from "../files/sealed-file.ts";
+import type { LogInventory } from "../health/log-inventory.ts";
 import type { PartitionLog } from "../partition-log.ts";
+import { type DirectoryInventory, inventoryOf, validInventory } from "./directory-inventory.ts";
 
 /** Thrown if another process uses the directory, or if it cannot serve as a log directory. The broker does not start. */
 export class LogDirectoryProblem extends Error {
@@ -36,6 +39,8 @@ export class LogDirectory {
   private readonly files = new Map<string, ReplacedFile>();
   private readonly startOffsetsWrites = new OneAtATime();
 
+  /** True if the last clean stop was not that of this release, so that Blumfeld's own files are out of date. */
+  private wasForeign = false;
   private readonly isLockHeld: boolean;
 
   constructor(disk: Disk, logger: Logger, path: string, isLockHeld = false) {
@@ -79,12 +84,32 @@ export class LogDirectory {
     this.disk.syncDirectory(this.path);
   }
 
+  /** What the previous process has recorded about each log. Call this before `readCheckpoint`. */
+  readInventory(): Map<TopicPartitionKey, LogInventory> {
+    const path = this.file(directoryFile.inventory);
+    const found = readSealed<DirectoryInventory>(this.disk, path);
+    if (found === null && this.disk.status(path) !== null)
+      this.logger.warn({ path }, "the inventory is damaged, so this start cannot tell whether files are missing");
+    this.wasForeign = this.hadCleanShutdown && found?.brokerEpoch !== this.previousBrokerEpoch;
+    return validInventory(found, this.hadCleanShutdown ? this.previousBrokerEpoch : null);
+  }
+
+  /** A checkpoint that differs from its sealed copy in more than a bit was written by another release, or just before a crash. */
+  private checkpointBytes(path: string): Buffer {
+    const bytes = readIfThere(this.disk, path);
+    const text = this.wasForeign ? null : readSealed<string>(this.disk, path + fileSuffix.sealed);
+    const copy = Buffer.from(text ?? "", "latin1");
+    if (!differsInOneBit(bytes, copy)) return bytes;
+    this.logger.warn({ path }, "the checkpoint differs from its copy, which has a checksum and is used instead");
+    return copy;
+  }
+
   readCheckpoint(name: string): Map<TopicPartitionKey, Offset> {
     const offsets = new Map<TopicPartitionKey, Offset>();
     const path = this.file(name);
     if (this.disk.status(path) === null) return offsets;
     try {
-      for (const { topicPartition, offset } of decodeOffsetCheckpoint(this.disk.readFile(path, checkpointBytesMax))) {
+      for (const { topicPartition, offset } of decodeOffsetCheckpoint(this.checkpointBytes(path))) {
         offsets.set(topicPartitionKey(topicPartition.topic, topicPartition.partition), offset);
       }
     } catch (error) {
@@ -109,11 +134,21 @@ export class LogDirectory {
   async writeCheckpointsAsync(logs: readonly PartitionLog[]): Promise<void> {
     const checkpoints = [recoveryPoints(logs), highWatermarks(logs)];
     for (const checkpoint of checkpoints) await this.writeCheckpointAsync(checkpoint);
+    const inventory = inventoryOf(logs, null);
+    if (this.isNeeded(directoryFile.inventory, inventory.logs))
+      await this.writeFileAsync(directoryFile.inventory, encodeSealed(inventory));
   }
 
   /** Waits for earlier writes of this file instead of giving way to them, because DeleteRecords relies on its end. */
   writeLogStartOffsetsAsync(logs: readonly PartitionLog[]): Promise<void> {
-    const write = (): Promise<void> => this.writeCheckpointAsync(logStartOffsets(logs));
+    const write = async (): Promise<void> => {
+      const checkpoint = logStartOffsets(logs);
+      const copy = this.sealedCopy(checkpoint);
+      // Both writes begin at once, so that a synchronous write overtakes both.
+      const writes = [this.writeCheckpointAsync(checkpoint), copy && this.writeFileAsync(copy.name, copy.bytes)];
+      await Promise.allSettled(writes);
+      await Promise.all(writes);
+    };
     return this.startOffsetsWrites.run(write);
   }
 
@@ -130,7 +165,13 @@ export class LogDirectory {
     this.writeCheckpoint({ name: directoryFile.cleanedOffsets, entries });
   }
 
-  writeCleanShutdownMark(brokerEpoch: number): void {
+  /** Writes everything that a clean stop leaves, the clean-shutdown file last. The logs must be closed. */
+  writeCleanStop(logs: readonly PartitionLog[], brokerEpoch: number): void {
+    this.writeCheckpoints(logs);
+    this.writeCleanedOffsets(logs);
+    const inventory = inventoryOf(logs, brokerEpoch);
+    if (this.isNeeded(directoryFile.inventory, inventory.logs))
+      this.writeFile(directoryFile.inventory, encodeSealed(inventory));
     this.disk.writeFileAtomic(this.file(directoryFile.cleanShutdown), encodeCleanShutdown(brokerEpoch));
   }
 
@@ -144,8 +185,31 @@ export class LogDirectory {
     this.lock = null;
   }
 
-  private writeCheckpoint({ entries, name }: Checkpoint): void {
-    const bytes = encodeOffsetCheckpoint(entries);
+  /** One of Blumfeld's own files is not created before it has entries. */
+  private isNeeded(name: string, entries: readonly unknown[]): boolean {
+    return (
+      !this.isOffline && (entries.length > 0 || this.files.has(name) || this.disk.status(this.file(name)) !== null)
+    );
+  }
+
+  /** Two checkpoints have a copy with a checksum, because an offset that is too high in them would delete records or tombstones. */
+  private sealedCopy({ entries, name }: Checkpoint): { name: string; bytes: Buffer } | null {
+    const isSealed = name === directoryFile.logStartOffsets || name === directoryFile.cleanedOffsets;
+    if (!isSealed || !this.isNeeded(name + fileSuffix.sealed, entries)) return null;
+    return { name: name + fileSuffix.sealed, bytes: encodeSealed(encodeOffsetCheckpoint(entries).toString("latin1")) };
+  }
+
+  private writeCheckpoint(checkpoint: Checkpoint): void {
+    const copy = this.sealedCopy(checkpoint);
+    if (copy !== null) this.writeFile(copy.name, copy.bytes);
+    this.writeFile(checkpoint.name, encodeOffsetCheckpoint(checkpoint.entries));
+  }
+
+  private writeCheckpointAsync({ entries, name }: Checkpoint): Promise<void> {
+    return this.writeFileAsync(name, encodeOffsetCheckpoint(entries));
+  }
+
+  private writeFile(name: string, bytes: Buffer): void {
     const print = printOf(bytes);
     // An earlier write of this checkpoint may be in progress on the thread pool. It would finish after this one and
     // bring back older offsets. So it is cancelled.
@@ -160,9 +224,8 @@ export class LogDirectory {
    * Writes the checkpoint on the thread pool if its content has changed. Does nothing while an earlier write of this checkpoint is in progress: the next call
    * writes what has changed since.
    */
-  private async writeCheckpointAsync({ entries, name }: Checkpoint): Promise<void> {
+  private async writeFileAsync(name: string, bytes: Buffer): Promise<void> {
     if (this.isOffline || this.underWay.has(name)) return;
-    const bytes = encodeOffsetCheckpoint(entries);
     const print = printOf(bytes);
     if (this.written.get(name) === print) return;
     const write = {};

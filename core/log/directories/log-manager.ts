@@ -230,6 +230,7 @@ export class LogManager {
     if (before?.future.directory === directory) return;
     this.moves.delete(key);
     void before?.cancel();
+    this.health.failedMoves.delete(key);
     if (current.directory === directory) return;
     const path = this.choice.named(directory).path;
     this.folders.claim(topicPartition, path);
@@ -355,9 +356,7 @@ export class LogManager {
       if (directory.isOffline) continue;
       try {
         await closeLogs(this.options.disk, directory, logs);
-        directory.writeCheckpoints(logs);
-        directory.writeCleanedOffsets(logs);
-        directory.writeCleanShutdownMark(options.brokerEpoch);
+        directory.writeCleanStop(logs, options.brokerEpoch);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         this.options.logger.error(
@@ -390,10 +389,10 @@ export class LogManager {
   /** Opens all directories at the same time, because each usually has its own device. */
   private async openPartitions(): Promise<void> {
     const parts = this.openingParts();
-    const openings = this.dirs.map((directory) =>
-      this.attemptDirectory(directory, () => new DirectoryOpening(parts, directory).run()),
-    );
-    for (const outcome of await Promise.allSettled(openings)) if (outcome.status === "rejected") throw outcome.reason;
+    const openings = this.dirs.map((directory) => new DirectoryOpening(parts, directory));
+    const runs = this.dirs.map((directory, index) => this.attemptDirectory(directory, () => openings[index]!.run()));
+    for (const outcome of await Promise.allSettled(runs)) if (outcome.status === "rejected") throw outcome.reason;
+    for (const opening of openings) opening.reportMissingFolders();
   }
 
   private openingParts(): OpeningParts {
@@ -404,6 +403,7 @@ export class LogManager {
       environment,
       found,
       onLog: (log) => this.onOpened(log),
+      onShortLog: (trouble) => this.health.shortLogs.push(trouble),
       onOtherFolder: ({ state, topicPartition }, folder) => {
         if (state === "delete") this.removal.add(folder, this.deletionDueMs(topicPartition));
         else if (state === "future") this.halfMoved.push({ topicPartition, folder });
@@ -427,6 +427,7 @@ export class LogManager {
     const log = this.byKey.get(key);
     if (log === undefined) return null;
     void this.moves.get(key)?.cancel();
+    this.health.failedMoves.delete(key);
     this.byKey.delete(key);
     return log;
   }
@@ -449,6 +450,7 @@ export class LogManager {
   private dropMove(key: TopicPartitionKey, move: ReplicaMove): void {
     if (this.byKey.get(key) === move.future) return;
     if (this.moves.get(key) === move) this.moves.delete(key);
+    if (move.failure !== null) this.health.failedMoves.set(key, move.failure);
     move.future.release();
     if (this.isClosed) return;
     this.removal.add(move.future.path, this.options.clock.monotonicMs());

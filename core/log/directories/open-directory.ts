@@ -1,10 +1,12 @@
 // Opens the partitions of one log directory at a start. First it looks at all folders, one after another, and opens each log that needs no check of its
 // batches. Then it checks the others, several at a time; this way the amount of work is known before the checks begin. How a single log is recovered is up to
 // LogLoader.
-import { type DirectoryEntry, sleep, sum } from "../../base/index.ts";
+
+import { type DirectoryEntry, parseUuid, sleep, sum } from "../../base/index.ts";
 import {
   clusterMetadataTopic,
   type Offset,
+  parseTopicPartition,
   type TopicPartition,
   type TopicPartitionKey,
   topicPartitionKey,
@@ -17,13 +19,16 @@ import {
   type FolderContent,
   type PartitionFolder,
   parsePartitionFolder,
+  partitionFile,
 } from "../files/file-names.ts";
+import type { LogInventory } from "../health/log-inventory.ts";
 import { type LoadOptions, LogLoader, type LogOpened } from "../log-loader.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { readAsync, readNow } from "../segment/segment-reader.ts";
 import { type LogDirectory, LogDirectoryProblem } from "./log-directory.ts";
 import type { LoadProgress, LogManagerOptions } from "./log-manager-options.ts";
 import { FoldersAhead, inLanes, turnsBetween } from "./many-logs.ts";
+import type { LogTrouble } from "./storage-health.ts";
 
 /** How long opening logs may block the event loop at a time. Only a single log that takes longer may exceed this. */
 const loadMsMax = 50;
@@ -46,6 +51,8 @@ export interface OpeningParts {
   readonly found: Map<TopicPartitionKey, string>;
   /** Called for each log that is ready for use. */
   readonly onLog: (log: PartitionLog) => void;
+  /** Called for each log that has less than its clean stop had left. */
+  readonly onShortLog: (trouble: LogTrouble) => void;
   /** Called for the folder of a partition that was deleted or is moving to another directory. */
   readonly onOtherFolder: (folder: PartitionFolder, path: string) => void;
   /** Called for a folder that has a partition's name but holds other files, or nothing. */
@@ -67,6 +74,7 @@ export class DirectoryOpening {
   private readonly unchecked: Unchecked[] = [];
   /** For how many milliseconds the opening of logs has blocked the event loop so far. */
   private openedMs = 0;
+  private inventory = new Map<TopicPartitionKey, LogInventory>();
   private readonly progress: { -readonly [Name in keyof LoadProgress]: LoadProgress[Name] };
 
   constructor(parts: OpeningParts, directory: LogDirectory) {
@@ -114,6 +122,24 @@ export class DirectoryOpening {
     await this.check();
   }
 
+  /** Call this when all directories are open, because an operator may have moved a folder to another one. */
+  reportMissingFolders(): void {
+    for (const [key, { stop }] of this.inventory)
+      if (stop !== undefined && !this.directory.isOffline && !this.parts.found.has(key))
+        this.noteShort(key, "its folder is missing");
+  }
+
+  private noteShort(partition: TopicPartitionKey, reason: string): void {
+    const { directory, parts } = this;
+    directory.previousBrokerEpoch = -1;
+    parts.onShortLog({ topicPartition: parseTopicPartition(partition)!, directory: directory.path, reason });
+    const next = "the broker registers as after a crash, and copies the records from another replica if there is one";
+    parts.options.logger.error(
+      { partition, directory: directory.path },
+      `the log of ${partition} is not as it was stopped: ${reason}; ${next}`,
+    );
+  }
+
   /** Opens a single partition that is in none of the directory's checkpoints. Its recovery point, log start offset and high watermark are therefore 0. */
   async runOne(topicPartition: TopicPartition): Promise<void> {
     const start = 0 as Offset;
@@ -133,6 +159,7 @@ export class DirectoryOpening {
 
   private readCheckpoints(): (topicPartition: TopicPartition, entries?: readonly DirectoryEntry[]) => Checkpoints {
     const { directory } = this;
+    this.inventory = directory.readInventory();
     const recoveryPoints = directory.readCheckpoint(directoryFile.recoveryPoints);
     const logStartOffsets = directory.readCheckpoint(directoryFile.logStartOffsets);
     const highWatermarks = directory.readCheckpoint(directoryFile.highWatermarks);
@@ -141,6 +168,7 @@ export class DirectoryOpening {
       const key = topicPartitionKey(topic, partition);
       return {
         entries,
+        inventory: this.inventory.get(key),
         recoveryPoint: recoveryPoints.get(key) ?? (0 as Offset),
         logStartOffset: logStartOffsets.get(key) ?? (0 as Offset),
         highWatermark: highWatermarks.get(key) ?? (0 as Offset),
@@ -220,7 +248,8 @@ export class DirectoryOpening {
     );
   }
 
-  private finish(partition: TopicPartitionKey, { log, report }: LogOpened): void {
+  private finish(partition: TopicPartitionKey, { log, report, shortfall }: LogOpened): void {
+    if (shortfall !== null) this.noteShort(partition, shortfall);
     const { logger } = this.parts.options;
     if (report.recoveredSegments > 0) {
       const fields = { partition, ...report, logEndOffset: log.logEndOffset };
@@ -230,7 +259,23 @@ export class DirectoryOpening {
     // With group commit, records are acknowledged only once they are on the device. An earlier process may have left records in the page cache only, so the log
     // is flushed when it is opened.
     if (this.parts.environment.isGroupCommit) log.flush();
+    this.mendTopicId(log);
     this.parts.onLog(log);
+  }
+
+  /** One flipped bit in `partition.metadata` would make the log a stray one. Random ids are never so much alike. */
+  private mendTopicId(log: PartitionLog): void {
+    const { isStray } = this.parts.options;
+    const { topicId, topicPartition } = log;
+    if (topicId === null || isStray?.(topicPartition, topicId) !== true) return;
+    for (let bit = 0; bit < 8 * topicId.length; bit++) {
+      const text = Buffer.from(topicId);
+      text[bit >> 3]! ^= 1 << (bit & 7);
+      const candidate = parseUuid(text.toString("latin1"));
+      if (candidate === null || isStray(topicPartition, candidate)) continue;
+      log.setTopicId(candidate);
+      return log.forCleaner.damage.noteRebuilt(`${log.path}/${partitionFile.metadata}`);
+    }
   }
 
   private report(): void {

@@ -4,6 +4,7 @@
 //
 // After a crash during the copy, the replica is still in its old directory, and the next start begins the move again. After a crash between the two renames,
 // only the `-future` folder is left, and becomes the replica.
+
 import {
   type Clock,
   type Disk,
@@ -16,14 +17,20 @@ import {
 } from "../../base/index.ts";
 import type { TopicPartition } from "../../model/index.ts";
 import { CleanerPace } from "../cleaner/pace.ts";
+import { checkSegment } from "../health/segment-check.ts";
+import { soundBytes } from "../health/sound-bytes.ts";
 import type { LogState } from "../log-state.ts";
 import type { PartitionLog } from "../partition-log.ts";
+import { DamagedSegment } from "../segment/damaged-segment.ts";
 import { earlierLogOf } from "../tiered-log.ts";
+import type { LogTrouble } from "./storage-health.ts";
 
 /** How many bytes of the replica are copied at a time. */
 export const moveBytesMax = mebibyte;
 /** How long the move waits before it copies again, if the original log was written to after everything had been copied. */
 const retryMs = 5;
+/** How often a move looks whether the damaged original has been repaired. */
+const repairLookMs = 200;
 /** If the old folder cannot be renamed because a file in it is open, the move tries again for about a minute. */
 const refusalRetryMs = 100;
 const refusalCountMax = 600;
@@ -44,9 +51,14 @@ export class ReplicaMove {
   readonly topicPartition: TopicPartition;
   readonly current: PartitionLog;
   readonly future: PartitionLog;
+  /** Why the move was given up; null unless it has failed. */
+  failure: LogTrouble | null = null;
   private readonly parts: ReplicaMoveParts;
   private readonly pace: CleanerPace;
   private refusalCount = 0;
+  private doubtedOffset = -1;
+  /** The segments of the original that begin below this offset have been checked. */
+  private checkedOffset = 0;
   private isCancelled = false;
   private reshapeCount: number;
   private running: Promise<void> | null = null;
@@ -83,7 +95,7 @@ export class ReplicaMove {
     const { topic, partition } = this.topicPartition;
     try {
       while (!this.isOver) {
-        if (await this.copyStep()) continue;
+        if (await this.copyOrWait()) continue;
         // The copy must be on the device before the original is deleted.
         await this.future.flushAsync();
         if (this.isOver) break;
@@ -96,11 +108,37 @@ export class ReplicaMove {
         }
         await this.wait(this.refusalCount === 0 ? retryMs : refusalRetryMs);
       }
+      if (this.future.isOffline) this.fail("the target directory is offline");
       this.parts.drop(this);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.error({ topic, partition, code: error.code }, `the replica could not be moved: ${error.message}`);
+      this.fail(error.message);
       this.parts.drop(this);
+    }
+  }
+
+  private fail(reason: string): void {
+    if (!this.isCancelled)
+      this.failure = { topicPartition: this.topicPartition, directory: this.future.directory, reason };
+  }
+
+  /** Like `copyStep`, but waits while the original is damaged. */
+  private async copyOrWait(): Promise<boolean> {
+    const { current, future } = this;
+    if (current.damage.length > 0) {
+      await this.wait(repairLookMs);
+      return true;
+    }
+    try {
+      return await this.copyStep();
+    } catch (error) {
+      if (!(error instanceof DamagedSegment)) throw error;
+      await current.suspect(Math.max(error.offset, future.logEndOffset));
+      // The check may have mended the place by itself, but must not be asked for ever.
+      if (current.damage.length === 0 && this.doubtedOffset === error.offset) throw error;
+      this.doubtedOffset = error.offset;
+      return true;
     }
   }
 
@@ -122,7 +160,7 @@ export class ReplicaMove {
 
   private get isCaughtUp(): boolean {
     const { current, future } = this;
-    if (current.hasPending || current.isWriting || current.awaitsCommit) return false;
+    if (current.hasPending || current.isWriting || current.awaitsCommit || current.damage.length > 0) return false;
     if (this.reshapeCount !== stateOf(current).reshapeCount) return false;
     if (current.logEndOffset === future.logEndOffset) return true;
     // If the original was truncated inside a batch, its log end offset is higher than the end of its last batch. Then the end offsets of the original and the
@@ -144,11 +182,19 @@ export class ReplicaMove {
     const options = { bytesMax: moveBytesMax, upTo: current.writtenEndOffset, minOneBatch: true };
     const outcome = current.read(future.logEndOffset, options);
     if (outcome.kind !== "slice") return false;
+    // The original will be deleted. Only a check tells a lost end of a segment from a gap, and finds a wrong leader epoch.
+    if (this.checkedOffset <= outcome.firstBatchOffset) {
+      const { nextOffset } = await checkSegment(current, this.checkedOffset);
+      this.checkedOffset = nextOffset ?? Number.POSITIVE_INFINITY;
+      return true;
+    }
     const bytes = Buffer.allocUnsafeSlow(outcome.sizeBytes);
     const count = await outcome.file.readAsync(bytes, outcome.position);
     if (this.isOver || reshapeCount !== stateOf(current).reshapeCount) return true;
     const how = { origin: "replication", leaderEpoch: -1, nowMs: this.parts.clock.wallMs() } as const;
-    const appended = future.append(bytes.subarray(0, count), how);
+    const sound = bytes.subarray(0, soundBytes(current, outcome, bytes.subarray(0, count)));
+    if (sound.length === 0) throw new DamagedSegment(outcome.file.path, outcome.position, outcome.firstBatchOffset);
+    const appended = future.append(sound, how);
     if (appended.kind === "refused") throw new DiskError("EIO", current.path, `copy (${appended.message})`);
     await future.writePendingAsync();
     await this.pace.spend(count);

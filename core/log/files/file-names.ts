@@ -13,6 +13,8 @@ export const fileSuffix = {
   /** Blumfeld's own, for the new files of a repair. Every start treats them like those of a compaction. */
   repaired: ".repaired.cleaned",
   swap: ".swap",
+  /** Blumfeld's own, for the copy of a checkpoint that has a checksum. */
+  sealed: ".sealed",
 } as const;
 
 export const directoryFile = {
@@ -24,6 +26,7 @@ export const directoryFile = {
   lock: ".lock",
   /** Blumfeld's own. */
   reserve: "disk-reserve",
+  inventory: "log-inventory",
 } as const;
 
 export const partitionFile = {

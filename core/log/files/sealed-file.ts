@@ -22,3 +22,10 @@ export function readSealed<Content>(disk: Disk, path: string): Content | null {
 export function readIfThere(disk: Disk, path: string): Buffer {
   return disk.status(path) === null ? Buffer.alloc(0) : disk.readFile(path, checkpointBytesMax);
 }
+
+export function differsInOneBit(one: Buffer, other: Buffer): boolean {
+  const at = one.findIndex((byte, index) => byte !== other[index]);
+  if (at < 0 || one.length !== other.length) return false;
+  const bits = one[at]! ^ other[at]!;
+  return (bits & (bits - 1)) === 0 && one.subarray(at + 1).equals(other.subarray(at + 1));
+}

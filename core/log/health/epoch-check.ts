@@ -34,11 +34,11 @@ export class EpochCheck {
     this.startOffset = state.logStartOffset;
   }
 
-  visit(head: Buffer, position: number): void {
+  visit(head: Buffer, position: number, at = 0): void {
     const { entries, runs } = this;
-    const startOffset = batchBaseOffset(head, 0);
-    const epoch = batchLeaderEpoch(head, 0) as LeaderEpoch;
-    if (isOldMessage(head, 0) || epoch === -1 || startOffset < this.startOffset) return;
+    const startOffset = batchBaseOffset(head, at);
+    const epoch = batchLeaderEpoch(head, at) as LeaderEpoch;
+    if (isOldMessage(head, at) || epoch === -1 || startOffset < this.startOffset) return;
     while ((entries[this.entryIndex + 1]?.startOffset ?? Number.POSITIVE_INFINITY) <= startOffset) this.entryIndex++;
     const listed = entries[this.entryIndex]?.epoch ?? -1;
     const last = runs.at(-1);
@@ -59,6 +59,7 @@ export class EpochCheck {
       run.epoch = epoch as LeaderEpoch;
       isMended = true;
     }
+    if (isMended) this.state.damage.noteRebuilt(segment.log.path);
     return isMended;
   }
 
@@ -95,7 +96,6 @@ export class EpochCheck {
     if (isBorneOut && early !== undefined && early.epoch > runs.at(-1)!.epoch && after[0]?.startOffset !== endOffset)
       mended.splice(mended.length - after.length, 0, { epoch: early.epoch, startOffset: endOffset as Offset });
     state.epochs.restore(mended);
-    state.writeEpochs();
     return true;
   }
 }

@@ -54,9 +54,15 @@ export class KnownDamage {
     };
   }
 
+  noteRebuilt(path: string): void {
+    const { environment } = this.state;
+    environment.logger.warn({ path }, "a file of the log was damaged or missing, and is rebuilt");
+    environment.onRebuilt();
+  }
+
   /** Call this when holes may have gone, with segments or below the log start offset. */
   review(): void {
-    if (this.ranges.length > 0) this.publish();
+    if (this.ranges.length > 0 || this.saved !== nothingSaved) this.publish();
   }
 
   /** Call this when holes have changed. */

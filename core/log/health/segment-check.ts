@@ -113,13 +113,16 @@ class SegmentCheck {
     }
     if (JSON.stringify(holes) !== JSON.stringify(known)) segment.holes = holes;
     if (holes.length + known.length > 0) state.damage.publish();
-    if (epochs.mendBatches(segment, endOffset)) this.note(segment.log.path);
+    segment.isChecked = true;
+    if (epochs.mendBatches(segment, endOffset)) this.rebuiltFiles.push(segment.log.path);
     if (holes.length > 0) {
       if (holes.every((hole) => isSuperfluous(hole, state.logStartOffset))) await this.rewrite();
       return;
     }
-    if (!pass.log.hasPending && epochs.mendCheckpoint(nextOffset))
+    if (!pass.log.hasPending && epochs.mendCheckpoint(nextOffset)) {
+      state.writeEpochs();
       this.note(`${state.folder}/${partitionFile.leaderEpochs}`);
+    }
     const isUntouched =
       producers !== null && !hasGaps && baseOffset >= Math.max(state.cleanedOffset ?? 0, state.logStartOffset);
     const isAbortedRight = isUntouched
@@ -205,9 +208,7 @@ class SegmentCheck {
   }
 
   private note(path: string): void {
-    const { environment } = this.pass.state;
-    environment.logger.warn({ path }, "a file of the log was damaged or missing, and has been rebuilt");
-    environment.onRebuilt();
+    this.pass.state.damage.noteRebuilt(path);
     this.rebuiltFiles.push(path);
   }
 }

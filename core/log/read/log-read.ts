@@ -52,11 +52,21 @@ export function readLog(
 }
 
 /** Has the segment checked if a read has met damage that is not known yet. A removed file is damage, not a failed device. */
-export function readFailure(state: LogState, segment: Segment, offset: number, error: unknown): unknown {
+function readFailure(state: LogState, segment: Segment, offset: number, error: unknown): unknown {
   const isRemoved = error instanceof DiskError && error.code === "ENOENT";
   const failure = isRemoved ? new DamagedSegment(error.path, 0, offset) : error;
   if (failure instanceof DamagedSegment && segment.holeAt(offset) === undefined) state.damage.suspect(segment);
   return failure;
+}
+
+/** Throws if the position of `offset` cannot be found. A truncation asks before it changes anything, and succeeds once the hole is known. */
+export function checkTruncation(state: LogState, offset: number): void {
+  const segment = state.segments[state.segmentIndexFor(offset)]!;
+  try {
+    segment.truncatedPosition(offset);
+  } catch (error) {
+    throw readFailure(state, segment, offset, error);
+  }
 }
 
 function readSegment(
@@ -78,13 +88,12 @@ function readSegment(
   } else {
     const place = segment.find(from);
     if (place === null) return null;
+    // No successor contradicts the offset of a segment's last batch.
+    if (place.lastOffset >= segmentEnd) throw new DamagedSegment(segment.log.path, place.position, from);
     position = place.position;
     batchBytes = place.sizeBytes;
     firstBatchOffset = place.baseOffset;
   }
-  // Without this, a batch whose offset is too high would hide all that follow it, and nobody would read it to find out.
-  if (firstBatchOffset >= segmentEnd && position < segment.writtenBytes)
-    throw new DamagedSegment(segment.log.path, position, from);
   if (firstBatchOffset >= upTo) return empty;
   const end = upTo >= segmentEnd ? segment.writtenBytes : endPosition(segment, recent, upTo);
   const wanted = options.minOneBatch ? Math.max(options.bytesMax, batchBytes) : options.bytesMax;

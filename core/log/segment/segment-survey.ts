@@ -129,6 +129,8 @@ class Surveyor {
     const claimedEnd = damagedAt + storedSizeAt(yield* this.read(damagedAt, batchHeaderBytes), 0);
     for (let start = damagedAt + 1; start < sizeBytes; start += mebibyte) {
       const piece = yield* this.read(start, mebibyte + batchHeaderBytes);
+      // A preallocated file may end with a gigabyte of zeros.
+      if (piece.equals(Buffer.alloc(piece.length))) continue;
       for (let at = 0; at < Math.min(mebibyte, piece.length); at++) {
         const size = this.plausibleSize(piece, at, start + at);
         if (size > 0 && (start + at === claimedEnd || (yield* this.isChained(start + at + size)))) return start + at;

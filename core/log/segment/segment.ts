@@ -77,6 +77,8 @@ export class Segment {
   private creator: ReplacedFile | null = null;
   /** The damage that a check has found, in the order of the file. */
   holes = noHoles;
+  /** Whether this process has written or checked all of the segment. */
+  isChecked: boolean;
 
   constructor(
     environment: LogEnvironment,
@@ -94,6 +96,7 @@ export class Segment {
     this.modifiedMs = files?.modifiedMs ?? this.createdMs;
     this.isFileMade = files !== null;
     this.isUntouched = files !== null;
+    this.isChecked = files === null;
     const isEmpty = this.sizeBytes === 0;
     this.maxTimestampRead = isEmpty ? -1 : timestampUnread;
     this.maxTimestampOffsetRead = baseOffset;
@@ -300,12 +303,23 @@ export class Segment {
   find(offset: number): BatchPlace | null {
     if (!this.isFileMade) return null;
     this.refuseHole(offset);
-    const walk = new HeaderWalk(this.log, this.positionFor(offset), this.writtenBytes);
+    const position = this.positionFor(offset);
+    const place = this.findFrom(position, offset);
+    if (position === 0 || (place !== null && place.baseOffset <= offset) || this.holes.length > 0) return place;
+    // Offsets are missing. The first batch of the search may have too low an offset, which only its predecessor reveals.
+    return this.findFrom(this.batchStartBefore(position - 1), offset);
+  }
+
+  private findFrom(start: number, offset: number): BatchPlace | null {
+    const walk = new HeaderWalk(this.log, start, this.soundEnd(offset));
     let next: number = this.baseOffset;
     while (walk.next()) {
-      const { lastOffset } = walk;
-      if (lastOffset >= offset)
-        return { position: walk.position, sizeBytes: walk.sizeBytes, baseOffset: walk.baseOffset, lastOffset };
+      const { baseOffset, lastOffset, position, sizeBytes } = walk;
+      if (baseOffset < next) this.checkEnd(position, next);
+      if (lastOffset >= offset) {
+        if (baseOffset > offset && walk.next() && walk.baseOffset <= lastOffset) this.checkEnd(position, next);
+        return { position, sizeBytes, baseOffset, lastOffset };
+      }
       next = lastOffset + 1;
     }
     this.checkEnd(walk.damagedAt, next, offset);
@@ -325,8 +339,8 @@ export class Segment {
 
   /** One past the last offset in the file; the base offset if there is no batch. */
   readNextOffset(): number {
-    if (this.writtenBytes === 0) return this.baseOffset;
-    let next: number = this.baseOffset;
+    let next: number = this.holes.at(-1)?.endOffset ?? this.baseOffset;
+    if (this.writtenBytes === 0) return next;
     const walk = new HeaderWalk(this.log, this.positionFor(Number.MAX_SAFE_INTEGER), this.writtenBytes);
     while (walk.next()) next = walk.lastOffset + 1;
     return next;

@@ -276,6 +276,8 @@ export const inventory: readonly InventoryRow[] = [
     files: [
       "DATA/meta.properties",
       "DATA/.kafka_cleanshutdown",
+      "DATA/log-inventory",
+      "DATA/*-checkpoint.sealed",
       "DATA/node-*/server.properties",
       "DATA/node-1/balanced",
     ],

@@ -1,0 +1,197 @@
+// Compares a log's files at a start with what is known about them, by names and sizes, and finds the holes of the segments
+// that differ. Only those are read.
+import { batchHeaderBytes, type Offset, storedSizeAt } from "../../model/index.ts";
+import { encodePartitionMetadata } from "../files/checkpoint-files.ts";
+import { damageFileName, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
+import { differsInOneBit } from "../files/sealed-file.ts";
+import { LeaderEpochCache } from "../leader-epoch-cache.ts";
+import type { LoadOptions } from "../log-loader.ts";
+import { type LogState, writePlainFile } from "../log-state.ts";
+import type { DamagedRange, Hole } from "../segment/holes.ts";
+import { Segment } from "../segment/segment.ts";
+import type { Reading } from "../segment/segment-reader.ts";
+import { surveySegment } from "../segment/segment-survey.ts";
+import { EpochCheck } from "./epoch-check.ts";
+import { abortedChecksum, exceedsInventory, type LogInventory, shortSegments } from "./log-inventory.ts";
+
+const sectorBytes = 512;
+/** Batch headers have shorter runs of zeros. */
+const zeroTailBytes = 16;
+
+export class StartCheck {
+  /** The options of the load, corrected by the inventory. */
+  options: LoadOptions;
+  /** Why the log has less than its clean stop had left; null if it has all. */
+  shortfall: string | null = null;
+  /** Where the log ended at its clean stop; null if nothing vouches for that. */
+  endOffset: Offset | null = null;
+  /** Segments that probably have holes. */
+  readonly suspects = new Set<Segment>();
+  /** Segments whose transaction index is not the one that the stop had left. */
+  readonly misindexed: Segment[] = [];
+  private readonly state: LogState;
+  private readonly names: ReadonlySet<string>;
+  private readonly shortened = new Set<Segment>();
+  private readonly recalled: readonly DamagedRange[];
+
+  /** `orphans`: the base offsets of indexes that have lost their segment, although no deletion was under way. */
+  constructor(state: LogState, options: LoadOptions, names: ReadonlySet<string>, orphans: readonly Offset[]) {
+    this.state = state;
+    this.options = options;
+    this.names = names;
+    this.recalled = names.has(damageFileName) ? state.damage.recall() : [];
+    const { inventory } = options;
+    const isApplicable = inventory !== undefined && this.isSameTopic(inventory) && !exceedsInventory(state, inventory);
+    if (isApplicable && inventory.stop !== undefined) this.compareWithStop(inventory, inventory.stop);
+    else if (inventory?.stop === undefined) this.compareAfterCrash(isApplicable ? inventory : null, orphans);
+    else {
+      this.shortfall = "its files are not those that the last stop left";
+      this.options = { ...options, hadCleanShutdown: false };
+    }
+    for (const { endOffset, startOffset } of this.recalled) {
+      const index = state.segments.findLastIndex(({ baseOffset }) => baseOffset <= startOffset);
+      if (index < 0) continue;
+      this.suspects.add(state.segments[index]!);
+      if (endOffset === (state.segments[index + 1]?.baseOffset ?? this.endOffset))
+        this.shortened.add(state.segments[index]!);
+    }
+  }
+
+  get syncedOffset(): number {
+    return this.options.syncedOffset ?? this.options.recoveryPoint;
+  }
+
+  /**
+   * Gives the segment its holes, up to the first that a power failure explains. Recovery truncates the log there. `isUnsure`
+   * is false if the whole segment was on the device.
+   */
+  *findHoles(segment: Segment, end: number, isUnsure: boolean): Reading<void> {
+    const { baseOffset, log: file, writtenBytes: sizeBytes } = segment;
+    const { isGapless } = this.state;
+    const endOffset = (Number.isFinite(end) ? end : (this.endOffset ?? end)) as Offset;
+    const epochs = new EpochCheck(this.state);
+    const subject = { file, sizeBytes, baseOffset, endOffset, isGapless };
+    const { holes, nextOffset } = yield* surveySegment(subject, (head, position) => epochs.visit(head, position));
+    epochs.mendBatches(segment, this.options.recoveryPoint);
+    const isShortened = this.shortened.has(segment);
+    if (nextOffset < endOffset && holes.at(-1)?.endOffset !== endOffset && (isShortened || isGapless))
+      holes.push({
+        startOffset: nextOffset as Offset,
+        endOffset,
+        cause: "missing",
+        position: sizeBytes,
+        endPosition: sizeBytes,
+      });
+    const torn = holes.findIndex(
+      (hole) => !Number.isFinite(hole.endOffset) || (isUnsure && !this.isDamage(segment, hole)),
+    );
+    segment.holes = torn < 0 ? holes : holes.slice(0, torn);
+  }
+
+  private isDamage(segment: Segment, hole: Hole): boolean {
+    const { endOffset, startOffset } = hole;
+    if (this.recalled.some((range) => range.startOffset < endOffset && range.endOffset >= endOffset)) return true;
+    if (startOffset === endOffset) return false;
+    return endOffset <= this.syncedOffset || (endOffset <= this.options.highWatermark && isDecayed(segment, hole));
+  }
+
+  private isSameTopic({ topicId }: LogInventory): boolean {
+    const found = this.state.topicId;
+    return found === null || found === topicId || differsInOneBit(Buffer.from(found), Buffer.from(topicId ?? ""));
+  }
+
+  private compareWithStop(inventory: LogInventory, stop: NonNullable<LogInventory["stop"]>): void {
+    const { state } = this;
+    const { endOffset, topicId } = inventory;
+    const { cleanedOffset, epochs, highWatermark, logStartOffset } = stop;
+    this.endOffset = endOffset;
+    this.options = {
+      ...this.options,
+      recoveryPoint: endOffset,
+      logStartOffset,
+      highWatermark,
+      cleanedOffset: cleanedOffset ?? undefined,
+    };
+    if (topicId !== null && state.topicId !== topicId) {
+      writePlainFile(
+        state.environment.disk,
+        `${state.folder}/${partitionFile.metadata}`,
+        encodePartitionMetadata(topicId),
+      );
+      state.topicId = topicId;
+      state.damage.noteRebuilt(`${state.folder}/${partitionFile.metadata}`);
+    }
+    if (JSON.stringify(state.savedEpochs) !== JSON.stringify(epochs)) {
+      state.epochs = new LeaderEpochCache(epochs);
+      state.epochs.isDirty = true;
+      state.damage.noteRebuilt(`${state.folder}/${partitionFile.leaderEpochs}`);
+    }
+    const short = shortSegments(state, inventory, logStartOffset, endOffset);
+    this.segmentAt(inventory.segments.at(-1)![0]);
+    this.noteShortened(short);
+    if (short.length > 0)
+      this.shortfall = `${offsetFileName(short[0]!, fileSuffix.log)} is missing or has lost its end`;
+    for (const [baseOffset, , checksum] of inventory.segments) {
+      const segment = state.segments[state.segmentIndexFor(baseOffset)];
+      if (segment?.baseOffset !== baseOffset || abortedChecksum(state, segment) === checksum) continue;
+      this.misindexed.push(segment);
+      state.damage.noteRebuilt(segment.pathOf(fileSuffix.transactionIndex));
+    }
+  }
+
+  /** The inventory is older than the crash. Retention may have taken segments from the start since, and truncation from the end. */
+  private compareAfterCrash(inventory: LogInventory | null, orphans: readonly Offset[]): void {
+    const { cleanedOffset = 0, logStartOffset, recoveryPoint } = this.options;
+    const { config, segments } = this.state;
+    const upTo = segments.findLast(({ baseOffset }) => baseOffset <= recoveryPoint)?.baseOffset;
+    if (upTo === undefined) return;
+    const from = Math.max(segments[0]!.baseOffset, logStartOffset, cleanedOffset);
+    if (inventory !== null && !config.cleanupPolicy.compact)
+      this.noteShortened(shortSegments(this.state, inventory, from, upTo));
+    // Indexes may also be left over from a segment whose offsets its predecessor has now.
+    const isUncovered = (offset: Offset): boolean =>
+      (segments.findLast(({ baseOffset }) => baseOffset < offset)?.readNextOffset() ?? 0) <= offset;
+    this.noteShortened(orphans.filter((offset) => offset >= logStartOffset && offset < upTo && isUncovered(offset)));
+  }
+
+  private noteShortened(baseOffsets: readonly Offset[]): void {
+    for (const segment of baseOffsets.map((baseOffset) => this.segmentAt(baseOffset))) {
+      this.shortened.add(segment);
+      this.suspects.add(segment);
+    }
+  }
+
+  /** A missing segment gets an empty file, which holds its place. */
+  private segmentAt(baseOffset: Offset): Segment {
+    const { state } = this;
+    const { environment, folder, segments } = state;
+    const next = segments.find((segment) => segment.baseOffset >= baseOffset);
+    if (next?.baseOffset === baseOffset) return next;
+    const has = (suffix: string): boolean => this.names.has(offsetFileName(baseOffset, suffix));
+    const segment = new Segment(environment, folder, baseOffset, {
+      sizeBytes: 0,
+      modifiedMs: next?.modifiedMs ?? environment.clock.wallMs(),
+      hasIndexes: has(fileSuffix.offsetIndex) && has(fileSuffix.timeIndex),
+      hasAborted: has(fileSuffix.transactionIndex),
+    });
+    void segment.log;
+    state.segments = segments.toSpliced(next === undefined ? segments.length : segments.indexOf(next), 0, segment);
+    return segment;
+  }
+}
+
+/**
+ * Whether the hole's bytes were written and have changed since. Committed records need not have been synced, and a power
+ * failure leaves a file too short, or sectors that end in zeros.
+ */
+function isDecayed({ log, writtenBytes }: Segment, { endPosition, position }: Hole): boolean {
+  const bytes = Buffer.alloc(batchHeaderBytes);
+  log.read(bytes, position);
+  if (endPosition === writtenBytes && position + storedSizeAt(bytes, 0) !== endPosition) return false;
+  const tail = bytes.subarray(0, zeroTailBytes);
+  for (let start = position - (position % sectorBytes); start < endPosition; start += sectorBytes) {
+    log.read(tail, Math.max(Math.min(start + sectorBytes, endPosition) - tail.length, position));
+    if (!tail.some(Boolean)) return false;
+  }
+  return true;
+}
