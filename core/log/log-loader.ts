@@ -529,7 +529,7 @@ export class LogLoader {
     // records go into a new segment.
     if (active.sizeBytes === 0 && end > active.baseOffset && active.indexes.lastOffset >= 0) {
       active.indexes.close();
-      state.addSegment(end);
+      void state.addSegment(end).log;
     }
     if (end >= options.logStartOffset) return end;
     state.environment.logger.warn(

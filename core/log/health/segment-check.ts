@@ -128,7 +128,8 @@ class SegmentCheck {
     const isAbortedRight = isUntouched
       ? encodeAborted(transactions.derived).equals(image.aborted)
       : transactions.isPlausible;
-    if (!indexes.isRight || !isAbortedRight) await this.rebuildIndexes(isAbortedRight);
+    const isMissing = segment.indexes.filePaths().some((path) => state.environment.disk.status(path) === null);
+    if (isMissing || !indexes.isRight || !isAbortedRight) await this.rebuildIndexes(isAbortedRight);
     else if (!areFilesRight) this.replaceIndexes(segment.indexes.inspect().image);
   }
 

@@ -257,7 +257,7 @@ export class SegmentIndexes implements CachedIndex {
    */
   inspect(endOffset = Number.POSITIVE_INFINITY): { image: IndexImage; areFilesRight: boolean } {
     const { disk } = this.environment;
-    let areFilesRight = this.filePaths().every((path) => disk.status(path) !== null);
+    let areFilesRight = true;
     const entriesOf = (kind: keyof IndexImage, offsetAt: (bytes: Buffer, at: number) => number): Buffer => {
       const file = readIfThere(disk, this.pathOf(kind));
       if (this[kind] === null) return file;

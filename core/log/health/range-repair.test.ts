@@ -1,0 +1,182 @@
+import { FaultyDisk } from "@blumfeld/host/simulated";
+import { fileOf, pairBytes, rangeOf, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
+import { plainBatch, topicPartition } from "@blumfeld/testing/support/log/fixtures.ts";
+import { expect, test } from "vitest";
+import { type Disk, DiskError } from "../../base/index.ts";
+import type { Offset } from "../../model/index.ts";
+import { giveUpRange, repairRange } from "../index.ts";
+
+const peer = await TestReplica.filled();
+const compact = { cleanupPolicy: { compact: true, delete: false } };
+const abortedOf = ({ log }: TestReplica, from = 0, upTo = 99) =>
+  log.abortedTransactions(from as Offset, upTo as Offset).map(({ firstOffset }) => firstOffset);
+
+async function damagedAt(offsets: number[], disk?: Disk): Promise<TestReplica> {
+  const replica = await TestReplica.filled({}, disk);
+  for (const offset of offsets) replica.flip(fileOf(offset - (offset % 8)), ((offset % 8) / 2) * pairBytes + 70);
+  await replica.scrub();
+  return replica;
+}
+
+test("replicas with overlapping damage in one segment become whole", async () => {
+  const replicas = await Promise.all(
+    [
+      [8, 10, 14],
+      [10, 12],
+      [8, 12, 14],
+    ].map((offsets) => damagedAt(offsets)),
+  );
+  for (const replica of [...replicas, ...replicas]) for (const other of replicas) await replica.repairFrom(other);
+  for (const replica of replicas) expect(replica.content()).toBe(peer.content());
+});
+
+test.each(["stop", "crash"] as const)("what a repair of the middle leaves is known after a %s", async (how) => {
+  const replica = await damagedAt([18, 20, 22]);
+  const outcome = await repairRange(replica.log, rangeOf(20, 22), peer.batches());
+  expect(outcome).toEqual({ kind: "repaired", endOffset: 22, bytes: pairBytes });
+  await replica.restart(how);
+  expect(replica.ranges).toEqual([
+    [18, 20],
+    [22, 24],
+  ]);
+  await replica.repairFrom(peer);
+  await replica.restart(how);
+  expect([replica.content(), await replica.scrub()]).toEqual([peer.content(), []]);
+});
+
+test.each([
+  ["ends", []],
+  ["is damaged", [plainBatch(2, 0, { baseOffset: 10, leaderEpoch: 2 }).fill(9, 70)]],
+  ["has a gap", [plainBatch(2, 0, { baseOffset: 12, leaderEpoch: 4 })]],
+  ["has leader epoch 3 instead of 2", [plainBatch(2, 0, { baseOffset: 10, leaderEpoch: 3 })]],
+  ["has a batch that overlaps sound records", [plainBatch(3, 0, { baseOffset: 10, leaderEpoch: 2 })]],
+])("a copy that %s is refused", async (what, source) => {
+  const replica = await damagedAt([10]);
+  const refusal = { kind: "refused", reason: `the copy ${what} at offset 10`, isGap: what === "has a gap" };
+  expect([await repairRange(replica.log, rangeOf(10, 12), source), replica.ranges]).toEqual([refusal, [[10, 12]]]);
+});
+
+test("a power failure at any rename of a repair leaves the old segment or the new one", async () => {
+  for (let seed = 0; seed < 24; seed++) {
+    const disk = new FaultyDisk({ seed });
+    const replica = await damagedAt([10, 14], disk);
+    disk.failNext(
+      "rename",
+      new RegExp(`8\\.${["log", "index", "timeindex"][seed % 3]}${[".rep", "$", ".swap", ".del"][seed % 4]}`),
+      "EIO",
+    );
+    const { log } = replica;
+    await repairRange(log, rangeOf(10, 12), peer.batches()).catch((error) => expect(error).toBeInstanceOf(DiskError));
+    log.release();
+    disk.crash({ writes: "any", names: "any" });
+    await replica.start();
+    expect(replica.ranges.at(-1), `${seed}`).toEqual([14, 16]);
+    expect(replica.content(16)).toBe(peer.content(16));
+  }
+});
+
+test("a range that is given up lets readers pass, also those of a peer that has lost a part of it", async () => {
+  const [replica, other] = [await damagedAt([8, 10, 12]), await damagedAt([10])];
+  await giveUpRange(replica.log, rangeOf(8, 14));
+  await other.repairFrom(replica);
+  for (const one of [replica, other]) {
+    await one.restart("crash");
+    expect([await one.scrub(), one.ranges, one.content().endsWith(peer.content(14))]).toEqual([[], [], true]);
+  }
+});
+
+test.each([
+  ["d|adc|dc", [0]],
+  ["d|cda|dc", [2]],
+])("a marker that is given up in %s still ends its transaction on a new replica", async (script, aborted) => {
+  const replica = (await new TestReplica().start()).transact(script);
+  replica.flip(fileOf(1), 70);
+  await replica.scrub();
+  await giveUpRange(replica.log, rangeOf(1, 2));
+  const follower = await new TestReplica().start();
+  for (const bytes of replica.batches())
+    follower.log.append(bytes, { origin: "replication", leaderEpoch: 4, nowMs: 0 });
+  expect([abortedOf(replica), abortedOf(follower)]).toEqual([aborted, aborted]);
+});
+
+test("after a recovery across a damaged marker, its transaction stays unstable until the repair", async () => {
+  const [replica, sound] = [await new TestReplica().start(), await new TestReplica().start()];
+  for (const one of [replica, sound]) one.transact("dcd|adc");
+  await replica.restart("crash", () => replica.flip(fileOf(3), 70));
+  await replica.restart("stop");
+  expect([replica.ranges, replica.log.lastStableOffset]).toEqual([[[3, 4]], 2]);
+  await replica.repairFrom(sound);
+  expect([abortedOf(replica), replica.log.lastStableOffset, await replica.scrub()]).toEqual([[2], 6, []]);
+});
+
+test("aborted records that a less compacted copy brings back are still aborted", async () => {
+  const [replica, sound] = [await new TestReplica(compact).start(), await new TestReplica(compact).start()];
+  for (const one of [replica, sound]) one.transact("dcd|adc|d");
+  replica.log.updateConfig({ ...replica.config, segmentBytes: 230 });
+  await replica.manager.cleanerTick();
+  await replica.transact("c|dc").manager.cleanerTick();
+  expect(abortedOf(replica)).toEqual([]);
+  replica.flip(fileOf(0), 130);
+  await replica.scrub();
+  expect(await repairRange(replica.log, rangeOf(1, 3), sound.batches(), { isForeign: true })).toMatchObject({
+    kind: "refused",
+  });
+  await replica.repairFrom(sound);
+  expect([replica.ranges, abortedOf(replica, 2, 3), replica.log.cleanedOffset]).toEqual([[], [2], 0]);
+});
+
+test.each([7, 70])("compaction stops at a flip in byte %i, and resumes after the repair", async (at) => {
+  const replica = await TestReplica.filled(compact);
+  replica.flip(fileOf(8), pairBytes + at);
+  await replica.manager.cleanerTick();
+  expect([replica.ranges, replica.log.cleanedOffset]).toEqual([[[10, 12]], null]);
+  await replica.repairFrom(peer);
+  await replica.manager.cleanerTick();
+  expect(replica.content()).toBe(peer.content(14));
+});
+
+test("a move waits for the repair", async () => {
+  const replica = await TestReplica.filled();
+  const { manager, timers } = replica;
+  replica.flip(fileOf(8), 3 * pairBytes + 7);
+  manager.moveReplica(topicPartition, "/two");
+  const [move] = manager.replicaMoves();
+  await new Promise((resolve) => manager.health.onDamage(resolve));
+  await replica.repairFrom(peer);
+  timers.advance(1000);
+  await move!.start();
+  expect([replica.log.directory, replica.content()]).toEqual(["/two", peer.content()]);
+});
+
+test("a failed move is remembered until the next one", async () => {
+  const disk = new FaultyDisk({ seed: 1 });
+  const { manager } = await TestReplica.filled({}, disk);
+  disk.failNext("write", /future.*\.log$/, "ENOSPC");
+  manager.moveReplica(topicPartition, "/two");
+  await [...manager.replicaMoves()][0]!.start();
+  expect([...manager.health.failedMoves.values()]).toEqual([
+    { topicPartition, directory: "/two", reason: expect.stringContaining("ENOSPC") },
+  ]);
+  manager.moveReplica(topicPartition, "/one");
+  expect(manager.health.failedMoves.size).toBe(0);
+});
+
+test.each([
+  [10, []],
+  [12, [[10, 12]]],
+  [14, [[10, 14]]],
+])("a truncation to %i keeps the damage before it", async (offset, ranges) => {
+  const replica = await damagedAt([10, 12]);
+  replica.log.truncateTo(offset as Offset);
+  replica.append();
+  await replica.restart("crash");
+  expect([replica.ranges, replica.log.logEndOffset]).toEqual([ranges, offset + 2]);
+});
+
+test("damage ends where the log starts", async () => {
+  const replica = await damagedAt([2, 10, 12]);
+  replica.log.deleteRecordsBefore(12 as Offset);
+  expect(replica.ranges).toEqual([[12, 14]]);
+  await replica.repairFrom(peer);
+  expect(replica.content(12)).toBe(peer.content(12));
+});

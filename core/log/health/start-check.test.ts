@@ -1,0 +1,116 @@
+import { fileOf, pairBytes, TestReplica } from "@blumfeld/testing/support/log/damaged-logs.ts";
+import { expect, test } from "vitest";
+import type { Offset } from "../../model/index.ts";
+import { encodeCleanShutdown } from "../index.ts";
+
+const peer = await TestReplica.filled();
+const verdictOf = ({ manager }: TestReplica) => [
+  manager.directories[0]!.previousBrokerEpoch,
+  manager.health.shortLogs.length,
+];
+const losses = {
+  "a cut between batches": ({ disk }, base) => disk.open(fileOf(base), "append").truncate(pairBytes),
+  "a cut in a batch": ({ disk }, base) => disk.open(fileOf(base), "append").truncate(pairBytes + 30),
+  "no file": ({ disk }, base) => disk.removeFile(fileOf(base)),
+  "no files at all": ({ disk }, base) => {
+    for (const suffix of [".log", ".index", ".timeindex"]) disk.removeFile(fileOf(base, suffix));
+  },
+} satisfies Record<string, (replica: TestReplica, base: number) => void>;
+const names = Object.keys(losses) as (keyof typeof losses)[];
+
+test.each([
+  ...names.flatMap((name) => [0, 8, 16].map((base) => ["stop", base, name] as const)),
+  ...names.map((name) => ["crash", 8, name] as const),
+  ["crash", 0, "no file"] as const,
+])("after a %s, the segment at %i has %s", async (how, base, name) => {
+  const replica = await TestReplica.filled();
+  await replica.restart(how, () => losses[name](replica, base));
+  expect(verdictOf(replica)).toEqual([-1, how === "stop" ? 1 : 0]);
+  for (const next of ["crash", "stop"] as const) {
+    await replica.restart(next);
+    await replica.scrub();
+    expect(replica.ranges).toEqual([[name.includes("cut") ? base + 2 : base, base + 8]]);
+  }
+  await replica.repairFrom(peer);
+  await replica.restart("stop");
+  expect([replica.content(), verdictOf(replica), await replica.scrub()]).toEqual([peer.content(), [7, 0], []]);
+});
+
+test.each([
+  ["/away", [-1, 1]],
+  ["/two/topic-0", [7, 0]],
+])("a folder that was moved to %s", async (path, verdict) => {
+  const replica = await TestReplica.filled();
+  await replica.restart("stop", () => replica.disk.rename("/one/topic-0", path));
+  expect(verdictOf(replica)).toEqual(verdict);
+});
+
+test("the inventory is void once another release has run", async () => {
+  const replica = await TestReplica.filled();
+  await replica.restart("stop", () => {
+    losses["no files at all"](replica, 0);
+    replica.disk.writeFileAtomic("/one/.kafka_cleanshutdown", encodeCleanShutdown(9));
+  });
+  expect([verdictOf(replica), replica.ranges, replica.log.logStartOffset]).toEqual([[9, 0], [], 8]);
+});
+
+test("files that an operator has copied from a longer replica are used", async () => {
+  const replica = await TestReplica.filled();
+  replica.log.truncateTo(20 as Offset);
+  await replica.restart("stop", () => replica.disk.writeFileAtomic(fileOf(16), peer.disk.readFile(fileOf(16))));
+  expect([verdictOf(replica), replica.content()]).toEqual([[-1, 1], peer.content()]);
+});
+
+test.each(["stop", "crash"] as const)("a flipped bit in a small file changes nothing after a %s", async (how) => {
+  const replica = (await TestReplica.filled()).transact("dad");
+  replica.log.deleteRecordsBefore(2 as Offset);
+  const stateOf = ({ log } = replica) => [
+    log.logStartOffset,
+    log.lastStableOffset,
+    log.leaderEpochs,
+    log.damage,
+    replica.content(2),
+    log.abortedTransactions(2 as Offset, 99 as Offset),
+  ];
+  const before = stateOf();
+  await replica.restart("stop");
+  const places: [string, number[]][] = [
+    ["/one/log-start-offset-checkpoint", [0, 5, 12]],
+    ["/one/log-start-offset-checkpoint.sealed", [20]],
+    ["/one/recovery-point-offset-checkpoint", [12, 13]],
+    ["/one/log-inventory", [40]],
+    ["/one/topic-0/partition.metadata", [3, 25, 42]],
+    ["/one/topic-0/leader-epoch-checkpoint", [2, 4, 6, 8, 10, 11]],
+    [fileOf(16, ".txnindex"), [17]],
+    [fileOf(27, ".snapshot"), [20]],
+  ];
+  for (const [path, positions] of places)
+    for (const [at, bit] of positions.flatMap((at) => [0, 1, 2].map((bit) => [at, bit] as const))) {
+      await replica.restart(how, () => replica.flip(path, at, bit));
+      if (how === "crash") await replica.scrub();
+      expect(stateOf(), `${path} ${at}.${bit}`).toEqual(before);
+    }
+});
+
+test.each([6, 7, 10, 14, 15, 70])("recovery keeps the synced records around a flip in byte %i", async (at) => {
+  for (const index of [0, 1, 3]) {
+    const replica = await TestReplica.filled();
+    await replica.restart("crash", () => replica.flip(fileOf(16), index * pairBytes + at));
+    const isEpoch = at === 14 || at === 15;
+    expect([replica.log.logEndOffset, replica.log.latestLeaderEpoch]).toEqual([index === 3 && !isEpoch ? 22 : 24, 4]);
+    await replica.repairFrom(peer);
+    expect([replica.ranges, peer.content().startsWith(replica.content())]).toEqual([[], true]);
+  }
+});
+
+test.each([
+  [1, 24],
+  [0, 18],
+])("committed records that were never synced and are overwritten with %i", async (byte, endOffset) => {
+  const replica = await TestReplica.filled();
+  await replica.restart("crash", () => {
+    replica.disk.removeFile("/one/recovery-point-offset-checkpoint");
+    replica.disk.open(fileOf(16), "append").write([Buffer.alloc(pairBytes, byte)], pairBytes);
+  });
+  expect(replica.log.logEndOffset).toBe(endOffset);
+});
