@@ -12,7 +12,7 @@ function setUp() {
     settings: new Map([["broker.session.timeout.ms", 9000]]),
   };
   const ranges: { state: string }[] = [];
-  const repairs = { damaged: [] as object[], ranges: () => ranges };
+  const repairs = { unfit: [] as object[], ranges: () => ranges };
   const parts = {
     healing: { repairs },
     partitions: { writeTurn: { waitedMs: (path: string) => state.waitedMs.get(path) ?? 0 } },
@@ -87,7 +87,7 @@ test.each([
   ["lost", "damage"],
 ])("a replica with a range that is %s is reported, as a trouble of the kind %s", (state, kind) => {
   const { health, repairs } = setUp();
-  repairs.damaged.push({ topicId: "id", index: 3 });
+  repairs.unfit.push({ topicId: "id", index: 3 });
   repairs.ranges().push({ state });
   expect(health.report().damagedReplicas).toEqual([{ topicId: "id", partitionId: 3 }]);
   expect(health.troubles()).toMatchObject([{ kind }]);

@@ -35,7 +35,7 @@ export class BrokerHealth {
     return {
       sickDirectories: sick.map(({ directoryId }) => directoryId),
       unreachableBrokers: broker.parts.replication?.unreachableLeaders.ids ?? [],
-      damagedReplicas: broker.parts.healing.repairs.damaged.map(({ index, topicId }) => ({
+      damagedReplicas: broker.parts.healing.repairs.unfit.map(({ index, topicId }) => ({
         topicId,
         partitionId: index,
       })),

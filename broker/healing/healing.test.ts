@@ -170,6 +170,7 @@ test("a repair waits for an absent replica, and consumers get an error that they
     0,
   ]);
   expect(await giveUp(1, 3, 4)).toContain("may still be repaired (broker 2: it is not running)");
+  expect(healing(1).repairs.unfit).toEqual([]);
   flip(1, 5);
   await complain(5);
   expect([await giveUp(1, 5, 6, true), await errorAt(5)]).toEqual([0, 0]);
@@ -183,6 +184,7 @@ test("a range without a sound copy is lost, also after a restart, until it is gi
   for (const id of [1, 2]) for (const offset of [3, 4]) flip(id, offset);
   await scrub(1, ["t"]);
   for (const id of [1, 2]) await reaches(id, "lost");
+  for (const id of [1, 2]) expect(healing(id).repairs.unfit).toHaveLength(1);
   expect([await errorAt(4), await errorAt(5), await complain(3)]).toEqual([ErrorCode.CORRUPT_MESSAGE, 0, "lost"]);
   const topics = [
     {
@@ -200,7 +202,22 @@ test("a range without a sound copy is lost, also after a restart, until it is gi
   expect(logged(1).match(/offsets 3 to 4 are lost/g)).toHaveLength(1);
   for (const from of [3, 4]) expect(await giveUp(1, from, from + 1)).toContain("covers offsets 3 to 4");
   expect([await giveUp(1, 3, 5), await giveUp(2, 3, 5), await errorAt(3)]).toEqual([0, 0, 0]);
-  expect((await report(1)).ranges).toMatchObject([{ topic: "t", startOffset: 3n, endOffset: 5n, state: "given-up" }]);
+  for (const id of [1, 2])
+    expect((await report(id)).ranges).toMatchObject([
+      { topic: "t", startOffset: 3n, endOffset: 5n, state: "given-up" },
+    ]);
+});
+
+test("uncommitted damage is no loss, and makes even a leader unfit that is alone in sync", async () => {
+  await start([1, 2], { logConfig: { t: { minInsyncReplicas: 2 } } });
+  cluster.kill(2);
+  const topicData = [{ name: "t", partitionData: [{ index: 0, records: batchOf("new") }] }];
+  await (await cluster.client(1)).ask(ApiKey.Produce, 9, { acks: 1, timeoutMs: 50_000, topicData });
+  flip(1, 12);
+  await complain(12);
+  expect(healing(1).repairs.unfit).toHaveLength(1);
+  await cluster.restart(2);
+  expect(await giveUp(1, 12, 13)).toContain("no other replica has these uncommitted records");
 });
 
 test("nothing is copied from a replica that has other records at these offsets", async () => {

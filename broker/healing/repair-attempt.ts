@@ -1,15 +1,28 @@
 // One attempt to repair a damaged range. Each source gives what it has, and the next one is asked for the rest.
 import { DiskError } from "@blumfeld/core/base";
 import { type PartitionLog, repairRange } from "@blumfeld/core/log";
-import { offsetOf } from "@blumfeld/core/model";
+import {
+  batchBaseOffset,
+  batchMaxTimestamp,
+  batchRecordCount,
+  isOldMessage,
+  offsetOf,
+  wholeSizeAt,
+} from "@blumfeld/core/model";
 import { type RepairSource, SourceUnavailable } from "./repair-sources.ts";
 import { type OffsetRange, overlap } from "./sound-batches.ts";
+
+export interface CopiedRange extends OffsetRange {
+  readonly bytes: number;
+  readonly source: string;
+  readonly hasFiller: boolean;
+}
 
 export interface RepairAttempt {
   readonly log: PartitionLog;
   readonly sources: readonly RepairSource[];
   readonly signal: AbortSignal;
-  readonly onRepaired: (range: OffsetRange, bytes: number, source: string) => void;
+  readonly onRepaired: (range: CopiedRange) => void;
 }
 
 interface Obstacle {
@@ -58,10 +71,13 @@ async function copy(
   signal.throwIfAborted();
   const pieces = source.pieces(range);
   let next = await pieces.next();
+  let hasFiller = false;
   async function* runFrom(startOffset: number): AsyncGenerator<Buffer> {
+    hasFiller = false;
     for (let from = startOffset; !next.done && next.value.startOffset === from; ) {
       const { endOffset, records } = next.value;
       from = endOffset;
+      hasFiller ||= hasFillerBelow(range.endOffset, records);
       next = await pieces.next();
       signal.throwIfAborted();
       yield records;
@@ -77,10 +93,18 @@ async function copy(
       const outcome = await repairRange(log, part, runFrom(part.startOffset), options);
       if (outcome.kind === "retry") return { text: "the log was busy", isGap: false };
       if (outcome.kind === "refused") return { text: `${nameOf(source)}: ${outcome.reason}`, isGap: outcome.isGap };
-      onRepaired({ ...part, endOffset: outcome.endOffset }, outcome.bytes, nameOf(source));
+      onRepaired({ ...part, endOffset: outcome.endOffset, bytes: outcome.bytes, source: nameOf(source), hasFiller });
     }
     return null;
   } finally {
     await pieces.return();
   }
+}
+
+/** Finds a batch that stands for records that were given up. The empty batches of compaction keep their timestamps. */
+function hasFillerBelow(endOffset: number, batches: Buffer): boolean {
+  for (let at = 0; at < batches.length && batchBaseOffset(batches, at) < endOffset; at += wholeSizeAt(batches, at))
+    if (!isOldMessage(batches, at) && batchRecordCount(batches, at) === 0 && batchMaxTimestamp(batches, at) < 0)
+      return true;
+  return false;
 }

@@ -6,7 +6,7 @@ import { ErrorCode } from "@blumfeld/core/protocol";
 import { RequestError } from "../base/request-context.ts";
 import type { Partition } from "../partition/partition.ts";
 import type { HealingJournal, ReportedRange } from "./healing-journal.ts";
-import { attemptRepair } from "./repair-attempt.ts";
+import { attemptRepair, type CopiedRange } from "./repair-attempt.ts";
 import { type SourceParts, sourcesOf } from "./repair-sources.ts";
 import { type OffsetRange, overlap } from "./sound-batches.ts";
 
@@ -58,6 +58,17 @@ export class Repairs {
 
   get damaged(): Partition[] {
     return [...this.replicas.keys()].filter((partition) => damageOf(partition).length > 0);
+  }
+
+  /**
+   * The damaged replicas that should not lead. A leader that is alone in sync keeps leading while its damage is
+   * committed: whoever could succeed it can also repair it, but lacks what was written with acks=1.
+   */
+  get unfit(): Partition[] {
+    return this.damaged.filter(
+      ({ isLeader, isr, log }) =>
+        !isLeader || isr.length > 1 || log!.damage.some(({ endOffset }) => endOffset > log!.highWatermark),
+    );
   }
 
   ranges(): ReportedRange[] {
@@ -118,8 +129,7 @@ export class Repairs {
     const { logger, signal } = this.parts;
     const findings = new Map<string, Finding>();
     const sources = sourcesOf(this.parts, partition, log);
-    const onRepaired = (range: OffsetRange, bytes: number, source: string) =>
-      this.onRepaired(partition, range, bytes, source);
+    const onRepaired = (copy: CopiedRange) => this.onRepaired(partition, copy);
     for (const range of [...damageOf(partition)]) {
       const obstacles = await attemptRepair({ log, sources, signal, onRepaired }, range);
       signal.throwIfAborted();
@@ -145,7 +155,9 @@ export class Repairs {
     partition.wakeFetches();
   }
 
-  private onRepaired(partition: Partition, range: OffsetRange, bytes: number, source: string): void {
+  private onRepaired(partition: Partition, range: CopiedRange): void {
+    const { bytes, hasFiller, source } = range;
+    if (hasFiller) return this.onGivenUp(partition, range, `an operator has given records among them up on ${source}`);
     const { clock, journal, logger } = this.parts;
     this.repairCount++;
     this.repairedBytes += bytes;
@@ -156,7 +168,6 @@ export class Repairs {
 
   /** Drops the damage within these offsets, after a last attempt to repair it. Rejects with RequestError. */
   giveUp(partition: Partition, asked: OffsetRange, isForced: boolean): Promise<void> {
-    const { clock, journal, logger } = this.parts;
     return this.turns.run(async () => {
       const replica = this.replicas.get(partition);
       // The request goes to every replica, and this one may already have copied another's empty batches.
@@ -177,11 +188,15 @@ export class Repairs {
       }
       for (const range of ranges) {
         await drop(partition.log!, range);
-        const detail = "an operator has given them up, and readers pass over them";
-        logger.warn({ partition: partition.name }, `${offsetsOf(range)} are gone: ${detail}`);
-        journal.add(reported(partition, range, { state: "given-up", detail }, clock.wallMs()));
+        this.onGivenUp(partition, range, "an operator has given them up");
       }
     });
+  }
+
+  private onGivenUp(partition: Partition, range: OffsetRange, detail: string): void {
+    const { clock, journal, logger } = this.parts;
+    logger.warn({ partition: partition.name }, `readers now get past ${offsetsOf(range)}: ${detail}`);
+    journal.add(reported(partition, range, { state: "given-up", detail }, clock.wallMs()));
   }
 
   close(): void {

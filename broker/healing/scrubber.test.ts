@@ -9,7 +9,14 @@ import { expect, test, vi } from "vitest";
 import type { Partition } from "../partition/partition.ts";
 import { Complaints, complaintsPerSecondMax } from "./complaints.ts";
 import { HealingJournal } from "./healing-journal.ts";
-import { checkpointEveryMs, firstPassDelayMs, Scrubber, type ScrubberParts, segmentCostBytes } from "./scrubber.ts";
+import {
+  batchCostBytes,
+  checkpointEveryMs,
+  firstPassDelayMs,
+  Scrubber,
+  type ScrubberParts,
+  segmentCostBytes,
+} from "./scrubber.ts";
 
 const segmentMs = checkpointEveryMs;
 
@@ -34,7 +41,7 @@ async function setUp() {
     return { topic, index: 0, name: `${topic}-0`, log } as Partition;
   });
   const segmentBytes = partitions[0]!.log!.sizeBytes / 3;
-  function start(rate = ((segmentCostBytes + segmentBytes) * 1000) / segmentMs) {
+  function start(rate = ((segmentCostBytes + batchCostBytes + segmentBytes) * 1000) / segmentMs) {
     const journal = new HealingJournal({ ...ports, logManager });
     journal.load();
     const stop = new AbortController();

@@ -1,6 +1,6 @@
 // Reads every segment of every replica, so that damage is found while sound copies exist. The background pass is paced,
 // and continues after a restart. A check that an operator asks for runs beside it, as fast as the disk allows.
-import { type Clock, DiskError, housekeepingMs, type Logger, sleep, type Timers } from "@blumfeld/core/base";
+import { type Clock, housekeepingMs, type Logger, sleep, type Timers } from "@blumfeld/core/base";
 import { checkSegment } from "@blumfeld/core/log";
 import { offsetOf } from "@blumfeld/core/model";
 import type { BrokerSettings } from "@blumfeld/core/model/settings";
@@ -25,6 +25,10 @@ export const firstPassDelayMs = 30_000;
 export const checkpointEveryMs = 30_000;
 /** Opening a segment and its indexes costs about as much CPU time as checking this many bytes. */
 export const segmentCostBytes = 1024 * 1024;
+/** The same for each batch. Without it, batches of one small record would take five times the CPU time of large ones. */
+export const batchCostBytes = 384;
+
+type Pace = (bytes: number, batchCount: number) => Promise<void>;
 
 export class Scrubber {
   /** Of the check that was asked for last. */
@@ -61,25 +65,28 @@ export class Scrubber {
 
   private async pass(): Promise<void> {
     const { clock, journal, partitions, settings, signal, timers } = this.parts;
-    const pace = (bytes: number) =>
-      sleep(timers, (1000 * bytes) / settings.get("blumfeld.log.scrub.bytes.per.second"), signal);
+    const pace: Pace = (bytes, batchCount) =>
+      sleep(
+        timers,
+        (1000 * (bytes + batchCount * batchCostBytes)) / settings.get("blumfeld.log.scrub.bytes.per.second"),
+        signal,
+      );
     const start = journal.cursor ?? { name: "", offset: 0 };
-    const byName = new Map([...partitions.all()].map((partition) => [partition.name, partition]));
+    const written = [...partitions.all()].filter(({ log }) => log !== null && log.writtenEndOffset > 0);
+    const byName = new Map(written.map((partition) => [partition.name, partition]));
     let savedMs = clock.monotonicMs();
-    let isEmpty = journal.cursor === null;
     for (const name of [...byName.keys()].filter((one) => one >= start.name).sort())
       for await (const offset of this.segmentsOf(byName.get(name)!, name === start.name ? start.offset : 0, pace)) {
-        isEmpty = false;
         journal.cursor = { name, offset };
         if (clock.monotonicMs() - savedMs >= checkpointEveryMs) {
           await journal.save();
           savedMs = clock.monotonicMs();
         }
-        await pace(segmentCostBytes);
+        await pace(segmentCostBytes, 0);
       }
     journal.cursor = null;
     journal.lastPassMs = clock.wallMs();
-    if (!isEmpty) await journal.save();
+    if (written.length > 0) await journal.save();
   }
 
   /** Adds these topics (null: all) to the requested check, or begins one. */
@@ -117,45 +124,34 @@ export class Scrubber {
   }
 
   /** Checks one segment after another, and yields the offset at which the next begins. */
-  private async *segmentsOf(
-    partition: Partition,
-    from: number,
-    pace: (bytes: number) => Promise<void>,
-  ): AsyncGenerator<number> {
+  private async *segmentsOf(partition: Partition, from: number, pace: Pace): AsyncGenerator<number> {
     // Producers may be faster than the scrubber, so what they add is left to the next pass.
     const endOffset = partition.log?.writtenEndOffset ?? 0;
     this.unread.delete(partition);
-    for (let offset = Math.max(from, partition.log?.localLogStartOffset ?? 0); offset < endOffset; ) {
+    for (let offset = Math.max(from, partition.log?.firstSegmentOffset ?? 0); offset <= endOffset; ) {
       this.parts.signal.throwIfAborted();
-      offset = (await this.check(partition, offset, pace)) ?? endOffset;
+      offset = (await this.check(partition, offset, pace)) ?? endOffset + 1;
       yield offset;
     }
   }
 
-  private async check(
-    partition: Partition,
-    offset: number,
-    pace: (bytes: number) => Promise<void>,
-  ): Promise<number | null> {
+  private async check(partition: Partition, offset: number, pace: Pace): Promise<number | null> {
     const { clock, logger, signal } = this.parts;
     const { index, log, name, topic } = partition;
     if (log === null || log.isClosed) return null;
-    let pacedBytes = 0;
-    const onBytes = async (bytes: number): Promise<void> => {
-      pacedBytes += bytes;
+    const onBytes: Pace = async (bytes, batchCount) => {
       this.scrubbedBytes += bytes;
-      await pace(bytes);
+      await pace(bytes, batchCount);
       signal.throwIfAborted();
     };
     try {
-      const { bytes, nextOffset } = await checkSegment(log, offsetOf(offset), onBytes);
-      if (bytes > pacedBytes) await onBytes(bytes - pacedBytes);
+      const { nextOffset } = await checkSegment(log, offsetOf(offset), onBytes);
       return nextOffset;
     } catch (error) {
       signal.throwIfAborted();
       const nextOffset = log.segmentBaseOffsets.find((base) => base > offset) ?? null;
       const range = { startOffset: offset, endOffset: nextOffset ?? log.writtenEndOffset };
-      const detail = `the segment could not be checked: ${error instanceof DiskError ? error.message : String(error)}`;
+      const detail = `the segment could not be checked: ${String(error)}`;
       logger.error({ partition: name, ...range }, detail);
       this.unread.set(partition, {
         topic,

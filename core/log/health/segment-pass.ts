@@ -8,8 +8,8 @@ import { type PieceRead, readAsync } from "../segment/segment-reader.ts";
 import { type BatchVisitor, type Survey, surveySegment } from "../segment/segment-survey.ts";
 import { ProducerReplay, snapshotEntries } from "./transaction-check.ts";
 
-/** Is awaited after each piece that was read. */
-export type ReadPace = (bytes: number) => Promise<unknown>;
+/** Is awaited after each piece that was read. `batchCount`: the batches that were checked since the last call. */
+export type ReadPace = (bytes: number, batchCount: number) => Promise<unknown>;
 
 export class LogChanged extends Error {
   override name = "LogChanged";
@@ -65,12 +65,21 @@ export class SegmentPass {
     if (sizeBytes === 0) return { holes: [], nextOffset: baseOffset, hasGaps: false };
     const { isGapless } = this.state;
     const subject = { file: segment.log, sizeBytes, baseOffset, endOffset: this.endOf(segment), isGapless };
+    let batchCount = 0;
+    const onBatch: BatchVisitor = (head, position, batchBytes) => {
+      batchCount++;
+      visit(head, position, batchBytes);
+    };
     const onRead = async (bytes: number): Promise<void> => {
       this.bytesRead += bytes;
-      if (bytes > 0) await this.pace?.(bytes);
+      if (bytes > 0) {
+        await this.pace?.(bytes, batchCount);
+        batchCount = 0;
+      }
       this.checkStill();
     };
-    const survey = await readAsync(surveySegment(subject, visit), onRead, readUncached);
+    const survey = await readAsync(surveySegment(subject, onBatch), onRead, readUncached);
+    if (batchCount > 0) await this.pace?.(0, batchCount);
     this.checkStill();
     return survey;
   }
