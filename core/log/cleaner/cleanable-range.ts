@@ -36,7 +36,7 @@ export function cleanableRange(
     const wallMs = Math.max(nowMs, state.environment.clock.wallMs());
     const monotonicMs = state.environment.clock.monotonicMs();
     const young = dirty.find(
-      (segment) => agesFromMs(segment, config, wallMs, monotonicMs) > nowMs - config.minCompactionLagMs,
+      (segment) => agesFromMs(segment, state, wallMs, monotonicMs) > nowMs - config.minCompactionLagMs,
     );
     if (young !== undefined) limit = Math.min(limit, young.baseOffset);
   }

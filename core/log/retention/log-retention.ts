@@ -35,7 +35,7 @@ export function deleteOldSegments(state: LogState, nowMs: number, actions: Reten
   if (!state.config.cleanupPolicy.delete && !isLocal) return deletions;
   const { retentionBytes, retentionMs } = isLocal ? localRetention(state.config) : state.config;
   const isOld = (segment: Segment): boolean =>
-    retentionMs >= 0 && nowMs - agesFromMs(segment, state.config, wallMs, monotonicMs) > retentionMs;
+    retentionMs >= 0 && nowMs - agesFromMs(segment, state, wallMs, monotonicMs) > retentionMs;
   // Only closed segments are copied to remote storage. Without a roll, the last segment of an idle topic would stay on the broker's disk forever.
   if (isLocal && state.active.sizeBytes > 0 && isOld(state.active)) actions.roll();
   if (retentionBytes >= 0) {

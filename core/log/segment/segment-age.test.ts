@@ -2,7 +2,7 @@ import { asClient, logWorld, plainBatch } from "@blumfeld/testing/support/log/fi
 import { expect, test } from "vitest";
 import type { LogConfig } from "../index.ts";
 import type { Segment } from "./segment.ts";
-import { lastWriteMs } from "./segment-age.ts";
+import { agesFromMs, lastWriteMs } from "./segment-age.ts";
 
 const yearMs = 365 * 86_400_000;
 
@@ -62,4 +62,19 @@ test("future timestamps that the topic allows still count", () => {
 test("a clock that was far behind and is partly corrected makes nothing old", () => {
   const segment = { modifiedMs: 3 * yearMs } as Segment;
   expect([lastWriteMs(segment, yearMs, 10), lastWriteMs(segment, 2 * yearMs, 15)]).toEqual([yearMs, 2 * yearMs - 5]);
+});
+
+test.each([
+  ["no later records", 0, [], 900],
+  ["older later records", 0, [-1, yearMs, 300, 400], 300],
+  ["newer later records", 0, [950], 900],
+  ["later records that are older than the file", 500, [300], 500],
+])("a file's date alone makes nothing old: %s", (_, modifiedMs, laterTimestamps, expected) => {
+  const loaded = { modifiedMs, writtenBytes: 70, recentFrom: 70 };
+  const segments = [100, yearMs, ...laterTimestamps].map(
+    (maxTimestamp, baseOffset) => ({ ...loaded, baseOffset, maxTimestamp, largestTimestamp: maxTimestamp }) as Segment,
+  );
+  const log = { config: logWorld().config, segments };
+  agesFromMs(segments[1]!, log, 900, 20);
+  expect(agesFromMs(segments[1]!, log, 1000, 120)).toBe(expected);
 });

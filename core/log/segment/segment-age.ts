@@ -9,7 +9,11 @@ import type { Segment } from "./segment.ts";
  */
 const futureWrites = new WeakMap<Segment, { readonly modifiedMs: number; readonly seenMs: number }>();
 
+/** The monotonic time at which retention first saw each segment. */
+const firstSights = new WeakMap<Segment, number>();
+
 export function lastWriteMs(segment: Segment, wallMs: number, monotonicMs: number): number {
+  if (!firstSights.has(segment)) firstSights.set(segment, monotonicMs);
   const { modifiedMs } = segment;
   if (modifiedMs <= wallMs) {
     futureWrites.delete(segment);
@@ -20,9 +24,21 @@ export function lastWriteMs(segment: Segment, wallMs: number, monotonicMs: numbe
   return wallMs - (monotonicMs - futureWrites.get(segment)!.seenMs);
 }
 
-export function agesFromMs(segment: Segment, config: LogConfig, wallMs: number, monotonicMs: number): number {
-  const { largestTimestamp } = segment;
-  return largestTimestamp > wallMs + config.messageTimestampAfterMsMax
-    ? lastWriteMs(segment, wallMs, monotonicMs)
-    : largestTimestamp;
+export function agesFromMs(
+  segment: Segment,
+  { config, segments }: { readonly config: LogConfig; readonly segments: readonly Segment[] },
+  wallMs: number,
+  monotonicMs: number,
+): number {
+  const timestampMax = wallMs + config.messageTimestampAfterMsMax;
+  if (segment.largestTimestamp <= timestampMax) return segment.largestTimestamp;
+  const writtenMs = lastWriteMs(segment, wallMs, monotonicMs);
+  if (segment.writtenBytes > segment.recentFrom) return writtenMs;
+  // This process has not seen the write, and a copy or a file server's clock can give a file any date. So the date needs
+  // a second witness: the time for which the segment has been here, or the age of records that were written after it.
+  const seenMs = wallMs - (monotonicMs - firstSights.get(segment)!);
+  const later = segments.find(
+    (other) => other.baseOffset > segment.baseOffset && other.maxTimestamp >= 0 && other.maxTimestamp <= timestampMax,
+  );
+  return Math.max(writtenMs, Math.min(seenMs, later?.maxTimestamp ?? seenMs));
 }
