@@ -134,6 +134,7 @@ function abortMarkers({ leaderLog: log }: Partition, nowMs: number): Buffer {
  * So copies are throttled only by a quota that names their user or their client id.
  */
 function hasNamedQuota({ metadata }: BrokerParts, { clientId, principal }: Context): boolean {
+  if (metadata.image.quotas.byEntity.size === 0) return false;
   const user = ["user", principal.name] as const;
   const client = ["client-id", clientId ?? ""] as const;
   const entities = [[user], [client], [user, client], [user, ["client-id", null]], [["user", null], client]] as const;

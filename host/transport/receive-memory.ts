@@ -7,6 +7,7 @@ import {
   landingBytes,
   ownBufferBytesMax,
   ownBufferBytesMin,
+  pooledBufferBytesMax,
   pooledBytesMax,
   turnBlockBytes,
   turnBlocksKeptMax,
@@ -19,10 +20,14 @@ export class ReceiveMemory {
   private blocks: Buffer[] = [];
   private blockAt = 0;
   private blockUsed = 0;
-  /** Free buffers by size: 64 KiB, 128 KiB … 1 MiB. */
-  private readonly pool: Buffer[][] = [];
+  /** Free buffers by their size, which is a power of two. */
+  private readonly pool = new Map<number, Buffer[]>();
   private pooledBytes = 0;
   private retired: Buffer[] = [];
+
+  constructor() {
+    for (let size = ownBufferBytesMin; size <= pooledBufferBytesMax; size *= 2) this.pool.set(size, []);
+  }
 
   /**
    * Copies `length` bytes of `source` into memory that is reused in the next turn of the event loop. The returned view is valid until the end of the current
@@ -47,25 +52,15 @@ export class ReceiveMemory {
     return block.subarray(at, at + length);
   }
 
-  /** A buffer of at least `bytesMin`: rounded up to a power of two, or exactly `bytesMin` if it is above the largest pooled size. */
+  /** A buffer of at least `bytesMin`: rounded up to a power of two, or exactly `bytesMin` above `ownBufferBytesMax`. */
   take(bytesMin: number): Buffer {
-    let size = bytesMin;
-    if (bytesMin <= ownBufferBytesMax) {
-      size = ownBufferBytesMin;
-      let pooled = 0;
-      while (size < bytesMin) {
-        size *= 2;
-        pooled++;
-      }
-      const buffer = this.pool[pooled]?.pop();
-      if (buffer !== undefined) {
-        this.pooledBytes -= size;
-        this.givenBytes += size;
-        return buffer;
-      }
-    }
+    let size = bytesMin > ownBufferBytesMax ? bytesMin : ownBufferBytesMin;
+    while (size < bytesMin) size *= 2;
     this.givenBytes += size;
-    return Buffer.allocUnsafeSlow(size);
+    const buffer = this.pool.get(size)?.pop();
+    if (buffer === undefined) return Buffer.allocUnsafeSlow(size);
+    this.pooledBytes -= size;
+    return buffer;
   }
 
   /** Returns the buffer to the pool at the end of the current turn of the event loop, since frames may be views of the buffer until then. */
@@ -90,13 +85,10 @@ export class ReceiveMemory {
 
   private putBack(buffer: Buffer): void {
     const size = buffer.length;
-    if (size > ownBufferBytesMax || this.pooledBytes + size > pooledBytesMax) return;
-    const at = 31 - Math.clz32(size / ownBufferBytesMin);
-    let list = this.pool[at];
-    if (list === undefined) {
-      list = [];
-      this.pool[at] = list;
-    }
+    const list = this.pool.get(size);
+    if (list === undefined || this.pooledBytes + size > pooledBytesMax) return;
+    // More of the large buffers would leave the pool no room for the usual ones.
+    if (size > ownBufferBytesMax && list.length > 0) return;
     list.push(buffer);
     this.pooledBytes += size;
   }

@@ -58,6 +58,8 @@ export const ownFrameGrowth = 8;
 export const busyBuffersBytesMax = 16 * mebibyte;
 /** The most memory kept in free buffers for the next busy connections. */
 export const pooledBytesMax = 16 * mebibyte;
+/** The largest free buffer that is kept. A standby sends such frames all the time, and new buffers cause full collections. */
+export const pooledBufferBytesMax = 4 * mebibyte;
 /** Small pieces of received data are copied into blocks of this size. Up to `turnBlocksKeptMax` blocks are kept for the next turn of the event loop. */
 export const turnBlockBytes = 256 * kibibyte;
 export const turnBlocksKeptMax = 8;
