@@ -63,6 +63,7 @@ import { schemaValidatorFrom } from "./schema-validator.ts";
 import { type NodeSecurity, nodeSecurityFrom } from "./security.ts";
 import { addressRefused, diskRefused, StartRefused } from "./start-refused.ts";
 import { openNodeStorage } from "./storage.ts";
+import { warnOfUnfinishedRestore } from "./unfinished-restore.ts";
 
 export interface NodeParts {
   readonly settings: BrokerSettings;
@@ -199,6 +200,7 @@ async function composeNode(parts: NodeParts, closers: Closers): Promise<Omit<Run
     broker === null ? null : watchHealth({ broker, node, directories: storage.directories, clock: ports.clock });
   openAudit(composition, node, broker);
   if (isBroker && parts.topics !== undefined) await createFirstTopics(node, parts.topics, ports);
+  if (isBroker) warnOfUnfinishedRestore(node.image, parts.logger);
   const { clusterId } = storage;
   const controllerPort = controllerServer?.port ?? 0;
   const { host, port } = broker === null ? { host: "127.0.0.1", port: controllerPort } : boundAddress(broker, settings);
