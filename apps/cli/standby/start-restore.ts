@@ -52,14 +52,16 @@ export class StartRestore {
     const restoring = withState(this.#io, connectionTo(surroundings), async (target, state) => {
       const { atMs, clusterId } = this.plan;
       const { restored } = state.tables;
+      const interrupted = await interruptedRestores(target);
       // The restored cluster, or a later primary, may have continued the backup since.
       const isRelated = this.plan.topics.some(({ name, topicId }) => {
         const own = target.topics.get(name);
-        return own !== undefined && areRelatives(own.id, topicId);
+        return own !== undefined && !interrupted.has(name) && areRelatives(own.id, topicId);
       });
-      const earlier = clusterId === target.id || isRelated ? [...restored.values()][0] : restored.get(clusterId);
+      const [first] = clusterId === target.id || isRelated ? restored.values() : [];
+      const earlier = restored.get(clusterId) ?? first;
       if (earlier !== undefined) return await this.#skip(target, earlier.atMs);
-      if ((await interruptedRestores(target)).size > 0) await runRestore(this.#io, this.#store, target, this.#flags);
+      if (interrupted.size > 0) await runRestore(this.#io, this.#store, target, this.#flags);
       else if (this.#isIn(target)) await this.#finish(target);
       else await carryOut(this.#io, this.#store, target, this.#flags, this.plan);
       await state.write("restored", [[clusterId, { atMs }]]);
