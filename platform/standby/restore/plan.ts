@@ -39,6 +39,7 @@ import {
   cutTransactions,
   type ExactCheckpoint,
   exactCheckpointOf,
+  forgottenProducerRemarks,
   inexactRemark,
   type TransactionPart,
 } from "./transaction-cut.ts";
@@ -126,7 +127,8 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   const candidates = candidatesOf(before, after, isWanted);
   const around = { atMs, before, after, newest, holes: new Holes(before, after) };
   const reading = { topics: new Set(candidates.map(({ number }) => number)), onDamage, onProgress: request.onProgress };
-  const exact = exactCheckpointOf(checkpoints, checkpointIndex, hasGroupsIn(candidates, around));
+  const hasGroups = hasGroupsIn(candidates, around);
+  const exact = exactCheckpointOf(checkpoints, checkpointIndex, hasGroups);
   const { scan, scanned } = await scanMoment(store, history, around, exact, reading);
   // A producer is steady at a checkpoint if it stayed in one transaction while that read the partitions' ends.
   const isSteady = (producerId: number, first: number, last: number): boolean =>
@@ -155,6 +157,7 @@ export async function planRestore(store: BackupStore, request: RestoreRequest): 
   if (!isEarlyEnough && groups.length > 0)
     remarks.push("The groups get their offsets from the first checkpoint, but none beyond the restored records.");
   if (exact === null && scan.parts.length > 0 && groups.length > 0) remarks.push(inexactRemark);
+  if (exact !== null && hasGroups) remarks.push(...forgottenProducerRemarks(checkpoints, exact, cut.taken));
   remarks.push(...abortRemarks(cut.leftOut, atMs), ...deletionRemarks(before, topics, isWanted));
   if (atMs > newest.atMs)
     remarks.push(

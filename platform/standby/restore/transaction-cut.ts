@@ -4,6 +4,7 @@
 // *parts* (what one transaction has written to one partition) are sorted by the times of their markers, and are *cut*
 // where two transactions provably meet. Parts before the cut are restored as committed, and the others as aborted.
 import { groupBy } from "@blumfeld/core/base";
+import { timeText } from "../base/index.ts";
 import type { StoredCut } from "../copy/index.ts";
 
 /** A checkpoint at which no transaction was half committed, so that its groups' offsets belong to its records. */
@@ -36,6 +37,27 @@ export function exactCheckpointOf(
 /** What to tell the user if transactions and groups are restored without an exact checkpoint. */
 export const inexactRemark =
   "Exactly-once programs may repeat the input of their last transactions, because the backup could not read offsets and transactions at one point. That needs a primary cluster of this release, and Alter on it.";
+
+/** Brokers forget an idle producer after `producer.id.expiration.ms`. That is a day by default, but may be less. */
+const rememberedMsMin = 3_600_000;
+
+/**
+ * Returns a remark if transactions after the exact checkpoint are restored, and the source was asked so much later
+ * that it may no longer have known their producers as ones that commit offsets.
+ */
+export function forgottenProducerRemarks(
+  checkpoints: readonly { readonly atMs: number }[],
+  { checkpointIndex }: ExactCheckpoint,
+  taken: readonly TransactionPart[],
+): string[] {
+  const mayBeForgotten = ({ commit }: TransactionPart): boolean =>
+    commit !== null && (checkpoints[commit.checkpointIndex]?.atMs ?? 0) - commit.atMs > rememberedMsMin;
+  if (!taken.some(mayBeForgotten)) return [];
+  const time = timeText(checkpoints[checkpointIndex]!.atMs);
+  return [
+    `Exactly-once programs may repeat the work that they did after ${time}. The next checkpoint came so much later that the source may have forgotten which producers had committed offsets. To rule that out, restore with --at ${time}.`,
+  ];
+}
 
 /** What one transaction has written to one partition. */
 export interface TransactionPart {
