@@ -207,3 +207,15 @@ export async function inheritShared(
     await recordShared(state, source.id, id, [...inherited, ...outdated.map((key) => [key, null] as const)]);
   }
 }
+
+/** Lets the items that a standby has got from one source count as those of its successor. */
+export async function moveShared(state: SyncParts["state"], formerId: string, sourceId: string): Promise<void> {
+  for (const { id } of itemKinds) {
+    const items = [...sharedWith(state, formerId, id)];
+    const known = sharedWith(state, sourceId, id);
+    const added = items.filter(([key]) => !known.has(key));
+    const ended = items.map(([key]) => [key, null] as const);
+    await recordShared(state, sourceId, id, added);
+    await recordShared(state, formerId, id, ended);
+  }
+}

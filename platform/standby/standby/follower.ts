@@ -45,6 +45,8 @@ import type { StateWriter } from "../state/index.ts";
 import { catalogTopic, WarehouseCopy } from "../warehouse/index.ts";
 import { deleteTopic, endFailBack, removedTopics, shapesOfCopies } from "./fail-back.ts";
 import { followedIn, followsText, type Phase } from "./follows.ts";
+import { formerSourcesOf, moveNotices, noteFormerSources, retireFormerSources } from "./former-sources.ts";
+import { olderRecordsProblem } from "./new-primary.ts";
 import { StandbySink } from "./standby-sink.ts";
 import { type Comparison, compareTopics, settingsOf, type TopicPair } from "./topic-pairs.ts";
 
@@ -68,10 +70,12 @@ const settlingPauseMs = 100;
 
 /**
  * Whether a notice is about the copy of this topic, and so ends when the topic is copied again. Such subjects are
- * `tombstones:TOPIC`, `diverged:TOPIC-PARTITION` and `gap:TOPIC-PARTITION`.
+ * `tombstones:TOPIC`, `older:TOPIC`, `diverged:TOPIC-PARTITION` and `gap:TOPIC-PARTITION`.
  */
 const isAboutCopyOf = (subject: string, topic: string): boolean =>
-  subject === `tombstones:${topic}` || /^(?:diverged|gap):(.*)-\d+$/.exec(subject)?.[1] === topic;
+  subject === `tombstones:${topic}` ||
+  subject === `older:${topic}` ||
+  /^(?:diverged|gap):(.*)-\d+$/.exec(subject)?.[1] === topic;
 
 export class Follower {
   readonly topics = new Map<string, FollowedTopic>();
@@ -88,6 +92,8 @@ export class Follower {
   readonly sink: StandbySink;
   /** The ids of the topics that this process has created, and has not begun to copy. */
   readonly #created = new Set<string>();
+  /** Up to when the copies were complete that have just changed to a new primary, by the ids of its topics. */
+  readonly #continued = new Map<string, number | null>();
   /** The standby cluster's lowest producer id, as far as this process knows. */
   #producerIdMin = 0;
 
@@ -143,7 +149,8 @@ export class Follower {
    * again, because a new copy is tracked only once the brokers show it.
    */
   async syncTopics(): Promise<boolean> {
-    const { pairs } = await this.compare();
+    const { formerSourceIds = [], pairs } = await this.compare();
+    await noteFormerSources(this.#parts, formerSourceIds);
     const failures = new Map<string, KafkaError>();
     const following = pairs.filter(({ phase }) => phase === this.phase);
     const created = await this.#startFollowing(pairs.filter(({ phase }) => phase === null));
@@ -160,6 +167,7 @@ export class Follower {
       text: `The standby cannot create or change the topic ${name}: ${error.message}`,
     }));
     this.track(following);
+    await retireFormerSources(this.#parts);
     return changeCount > 0;
   }
 
@@ -181,11 +189,10 @@ export class Follower {
     const names = new Set(pairs.map((pair) => pair.source.name));
     for (const name of this.topics.keys()) if (!names.has(name)) this.topics.delete(name);
     const noticed = new Set(state.noticesOf(source.id).map(({ subject }) => subject));
-    const storedStatus = state.tables.standby.get(source.id);
     for (const pair of pairs) {
       const { id, name, partitions } = pair.source;
       const tracked = this.topics.get(name);
-      const isSameCopy = tracked !== undefined && tracked.pair.copy?.id === pair.copy?.id;
+      const isSameCopy = tracked?.pair.source.id === id && tracked.pair.copy?.id === pair.copy?.id;
       const topic = isSameCopy ? tracked : { pair, cursors: [] };
       // In a copy that this process has just created, records that the source has already deleted are not a loss.
       const isNew = this.#created.delete(id);
@@ -193,15 +200,16 @@ export class Follower {
       while (topic.cursors.length < Math.min(partitions.length, pair.copy?.partitions.length ?? 0)) {
         const cursor = new Cursor(name, id, topic.cursors.length);
         cursor.isNew = isNew;
-        // The stored status lists only the topics that are furthest behind. The others get the standby's overall time.
-        const stored = storedStatus?.topics.find((one) => one.name === name) ?? storedStatus;
-        cursor.completeMs = isNew ? null : (stored?.completeMs ?? null);
+        const continuedMs = this.#continued.get(id);
+        if (!isNew)
+          cursor.completeMs = continuedMs === undefined ? this.#storedCompleteMs(source.id, name) : continuedMs;
         // A stored notice that the source has lost copied records keeps the partition stopped across restarts.
         if (noticed.has(divergedSubject(cursor))) cursor.diverge();
         topic.cursors.push(cursor);
       }
       for (const cursor of topic.cursors) cursor.mayBeCompacted = mayBeCompacted(settingsOf(pair));
       this.topics.set(name, topic);
+      this.#continued.delete(id);
     }
   }
 
@@ -278,6 +286,12 @@ export class Follower {
     return removed.map(({ name }) => name);
   }
 
+  /** The stored status lists only the topics that are furthest behind. The others get the standby's overall time. */
+  #storedCompleteMs(sourceId: string, name: string): number | null {
+    const status = this.#parts.state.tables.standby.get(sourceId);
+    return (status?.topics.find((one) => one.name === name) ?? status)?.completeMs ?? null;
+  }
+
   /** Once a promotion has begun, only that may send the lake's files. */
   async #followsCatalog({ target, topics }: SyncParts): Promise<boolean> {
     if (!topics.has(catalogTopic)) return false;
@@ -304,14 +318,22 @@ export class Follower {
 
   /**
    * Makes these topics follow: creates the missing ones, and makes the empty ones read-only. Notices about earlier
-   * copies of them are withdrawn.
+   * copies of them are withdrawn. The copy of an ancestor continues, and so keeps its notices.
    */
   async #startFollowing(pairs: readonly TopicPair[]): Promise<{ name: string; error: KafkaError | null }[]> {
     if (pairs.length === 0) return [];
     const { source, state, target } = this.#parts;
-    const names = pairs.map((pair) => pair.source.name);
-    await state.withdraw(source.id, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
-    for (const pair of pairs) this.#created.add(pair.source.id);
+    const names: string[] = [];
+    for (const pair of pairs) {
+      const { id, name } = pair.source;
+      const formerId = followedIn(pair.copy?.follows ?? "")?.clusterId;
+      if (formerId === undefined) {
+        names.push(name);
+        this.#created.add(id);
+      } else await this.#prepareToContinue(pair, formerId);
+    }
+    for (const owner of [source.id, ...formerSourcesOf(this.#parts)])
+      await state.withdraw(owner, (subject) => names.some((name) => isAboutCopyOf(subject, name)));
     // This precedes the first record. `syncState` repeats it, and reports a refusal.
     await protectTransitTopics(target);
     const shapeOf = await shapesOfCopies(this.#parts);
@@ -323,13 +345,23 @@ export class Follower {
         configs[followsSetting] = this.followsOf(id);
         return { name, partitions: partitions.length, replicationFactor, configs };
       });
-    const empty = pairs
+    const present = pairs
       .filter(({ copy }) => copy !== null)
       .map(({ source: { id, name } }) => ({ name, follows: this.followsOf(id) }));
     return [
       ...(missing.length > 0 ? await target.admin.createTopics(missing) : []),
-      ...(await setFollows(target, empty)),
+      ...(await setFollows(target, present)),
     ];
+  }
+
+  async #prepareToContinue({ copy, settings, source: { id, name } }: TopicPair, formerId: string): Promise<void> {
+    const { source, state, target } = this.#parts;
+    this.#continued.set(id, this.#storedCompleteMs(formerId, name));
+    await moveNotices(this.#parts, formerId, (subject) => isAboutCopyOf(subject, name));
+    const older = isPurgedAfterUse(name, settings) ? null : await olderRecordsProblem(source, target, copy!);
+    if (older !== null) await state.raise(source.id, older);
+    // A forced promotion must not complete a cut of the former history.
+    if (state.tables.cut.has(source.id)) await state.write("cut", [[source.id, null]]);
   }
 
   /** Gives the copies the settings and the number of partitions that their sources have. */

@@ -5,7 +5,7 @@
 // names the source's cluster and topic. The setting is empty for a writable topic, such as a copy that was *promoted*.
 // A *pair* is a topic of the source with its copy, and its `phase` is null if the copy does not follow yet.
 import { KafkaError } from "@blumfeld/client";
-import { ancestorsSetting, replacedPrefix, roleSetting } from "@blumfeld/core/model";
+import { ancestorsSetting, areRelatives, replacedPrefix, roleSetting } from "@blumfeld/core/model";
 import {
   brokerSetting,
   type Cluster,
@@ -24,6 +24,7 @@ import {
 } from "../base/index.ts";
 import type { Promotion, StoredState } from "../state/index.ts";
 import { followedIn, type Phase, replacedBy } from "./follows.ts";
+import { aheadProblem, successorProblem } from "./new-primary.ts";
 
 export interface TopicPair {
   readonly source: ClusterTopic;
@@ -31,7 +32,7 @@ export interface TopicPair {
   readonly settings: CopiedSettings | null;
   /** Null if the standby has no such topic yet. */
   readonly copy: (ClusterTopic & DescribedTopic) | null;
-  /** Null if the standby's topic is missing or empty, and does not follow yet. */
+  /** Null if the standby's topic does not follow this one yet: it is missing, empty, or the copy of an ancestor. */
   readonly phase: Phase | null;
 }
 
@@ -42,6 +43,8 @@ export interface Comparison {
   /** Topics that were promoted, and that the source has not begun to follow. */
   readonly promoted: ReadonlyMap<string, Promotion>;
   readonly problems: readonly Problem[];
+  /** The other clusters that copies still follow, although this source has replaced their topics. */
+  readonly formerSourceIds?: readonly string[];
 }
 
 /** Returns the selected topics of a cluster with their settings, or with null where this user may not read them. */
@@ -86,6 +89,8 @@ export async function compareTopics(
   const pairs: TopicPair[] = [];
   const promoted = new Map<string, Promotion>();
   const problems: Problem[] = [];
+  const related = new Set<string>();
+  const formerSourceIds: string[] = [];
   const hasAncestors = [...ofSource.values()].some((described) => described?.own[ancestorsSetting] !== undefined);
   // Brokers of release 0.4, which have no role, refuse that setting.
   const isOlder = hasAncestors && (await brokerSetting(target, roleSetting)) === "";
@@ -97,6 +102,21 @@ export async function compareTopics(
     const copy = copies.get(name) ?? null;
     const followed = followedIn(copy?.follows ?? "");
     const promotion = state.tables.promotion.get(name);
+    if (
+      copy !== null &&
+      followed !== null &&
+      followed.topicId !== topic.id &&
+      areRelatives(followed.topicId, topic.id)
+    ) {
+      const succession = { topic, copy, followed, isWritable: !settings?.follows };
+      const refusal = await successorProblem(source, state, succession);
+      if (refusal === null && followed.clusterId !== source.id) formerSourceIds.push(followed.clusterId);
+      const problem = refusal ?? (await aheadProblem(target, succession));
+      if (problem === null) pairs.push({ source: topic, settings, copy, phase: null });
+      else problems.push(problem);
+      related.add(name);
+      continue;
+    }
     if (followed?.clusterId === source.id) {
       // With another id, the copy is an orphan, which is reported below.
       if (followed.topicId === topic.id) pairs.push({ source: topic, settings, copy, phase: followed.phase });
@@ -114,7 +134,7 @@ export async function compareTopics(
   }
   const orphans = [...copies.values()].filter(({ follows, name }) => {
     const followed = followedIn(follows);
-    return followed?.clusterId === source.id && source.topics.get(name)?.id !== followed.topicId;
+    return followed?.clusterId === source.id && source.topics.get(name)?.id !== followed.topicId && !related.has(name);
   });
   problems.push(...orphans.map(({ name }) => orphanProblem(name, source.topics.has(name), target)));
   const unreadable = pairs.filter(({ settings }) => settings === null).map((pair) => pair.source.name);
@@ -127,7 +147,7 @@ export async function compareTopics(
       repair: "log in to the standby as an administrator",
     });
   problems.push(...settingsProblems(unreadable), ...selectionProblems(source, selection));
-  return { pairs, orphans, promoted, problems };
+  return { pairs, orphans, promoted, problems, ...(formerSourceIds.length > 0 && { formerSourceIds }) };
 }
 
 function withoutAncestors(described: DescribedTopic): DescribedTopic {

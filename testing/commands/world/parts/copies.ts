@@ -6,13 +6,13 @@ import type { World } from "../world.ts";
 import { idsIn, ordersTopic, type Part } from "./part.ts";
 
 interface StandbyStatus {
-  readonly sourceClusterId: string;
   readonly isRunning: boolean;
-  readonly notices: readonly { readonly kind: string; readonly repair?: string }[];
+  readonly notices: readonly { readonly subject: string; readonly repair?: string }[];
 }
 
 const asksForDeletion = ({ isRunning, notices }: StandbyStatus): boolean =>
-  isRunning && notices.some(({ kind, repair = "" }) => kind === "missing" && /delete/.test(repair));
+  isRunning &&
+  notices.some(({ repair = "", subject }) => /^(former-source|older):/.test(subject) && /delete/.test(repair));
 
 async function idsAt(world: World, bootstrapServers: string, topic: string): Promise<number[]> {
   return (await world.users.recordsOf(topic, { bootstrapServers })).flatMap(([, value]) => idsIn(value));
@@ -44,15 +44,14 @@ export const standby: Part = {
     return {
       program,
       noticeCommand: (...args) => blum(...args, "--of", "standby"),
-      async repair() {
+      async repair({ held, isUnplanned }) {
+        // A standby that was stopped may have missed an earlier move.
+        if (!isUnplanned && !held.includes("standby")) return null;
         const statuses = await jsonOf<StandbyStatus[]>(blum, ["standby", "status"]);
         if (!statuses.some(asksForDeletion)) return null;
-        await program.stop();
         await using admin = new Admin({ bootstrapServers: spare });
         await admin.deleteTopic(ordersTopic);
-        for (const { sourceClusterId } of statuses) await blum("standby", "forget", sourceClusterId);
-        program.start();
-        return "A third cluster's topic follows the former primary. It is reported until it is deleted and copied again.";
+        return "A third cluster's copy has records that the new primary may lack. It is reported until it is deleted and copied again.";
       },
       output: () => idsAt(world, spare, ordersTopic),
       status: () => program.status(),
