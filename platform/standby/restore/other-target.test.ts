@@ -22,7 +22,11 @@ test("a topic that was on all brokers gets the target's usual replicas, and one 
 test("work whose owners cannot come back is named beforehand", () =>
   inLab(async ({ target }) => {
     const state = { items: { users: [["ana", ""]] }, files: {}, omitted: [] } as const;
-    for (const name of ["connect-configs", "_confluent-ksql-default__command_topic"])
+    for (const name of [
+      "connect-configs",
+      "_confluent-ksql-default__command_topic",
+      "_confluent-ksql-a_blumfeld_commands",
+    ])
       expect(await missingLoginsRemark(target, { state }, ["orders", name])).toContain("The users ana do not");
     expect(await missingLoginsRemark(target, { state }, ["orders"])).toBeNull();
     expect(await missingLoginsRemark(target, { state: null }, ["connect-configs"])).toBeNull();

@@ -29,7 +29,9 @@ export async function missingLoginsRemark(
   names: readonly string[],
 ): Promise<string | null> {
   const users = state?.items[userKind.id]?.map(([name]) => name) ?? [];
-  const bringsWork = names.some((name) => /^(connect-configs|_confluent-ksql-.*_command_topic)$/.test(name));
+  const bringsWork = names.some((name) =>
+    /^(connect-configs|_confluent-ksql-.*_(command_topic|blumfeld_commands))$/.test(name),
+  );
   if (users.length === 0 || !bringsWork || options.sasl !== undefined || options.tls !== undefined) return null;
   const present = await orRefusal(admin.describeUsers());
   if (present instanceof KafkaError) return null;
