@@ -1,7 +1,7 @@
 // Exactly once between a consumer and a producer: `run` with the option `transaction`, and the program's own transactions.
 
 import { ApiKey, ErrorCode, type TxnOffsetCommitRequest } from "@blumfeld/core/protocol";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { clientError } from "../base/errors.ts";
 import { Producer } from "../producer/producer.ts";
 import { ConsumerFixture, type Options, orders0, protocols } from "../test-support/consumer-fixture.ts";
@@ -356,3 +356,26 @@ test("a failed renewal is repeated after a minute", async () => {
   await fixture.advance(125_000);
   expect(visible().offset).toBe(2);
 });
+
+test.each([
+  ["consumer", false, 1],
+  ["consumer", true, 0],
+  ["classic", false, 0],
+] as const)(
+  "old offsets of own transactions give a warning: %s, sent again %s",
+  async (groupProtocol, isSent, count) => {
+    const consumer = member({ autoCommit: false, groupProtocol });
+    fixture.read(consumer);
+    await fixture.advance(5000);
+    await fixture.until(sendPositions(consumer));
+    const { time } = fixture.cluster;
+    const startMs = time.wallMs();
+    const wallMs = vi.spyOn(time, "wallMs").mockReturnValue(startMs + 80_000_000);
+    if (isSent) await fixture.until(sendPositions(consumer));
+    await fixture.advance(6000);
+    expect(fixture.warnings).toEqual([]);
+    wallMs.mockReturnValue(startMs + 86_400_000);
+    await fixture.advance(20_000);
+    expect(fixture.warnings).toEqual(Array(count).fill(expect.stringContaining("not committed for a day")));
+  },
+);

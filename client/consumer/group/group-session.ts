@@ -65,7 +65,8 @@ export class GroupSession {
       wake: () => partitions.wake(),
     });
     this.#membership = membership;
-    this.committer = new OffsetCommitter({ cluster, partitions, membership, isSubscribed, onCommitted });
+    const isClassic = options.groupProtocol === "classic";
+    this.committer = new OffsetCommitter({ cluster, partitions, membership, isClassic, isSubscribed, onCommitted });
     this.starts = new StartOffsets(cluster, options.groupId, partitions, this.committer.stored, isSubscribed);
     this.#rebalancer = new Rebalancer({
       cluster,

@@ -22,6 +22,8 @@ export interface CommitterContext {
   readonly cluster: ClusterClient;
   readonly partitions: PartitionSet;
   readonly membership: GroupMembership;
+  /** Whether the program has chosen the classic protocol, with which a group keeps its offsets while it has members. */
+  readonly isClassic?: boolean;
   isSubscribed(): boolean;
   /** Called with offsets that the coordinator has stored. */
   onCommitted(offsets: readonly CommittedOffset[]): void;
@@ -29,6 +31,7 @@ export interface CommitterContext {
 
 /** How long an automatic commit may take, so that an unreachable coordinator blocks neither a rebalance nor closing. */
 const automaticCommitMsMax = 5000;
+const unrenewedMsMax = 86_400_000;
 const staleRetriesMax = 10;
 const rebalanceCodes: ReadonlySet<string> = new Set(["ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS"]);
 
@@ -43,7 +46,8 @@ export class OffsetCommitter implements MemberLink {
   #openCount = 0;
   /** The time of the first commit, and then of the last renewal. A program that only reads renews nothing. */
   #renewedMs: number | null = null;
-  #hasTransactions = false;
+  /** The time of the first transaction, and then of the last look at the ages of its offsets. Null without transactions. */
+  #agesCheckedMs: number | null = null;
 
   constructor(context: CommitterContext) {
     this.#context = context;
@@ -121,6 +125,7 @@ export class OffsetCommitter implements MemberLink {
   async renew(): Promise<void> {
     const { cluster, isSubscribed, membership } = this.#context;
     const { clock, deadlines, logger } = cluster.context;
+    this.#warnOfOldOffsets();
     if (this.#renewedMs === null || Math.abs(clock.wallMs() - this.#renewedMs) < renewalIntervalMs) return;
     if (isSubscribed() && membership.needsWork) return;
     this.#renewedMs = clock.wallMs();
@@ -139,7 +144,7 @@ export class OffsetCommitter implements MemberLink {
   // --- for transactions -------------------------------------------------------------------------
 
   checkCommit(offsets: readonly CommittedOffset[]): void {
-    this.#hasTransactions = true;
+    this.#agesCheckedMs ??= this.#context.cluster.context.clock.wallMs();
     this.#refuseLost(offsets, []);
     if (!incompletePositions.has(offsets)) return;
     throw clientError(
@@ -160,9 +165,26 @@ export class OffsetCommitter implements MemberLink {
 
   // --- private methods --------------------------------------------------------------------------
 
+  /** Only the program can renew the offsets of its transactions, because only it knows which of them are still open. */
+  #warnOfOldOffsets(): void {
+    const { cluster, isClassic, isSubscribed, membership, partitions } = this.#context;
+    const { clock, logger } = cluster.context;
+    if (this.#agesCheckedMs === null || Math.abs(clock.wallMs() - this.#agesCheckedMs) < unrenewedMsMax) return;
+    this.#agesCheckedMs = clock.wallMs();
+    if (isClassic && isSubscribed()) return;
+    const old = this.stored.old(partitions.all, unrenewedMsMax);
+    if (old.length === 0) return;
+    const keys = old.map(({ partition, topic }) => topicPartitionKey(topic, partition));
+    logger.warn(
+      { groupId: membership.committer.groupId, partitions: keys },
+      "these offsets were not committed for a day, and may expire after offsets.retention.minutes; " +
+        "pass consumer.positions() to sendOffsets also while no messages arrive, or use run({ transaction: producer })",
+    );
+  }
+
   #renewable(): CommittedOffset[] {
     // A renewal could arrive after a later transaction, and move the offset back.
-    if (this.#hasTransactions) return [];
+    if (this.#agesCheckedMs !== null) return [];
     const { isSubscribed, partitions } = this.#context;
     const owned = partitions.all.filter(({ tracker }) => tracker.ownership === "owned");
     // Only a member knows that nobody else commits its partitions.

@@ -34,13 +34,13 @@ export class StoredOffsets {
   }
 
   /** The old offsets of these partitions, however far the program has read since. */
-  old(partitions: readonly AssignedPartition[]): CommittedOffset[] {
+  old(partitions: readonly AssignedPartition[], ageMs = renewalIntervalMs): CommittedOffset[] {
     const nowMs = this.#cluster.context.clock.wallMs();
     return partitions.flatMap((partition) => {
       const { committable } = partition.tracker;
       const stored = this.#stored.get(partition);
       if (stored === undefined || committable < 0) return [];
-      if (Math.abs(nowMs - stored.committedMs) < renewalIntervalMs || !this.#exists(partition)) return [];
+      if (Math.abs(nowMs - stored.committedMs) < ageMs || !this.#exists(partition)) return [];
       // A topic that has taken the place of another has leader epochs of its own.
       return partition.deletedTopicId === null ? stored.offset : { ...stored.offset, leaderEpoch: -1 };
     });
