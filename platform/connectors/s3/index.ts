@@ -1,8 +1,10 @@
 // The S3 sink, which writes topics to objects, and the S3 source, which reads them back.
 import { defineSink } from "@blumfeld/connect";
 import { version } from "@blumfeld/core/base";
+import { systemTimers } from "@blumfeld/host/process";
 import { sameTasks } from "../base/same-tasks.ts";
 import { bucketPlaces, placeFrom } from "./place.ts";
+import { checkLogin } from "./sink/login-check.ts";
 import { planFrom, sinkProblems } from "./sink/plan-from-settings.ts";
 import { sinkSettings } from "./sink/settings.ts";
 
@@ -23,7 +25,10 @@ export const s3Sink = defineSink({
     ]);
     const sendsChecksums = context.settings.get("s3.send.digest")?.toLowerCase() === "true";
     const place = { ...placeFrom(context.settings, process.env), sendsChecksums };
-    return new S3SinkTask(await planFrom(context.settings, context.logger), new S3Objects(place), context);
+    const plan = await planFrom(context.settings, context.logger);
+    const objects = new S3Objects(place);
+    await checkLogin(objects, systemTimers, context.logger);
+    return new S3SinkTask(plan, objects, context);
   },
 });
 

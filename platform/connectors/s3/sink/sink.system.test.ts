@@ -7,6 +7,7 @@ import { dateFormatter, jodaTime } from "@blumfeld/core/java";
 import "@blumfeld/host/remote";
 import { BucketDouble } from "@blumfeld/testing/support/connect/bucket-double.ts";
 import { recordMaker, startSink } from "@blumfeld/testing/support/connect/connector-lab.ts";
+import { startHttpServer } from "@blumfeld/testing/support/http-server.ts";
 import { expect, test } from "vitest";
 import { s3Sink } from "../index.ts";
 import { type PartitionerOptions, partitionerFor } from "./partitioner.ts";
@@ -279,4 +280,15 @@ test("wrong settings are all named at once", async () => {
   await expect(startSink(s3Sink, wrong)).rejects.toThrow(
     /secret\.access\.key is missing.*\n.*CsvFormat is not known.*\n.*Mars.*\n.*duration\.ms is missing.*\n.*letter r/,
   );
+});
+
+test("a task starts with the permission to write alone, but not with a wrong key", async () => {
+  await using bucket = await BucketDouble.start();
+  bucket.mayList = false;
+  const config = { ...bucket.settings, "format.class": "JsonFormat", "flush.size": "1" };
+  await using _lab = await startSink(s3Sink, config);
+  await using refusing = await startHttpServer((_, response) => {
+    response.writeHead(403).end("<Error><Code>InvalidAccessKeyId</Code></Error>");
+  });
+  await expect(startSink(s3Sink, { ...config, "store.url": refusing.url })).rejects.toThrow("InvalidAccessKeyId");
 });
