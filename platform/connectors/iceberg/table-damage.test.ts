@@ -102,6 +102,7 @@ test("a missing file that the newest snapshot does not need stops no table", asy
 test.each([
   ["-list.avro", 0],
   ["-m.avro", 60],
+  [".parquet", 60],
 ])("an idle table without its %s files has a notice until they are back", async (ending, minutes) => {
   const lab = await started();
   const worker = await lab.follow(both);
@@ -114,4 +115,26 @@ test.each([
   restore();
   await (await lab.follow(both)).catchUp();
   expect(lab.said).toEqual([]);
+});
+
+test("an old data file that is unreadable or missing does not stop a table that only appends", async () => {
+  const lab = new SinkLab();
+  const worker = await lab.start();
+  const idleHour = () => {
+    lab.elapsedMs += 3_600_000;
+    return worker.commit();
+  };
+  lab.produceIds([1]);
+  await worker.catchUp();
+  lab.before(/^read.*parquet/, () => Promise.reject(new Error("archived")));
+  await idleHour();
+  expect([lab.said, lab.warnings.length]).toEqual([[], 1]);
+  const restore = lose(lab, ".parquet");
+  await idleHour();
+  lab.produceIds([2]);
+  await worker.catchUp();
+  await idleHour();
+  expect(lab.said).toEqual([expect.stringContaining("can fail")]);
+  restore();
+  expect(await lab.ids()).toEqual([1, 2]);
 });

@@ -3,7 +3,7 @@
 // with which a resync begins, rebuilds it.
 import type { NoticeInit, SinkTaskContext } from "@blumfeld/connect";
 import { hourMs } from "@blumfeld/core/java";
-import { FileMissing, missingFileOf, type Table } from "@blumfeld/iceberg";
+import { FileMissing, missingFileInShare, missingFileOf, type Table } from "@blumfeld/iceberg";
 import type { SourceRepair } from "./follow/problems.ts";
 
 type Context = Pick<SinkTaskContext, "logger" | "notices">;
@@ -44,8 +44,29 @@ export class TableDamage {
     const text = notices.list().find(({ subject }) => subject === this.#subject)?.text;
     const isDamaged = await this.check(table, text?.match(/its file (.+) is missing/)?.[1]);
     await (isDamaged ? this.announce() : this.end());
+    if (!isDamaged) await this.#checkDataFiles(table, nowMs, notices);
     this.#checkedMs = nowMs;
     return isDamaged;
+  }
+
+  /** Readers need these files and the sink may not, so the table does not stop for them. */
+  async #checkDataFiles({ view }: Table, nowMs: number, notices: NonNullable<Context["notices"]>): Promise<void> {
+    const subject = `data ${this.#subject}`;
+    const known = notices.list().find((one) => one.subject === subject);
+    const suspect = known?.text.match(/its file (.+) is missing/)?.[1];
+    let location: string | null;
+    try {
+      if (suspect !== undefined && (await missingFileOf(view, suspect)) !== null) return;
+      location = await missingFileInShare(view, Math.floor(nowMs / hourMs));
+    } catch (error) {
+      // Old files may be archived, or closed to the sink's user.
+      this.#context.logger.warn({ table: this.#table, error: String(error) }, "the data files could not be checked");
+      return;
+    }
+    if (location !== null) {
+      const text = `Queries of the table ${this.#table} can fail, because its file ${location} is missing. Restore the file, or roll the table back to a snapshot without it.`;
+      await notices.raise({ subject, kind: "missing", text, table: this.#table, ...this.repair });
+    } else if (known !== undefined) await notices.withdraw(subject);
   }
 
   /** Raises the notice, also if it was dismissed. */

@@ -1,4 +1,5 @@
 // Finds out whether the newest snapshot of a table names a file that the store does not have.
+import { sum } from "@blumfeld/core/base";
 import { readManifest } from "../files/manifest.ts";
 import { readManifestList } from "../files/manifest-list.ts";
 import { FileMissing } from "../format/index.ts";
@@ -14,6 +15,35 @@ export async function missingFileOf(view: TableView, suspect: string | null = nu
     for (const manifest of await readManifestList(view.store, view.head))
       for (const { data_file: file } of await readManifest(view, manifest))
         if (file.file_path === suspect) await view.store.read(suspect, { start: 0, end: 1 });
+    return null;
+  } catch (error) {
+    if (error instanceof FileMissing) return error.location;
+    throw error;
+  }
+}
+
+const shareFilesMax = 200;
+const concurrency = 20;
+
+/**
+ * Like `missingFileOf`, but tries a share of the data files and delete files. Consecutive values of `turn` get
+ * different shares, until each file has been tried.
+ */
+export async function missingFileInShare(view: TableView, turn: number): Promise<string | null> {
+  if (view.head === undefined) return null;
+  try {
+    const manifests = await readManifestList(view.store, view.head);
+    const fileCount = sum(manifests, (one) => Number(one.added_files_count) + Number(one.existing_files_count));
+    const first = (turn % Math.ceil(fileCount / shareFilesMax)) * shareFilesMax;
+    const share: string[] = [];
+    let index = 0;
+    for (const manifest of manifests)
+      for (const { data_file: file } of await readManifest(view, manifest)) {
+        if (index >= first && share.length < shareFilesMax) share.push(file.file_path);
+        index++;
+      }
+    while (share.length > 0)
+      await Promise.all(share.splice(0, concurrency).map((path) => view.store.read(path, { start: 0, end: 1 })));
     return null;
   } catch (error) {
     if (error instanceof FileMissing) return error.location;
