@@ -143,3 +143,19 @@ test("an older upsert of another partitioner raises a notice if its key's later 
   await order.store(notices);
   expect(notices.list()).toMatchObject([{ kind: "doubtful" }]);
 });
+
+test.each([
+  ["from the start", 0, 1000, 1],
+  ["after a long time", 40_000, 80_000, 1],
+  ["never", 40_000, 40_000, 0],
+])("a default partitioner that joins another %s shows without a moved key", async (_, from, count, noticeCount) => {
+  const notices = new MemoryNoticeBoard();
+  const order = new UpsertOrder(topic, () => 2);
+  for (let repeat = 0; repeat < 200; repeat++) order.admits({ key, timestamp: 10 }, home);
+  for (let id = 0; id < count; id++) {
+    const own = Buffer.from(`other ${id}`);
+    order.admits({ key: own, timestamp: 10 }, id >= from && id % 4 < 2 ? partitionOfKey(own, 2) : id % 2);
+  }
+  await order.store(notices);
+  expect(notices.list()).toHaveLength(noticeCount);
+});

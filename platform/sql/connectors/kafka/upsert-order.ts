@@ -3,6 +3,7 @@
 import { KeyOrder } from "@blumfeld/connectors/changes";
 import { partitionOfKey } from "@blumfeld/core/protocol";
 import type { NoticeBoard } from "@blumfeld/service/notices";
+import { DefaultPlacement } from "./default-placement.ts";
 import { KeyMoves } from "./key-moves.ts";
 
 const sampleCountMax = 1000;
@@ -14,6 +15,7 @@ export class UpsertOrder {
   readonly #keys = new KeyOrder<number>((a, b) => a < b);
   /** Whether a key lies where Kafka's partitioner never puts it. A key's partition then says nothing about its age. */
   #hasOtherPartitioner = false;
+  readonly #defaultPlacement = new DefaultPlacement();
   #moves: KeyMoves | undefined;
   #sampleCount = 0;
   #hasMovedKeys = false;
@@ -39,6 +41,7 @@ export class UpsertOrder {
     const verdict = this.#keys.judge({ key, partition, position: timestamp, timestamp }, partitionCount);
     this.#moves ??= new KeyMoves();
     this.#hasMovedKeys ||= verdict === "outdated" || this.#moves.hasMoved(key, partition);
+    this.#defaultPlacement.onKey(key, partition, partitionCount);
     if (verdict === "unknown") this.#isDoubtful = true;
     // Every key once belonged to partition 0, so only the others show which partitioner has written the topic.
     if (partition > 0 && this.#sampleCount < sampleCountMax) {
@@ -53,7 +56,8 @@ export class UpsertOrder {
    * another partitioner turns out to explain it. Returns null if there is nothing to store.
    */
   store(board: Pick<NoticeBoard, "raise"> & Partial<NoticeBoard>): Promise<void> | null {
-    const isDue = this.#isDoubtful && (this.#hasMovedKeys || !this.#hasOtherPartitioner);
+    const isExplained = this.#hasOtherPartitioner && !this.#defaultPlacement.isProven && !this.#hasMovedKeys;
+    const isDue = this.#isDoubtful && !isExplained;
     if (isDue === this.#isNoticed) return null;
     this.#isNoticed = isDue;
     const subject = `order:${this.#topic}`;
