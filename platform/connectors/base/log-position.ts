@@ -4,9 +4,9 @@
 // Within one partition, the offsets are the better judge of two changes of a key: a source that repeats changes after a
 // crash repeats all later ones too. Positions decide between partitions, and between a row and a truncate.
 import type { ConnectRecord, Header } from "@blumfeld/connect";
+import { resyncHeader } from "@blumfeld/service/notices";
 
-/** A truncate that begins a new reading of its table has this header, and so have the rows of that reading. */
-export const resyncHeader = "__blumfeld.resync";
+export { resyncHeader };
 
 export interface LogPosition {
   readonly database: "postgresql" | "mysql" | "mongodb";

@@ -107,3 +107,15 @@ test("two headless servers prove a repartitioned count together, and one continu
   await first.untilNow();
   expect((await valuesOf("D")).at(-1)).toBe('{"TOTAL":4}');
 });
+
+test("dropped rows and a resync have their notices before the query commits them", async () => {
+  const { service } = await serve("three_");
+  const client = new KsqlClient({ url: service.url });
+  await client.execute(`${streamOf("e")} CREATE STREAM f AS SELECT * FROM e;`);
+  const row = { topic: "e", partition: 0, value: "no JSON" };
+  const resent = { ...row, value: '{"n":1}', headers: { "__blumfeld.resync": "a" } };
+  await producer.send([...Array.from({ length: 30 }, () => row), resent]);
+  await expect.poll(() => valuesOf("F"), patiently).toHaveLength(1);
+  const [query] = await client.notices();
+  expect(query!.notices.map(({ subject }) => subject).sort()).toEqual(["dropped", "resent:e"]);
+});

@@ -55,6 +55,10 @@ export class QueryFreshness {
     http.route("GET", freshnessPath, async ({ user }) => reportOf(await this.#serviceSteps(user)));
     this.#peers.declare("freshness", async (user) => reportOf(await this.#visibleSteps(user)));
     this.#declareMetrics();
+    this.#parts.notices.storeDrops = async (queryId) => {
+      const runner = this.#queries.runners.get(queryId);
+      if (runner !== undefined) await this.#noticeDropsOf(runner);
+    };
     // An application proves nothing until it is asked, and a user's first request should find proofs.
     void keepMarking(
       { clock, timers, signal: this.#stop.signal },
@@ -72,19 +76,20 @@ export class QueryFreshness {
   }
 
   async #noticeDrops(): Promise<void> {
+    await Promise.all(Array.from(this.#queries.runners.values(), (runner) => this.#noticeDropsOf(runner)));
+  }
+
+  async #noticeDropsOf(runner: QueryRunner): Promise<void> {
     const { notices } = this.#parts;
-    const looking = Array.from(this.#queries.runners.values(), async (runner) => {
-      const board = {
-        list: () => notices.of(runner.folder),
-        raise: async (notice: NoticeInit) => (await notices.current()).boardOf(runner.folder).raise(notice),
-      };
-      const notice = this.#dropNotices.get(runner) ?? new DropNotice(board, "SHOW QUERIES has the reasons.");
-      this.#dropNotices.set(runner, notice);
-      const { tasks } = await this.#stepOf(runner);
-      const skippedCount = this.#skips.get(runner)?.droppedInBulk ?? 0;
-      await notice.update(skippedCount + sum(tasks, ({ droppedInBulk = 0 }) => droppedInBulk));
-    });
-    await Promise.all(looking);
+    const board = {
+      list: () => notices.of(runner.folder),
+      raise: async (notice: NoticeInit) => (await notices.current()).boardOf(runner.folder).raise(notice),
+    };
+    const notice = this.#dropNotices.get(runner) ?? new DropNotice(board, "SHOW QUERIES has the reasons.");
+    this.#dropNotices.set(runner, notice);
+    const { tasks } = await this.#stepOf(runner);
+    const skippedCount = this.#skips.get(runner)?.droppedInBulk ?? 0;
+    await notice.update(skippedCount + sum(tasks, ({ droppedInBulk = 0 }) => droppedInBulk));
   }
 
   async #serviceSteps(user: User): Promise<Step[]> {

@@ -9,4 +9,5 @@ export { noticeKinds } from "./notice.ts";
 export { isStopping, textCharsMax } from "./notice-bounds.ts";
 export type { NoticeEntry } from "./notice-records.ts";
 export { type NoticeDocument, NoticeStore, type NoticeStoreOptions } from "./notice-store.ts";
+export { ResyncWatch, resyncHeader } from "./resync-watch.ts";
 export { countsByKind, passingNotices, withTexts } from "./shown-notices.ts";

@@ -117,3 +117,11 @@ test("a table whose topic had lost its beginning before the job's first start ha
   await expect.poll(() => lines, patiently).toEqual(["+I[2]"]);
   expect(subjects()).toEqual(["t:gap:late-0"]);
 });
+
+test("a job that takes each record as a new row says that a resync repeats rows", async () => {
+  await write("appended", [insert(1), { ...insert(1), op: "r", resync: "a" }]);
+  const { runner, subjects } = await session("appended", keyed);
+  await runner.execute(`CREATE TABLE plain (bytes_ BYTES) WITH (${topics.optionsFor("appended", "raw")})`);
+  await runner.execute("INSERT INTO printed SELECT 1 FROM plain");
+  await expect.poll(subjects, patiently).toEqual([expect.stringContaining("resent:appended")]);
+});

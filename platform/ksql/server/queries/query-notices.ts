@@ -15,6 +15,8 @@ interface Opened {
 }
 
 export class QueryNotices {
+  /** Stores a query's notice about dropped rows, if one is due. `QueryFreshness` counts these rows, and sets this. */
+  storeDrops: ((queryId: string) => Promise<void>) | null = null;
   readonly #context: Context;
   readonly #topic: string;
   #opening: Promise<Opened> | null = null;

@@ -1,10 +1,12 @@
 // Prepares one run of a persistent query on this server: its topics, its notices, and its Streams application.
-import { type Admin, type NewTopic, retainFailedRecords } from "@blumfeld/client";
+import { type Admin, type ConsumerInterceptor, type NewTopic, retainFailedRecords } from "@blumfeld/client";
 import { assert, unlessAborted } from "@blumfeld/core/base";
 import { removePredecessors } from "@blumfeld/service";
+import { ResyncWatch, resyncHeader } from "@blumfeld/service/notices";
 import type { KafkaStreams } from "@blumfeld/streams";
 import { errorText, refusal } from "../../base/errors.ts";
 import type { PersistentQuery, Rebuild } from "../../catalog/catalog.ts";
+import type { Source } from "../../catalog/source.ts";
 import { environmentOf, runnablePlanOf } from "../../engine/index.ts";
 import type { RunnablePlan, StoredTable } from "../../plan/index.ts";
 import { applicationIdOf, stagingSuffix, stagingTopicOf } from "../base/names.ts";
@@ -72,12 +74,15 @@ export async function startQuery(parts: ServerParts, start: QueryStart, signal: 
     report,
     onGap: inputs.onGap,
     limits,
-    interceptors: watch.isNeeded ? [watch] : [],
+    interceptors: [resyncWatchOf(sources, notices), ...(watch.isNeeded ? [watch] : [])],
     own: {
       ...failures.handlersWith(serviceClients.registryOf(user)),
       // A table is rebuilt with exactly-once, so that a crash cannot make it count records twice.
       ...(building !== undefined && plan.table !== null && exactlyOnce),
-      beforeCommit: notices.store,
+      async beforeCommit() {
+        await notices.store();
+        await parts.notices.storeDrops?.(query.id);
+      },
       deadLetterTopic: settings.get("blumfeld.ksql.dead.letter.topic") || undefined,
       clientId: isStaged ? clientId + stagingSuffix : clientId,
     },
@@ -171,4 +176,17 @@ function placementWatchOf(
     report.count("key in the wrong partition", text, placeText(record));
     notices.add({ subject: `keys:${topic}`, kind: "missing", text, repair });
   });
+}
+
+/** Returns the watch that raises a notice if a resync repeats the rows of a stream. A table replaces its rows. */
+function resyncWatchOf(sources: readonly Source[], notices: PendingNotices): ConsumerInterceptor {
+  const topics = new Set(sources.filter(({ type }) => type === "STREAM").map(({ topic }) => topic));
+  const watch = new ResyncWatch();
+  return {
+    onMessage(message): undefined {
+      if (message.headerCount === 0 || !topics.has(message.topic)) return;
+      const notice = watch.noticeOf(message, message.header(resyncHeader));
+      if (notice !== null) notices.add(notice);
+    },
+  };
 }

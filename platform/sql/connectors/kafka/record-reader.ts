@@ -4,6 +4,7 @@ import type { MessageBatch, TopicPartitionInput } from "@blumfeld/client";
 import { cursorHeaders, type RecordCursor } from "@blumfeld/core/model";
 import { RegistryClient } from "@blumfeld/registry/client";
 import { HeaderIds, schemaHeader } from "@blumfeld/registry/header-ids";
+import { type NoticeInit, ResyncWatch, resyncHeader } from "@blumfeld/service/notices";
 import type { Format, RowReader } from "../../formats/format.ts";
 import { truncateRefusal } from "../../formats/json/debezium-changes.ts";
 import {
@@ -23,6 +24,8 @@ import type { KafkaTableOptions } from "./kafka-options.ts";
 import { columnPlaces, formatTable, metadataCaster, type Place, type RecordMetadata } from "./record-columns.ts";
 import { splitName } from "./split-places.ts";
 import { UpsertOrder } from "./upsert-order.ts";
+
+const resyncName = Buffer.from(resyncHeader);
 
 type Part =
   | { readonly from: "key" | "value"; readonly at: number }
@@ -72,6 +75,9 @@ export class RecordReader implements BatchReader {
   readonly #unfollowed: "stops" | "fails" | "is dropped";
   readonly #stops = new Map<string, PartitionStop>();
   readonly #preparations = new WeakMap<MessageBatch, BatchPreparation>();
+  /** Null unless each record is a new row. */
+  readonly #resyncs: ResyncWatch | null;
+  #resyncNotice: NoticeInit | null = null;
   #isAtTruncate = false;
 
   constructor(
@@ -133,6 +139,7 @@ export class RecordReader implements BatchReader {
     this.#topic = rest.topic ?? "";
     const sourceOf = (cursor: RecordCursor): unknown => this.#value.sourceOf?.(this.#prepared(cursor, "value")!);
     this.#order = isFollowed && this.#value.sourceOf ? new ChangeOrder(this.#topic, sourceOf, host) : null;
+    this.#resyncs = options.isUpsert || this.#value.sourceOf ? null : new ResyncWatch();
     const idsOf = (reader: RowReader | null) =>
       reader?.registry ? new HeaderIds(new RegistryClient(reader.registry)) : null;
     const hasOwnKey = this.#key?.registry !== undefined || this.#tombstones === null;
@@ -202,6 +209,7 @@ export class RecordReader implements BatchReader {
         if (failures?.has(offset)) throw failures.get(offset);
         if (kept !== undefined && this.#order?.admits(cursor, partition, kept) === false) continue;
         if (upsertOrder?.admits(cursor, partition) === false) continue;
+        if (cursor.headerCount > 0) this.#watchResyncs(cursor, place);
         if (this.#isPlain) {
           const value = this.#prepared(cursor, "value");
           if (value !== null) this.#value.read(value, take);
@@ -222,13 +230,25 @@ export class RecordReader implements BatchReader {
 
   stored(topic: string): Promise<void> | null {
     const { notices, onNotice } = this.#host;
+    const board = notices ?? { raise: async (notice: NoticeInit) => onNotice?.(notice) };
+    const resyncNotice = this.#resyncNotice;
+    this.#resyncNotice = null;
+    if (resyncNotice !== null) return board.raise(resyncNotice);
     const upsertOrder = this.#upsertOrders?.get(topic);
-    if (upsertOrder !== undefined) return upsertOrder.store(notices ?? { raise: async (notice) => onNotice?.(notice) });
+    if (upsertOrder !== undefined) return upsertOrder.store(board);
     return this.#order?.takeStoring() ?? null;
   }
 
   stopIn(place: TopicPartitionInput): PartitionStop | null {
     return this.#stops.size === 0 ? null : (this.#stops.get(splitName(place)) ?? null);
+  }
+
+  #watchResyncs(cursor: RecordCursor, { partition, topic }: TopicPartitionInput): void {
+    const { buffer, headersPosition, offset, recordEnd } = cursor;
+    // Searching the bytes spares other records the decoding of their headers.
+    if (this.#resyncs === null || !buffer.subarray(headersPosition, recordEnd).includes(resyncName)) return;
+    const header = cursorHeaders(cursor).findLast(({ key }) => key === resyncHeader)?.value;
+    this.#resyncNotice = this.#resyncs.noticeOf({ topic, partition, offset }, header) ?? this.#resyncNotice;
   }
 
   /** Returns false if the partition stops at the truncate. */
