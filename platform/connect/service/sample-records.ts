@@ -1,7 +1,7 @@
 // Records on which a configuration can be tried before a connector is created: what a source reads first, or what is first in a sink's topics. Nothing is
 // written.
 import { Admin, type ClientOptions, Consumer, type Message } from "@blumfeld/client";
-import { type Logger, sleep } from "@blumfeld/core/base";
+import { type Logger, sleep, sum } from "@blumfeld/core/base";
 import { javaRegExp } from "@blumfeld/core/java";
 import { systemTimers } from "@blumfeld/host/process";
 import type { Config, OwnerLogin, SourceConnector, SourceTask } from "../api/connector.ts";
@@ -10,6 +10,8 @@ import { readSettings } from "../runtime/base/worker-parts.ts";
 import { sinkConnectorSettings } from "../settings/connector-settings.ts";
 
 const samplesMax = 10;
+/** A trial holds each value several times, and the worker's other connectors share its memory. */
+const sampleValuesMax = 300_000;
 /** How long a source may take to read its first records. */
 const sampleMsMax = 10_000;
 /** How long a source that has returned fewer than `samplesMax` records is asked for more. */
@@ -58,17 +60,33 @@ export async function sourceSamples(
   }
 }
 
+/** Counts a value and all that are nested in it. */
+function valuesIn(value: unknown): number {
+  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return 1;
+  return 1 + sum(value instanceof Map ? [...value].flat() : Object.values(value), valuesIn);
+}
+
 /** Polls the task for a while, and closes it. `ending` aborts the task's signal. */
 async function firstRecords(task: SourceTask, ending: AbortController): Promise<readonly SourceRecord[]> {
   const endAfter = (ms: number) => systemTimers.after(ms, () => ending.abort());
   const timers = [endAfter(sampleMsMax)];
   const records: SourceRecord[] = [];
+  let valueCount = 0;
   try {
     while (records.length < samplesMax && !ending.signal.aborted) {
       const polled = (await task.poll()).filter(({ isOffsetOnly }) => isOffsetOnly !== true);
       if (polled.length === 0) await sleep(systemTimers, emptyPollMs, ending.signal);
       else timers.push(endAfter(moreMsMax));
-      records.push(...polled.slice(0, samplesMax - records.length));
+      for (const record of polled.slice(0, samplesMax - records.length)) {
+        valueCount += valuesIn(record.key) + valuesIn(record.value);
+        if (valueCount <= sampleValuesMax) records.push(record);
+        else if (records.length > 0) return records;
+        else
+          throw new Error(
+            `the first record has ${valueCount} values, and a trial shows at most ${sampleValuesMax}; ` +
+              "try smaller records, or create the connector without a trial",
+          );
+      }
     }
     return records;
   } finally {

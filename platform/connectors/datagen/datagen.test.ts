@@ -35,3 +35,8 @@ test.each([
 
 test("an unknown quickstart is refused with the known ones", () =>
   expect(run({ quickstart: "x" })).rejects.toThrow("there are users"));
+
+test("a poll makes only a few large records", async () => {
+  const schema = { type: "string", "arg.properties": { options: ["a".repeat(150_000)] } };
+  expect((await run({ "schema.string": JSON.stringify(schema) })).records).toHaveLength(2);
+});

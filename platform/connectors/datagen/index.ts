@@ -50,6 +50,8 @@ async function planOf(own: SettingsOf<typeof settings>, random: () => number) {
 const pollMsMax = 1000;
 /** How many records a poll returns if `max.interval` is 0. */
 const batchRecordsMax = 200;
+/** A poll returns fewer records if they would have more elements and characters than this. */
+const batchSizeMax = 200_000;
 
 /**
  * Starts a task that makes records at random intervals, until it has made `iterations` of them. Its source offset
@@ -72,8 +74,9 @@ async function startTask(context: SourceTaskContext<typeof settings>): Promise<S
     drawCount++;
     return hash.readUIntBE(0, 6) / 2 ** 48;
   };
-  const { key, make, schema } = await planOf(own, seed === "" ? Math.random : seededRandom);
+  const { key, make, schema, size } = await planOf(own, seed === "" ? Math.random : seededRandom);
   const countMax = own.get("iterations") > 0 ? own.get("iterations") : Number.POSITIVE_INFINITY;
+  const batchRecords = Math.min(batchRecordsMax, Math.ceil(batchSizeMax / size));
   const nextRecord = (): SourceRecord => {
     const index = recordCount;
     recordCount++;
@@ -102,7 +105,7 @@ async function startTask(context: SourceTaskContext<typeof settings>): Promise<S
       const intervalMsMax = own.get("max.interval");
       dueMs = performance.now() + Math.random() * intervalMsMax;
       // Without an interval, records come in whole batches.
-      const length = intervalMsMax > 0 ? 1 : Math.min(batchRecordsMax, countMax - recordCount);
+      const length = intervalMsMax > 0 ? 1 : Math.min(batchRecords, countMax - recordCount);
       return Array.from({ length }, nextRecord);
     },
   };
