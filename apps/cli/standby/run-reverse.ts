@@ -5,7 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import { counted } from "@blumfeld/core/base";
 import { syncDirectoryAsync } from "@blumfeld/host/disk";
 import { Cluster, isSelected, someNames } from "@blumfeld/standby/base";
-import { isServiceTopic, stopOldServices } from "@blumfeld/standby/role";
+import { serviceTopicsIn, stopOldServices } from "@blumfeld/standby/role";
 import {
   type FollowerParts,
   type OldRange,
@@ -78,18 +78,19 @@ export async function reverseKeeping(parts: FollowerParts, planned: readonly Rev
 }
 
 /** What services and applications have written for themselves must not be sent again. */
-const isInternal = (topic: string): boolean =>
-  (isServiceTopic(topic) && topic !== "mqtt-messages") || /-(changelog|repartition)$/.test(topic);
+const isInternal = (topic: string, ofServices: readonly string[]): boolean =>
+  (ofServices.includes(topic) && topic !== "mqtt-messages") || /-(changelog|repartition)$/.test(topic);
 
-export function keptText(kept: readonly KeptFile[], primary: Pick<Cluster, "address">): string {
+export function keptText(kept: readonly KeptFile[], primary: Pick<Cluster, "address" | "topics">): string {
+  const ofServices = serviceTopicsIn(new Set([...primary.topics.keys(), ...kept.map(({ topic }) => topic)]));
   const files = kept.filter(({ recordCount }) => recordCount > 0);
   const lines = files.map(({ path, recordCount, topic }) =>
-    isInternal(topic)
+    isInternal(topic, ofServices)
       ? `Saved ${counted(recordCount, "internal record")} in ${path}\n`
       : `Saved ${counted(recordCount, "record")}. To send them again: blum produce ${topic} --input json -b ${primary.address} < ${path}\n`,
   );
   const caution = "Send only inputs again. Jobs, queries and applications compute their results from these.\n";
-  return lines.join("") + (files.some(({ topic }) => !isInternal(topic)) ? caution : "");
+  return lines.join("") + (files.some(({ topic }) => !isInternal(topic, ofServices)) ? caution : "");
 }
 
 /** Writes the committed records in the form of `blum consume --json`, into a new file. */

@@ -2,7 +2,7 @@
 
 import { type ClusterRole, takeOverCommand } from "@blumfeld/core/model";
 import { Cluster, someNames } from "@blumfeld/standby/base";
-import { canSetRole, isWorkTopic, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
+import { canSetRole, holdsWork, roleOf, serviceTopicsOf, setRole } from "@blumfeld/standby/role";
 import { allowLakeTakeOver } from "@blumfeld/standby/warehouse";
 import { type ConnectionFlags, clientOptionsOf } from "@blumfeld/terminal/connection/connection";
 import { isConfirmed, type PlanFlags } from "@blumfeld/terminal/connection/flags";
@@ -45,7 +45,7 @@ async function requirePossible(cluster: Cluster, role: ClusterRole): Promise<voi
       `the role of the cluster at ${cluster.address} cannot be changed`,
       "log in as an administrator; Apache Kafka and Blumfeld 0.4 have no roles",
     );
-  const readOnly = role === "standby" ? [] : (await serviceTopicsOf(cluster)).readOnly.filter(isWorkTopic);
+  const readOnly = role === "standby" ? [] : (await serviceTopicsOf(cluster)).readOnly.filter(holdsWork);
   if (readOnly.length > 0)
     throw new CliFailure(
       `the cluster cannot become a ${role}, because its services cannot write to ${someNames(readOnly)}`,

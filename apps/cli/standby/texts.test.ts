@@ -12,7 +12,10 @@ test.each([
   ["connect-offsets", 1, false],
   ["shop-totals-changelog", 1, false],
 ])("a reversal that has saved records of %s (%i) offers to send them: %s", (topic, recordCount, isOffered) => {
-  const text = keptText([{ topic, recordCount, path: "saved.jsonl" }], { address: "127.0.0.1:9092" });
+  const text = keptText([{ topic, recordCount, path: "saved.jsonl" }], {
+    address: "127.0.0.1:9092",
+    topics: new Map(),
+  });
   expect([text.includes("blum produce"), text.includes("only inputs")]).toEqual([isOffered, isOffered]);
 });
 

@@ -17,7 +17,7 @@ export class ResyncWatch {
     const id = header.toString();
     if (this.#ids.get(key) === id) return null;
     this.#ids.set(key, id);
-    // A table that joins the capture begins its topic in this way, and repeats nothing.
+    // A resync at the beginning of a partition repeats nothing.
     if (offset === 0) return null;
     const text =
       `A resync has sent the rows of a database table to the topic ${topic} again, as at offset ${offset} of partition ` +

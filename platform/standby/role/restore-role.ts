@@ -6,7 +6,7 @@ import { interruptedRestores, type RestorePlan } from "../restore/index.ts";
 import type { BackupStore } from "../stores/index.ts";
 import { canSetRole, makeRoomForCopies, roleOf, setRole } from "./cluster-role.ts";
 import { type FindServer, signAtAddresses } from "./original.ts";
-import { isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
+import { serviceTopicsIn, serviceTopicsOf, workTopicsIn } from "./service-traces.ts";
 
 export interface RoleRequest {
   /** The names that the restored topics get. */
@@ -39,7 +39,7 @@ export async function planRole(
   request: RoleRequest,
 ): Promise<RolePlan> {
   const { findServer, isWhole, names, wanted } = request;
-  const bringsWork = names.some(isWorkTopic);
+  const bringsWork = workTopicsIn(names).length > 0;
   if (wanted === null && !bringsWork && !isWhole) return untouched;
   const { unused, used } = await serviceTopicsOf(target);
   const isOwnBackup = plan.clusterId === target.id;
@@ -49,7 +49,7 @@ export async function planRole(
       : null;
   const present = await roleOf(target);
   // A standby of another cluster may get some restored topics too.
-  if (present === "standby" && wanted === null && !names.some(isServiceTopic)) return untouched;
+  if (present === "standby" && wanted === null && serviceTopicsIn(names).length === 0) return untouched;
   // Only a person ends a rehearsal.
   const role = wanted ?? (reason !== null || present === "rehearsal" ? "rehearsal" : "primary");
   const own = used.filter((name) => !names.includes(name));
@@ -62,7 +62,7 @@ export async function planRole(
     return {
       role,
       reason,
-      stopsServices: names.some(isServiceTopic),
+      stopsServices: serviceTopicsIn(names).length > 0,
       replaced: unused.filter((name) => names.includes(name)),
     };
   if (role !== "rehearsal" || (wanted === null && !bringsWork)) return untouched;
@@ -97,7 +97,7 @@ export async function restoreInRole<Result>(
 }
 
 async function undo(target: Cluster, role: ClusterRole, formerIds: ReadonlySet<string>): Promise<void> {
-  const isBegun = [...(await interruptedRestores(target)).keys()].some(isServiceTopic);
-  const hasCopies = [...target.topics.values()].some(({ id, name }) => isWorkTopic(name) && !formerIds.has(id));
+  const isBegun = serviceTopicsIn((await interruptedRestores(target)).keys()).length > 0;
+  const hasCopies = workTopicsIn(target.topics.keys()).some((name) => !formerIds.has(target.topics.get(name)!.id));
   if (!isBegun && !hasCopies) await setRole(target, role);
 }

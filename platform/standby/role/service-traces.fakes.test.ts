@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { refusal, withFakes } from "../test-support/fake-cluster.ts";
 import { stubReading } from "../test-support/fake-services.ts";
-import { activeServiceGroups, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
+import { activeServiceGroups, serviceTopicsOf, workTopicsIn } from "./service-traces.ts";
 
 test(
   "a service's topic is unused only if it is known to have nothing but housekeeping",
@@ -16,10 +16,7 @@ test(
       used: ["_sql_used", "_sql_hidden", "_sql_promoted"],
       unused: ["_sql_idle"],
     });
-    expect([close.mock.calls.length, ["orders", "_schemas", "_catalog"].filter(isWorkTopic)]).toEqual([
-      2,
-      ["_catalog"],
-    ]);
+    expect([close.mock.calls.length, workTopicsIn(["orders", "_schemas", "_catalog"])]).toEqual([2, ["_catalog"]]);
   }),
 );
 

@@ -1,13 +1,17 @@
 // Recognizes the services of a cluster by their topics and groups, and tells whether anybody has used them yet.
+
 import { Consumer } from "@blumfeld/client";
+import { groupBy } from "@blumfeld/core/base";
 import { type Cluster, describeSettings, registryTopic } from "../base/index.ts";
 
 const serviceTopicPatterns = [
   /^(_schemas|_dek_registry_keys|_catalog|_secrets|mqtt-messages)$/,
   /^(_mqtt_|_sql_|_confluent-ksql-)/,
-  /(^|[-_.]|kafka)connect([-_.].+)?[-_.](configs?|offsets?|status(es)?)$/,
+  /(^|[-_.]|kafka)connect([-_.]cluster)?[-_.](configs?|offsets?|status(es)?)$/,
   /ksql_processing_log$/,
 ];
+/** A worker's topic with a name of its own in the middle. A user's `connect-order-status` looks the same. */
+const namedWorkerTopic = /^((?:|.*[-_.]|.*kafka)connect[-_.].+)[-_.](?:configs?|offsets?|status(?:es)?)$/;
 /** The keys of the records that a service writes by itself at its start. */
 const housekeepingKey = /^(session-key$|gateway:|\["signing-key"|\{"keytype":"NOOP"|"stream\/`KSQL_PROCESSING_LOG`)/;
 /** The instances of a service find each other in a group of such a type. */
@@ -16,10 +20,20 @@ const serviceProtocol = /^(sr|connect|mqtt-gateway|blumfeld-.*)$/;
 const serviceClientId = /^(connector-consumer-|ksql-[0-9a-f]{12}|mqtt$|mqtt-beside-)/;
 const registryClientId = /^(registry|sr-)/;
 
-export const isServiceTopic = (name: string): boolean => serviceTopicPatterns.some((pattern) => pattern.test(name));
+/** The services' topics among these. An ambiguous name counts only beside another topic of the same worker. */
+export function serviceTopicsIn(topics: Iterable<string>): string[] {
+  const names = [...topics];
+  const workerOf = (name: string): string | undefined => namedWorkerTopic.exec(name)?.[1];
+  const byWorker = groupBy(names, workerOf);
+  const hasSibling = (name: string): boolean =>
+    workerOf(name) !== undefined && byWorker.get(workerOf(name))!.length > 1;
+  return names.filter((name) => hasSibling(name) || serviceTopicPatterns.some((pattern) => pattern.test(name)));
+}
 
-/** Whether a topic may hold work that acts by itself. Schemas go along with any copy, and do nothing. */
-export const isWorkTopic = (name: string): boolean => isServiceTopic(name) && name !== registryTopic;
+/** Whether a service's topic may hold work that acts by itself. Schemas go along with any copy, and do nothing. */
+export const holdsWork = (serviceTopic: string): boolean => serviceTopic !== registryTopic;
+
+export const workTopicsIn = (topics: Iterable<string>): string[] => serviceTopicsIn(topics).filter(holdsWork);
 
 export interface ServiceTopics {
   /** Copies, and topics that a copy has replaced. */
@@ -32,7 +46,7 @@ export interface ServiceTopics {
 export async function serviceTopicsOf(cluster: Cluster): Promise<ServiceTopics> {
   await cluster.refresh();
   const topics: ServiceTopics = { readOnly: [], used: [], unused: [] };
-  for (const [name, described] of await describeSettings(cluster, [...cluster.topics.keys()].filter(isServiceTopic))) {
+  for (const [name, described] of await describeSettings(cluster, serviceTopicsIn(cluster.topics.keys()))) {
     if (!("follows" in described)) topics.used.push(name);
     else if (described.follows !== "") topics.readOnly.push(name);
     else if (described.isPromoted || (await hasUsersRecords(cluster, name))) topics.used.push(name);

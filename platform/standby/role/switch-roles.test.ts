@@ -6,7 +6,6 @@ import { inLab, type Lab } from "../test-support/lab.ts";
 import { member, rolesOf } from "../test-support/services.ts";
 import {
   groupsToStop,
-  isWorkTopic,
   movesServices,
   outwaitDeadMembers,
   prepareStandby,
@@ -14,6 +13,7 @@ import {
   resumeServices,
   setRole,
   stopOldServices,
+  workTopicsIn,
 } from "./index.ts";
 
 async function withStandby(lab: Lab): Promise<void> {
@@ -137,9 +137,7 @@ test("a fail-back in two stages deletes at the second what was deleted meanwhile
     expect((await lab.promote({}, lab.target, lab.source)).removedTopics).toEqual(["gone"]);
   }));
 
-test.each(["connect-prod-configs", "kafkaconnect-offsets", "docker-connect-status"])(
-  "%s is a worker's topic",
-  (name) => {
-    expect(isWorkTopic(name)).toBe(true);
-  },
-);
+test("a worker's topics are told from a user's topic with a similar name", () => {
+  const ofWorkers = ["connect-prod-configs", "connect-prod-status", "kafkaconnect-offsets", "docker-connect-status"];
+  expect(workTopicsIn([...ofWorkers, "connect-order-status", "orders", "payments"])).toEqual(ofWorkers);
+});

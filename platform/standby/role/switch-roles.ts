@@ -29,7 +29,7 @@ import {
   stopMsMax,
   stopServices,
 } from "./cluster-role.ts";
-import { activeServiceGroups, isServiceTopic, isWorkTopic, serviceTopicsOf } from "./service-traces.ts";
+import { activeServiceGroups, holdsWork, serviceTopicsIn, serviceTopicsOf, workTopicsIn } from "./service-traces.ts";
 
 export interface Switched extends Promoted {
   /** The lake tables whose files were not copied. */
@@ -40,12 +40,12 @@ type Pair = Pick<FollowerParts, "selection" | "source" | "target">;
 
 /** Whether all that the cluster's services store is copied. A copy of some topics changes no role. */
 function carriesServices(selection: Selection, { topics }: Cluster): boolean {
-  const names = [...topics.keys()].filter(isServiceTopic);
-  const isMeant = selection.topics.length === 0 || names.some(isWorkTopic);
+  const names = serviceTopicsIn(topics.keys());
+  const isMeant = selection.topics.length === 0 || names.some(holdsWork);
   return isMeant && names.every((name) => isSelected(selection, name));
 }
 
-const hasServices = ({ topics }: Cluster): boolean => [...topics.keys()].some(isServiceTopic);
+const hasServices = ({ topics }: Cluster): boolean => serviceTopicsIn(topics.keys()).length > 0;
 
 /**
  * Makes the target a standby if it is to get the source's services. A cluster whose own services are in use stays as it
@@ -54,7 +54,7 @@ const hasServices = ({ topics }: Cluster): boolean => [...topics.keys()].some(is
 export async function prepareStandby({ selection, source, target }: Pair): Promise<void> {
   await Promise.all([source.refresh(), target.refresh()]);
   if (source.id === target.id || !carriesServices(selection, source) || !(await canSetRole(target))) return;
-  if ((await roleOf(source)) === "rehearsal" && [...source.topics.keys()].some(isWorkTopic))
+  if ((await roleOf(source)) === "rehearsal" && workTopicsIn(source.topics.keys()).length > 0)
     throw new CopyFailure(
       `the cluster at ${source.address} is a rehearsal, and its standby would act beside the original once it is promoted`,
       "follow the original, or choose topics without those of services with --topics",
@@ -80,7 +80,7 @@ async function hasTopic(cluster: Cluster, isWanted: (topic: DescribedTopic) => b
 /** Lets the services of a standby start, unless their topics are still read-only. Returns whether it has done so. */
 export async function resumeServices(cluster: Cluster): Promise<boolean> {
   if ((await roleOf(cluster)) !== "standby") return false;
-  if ((await serviceTopicsOf(cluster)).readOnly.some(isWorkTopic)) return false;
+  if ((await serviceTopicsOf(cluster)).readOnly.some(holdsWork)) return false;
   await setRole(cluster, "primary");
   return true;
 }
@@ -134,9 +134,10 @@ export async function promoteWithServices(
 
 /** Before a reversal: stops the services of the old cluster, which after a forced switch still believe that it is the primary. */
 export async function stopOldServices({ selection, target }: Pair, reversed: readonly string[]): Promise<void> {
-  const hasMoved = selection.topics.length === 0 ? reversed.some(isServiceTopic) : reversed.some(isWorkTopic);
-  const staying = [...target.topics.keys()].filter((name) => isWorkTopic(name) && !reversed.includes(name));
-  const keepsWork = staying.length > 0 && !reversed.some(isWorkTopic);
+  const moved = serviceTopicsIn(reversed);
+  const hasMoved = selection.topics.length === 0 ? moved.length > 0 : moved.some(holdsWork);
+  const staying = workTopicsIn(target.topics.keys()).filter((name) => !reversed.includes(name));
+  const keepsWork = staying.length > 0 && !moved.some(holdsWork);
   if (hasMoved && !keepsWork && (await canSetRole(target))) await stopServices(target);
 }
 

@@ -1,5 +1,6 @@
 // What an old primary (`target`) remembers while it follows the cluster that has replaced it, so that it comes back as
 // it was: with its replicas and tiering, and without what was removed meanwhile.
+
 import { KafkaError } from "@blumfeld/client";
 import type { Uuid } from "@blumfeld/core/base";
 import { possibleReplicas } from "@blumfeld/service/topic-table";
@@ -17,6 +18,7 @@ import {
 import { inheritShared, recordShared, sharedWith } from "../inventory/index.ts";
 import { readState } from "../state/index.ts";
 import type { FollowerParts } from "./follower.ts";
+import { followedIn } from "./follows.ts";
 import { settingsOf, type TopicPair } from "./topic-pairs.ts";
 
 type FormerShape = Pick<ClusterTopic, "replicationFactor"> & Pick<CopiedSettings, "storage">;
@@ -39,11 +41,12 @@ export async function noteReversal(parts: FollowerParts): Promise<void> {
 
 /** A fail-back in stages lasts until the last of the source's topics is promoted. */
 export async function endFailBack(parts: FollowerParts): Promise<void> {
-  const others = [...parts.target.topics.values()].filter(({ name }) => !isSelected(parts.selection, name));
-  const follows = ({ ancestors = [], name }: ClusterTopic): boolean =>
-    ancestors[0]?.ends === null && ancestors[0].id === parts.source.topics.get(name)?.id;
-  if (others.some(follows)) return;
-  if (isFailBack(parts)) await recordShared(parts.state, parts.source.id, reversalKind, [["promotedMs", null]]);
+  const { selection, source, state, target } = parts;
+  if (!isFailBack(parts)) return;
+  const others = [...target.topics.keys()].filter((name) => !isSelected(selection, name) && source.topics.has(name));
+  for (const described of (await describeSettings(target, others)).values())
+    if ("follows" in described && followedIn(described.follows)?.clusterId === source.id) return;
+  await recordShared(state, source.id, reversalKind, [["promotedMs", null]]);
 }
 
 /** Call it before a topic is deleted in order to be copied again. */

@@ -111,3 +111,15 @@ test(
     expect([await step(), subjects()]).toEqual(["", []]);
   }),
 );
+
+test.each([
+  ["0", []],
+  [String(2 * startMs), ["older:orders"]],
+])("with retention.ms=%s, an old record that only the new primary has raises %j", (retentionMs, raised) =>
+  withFakes(async (fakes) => {
+    const { source, step, subjects, target } = await replaced(fakes);
+    source.stored.get("orders")!.configs["retention.ms"] = retentionMs;
+    target.logOf("orders").start = 1;
+    expect([await step(), subjects()]).toEqual(["", [gap.subject, ...raised]]);
+  })(),
+);

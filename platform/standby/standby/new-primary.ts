@@ -1,8 +1,19 @@
 // Lets a standby continue with a *new primary*, whose topics have replaced those of its *former* source by a switch, a
 // fail-back or a restore. A copy is a reader like any other: it continues by the ancestors, and stops if it is ahead.
-import { KafkaError } from "@blumfeld/client";
+
+import { KafkaError, type PartitionOffset } from "@blumfeld/client";
 import { divergenceOf, divergenceText, type LogIdentity } from "@blumfeld/core/model";
-import { type Cluster, type ClusterTopic, keyOf, type Problem, partitionsOf } from "../base/index.ts";
+import {
+  type Cluster,
+  type ClusterTopic,
+  type CopiedSettings,
+  keyOf,
+  type Problem,
+  partitionsOf,
+  settingOf,
+  type TopicPartition,
+} from "../base/index.ts";
+import { wholeBatches } from "../copy/index.ts";
 import { isRunning, type StoredState } from "../state/index.ts";
 import type { Followed } from "./follows.ts";
 
@@ -69,18 +80,36 @@ export async function aheadProblem(target: Cluster, { copy, followed, topic }: S
   return null;
 }
 
+/** Each cluster applies retention at its own moments, so a source may still have a record that its copy has deleted. */
+async function hasExpired(source: Cluster, record: PartitionOffset, settings: CopiedSettings | null): Promise<boolean> {
+  const retentionMs = Number((settings && settingOf(settings, "retention.ms")) ?? -1);
+  const topicId = source.topics.get(record.topic)?.id;
+  if (retentionMs < 0 || topicId === undefined) return false;
+  const [fetched] = (await source.fetch([{ ...record, topicId, bytesMax: 1 }])).values();
+  if (fetched === undefined || fetched instanceof KafkaError) return false;
+  const [batch] = wholeBatches(fetched.records).batches;
+  return batch !== undefined && source.clock.wallMs() - batch.maxTimestamp > retentionMs;
+}
+
 /** A restore can bring back records that the copy has deleted, and a log cannot grow at its start. */
 export async function olderRecordsProblem(
   source: Cluster,
   target: Cluster,
   copy: ClusterTopic,
+  settings: CopiedSettings | null,
 ): Promise<Problem | null> {
   const partitions = partitionsOf(copy);
   const [ofSource, ofCopy] = await Promise.all([
     source.allOffsets(partitions, "start"),
     target.allOffsets(partitions, "start"),
   ]);
-  const item = partitions.find((one) => ofSource.get(one)! < ofCopy.get(one)!);
+  let item: TopicPartition | undefined;
+  for (const one of partitions) {
+    const offset = ofCopy.get(one)! - 1;
+    if (offset < ofSource.get(one)! || (await hasExpired(source, { ...one, offset }, settings))) continue;
+    item = one;
+    break;
+  }
   if (item === undefined) return null;
   return {
     subject: `older:${copy.name}`,
