@@ -31,7 +31,7 @@ function damagedLog(offset: number, at: number, bits: number): PartitionLog {
   return log;
 }
 
-const fields = { "base offset": [3], length: [8, 10, 11], magic: [16], key: [66] };
+const fields = { "base offset": [0, 3, 7], length: [8, 10, 11], magic: [16], key: [66] };
 
 test.each(Object.entries(fields))("a walk stops at or before a batch with a damaged %s", async (_, positions) => {
   for (const offset of batches.keys())

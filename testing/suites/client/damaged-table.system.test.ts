@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Admin } from "@blumfeld/client";
 import { type DamagedRecord, TopicTable } from "@blumfeld/service";
 import { startBroker } from "blumfeld";
 import { expect, test } from "vitest";
@@ -20,7 +21,7 @@ async function open(bootstrapServers: string, damaged: DamagedRecord[]) {
   return { rows, table };
 }
 
-test("records that the disk has damaged keep the table from opening", async () => {
+test("records that the disk has damaged keep the table from opening, until they are given up", async () => {
   const dataDirectory = mkdtempSync(join(tmpdir(), "blumfeld-topic-table-"));
   const first = await startBroker({ dataDirectory, port: 0 });
   const written = await open(first.bootstrap, []);
@@ -38,7 +39,18 @@ test("records that the disk has damaged keep the table from opening", async () =
     message: expect.stringMatching(/^rows-0 at offset 1: .*the state would be wrong without them/),
     retriable: false,
   });
-  expect(damaged).toEqual([]);
+  await using admin = new Admin({ bootstrapServers: second.bootstrap });
+  const { nodeId } = (await admin.describeCluster()).nodes[0]!;
+  const range = { topic, partition: 0, startOffset: 1, endOffset: 2 };
+  await expect
+    .poll(() => admin.describeDamage(nodeId), { timeout: 20_000 })
+    .toMatchObject({ ranges: [{ ...range, state: "lost" }] });
+  await admin.giveUpRange(nodeId, range);
+  const { rows, table } = await open(second.bootstrap, damaged);
+  expect([[...rows.keys()], damaged]).toEqual([["a", "c"], []]);
+  await table.write([{ key: "b", value: "again" }]);
+  expect(rows.get("b")).toBe("again");
+  await table.close();
   await second.close();
   rmSync(dataDirectory, { recursive: true });
 });
