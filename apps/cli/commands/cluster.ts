@@ -12,6 +12,7 @@ import { addCostCommand } from "../bucket/cost-command.ts";
 import { nodeFacts, nodesText } from "../cluster/node-list.ts";
 import { addRecoverCommand } from "../cluster/recover.ts";
 import { addReplicaCommands } from "../cluster/replica-commands.ts";
+import { addScrubCommand } from "../cluster/scrub.ts";
 
 interface ClusterFlags extends ConnectionFlags {
   readonly features?: boolean;
@@ -32,6 +33,7 @@ Examples:
   blum cluster remove 3                        empty it, wait for its stop, and unregister it
   blum cluster moves --cancel                  cancel the moves in progress
   blum cluster recover -c server.properties    what a cluster rebuilt from this stopped node would keep and lose
+  blum cluster scrub                           check all replicas for damage now
   blum cluster --bootstrap broker.example:9092 --json`;
 
 export function createClusterCommand(io: CliIo): Command {
@@ -63,6 +65,7 @@ export function createClusterCommand(io: CliIo): Command {
   ).action((flags: ConnectionFlags) => quorum(io, flags));
   addReplicaCommands(io, command);
   addBalanceCommands(io, command);
+  addScrubCommand(io, command);
   addCostCommand(io, command);
   addRecoverCommand(io, command);
   return command;

@@ -1,12 +1,14 @@
-// `blum notice`: lists and dismisses the notices of connectors, SQL jobs, ksqlDB's queries, standbys and backups.
+// `blum notice`: lists and dismisses the notices of connectors, SQL jobs, ksqlDB's queries, standbys, backups and partitions.
 import { commandConfigVariable, profileOption } from "@blumfeld/terminal/connection/connection";
 import { CliFailure } from "@blumfeld/terminal/failure";
 import { type CliIo, exitCode, report } from "@blumfeld/terminal/io";
 import { plainText } from "@blumfeld/terminal/plain-text";
 import { Command, Option } from "commander";
 import { exitIfNoticed, named, noticesText } from "../base/notice-text.ts";
+import { type LossHolder, lossHolders } from "../notices/loss-notices.ts";
 import {
   holderKinds,
+  isClusterAsked,
   type NoticeFlags,
   type NoticeSurvey,
   type Holder as ServiceHolder,
@@ -18,14 +20,14 @@ import { type CopyHolder, copyHolders, copyKinds } from "../standby/copy-notices
 
 const examples = `
 Examples:
-  blum notice list                              of all connectors, jobs, queries, standbys and backups
+  blum notice list                              of all connectors, jobs, queries, standbys, backups and partitions
   blum notice list lake-events --json
   blum notice dismiss lake-events gap:events-0  the list prints this command for each notice
   blum notice dismiss lake-events --all
 
 A list has the exit code ${exitCode.failed} if it shows a notice. If flags name services, only those are asked.`;
 
-type Holder = ServiceHolder | CopyHolder;
+type Holder = ServiceHolder | CopyHolder | LossHolder;
 
 interface Flags extends NoticeFlags {
   readonly all?: boolean;
@@ -40,7 +42,9 @@ export function createNoticeCommand(io: CliIo): Command {
     .addHelpText("after", examples);
   const add = (text: string, description: string): Command =>
     withNoticeServices(notice.command(text).description(description))
-      .addOption(new Option("--of <kind>", "only those of this kind").choices([...holderKinds, ...copyKinds]))
+      .addOption(
+        new Option("--of <kind>", "only those of this kind").choices([...holderKinds, ...copyKinds, "partition"]),
+      )
       .option(
         "--command-config <file>",
         `take the login and the certificates from this file ($${commandConfigVariable})`,
@@ -61,21 +65,23 @@ async function ask(
   flags: Flags,
 ): Promise<{ holders: readonly Holder[]; failures: NoticeSurvey["failures"] }> {
   const services = servicesOf(io, flags).filter(({ kind }) => kind === (flags.of ?? kind));
-  const wantsCopies = copyKinds.some((kind) => kind === (flags.of ?? kind));
-  const [found, allCopies] = await Promise.all([
+  const wants = (kinds: readonly Holder["kind"][]): boolean =>
+    isClusterAsked(io, flags, services) && kinds.some((kind) => kind === (flags.of ?? kind));
+  const [found, copies, losses] = await Promise.all([
     survey(io, flags, services),
-    wantsCopies ? copyHolders(io, flags, services) : null,
+    wants(copyKinds) ? copyHolders(io, flags) : null,
+    wants(["partition"]) ? lossHolders(io, flags) : null,
   ]);
-  const copies = (allCopies ?? []).filter(({ kind }) => kind === (flags.of ?? kind));
+  const ofCluster = [...(copies ?? []), ...(losses ?? [])].filter(({ kind }) => kind === (flags.of ?? kind));
   // A standby cluster often runs no service. But "no notices" must not stand for services that were not reached.
   const hasAnswer =
     found.answered.length > 0 ||
-    copies.some(({ notices }) => notices.length > 0) ||
-    (allCopies !== null && services.length === 0);
+    ofCluster.some(({ notices }) => notices.length > 0) ||
+    ((copies ?? losses) !== null && services.length === 0);
   if (!hasAnswer && found.refusal !== undefined) throw found.refusal;
   for (const { message, service } of found.failures)
     io.error(`${plainText(`the notices of ${service.url} are unknown: ${message}`)}\n`);
-  if (hasAnswer) return { holders: [...found.holders, ...copies], failures: found.failures };
+  if (hasAnswer) return { holders: [...found.holders, ...ofCluster], failures: found.failures };
   throw new CliFailure(
     `no service has responded at ${services.map(({ url }) => url).join(", ") || "any address"}`,
     "name a Connect worker with --worker, a SQL gateway with --gateway, or a ksqlDB server with --ksql",

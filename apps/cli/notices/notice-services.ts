@@ -5,6 +5,7 @@ import type { HttpFetch } from "@blumfeld/host/http";
 import { KsqlClient } from "@blumfeld/ksql/client";
 import type { ShownNotice } from "@blumfeld/service/notices";
 import { dismissJobNotices, type ListedJob, listJobs } from "@blumfeld/sql/client";
+import { namedBootstrap } from "@blumfeld/terminal/connection/connection";
 import { ForeignService, loginHeaders, requireSameCluster } from "@blumfeld/terminal/connection/same-cluster";
 import { calledServices, type ServiceAddress, serviceAddress } from "@blumfeld/terminal/connection/service-address";
 import { serviceFetch } from "@blumfeld/terminal/connection/service-login";
@@ -50,6 +51,8 @@ export interface NoticeSurvey {
 }
 
 const answerMsMax = 15_000;
+/** A user may be able to reach the services and not the brokers, and must not wait long for them. */
+export const clusterSecondsMax = 5;
 
 export const serviceOfHolder = { connector: "connect", job: "sql", query: "ksql" } as const;
 
@@ -68,6 +71,12 @@ export function servicesOf(io: CliIo, flags: NoticeFlags): NoticeService[] {
   });
   const given = all.filter(({ origin }) => origin === "option");
   return given.length > 0 ? given : all;
+}
+
+/** Options select services, and a cluster at the default address need not be that of services elsewhere. */
+export function isClusterAsked(io: CliIo, flags: NoticeFlags, services: readonly NoticeService[]): boolean {
+  const isNamed = Boolean(namedBootstrap(io, flags));
+  return !services.some(({ origin }) => origin === "option" || (origin !== "default" && !isNamed));
 }
 
 /** Rejects if the service belongs to another cluster. One that the cluster itself has named cannot. */

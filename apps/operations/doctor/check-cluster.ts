@@ -9,6 +9,7 @@ import { checkBucket } from "./bucket.ts";
 import { checkCompaction } from "./compaction.ts";
 import { checkCoordinators } from "./coordinators.ts";
 import { checkCopies } from "./copies.ts";
+import { checkDamage } from "./damage.ts";
 import { checkDeadLetters } from "./dead-letters.ts";
 import { checkDemoted } from "./demoted.ts";
 import { checkDiskSpace } from "./disk-space.ts";
@@ -46,6 +47,7 @@ export async function checkCluster(
         : [...checkQuorum(answer), ...checkControllerHosts(answer, cluster.nodes), ...checkClock(answer)],
     ),
     guarded("disks", () => checkDisks(admin)),
+    guarded("damage", () => checkDamage(admin, systemClock.wallMs())),
     checkDemoted(
       admin,
       cluster.nodes.filter(({ isFenced }) => !isFenced).map(({ nodeId }) => nodeId),
