@@ -219,12 +219,12 @@ export class LogFetcher {
     if (this.isCurrent(turn)) this.retryLater();
   }
 
-  private retryLater(): void {
+  private retryLater(delayMsMin = 0): void {
     const { core } = this;
     const turn = ++this.turn;
     const initialMs = Math.max(core.settings.retryBackoffMs, 1);
     const delayMs = backoffMs(initialMs, initialMs * (this.isLeaderGone ? 2 : retryGrowthMax), this.failures++);
-    core.options.timers.after(delayMs, () => {
+    core.options.timers.after(Math.max(delayMs, delayMsMin), () => {
       if (this.isCurrent(turn)) core.run(() => this.askNext());
     });
   }
@@ -304,11 +304,14 @@ export class LogFetcher {
   private append(turn: number, partition: Partition): void {
     const { core } = this;
     const records = partition.records as Buffer | null;
-    if (records !== null && records.length > 0 && !this.appendRecords(records)) {
-      this.retryLater();
+    const committedEnd = Number(partition.highWatermark);
+    // A leader sends no records while it repairs them. One that does not check sends the damaged ones again and again.
+    const isStuck =
+      records !== null && records.length > 0 ? !this.appendRecords(records) : committedEnd > core.log.logEndOffset;
+    if (isStuck) {
+      this.retryLater(this.waitMsMax);
       return;
     }
-    const committedEnd = Number(partition.highWatermark);
     core.onHighWatermark(Math.min(committedEnd, core.log.logEndOffset));
     if (committedEnd > 0 && core.log.logEndOffset >= committedEnd) core.onCaughtUp();
     if (this.isCurrent(turn)) this.askNext();

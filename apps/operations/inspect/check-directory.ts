@@ -11,10 +11,12 @@ import {
 import { checkPartition, type Finding, Findings, type PartitionCheck } from "@blumfeld/core/log/inspect";
 import { clusterMetadataTopic, topicPartitionKey } from "@blumfeld/core/model";
 import {
+  commitMarkName,
   listSnapshots,
   metaPropertiesName,
   parseMetaProperties,
   quorumStateName,
+  readCommitMark,
   readQuorumState,
   readSnapshot,
   SnapshotDamaged,
@@ -194,6 +196,14 @@ function checkMetadata(disk: Disk, folder: string, found: Findings): void {
       found.add("damage", path, null, (error as Error).message, "the cluster's metadata as of this snapshot");
     }
   }
+  if (readCommitMark(disk, folder) === "damaged")
+    found.add(
+      "damage",
+      `${folder}/${commitMarkName}`,
+      null,
+      "its checksum is wrong",
+      "what this node knew to be committed",
+    );
   const outcome = readQuorumState(disk, folder);
   if (outcome.kind === "damaged")
     found.add("damage", `${folder}/${quorumStateName}`, null, outcome.problem, "this node's vote and epoch");

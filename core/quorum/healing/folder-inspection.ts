@@ -81,7 +81,13 @@ class FolderInspection {
       this.leaveToPeers(mark, reach, requiredEnd);
     } else if (mark === null) {
       // Without the mark, damage cannot be told from a torn write.
-      for (const { path } of reach.rest) keepCopy(ports, path);
+      for (const { path } of reach.rest) {
+        ports.logger.warn(
+          { path, offset: reach.endOffset },
+          "the metadata log is truncated here; the old file is kept with the suffix .damaged",
+        );
+        keepCopy(ports, path);
+      }
     }
     for (const id of damaged) this.setAside(this.pathOf(id));
     if (reach.newBeginning !== undefined) this.beginAt(base.endOffset, reach.newBeginning);

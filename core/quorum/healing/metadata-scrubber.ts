@@ -10,7 +10,7 @@ import { commitMarkName, readCommitMark } from "../storage/commit-mark.ts";
 import { quorumStateName, readQuorumState } from "../storage/quorum-state.ts";
 import { removeExpired } from "./kept-files.ts";
 import { isSnapshotSoundAsync } from "./snapshot-check.ts";
-import { wholeBatches } from "./sound-batches.ts";
+import { readFromDevice, wholeBatches } from "./sound-batches.ts";
 
 const pieceBytes = mebibyte / 4;
 /** Metadata batches are tiny, so a byte of them costs far more to check than a byte of a partition. */
@@ -78,11 +78,15 @@ export class MetadataScrubber {
   }
 
   /** Reads the sound batches from `offset` on from their file. If that offset itself is damaged, begins the repair. */
-  async read(offset: number, bytesMax: number): Promise<{ readonly bytes: Buffer; readonly endOffset: number }> {
+  async read(
+    offset: number,
+    bytesMax: number,
+    isUncached = false,
+  ): Promise<{ readonly bytes: Buffer; readonly endOffset: number }> {
     const { core } = this;
     const { log, truncationCount } = core;
     const isWritten = offset < log.writtenEndOffset;
-    const bytes = await this.bytesAt(offset, bytesMax);
+    const bytes = await this.bytesAt(offset, bytesMax, isUncached);
     let endOffset = offset;
     let sizeBytes = 0;
     for (const { baseOffset, epoch, lastOffset, view } of wholeBatches(bytes)) {
@@ -98,13 +102,14 @@ export class MetadataScrubber {
   }
 
   /** Reads recently written bytes from the page cache, and older ones through the thread pool. */
-  private async bytesAt(offset: number, bytesMax: number): Promise<Buffer> {
+  private async bytesAt(offset: number, bytesMax: number, isUncached: boolean): Promise<Buffer> {
     const { log } = this.core;
     try {
       const slice = log.read(offset as Offset, { bytesMax, upTo: log.logEndOffset, minOneBatch: true });
       if (slice.kind !== "slice") return Buffer.alloc(0);
       const { file, isRecent, position } = slice;
       const bytes = Buffer.allocUnsafeSlow(slice.sizeBytes);
+      if (isUncached) return bytes.subarray(0, await readFromDevice(file, bytes, position));
       return bytes.subarray(0, isRecent ? file.read(bytes, position) : await file.readAsync(bytes, position));
     } catch (error) {
       if (!isUnreadable(error) && offset >= log.logStartOffset) throw error;
@@ -126,7 +131,7 @@ export class MetadataScrubber {
       // A removed file can still be read as long as it is open.
       const path = this.segmentPath(offset);
       if (core.options.disk.status(path) === null) return core.healer.onDamagedLog(path, offset);
-      const { bytes, endOffset } = await this.read(offset, pieceBytes);
+      const { bytes, endOffset } = await this.read(offset, pieceBytes, true);
       if (bytes.length === 0) return;
       await pace(bytes.length);
       offset = Math.max(endOffset, log.logStartOffset);

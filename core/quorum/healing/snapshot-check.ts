@@ -2,7 +2,7 @@
 import type { Disk } from "../../base/index.ts";
 import { batchLogOverheadBytes } from "../../model/index.ts";
 import { decodeMetadataBatch } from "../base/snapshot-reader.ts";
-import { pieceFor, type WholeBatch, wholeBatches, wholeBatchesOf } from "./sound-batches.ts";
+import { pieceFor, readFromDevice, type WholeBatch, wholeBatches, wholeBatchesOf } from "./sound-batches.ts";
 
 class SnapshotWalk {
   position = 0;
@@ -50,7 +50,7 @@ export async function isSnapshotSoundAsync(
     while (walk.position < sizeBytes) {
       await file.readAsync(head, walk.position);
       const piece = pieceFor(head, sizeBytes - walk.position);
-      if (!walk.take(wholeBatches(piece.subarray(0, await file.readAsync(piece, walk.position))))) break;
+      if (!walk.take(wholeBatches(piece.subarray(0, await readFromDevice(file, piece, walk.position))))) break;
       await pace(piece.length);
     }
     return walk.isComplete(path, sizeBytes);

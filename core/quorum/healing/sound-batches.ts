@@ -39,6 +39,15 @@ export function pieceFor(head: Buffer, restBytes: number): Buffer {
   return Buffer.allocUnsafeSlow(Math.min(Math.max(mebibyte, batchSizeAt(head, 0)), metadataBatchBytesMax, restBytes));
 }
 
+/** The page cache would hide damage until the next start of the machine. */
+export function readFromDevice(
+  file: Pick<DiskFile, "readAsync" | "readUncached">,
+  target: Buffer,
+  position: number,
+): Promise<number> {
+  return file.readUncached?.(target, position) ?? file.readAsync(target, position);
+}
+
 /** Finds a whole batch by its offset, also behind damage. Returns its position, or -1. */
 export function findBatch(bytes: Buffer, baseOffset: number): number {
   const pattern = Buffer.alloc(8);
