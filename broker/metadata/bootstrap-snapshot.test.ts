@@ -38,6 +38,14 @@ test("the records reach the log, so that it is complete without the snapshot", a
   expect(listSnapshots(disk, folder)).toEqual([]);
 });
 
+test("damaged first records stop only the first start", async () => {
+  const [fresh, used] = [formattedDisk(), formattedDisk()];
+  await levelAfterRun(used);
+  for (const disk of [fresh, used]) disk.writeFileAtomic("/data/bootstrap.checkpoint", Buffer.from("damaged"));
+  await expect(levelAfterRun(fresh)).rejects.toThrow("bootstrap.checkpoint");
+  expect(await levelAfterRun(used)).toBe(level);
+});
+
 test("a log that an earlier release has begun without them gets a whole snapshot at the next start", async () => {
   const disk = formattedDisk();
   // Those releases took the records as committed.

@@ -65,7 +65,8 @@ export function startLocalController(options: MetadataNodeOptions, parts: LocalC
     onDecided: (context, records) => uncleanElections.onDecided(context, records),
     firstRecords: () => {
       const bootstrap = readBootstrap(disk, storage.metadataDirectory.path);
-      return bootstrapRecords(bootstrap === null || "kind" in bootstrap ? null : bootstrap, settings);
+      if (bootstrap !== null && "kind" in bootstrap) throw new Error(bootstrap.message);
+      return bootstrapRecords(bootstrap, settings);
     },
   });
   const watch = new BrokerWatch({

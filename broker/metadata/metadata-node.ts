@@ -242,8 +242,15 @@ export class MetadataNode implements MetadataSource, ClusterAccess {
     const { controllerListenerNames, isController, quorumBootstrapServers } = settings.shape;
     const publisher = new MetadataPublisher();
     publisher.onImage((delta, image) => applyDynamicSettings(options, delta, image));
-    const bootstrap = readBootstrap(options.disk, storage.metadataDirectory.path);
-    if (bootstrap !== null && "kind" in bootstrap) return bootstrap;
+    let bootstrap = readBootstrap(options.disk, storage.metadataDirectory.path);
+    if (bootstrap !== null && "kind" in bootstrap) {
+      if (options.log.logEndOffset === 0) return bootstrap;
+      options.logger.warn(
+        { problem: bootstrap.message },
+        "a file that only a new cluster needs is damaged, and is ignored",
+      );
+      bootstrap = null;
+    }
     const foreign = { isForeign: false };
     const started = QuorumReplica.start({
       ...options,
