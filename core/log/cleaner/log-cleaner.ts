@@ -94,7 +94,7 @@ export class LogCleaner {
    */
   replicasCleanedOffset: (log: PartitionLog) => number = () => Number.POSITIVE_INFINITY;
   private readonly parts: CleanerParts;
-  private readonly uncleanable = new WeakSet<PartitionLog>();
+  private readonly uncleanable = new Set<PartitionLog>();
   private lastRunMs: number;
   private running: Promise<void> | null = null;
   private isStopping = false;
@@ -114,7 +114,7 @@ export class LogCleaner {
   uncleanableIn(directory: string): { readonly partitionCount: number; readonly bytes: number } {
     let partitionCount = 0;
     let bytes = 0;
-    for (const log of this.parts.logs()) {
+    for (const log of new Set([...this.uncleanable, ...this.parts.logs()])) {
       if (log.directory !== directory || log.isOffline || !this.isUncleanable(log)) continue;
       partitionCount++;
       bytes += this.rangeOf(log)?.cleanableBytes ?? 0;

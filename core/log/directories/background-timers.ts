@@ -1,5 +1,6 @@
 // The timers of a log manager's background work. After `close`, no work starts any more.
-import type { TimerHandle, Timers } from "../../base/index.ts";
+import type { Clock, TimerHandle, Timers } from "../../base/index.ts";
+import { backoffLookMs } from "./log-manager-options.ts";
 
 export class BackgroundTimers {
   private readonly timers: Timers;
@@ -37,5 +38,15 @@ export class BackgroundTimers {
     this.isClosed = true;
     for (const handle of this.handles) handle.cancel();
     this.handles.clear();
+  }
+
+  /** Like `every`, but looks at the interval again during the wait, because it may change. */
+  everyChanging(clock: Clock, intervalMs: () => number, work: () => void, sinceMs = clock.monotonicMs()): void {
+    const nowMs = clock.monotonicMs();
+    const leftMs = sinceMs + intervalMs() - nowMs;
+    if (leftMs <= 0) work();
+    this.after(Math.min(Math.max(leftMs, 0), backoffLookMs), () =>
+      this.everyChanging(clock, intervalMs, work, leftMs <= 0 ? nowMs : sinceMs),
+    );
   }
 }

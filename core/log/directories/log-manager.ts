@@ -19,7 +19,6 @@ import { FirstSegmentFiles } from "./first-segment-files.ts";
 import { LogDirectory } from "./log-directory.ts";
 import { LogFolders } from "./log-folders.ts";
 import {
-  backoffLookMs,
   epochsSliceMs,
   type LogDirectoryStatus,
   type LogIntervals,
@@ -32,7 +31,7 @@ import { closeLogs, turnsBetween } from "./many-logs.ts";
 import { DirectoryOpening, type OpeningParts } from "./open-directory.ts";
 import { ReplicaMove, takeOver } from "./replica-move.ts";
 import { RollFlushes } from "./roll-flushes.ts";
-import { StorageHealth } from "./storage-health.ts";
+import { awaitsRepair, StorageHealth } from "./storage-health.ts";
 
 export class LogManager {
   /** Compacts this manager's logs. Works periodically once `startTimers` has been called. */
@@ -74,6 +73,7 @@ export class LogManager {
 
   private constructor(options: LogManagerOptions) {
     this.options = options;
+    this.health.onDamage((topicPartition) => this.resumeMove(topicPartition));
     const { disk, clock, random, logger } = options;
     this.timers = new BackgroundTimers(options.timers);
     this.removal = new DelayedRemoval(disk, logger);
@@ -281,7 +281,8 @@ export class LogManager {
       this.eachLog((log) => log.expireProducers(expiryNowMs(this.options.clock))),
     );
     this.timers.every(intervals.removalMs, () => this.folders.retry());
-    this.cleanAfterBackoff(this.options.clock.monotonicMs());
+    const backoffMs = (): number => (this.options.cleaner?.() ?? cleanerSettingsDefault).backoffMs;
+    this.timers.everyChanging(this.options.clock, backoffMs, () => void this.cleaner.tick());
     for (const { path } of this.dirs) this.startRelief(path);
     this.timers.every(
       intervals.removalMs,
@@ -588,13 +589,10 @@ export class LogManager {
     return settled;
   }
 
-  /** Starts a compaction when log.cleaner.backoff.ms has passed since `sinceMs`. Looks at the setting again during the wait, because it may change. */
-  private cleanAfterBackoff(sinceMs: number): void {
-    const nowMs = this.options.clock.monotonicMs();
-    const leftMs = sinceMs + (this.options.cleaner?.() ?? cleanerSettingsDefault).backoffMs - nowMs;
-    if (leftMs <= 0) void this.cleaner.tick();
-    this.timers.after(Math.min(Math.max(leftMs, 0), backoffLookMs), () =>
-      this.cleanAfterBackoff(leftMs <= 0 ? nowMs : sinceMs),
-    );
+  private resumeMove(topicPartition: TopicPartition): void {
+    const log = this.log(topicPartition);
+    const failed = this.health.failedMoves.get(topicPartitionKey(topicPartition.topic, topicPartition.partition));
+    if (this.isClosed || log?.damage.length !== 0 || failed?.reason !== awaitsRepair) return;
+    this.guard(log, () => this.moveReplica(topicPartition, failed.directory));
   }
 }

@@ -23,14 +23,12 @@ import type { LogState } from "../log-state.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import { DamagedSegment } from "../segment/damaged-segment.ts";
 import { earlierLogOf } from "../tiered-log.ts";
-import type { LogTrouble } from "./storage-health.ts";
+import { awaitsRepair, type LogTrouble } from "./storage-health.ts";
 
 /** How many bytes of the replica are copied at a time. */
 export const moveBytesMax = mebibyte;
 /** How long the move waits before it copies again, if the original log was written to after everything had been copied. */
 const retryMs = 5;
-/** How often a move looks whether the damaged original has been repaired. */
-const repairLookMs = 200;
 /** If the old folder cannot be renamed because a file in it is open, the move tries again for about a minute. */
 const refusalRetryMs = 100;
 const refusalCountMax = 600;
@@ -95,7 +93,7 @@ export class ReplicaMove {
     const { topic, partition } = this.topicPartition;
     try {
       while (!this.isOver) {
-        if (await this.copyOrWait()) continue;
+        if (await this.copyChecked()) continue;
         // The copy must be on the device before the original is deleted.
         await this.future.flushAsync();
         if (this.isOver) break;
@@ -113,7 +111,7 @@ export class ReplicaMove {
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.error({ topic, partition, code: error.code }, `the replica could not be moved: ${error.message}`);
-      this.fail(error.message);
+      this.fail(this.current.damage.length > 0 ? awaitsRepair : error.message);
       this.parts.drop(this);
     }
   }
@@ -123,13 +121,12 @@ export class ReplicaMove {
       this.failure = { topicPartition: this.topicPartition, directory: this.future.directory, reason };
   }
 
-  /** Like `copyStep`, but waits while the original is damaged. */
-  private async copyOrWait(): Promise<boolean> {
+  /** Like `copyStep`, but has damage checked. Throws DamagedSegment if the original needs a repair. */
+  private async copyChecked(): Promise<boolean> {
     const { current, future } = this;
-    if (current.damage.length > 0) {
-      await this.wait(repairLookMs);
-      return true;
-    }
+    const state = stateOf(current);
+    for (const { startOffset } of current.damage)
+      state.segments[state.segmentIndexFor(startOffset)]!.refuseHole(startOffset);
     try {
       return await this.copyStep();
     } catch (error) {

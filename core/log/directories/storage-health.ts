@@ -7,6 +7,8 @@ export interface LogTrouble {
   readonly reason: string;
 }
 
+export const awaitsRepair = "the replica is damaged; the move begins again when it is repaired";
+
 export class StorageHealth {
   /** The logs that had less at the start than the clean stop had left. */
   readonly shortLogs: LogTrouble[] = [];

@@ -135,16 +135,15 @@ test.each([7, 70])("compaction stops at a flip in byte %i, and resumes after the
   expect(replica.content()).toBe(peer.content(14));
 });
 
-test("a move waits for the repair", async () => {
+test("a move stops at damage, and begins again after the repair", async () => {
   const replica = await TestReplica.filled();
-  const { manager, timers } = replica;
+  const { manager } = replica;
   replica.flip(fileOf(8), 3 * pairBytes + 7);
   manager.moveReplica(topicPartition, "/two");
-  const [move] = manager.replicaMoves();
-  await new Promise((resolve) => manager.health.onDamage(resolve));
+  await [...manager.replicaMoves()][0]!.start();
+  expect([replica.ranges, manager.health.failedMoves.size]).toEqual([[[14, 16]], 1]);
   await replica.repairFrom(peer);
-  timers.advance(1000);
-  await move!.start();
+  await [...manager.replicaMoves()][0]!.start();
   expect([replica.log.directory, replica.content()]).toEqual(["/two", peer.content()]);
 });
 
