@@ -20,8 +20,9 @@ import {
   encodePartitionMetadata,
   MalformedCheckpoint,
 } from "./files/checkpoint-files.ts";
-import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "./files/file-names.ts";
+import { damageFileName, fileNameOffset, fileSuffix, partitionFile } from "./files/file-names.ts";
 import { EpochCheck } from "./health/epoch-check.ts";
+import { IndexCheck } from "./health/index-check.ts";
 import type { LogInventory } from "./health/log-inventory.ts";
 import { StartCheck } from "./health/start-check.ts";
 import { LeaderEpochCache } from "./leader-epoch-cache.ts";
@@ -125,7 +126,6 @@ export class LogLoader {
   private readonly damaged = new Set<Segment>();
   private readonly check: StartCheck;
   private readonly surveyed = new Set<Segment>();
-  private hadTemporaries = false;
   private recoveredSegments = 0;
   private truncatedBytes = 0;
 
@@ -135,13 +135,15 @@ export class LogLoader {
     this.state = state;
     this.options = options;
     state.isGapless = options.isGapless === true;
-    const names = this.putAwayTemporaries();
+    const entries = options.entries ?? environment.disk.listDirectory(place.folder);
+    const listed = new Set(entries.filter((entry) => !entry.isDirectory).map((entry) => entry.name));
+    const names = this.putAwayTemporaries(new Set(listed));
     const orphans = this.findFiles(names);
     state.savedEpochs = this.readEpochs(names);
     state.epochs = new LeaderEpochCache(state.savedEpochs ?? []);
     state.topicId = this.readTopicId(names);
     state.epochsTrustedFrom = Number.POSITIVE_INFINITY;
-    this.check = new StartCheck(state, options, names, this.hadTemporaries ? [] : lostSegments(orphans));
+    this.check = new StartCheck(state, options, listed, orphans);
     this.options = this.check.options;
     state.logStartOffset = this.options.logStartOffset;
     // An index without its segment is useless, and would be in the way of a new segment with that base offset.
@@ -193,17 +195,11 @@ export class LogLoader {
   }
 
   /** Cleans up after a crash during a deletion or a compaction. Returns the names of the remaining files. */
-  private putAwayTemporaries(): Set<string> {
+  private putAwayTemporaries(names: Set<string>): Set<string> {
     const { disk } = this.state.environment;
     const { folder } = this.state;
-    const names = new Set(
-      (this.options.entries ?? disk.listDirectory(folder))
-        .filter((entry) => !entry.isDirectory)
-        .map((entry) => entry.name),
-    );
     const remove = (name: string): void => {
       disk.removeFile(`${folder}/${name}`);
-      this.hadTemporaries = true;
       names.delete(name);
     };
     const swaps: string[] = [];
@@ -393,7 +389,14 @@ export class LogLoader {
     const fileBytes = segment.writtenBytes;
     const listed = state.epochs.entries;
     const epochs = new EpochCheck(state);
-    const { endOffset, isSuperseded, order, syncedBytes } = yield* this.replay(segment, end, epochs);
+    // Only the old indexes can tell a closed segment's lost end from a gap that compaction has left.
+    const indexes =
+      segment === state.active ? null : new IndexCheck(segment.indexes.inspect().image, segment.baseOffset);
+    const { endOffset, isSuperseded, order, syncedBytes } = yield* this.replay(
+      segment,
+      end,
+      indexes === null ? [epochs] : [epochs, indexes],
+    );
     const { gap } = order;
     const isIncomplete =
       segment.sizeBytes < fileBytes || (state.isGapless && segment !== state.active && endOffset < end);
@@ -439,7 +442,8 @@ export class LogLoader {
     state.producers.endOffset = endOffset;
     state.producers.settle(state.producers.changeCount);
     this.leaveSnapshot();
-    return { truncatedBytes: truncate, isDamaged: truncate > 0 && !isSuperseded };
+    const isCut = truncate > 0 || indexes?.namesLostBatch(fileBytes, endOffset, end) === true;
+    return { truncatedBytes: truncate, isDamaged: isCut && !isSuperseded };
   }
 
   private *survey(segment: Segment, end: number, isUnsure: boolean): Reading<void> {
@@ -448,7 +452,7 @@ export class LogLoader {
   }
 
   /** Passes the batches around the segment's holes to its indexes, the leader epochs and the producers, up to the first that is damaged or out of place. */
-  private *replay(segment: Segment, end: number, epochs: EpochCheck): Reading<Replay> {
+  private *replay(segment: Segment, end: number, checks: readonly (EpochCheck | IndexCheck)[]): Reading<Replay> {
     const { state } = this;
     const { cleanupPolicy, indexIntervalBytes } = state.config;
     const gaps = state.isGapless ? "impossible" : cleanupPolicy.compact ? "usual" : "doubtful";
@@ -470,7 +474,7 @@ export class LogLoader {
           (gaps === "usual" && this.surveyed.has(segment));
         return false;
       }
-      epochs.visit(head, segment.sizeBytes, at);
+      for (const check of checks) check.visit(head, segment.sizeBytes, at);
       segment.noteBatch(sizeBytes, lastOffset, batchMaxTimestamp(head, at), indexIntervalBytes);
       const epoch = batchLeaderEpoch(head, at);
       if (epoch > state.epochs.latestEpoch) state.epochs.assign(epoch, baseOffset);
@@ -563,12 +567,6 @@ function isZero(segment: Segment, fileBytes: number): boolean {
   const header = Buffer.alloc(Math.min(batchHeaderBytes, fileBytes - segment.sizeBytes));
   segment.log.read(header, segment.sizeBytes);
   return header.every((byte) => byte === 0);
-}
-
-/** The base offsets of the segments of which both indexes are among the `orphans`. */
-function lostSegments(orphans: readonly string[]): Offset[] {
-  const offsets = orphans.filter((name) => name.endsWith(fileSuffix.offsetIndex)).map((name) => fileNameOffset(name)!);
-  return offsets.filter((offset) => orphans.includes(offsetFileName(offset, fileSuffix.timeIndex)));
 }
 
 const segmentSuffixes = [fileSuffix.log, fileSuffix.offsetIndex, fileSuffix.timeIndex, fileSuffix.transactionIndex];

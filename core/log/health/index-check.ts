@@ -19,16 +19,16 @@ export class IndexCheck {
     this.baseOffset = baseOffset;
   }
 
-  visit(head: Buffer, position: number): void {
+  visit(head: Buffer, position: number, at = 0): void {
     const { baseOffset, offsets, times } = this;
-    const last = batchLastOffset(head, 0) - baseOffset;
-    this.maxTimestamp = Math.max(this.maxTimestamp, batchMaxTimestamp(head, 0));
+    const last = batchLastOffset(head, at) - baseOffset;
+    this.maxTimestamp = Math.max(this.maxTimestamp, batchMaxTimestamp(head, at));
     if (this.positionAt + offsetEntryBytes <= offsets.length && offsets.readInt32BE(this.positionAt + 4) === position)
       this.positionAt += offsetEntryBytes;
     if (this.offsetAt < this.positionAt && offsets.readInt32BE(this.offsetAt) === last)
       this.offsetAt += offsetEntryBytes;
     if (this.timeAt + timeEntryBytes > times.length || readInt64(times, this.timeAt) !== this.maxTimestamp) return;
-    const first = isOldMessage(head, 0) ? 0 : batchBaseOffset(head, 0) - baseOffset;
+    const first = isOldMessage(head, at) ? 0 : batchBaseOffset(head, at) - baseOffset;
     const offset = times.readInt32BE(this.timeAt + 8);
     if (offset >= first && offset <= last) this.timeAt += timeEntryBytes;
   }

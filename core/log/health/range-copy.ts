@@ -1,5 +1,8 @@
 // Takes the batches of a damaged range out of what a peer or the bucket sends, as far as they are sound and fit this log.
+
+import type { DiskFile } from "../../base/index.ts";
 import {
+  batchAt,
   batchBaseOffset,
   batchIsControl,
   batchIsTransactional,
@@ -10,6 +13,7 @@ import {
   storedLeaderEpoch,
   storedNextOffset,
 } from "../../model/index.ts";
+import { differsInOneBit } from "../files/sealed-file.ts";
 import type { PartitionLog } from "../partition-log.ts";
 import type { Hole, OffsetRange } from "../segment/holes.ts";
 import { soundPrefix } from "../segment/sound-prefix.ts";
@@ -40,6 +44,7 @@ export class RangeCopy {
   refusal: RepairRefusal | null = null;
   /** The producers of the copied transactional records. */
   readonly producerIds = new Set<number>();
+  private lastHeader: Buffer | null = null;
   private readonly log: PartitionLog;
   private readonly hole: Hole;
   private readonly endOffset: number;
@@ -73,6 +78,23 @@ export class RangeCopy {
     this.refuse("ends");
   }
 
+  /**
+   * Whether the damaged bytes in `file` end with the last copied batch. The hole's remaining offsets are then a gap, which no
+   * peer can confirm if its own damage follows.
+   */
+  endsLikeHole(file: DiskFile): boolean {
+    const { hole, lastHeader } = this;
+    if (lastHeader === null || !this.allowsGaps || hole.cause === "missing") return false;
+    const position = hole.endPosition - batchSizeAt(lastHeader, 0);
+    if (position < hole.position) return false;
+    const header = Buffer.alloc(lastHeader.length);
+    file.read(header, position);
+    return (
+      header.equals(lastHeader) ||
+      (this.bytes === hole.endPosition - hole.position && differsInOneBit(header, lastHeader))
+    );
+  }
+
   private take(batch: Buffer): Buffer | null {
     const { endOffset, hole, nextOffset } = this;
     const state = this.log.forCleaner;
@@ -101,6 +123,7 @@ export class RangeCopy {
     this.startOffset = Math.min(this.startOffset, baseOffset);
     this.nextOffset = batchEnd;
     this.bytes += batch.length;
+    this.lastHeader = Buffer.from(batch.subarray(0, batchAt.attributes));
     return batch;
   }
 

@@ -179,3 +179,14 @@ test("damage ends where the log starts", async () => {
   await replica.repairFrom(peer);
   expect(replica.content(12)).toBe(peer.content(12));
 });
+
+test.each([19, 70])("the gap behind a batch with a flip in byte %i needs no peer to confirm it", async (at) => {
+  const replica = await new TestReplica(compact).start();
+  const batches = [0, 5, 9].map((baseOffset) => plainBatch(1, baseOffset, { baseOffset }));
+  replica.log.append(Buffer.concat(batches), { origin: "replication", leaderEpoch: -1, nowMs: 0 });
+  replica.log.writePending();
+  for (const index of [0, 1]) replica.flip(fileOf(0), index * batches[0]!.length + (index === 0 ? at : 70));
+  await replica.scrub();
+  expect(await repairRange(replica.log, rangeOf(0, 9), [batches[0]!])).toMatchObject({ endOffset: 1 });
+  expect(await repairRange(replica.log, rangeOf(1, 9), [batches[1]!])).toMatchObject({ endOffset: 9 });
+});

@@ -54,6 +54,7 @@ export function repairRange(
         const holeBytes = hole.endPosition - hole.position;
         if (options.isForeign === true && isCompacted && holeBytes > 0 && copy.bytes > holeBytes)
           throw new CopyRefused("the copy is less compacted than this replica, and could bring deleted keys back");
+        if (copy.endsLikeHole(pass.segment.log)) copy.nextOffset = hole.endOffset;
         return copy.nextOffset;
       };
       const approve = (draft: SegmentDraft): Promise<void> => coverAborted(pass, draft, copy);

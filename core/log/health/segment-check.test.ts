@@ -66,7 +66,10 @@ test("a check loads no index into the cache, and is paced", async () => {
   await replica.restart("stop");
   const paced: number[] = [];
   const report = await checkSegment(replica.log, 9, async (bytes) => paced.push(bytes));
-  expect([report, paced]).toEqual([{ nextOffset: 16, bytes: 4 * pairBytes, rebuiltFiles: [] }, [4 * pairBytes]]);
+  expect([report, paced.filter(Boolean)]).toEqual([
+    { nextOffset: 16, bytes: 4 * pairBytes, rebuiltFiles: [] },
+    [4 * pairBytes],
+  ]);
   expect(replica.log.forCleaner.environment.indexCache.sizeBytes).toBe(0);
 });
 

@@ -114,3 +114,21 @@ test.each([
   });
   expect(replica.log.logEndOffset).toBe(endOffset);
 });
+
+test.each([
+  ["no file", 24, [[8, 16]]],
+  ["a cut between batches", 10, []],
+] as const)("a compacted segment that may not have been synced has %s", async (name, end, ranges) => {
+  const replica = await TestReplica.filled({ cleanupPolicy: { compact: true, delete: false } });
+  await replica.restart("crash", () => {
+    replica.disk.removeFile("/one/recovery-point-offset-checkpoint");
+    losses[name](replica, 8);
+  });
+  expect([replica.log.logEndOffset, replica.ranges]).toEqual([end, ranges]);
+});
+
+test.each([0, 8])("a crash while retention deletes the segment at %i is no damage", async (base) => {
+  const replica = await TestReplica.filled();
+  await replica.restart("crash", () => replica.disk.rename(fileOf(base), fileOf(base, ".log.deleted")));
+  expect(replica.ranges).toEqual([]);
+});

@@ -2,7 +2,7 @@
 // that differ. Only those are read.
 import { batchHeaderBytes, type Offset, storedSizeAt } from "../../model/index.ts";
 import { encodePartitionMetadata } from "../files/checkpoint-files.ts";
-import { damageFileName, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
+import { damageFileName, fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../files/file-names.ts";
 import { differsInOneBit } from "../files/sealed-file.ts";
 import { LeaderEpochCache } from "../leader-epoch-cache.ts";
 import type { LoadOptions } from "../log-loader.ts";
@@ -34,8 +34,8 @@ export class StartCheck {
   private readonly shortened = new Set<Segment>();
   private readonly recalled: readonly DamagedRange[];
 
-  /** `orphans`: the base offsets of indexes that have lost their segment, although no deletion was under way. */
-  constructor(state: LogState, options: LoadOptions, names: ReadonlySet<string>, orphans: readonly Offset[]) {
+  /** `names`: the folder's files before the start has removed any. `orphans`: the indexes without a segment. */
+  constructor(state: LogState, options: LoadOptions, names: ReadonlySet<string>, orphans: readonly string[]) {
     this.state = state;
     this.options = options;
     this.names = names;
@@ -92,6 +92,7 @@ export class StartCheck {
     const { endOffset, startOffset } = hole;
     if (this.recalled.some((range) => range.startOffset < endOffset && range.endOffset >= endOffset)) return true;
     if (startOffset === endOffset) return false;
+    if (this.shortened.has(segment)) return true;
     return endOffset <= this.syncedOffset || (endOffset <= this.options.highWatermark && isDecayed(segment, hole));
   }
 
@@ -140,18 +141,39 @@ export class StartCheck {
   }
 
   /** The inventory is older than the crash. Retention may have taken segments from the start since, and truncation from the end. */
-  private compareAfterCrash(inventory: LogInventory | null, orphans: readonly Offset[]): void {
-    const { cleanedOffset = 0, logStartOffset, recoveryPoint } = this.options;
+  private compareAfterCrash(inventory: LogInventory | null, orphans: readonly string[]): void {
+    const { cleanedOffset = 0, highWatermark, logStartOffset, recoveryPoint } = this.options;
     const { config, segments } = this.state;
-    const upTo = segments.findLast(({ baseOffset }) => baseOffset <= recoveryPoint)?.baseOffset;
+    const upTo = segments.findLast(
+      ({ baseOffset }) => baseOffset <= Math.max(recoveryPoint, highWatermark),
+    )?.baseOffset;
     if (upTo === undefined) return;
     const from = Math.max(segments[0]!.baseOffset, logStartOffset, cleanedOffset);
     if (inventory !== null && !config.cleanupPolicy.compact)
-      this.noteShortened(shortSegments(this.state, inventory, from, upTo));
+      this.noteShortened(
+        shortSegments(this.state, inventory, from, upTo).filter((offset) => !this.isBeingDeleted(offset)),
+      );
     // Indexes may also be left over from a segment whose offsets its predecessor has now.
     const isUncovered = (offset: Offset): boolean =>
       (segments.findLast(({ baseOffset }) => baseOffset < offset)?.readNextOffset() ?? 0) <= offset;
-    this.noteShortened(orphans.filter((offset) => offset >= logStartOffset && offset < upTo && isUncovered(offset)));
+    if ([...this.names].some((name) => name.endsWith(fileSuffix.swap))) return;
+    const lost = orphans
+      .filter((name) => name.endsWith(fileSuffix.offsetIndex))
+      .map((name) => fileNameOffset(name)!)
+      .filter((offset) => this.has(offset, fileSuffix.timeIndex) && !this.isBeingDeleted(offset));
+    this.noteShortened(lost.filter((offset) => offset < upTo && upTo > logStartOffset && isUncovered(offset)));
+  }
+
+  /** A crash may keep only some of retention's renames. A segment that has replaced another has its index beside the deleted one. */
+  private isBeingDeleted(offset: number): boolean {
+    const { deleted, log, offsetIndex } = fileSuffix;
+    return (
+      this.has(offset, log + deleted) && !(this.has(offset, offsetIndex) && this.has(offset, offsetIndex + deleted))
+    );
+  }
+
+  private has(offset: number, suffix: string): boolean {
+    return this.names.has(offsetFileName(offset, suffix));
   }
 
   private noteShortened(baseOffsets: readonly Offset[]): void {
@@ -167,7 +189,7 @@ export class StartCheck {
     const { environment, folder, segments } = state;
     const next = segments.find((segment) => segment.baseOffset >= baseOffset);
     if (next?.baseOffset === baseOffset) return next;
-    const has = (suffix: string): boolean => this.names.has(offsetFileName(baseOffset, suffix));
+    const has = (suffix: string): boolean => this.has(baseOffset, suffix);
     const segment = new Segment(environment, folder, baseOffset, {
       sizeBytes: 0,
       modifiedMs: next?.modifiedMs ?? environment.clock.wallMs(),
