@@ -3,7 +3,7 @@
 export const checkSummaries: Readonly<Record<string, string>> = {
   bench: "throughput, latency, CPU time and memory, beside other programs",
   budgets: "one user sends expensive statements, schemas and configurations, and the others are still answered",
-  chaos: "three nodes under load are killed, paused and cut off, and their disks fill or are wiped",
+  chaos: "three nodes under load are killed, paused and cut off, and their disks fill, are wiped or are damaged",
   compat: "clients, tools and servers of other projects against ours",
   crash: "kill -9 and power losses lose no acknowledged record",
   "exactly-once": "transactions copy every record once while processes are killed",

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Admin } from "@blumfeld/client";
 import type { seededRandom } from "@blumfeld/core/base";
+import { DiskFaults, type DiskFaultsParts } from "./disk-faults.ts";
 import { chaosPartitions, chaosTopic, readerGroup } from "./load.ts";
 import { type ListenerName, type Nodes, nodeIds } from "./nodes.ts";
 
@@ -18,6 +19,10 @@ export const faultKinds = [
   "full-disk",
   "all-full",
   "second-failure",
+  "bit-flips",
+  "damaged-files",
+  "old-disk",
+  "two-new-disks",
 ] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
@@ -25,13 +30,9 @@ export const needsSmallDisks = (kind: FaultKind): boolean => kind === "full-disk
 /** The faults that last for a while, and that a second failure can therefore meet. */
 const lastingKinds: readonly FaultKind[] = ["pause", "cut-off", "absence", "full-disk", "all-full"];
 
-export interface FaultsParts {
-  readonly nodes: Nodes;
-  readonly admin: Admin;
+export interface FaultsParts extends DiskFaultsParts {
   readonly random: ReturnType<typeof seededRandom>;
   readonly kinds: readonly FaultKind[];
-  /** Resolves when every replica is in sync. */
-  readonly untilInSync: () => Promise<void>;
   /** The longest wait for an acknowledgement since the last call. */
   readonly takeWaitMs: () => number;
 }
@@ -48,12 +49,14 @@ export class Faults {
   private readonly nodes: Nodes;
   private readonly admin: Admin;
   private readonly parts: FaultsParts;
+  private readonly disks: DiskFaults;
   private readonly startedMs = performance.now();
 
   constructor(parts: FaultsParts) {
     this.parts = parts;
     this.nodes = parts.nodes;
     this.admin = parts.admin;
+    this.disks = new DiskFaults(parts, (what) => this.print(what));
   }
 
   /** Causes faults until the time is over. When it resolves, every fault is healed. */
@@ -107,6 +110,14 @@ export class Faults {
         return this.fill(nodeIds, draw, lengthMs);
       case "second-failure":
         return this.secondFailure(draw, lengthMs);
+      case "bit-flips":
+        return this.disks.flipBits(anyone, draw);
+      case "damaged-files":
+        return this.disks.damageAtRest(anyone, draw);
+      case "old-disk":
+        return this.disks.restoreOldDisk(anyone, draw, lengthMs);
+      case "two-new-disks":
+        return this.disks.emptyOthers(anyone);
     }
   }
 

@@ -1,5 +1,5 @@
 // Runs three node processes with idempotent producers, a group, a compacted topic, and copiers, which copy records to
-// another topic in transactions. Kills, pauses and cuts off nodes, and fills and wipes their disks. The exit code is 0
+// another topic in transactions. Kills, pauses and cuts off nodes, and fills, wipes and damages their disks. The exit code is 0
 // only if no record is lost, repeated or reordered, no deleted key is back, every copy is exact, no copier was fenced
 // without being replaced, and all replicas are equal.
 
@@ -117,3 +117,5 @@ async function main(): Promise<number> {
 }
 
 process.exitCode = await main();
+// After a failure the clients may still be waiting for the nodes.
+process.stdout.write("", () => process.exit());

@@ -303,6 +303,10 @@ function propertiesOf(
     // Only the topics of the account book lose records, so the others can be compared byte for byte.
     "log.retention.ms": -1,
     "log.segment.bytes": 4_194_304,
+    // The nodes soon delete their first metadata segment, so that an empty disk needs a snapshot.
+    "metadata.log.segment.ms": 15_000,
+    "metadata.log.max.snapshot.interval.ms": 15_000,
+    "metadata.max.retention.ms": 15_000,
     ...settings,
   };
   return Object.entries(properties)

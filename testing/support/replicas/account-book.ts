@@ -15,6 +15,10 @@ export const quickCompaction = {
   "min.cleanable.dirty.ratio": "0",
 };
 
+/** For clusters whose only compacted topics are the accounts and the coordinators' logs. */
+export const isCompactedFolder = (folder: string): boolean =>
+  /^(accounts|__consumer_offsets|__transaction_state)-/.test(folder);
+
 type Sleep = (ms: number) => Promise<void>;
 
 export class AccountBook {

@@ -1,11 +1,12 @@
 // Damages the files of a whole cluster, on simulated or real disks, but never the last sound copy of a record. Use one
 // instance for one moment, at which no file is damaged yet and no node writes.
 import {
-  baseOffsetBytes,
   type DataDirectory,
+  fieldAt,
   fileNames,
   isSegment,
   logBatches,
+  logEndOffset,
   logFolders,
   metadataFolder,
   readStored,
@@ -25,14 +26,16 @@ export interface DamagedFile {
   readonly text: string;
   /** The offsets that this replica has lost by it. */
   readonly lost: Range | null;
-  /** Whether a batch now has other offsets, which a consumer cannot notice. */
-  readonly movesOffsets: boolean;
+  /** The field of a batch in which a bit has flipped. */
+  readonly field: ReturnType<typeof fieldAt> | null;
 }
 
 type Range = readonly [start: number, end: number];
 
 /** Files that are about to be deleted or replaced, or whose content means nothing. */
 const passingFile = /\.(deleted|cleaned|swap|tmp|part|damaged|lock)$|^(disk-reserve|set-aside)/;
+/** All files but those that `format` writes. A node refuses to start without them, until an operator puts them back. */
+export const withoutIdentity = /^(?!meta\.properties|bootstrap\.checkpoint)/;
 const kindOf = (name: string): string => name.replace(/^[\d-]+/, "");
 
 export class FileDamage {
@@ -70,13 +73,14 @@ export class FileDamage {
     if (batch !== undefined && this.#below(3) === 0)
       position = batch.position + (harm === "flip" ? this.#below(uncheckedBytes) : 0);
     const bit = this.#below(8);
-    const movesOffsets = harm === "flip" && batch !== undefined && position - batch.position < baseOffsetBytes;
+    const field = harm === "flip" && batch !== undefined ? fieldAt(position - batch.position) : null;
     const lost: Range | null =
       batch === undefined
         ? this.#lostWith(directory, folder, name)
         : [batch.baseOffset, (harm === "flip" ? batch : batches.at(-1)!).endOffset];
     if (lost !== null && !this.#isElsewhere(directory, folder, lost)) return null;
-    if (movesOffsets && staysInGap(directory, folder, lost!, bit + 8 * (batch.position + 7 - position))) return null;
+    if (field === "base offset" && staysInGap(directory, folder, lost!, bit + 8 * (batch!.position + 7 - position)))
+      return null;
     applyHarm(directory, `${folder}/${name}`, harm, position, before[position]! ^ (1 << bit));
     const how = {
       flip: `has bit ${bit} of byte ${position} flipped`,
@@ -85,7 +89,7 @@ export class FileDamage {
     }[harm];
     const where = batch === undefined ? "" : ` (byte ${position - batch.position} of offset ${batch.baseOffset})`;
     const text = `${directory.name}: ${folder}/${name} ${how}${where}`;
-    this.files.push({ directory, folder, name, before, text, lost, movesOffsets });
+    this.files.push({ directory, folder, name, before, text, lost, field });
     return this.files.at(-1)!;
   }
 
@@ -95,7 +99,7 @@ export class FileDamage {
   }
 
   #endsOf(folder: string): number[] {
-    const endOf = (directory: DataDirectory) => logBatches(directory, folder).at(-1)?.endOffset ?? 0;
+    const endOf = (directory: DataDirectory) => logEndOffset(directory, folder);
     if (!this.#ends.has(folder)) this.#ends.set(folder, this.#directories.map(endOf));
     return this.#ends.get(folder)!;
   }

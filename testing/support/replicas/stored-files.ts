@@ -24,7 +24,11 @@ const at = { length: 8, epoch: 12, magic: 16, crc: 17, lastOffsetDelta: 23, maxT
 const headerBytes = 61;
 /** A batch's checksum does not cover its first bytes: the base offset, the length, the leader epoch and the format. */
 export const uncheckedBytes = at.crc;
-export const baseOffsetBytes = at.length;
+
+export function fieldAt(byte: number): "base offset" | "leader epoch" | "other" {
+  if (byte < at.length) return "base offset";
+  return byte >= at.epoch && byte < at.magic ? "leader epoch" : "other";
+}
 
 const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte;
@@ -82,6 +86,12 @@ export function logBatches(directory: DataDirectory, folder: string): StoredBatc
   return segments.flatMap((name) => storedBatches(readStored(directory, folder, name)));
 }
 
+export function logEndOffset(directory: DataDirectory, folder: string): number {
+  const name = fileNames(directory, folder).findLast(isSegment);
+  if (name === undefined) return 0;
+  return storedBatches(readStored(directory, folder, name)).at(-1)?.endOffset ?? Number.parseInt(name, 10);
+}
+
 /** Describes the first thing in the folder that would mislead a reader; null if there is none. */
 export function flawOf(directory: DataDirectory, folder: string, isCompacted: boolean): string | null {
   // Each start rebuilds the other files of the metadata log.
@@ -92,6 +102,9 @@ export function flawOf(directory: DataDirectory, folder: string, isCompacted: bo
   let last: StoredBatch | undefined;
 
   function segmentFlaw(name: string): string | null {
+    // A running node writes a batch before its index entries.
+    const offsets = read(name.replace("log", "index"));
+    const times = read(name.replace("log", "timeindex"));
     const file = read(name);
     const batches = storedBatches(file);
     const base = Number.parseInt(name, 10);
@@ -101,11 +114,7 @@ export function flawOf(directory: DataDirectory, folder: string, isCompacted: bo
       if (batch.epoch < (last?.epoch ?? 0)) return `goes back to epoch ${batch.epoch} at offset ${batch.baseOffset}`;
       last = batch;
     }
-    return (
-      restFlaw(file, batches) ??
-      offsetIndexFlaw(read(name.replace("log", "index")), base, batches) ??
-      timeIndexFlaw(read(name.replace("log", "timeindex")), base, batches)
-    );
+    return restFlaw(file, batches) ?? offsetIndexFlaw(offsets, base, batches) ?? timeIndexFlaw(times, base, batches);
   }
 
   function fileFlaw(name: string): string | null {

@@ -93,6 +93,7 @@ export const episodes = {
     if (stage.world.chance(0.5)) await stage.takeDown(someNodes(stage));
     else {
       stage.world.trace.add(`${node.name} loses power`);
+      stage.hasLostPower = true;
       node.kill({ writes: stage.world.pick(["tail", "all", "any"] as const)!, names: "tail" });
     }
     await stage.startAll();

@@ -1,7 +1,6 @@
 // What the episodes of the damage simulation do to a cluster, and how they judge it in between.
-import { isInternalTopic } from "@blumfeld/core/model";
-import { accountsTopic } from "../../../support/replicas/account-book.ts";
-import { type DamagedFile, FileDamage } from "../../../support/replicas/file-damage.ts";
+import { isCompactedFolder } from "../../../support/replicas/account-book.ts";
+import { type DamagedFile, FileDamage, withoutIdentity } from "../../../support/replicas/file-damage.ts";
 import { type DataDirectory, flawOf, logFolders, metadataFolder } from "../../../support/replicas/stored-files.ts";
 import type { ClusterNode } from "../cluster/cluster-node.ts";
 import type { DrivenParts } from "../cluster/cluster-sim.ts";
@@ -13,7 +12,6 @@ const waitMsMax = 60_000;
 const lookEveryMs = 250;
 
 export const directoryOf = ({ disk, name }: ClusterNode): DataDirectory => ({ name, disk, path: "/data" });
-const isCompacted = (folder: string) => folder === `${accountsTopic}-0` || isInternalTopic(folder.slice(0, -2));
 
 export class Stage {
   readonly world: SimWorld;
@@ -22,6 +20,8 @@ export class Stage {
   /** The folders in which some node may report damage. */
   readonly harmedFolders = new Set<string>();
   areClientsHeld = false;
+  /** A power cut tears files that are never synced, such as producer snapshots. */
+  hasLostPower = false;
   readonly #parts: DrivenParts;
 
   constructor(parts: DrivenParts, witnesses: Witnesses) {
@@ -47,6 +47,8 @@ export class Stage {
       if (this.areClientsHeld)
         for (const client of this.#parts.clients.processes.values())
           client.pausedUntilMs = world.nowMs + 2 * lookEveryMs;
+      // Nodes are checked after events, and one whose start was refused has none of its own.
+      world.at(0, null, () => {});
       await world.runUntil(Math.min(endMs, world.nowMs + lookEveryMs));
       for (const { folder, text } of this.#knownDamage())
         if (!this.harmedFolders.has(folder)) throw new InvariantBroken(`a false alarm: ${text}`);
@@ -110,7 +112,8 @@ export class Stage {
       this.harmedFolders.add(file.folder);
       this.#expectRefusal(nodes[directories.indexOf(file.directory)]!, file);
     }
-    if (this.world.chance(0.5)) this.witnesses.readOldRecords(!damage.files.some(({ movesOffsets }) => movesOffsets));
+    if (this.world.chance(0.5))
+      this.witnesses.readOldRecords(!damage.files.some(({ field }) => field === "base offset"));
   }
 
   /** What the brokers tell an operator must agree with what was done to them. */
@@ -121,7 +124,10 @@ export class Stage {
         if (state !== "repaired" || !this.harmedFolders.has(`${topic}-${partition}`))
           throw new InvariantBroken(`${name} wrongly reports ${topic}-${partition} as ${state}: ${detail}`);
       const { rebuiltFileCount, shortLogs } = process!.broker!.parts.logManager.health;
-      if (this.harmedFolders.size === 0 && rebuiltFileCount + shortLogs.length + report!.strayFolders.length > 0)
+      if (
+        this.harmedFolders.size === 0 &&
+        (this.hasLostPower ? 0 : rebuiltFileCount) + shortLogs.length + report!.strayFolders.length > 0
+      )
         throw new InvariantBroken(`a false alarm: ${name} reports rebuilt files, short logs or stray folders`);
     }
   }
@@ -130,8 +136,8 @@ export class Stage {
   #expectRefusal(node: ClusterNode, { before, directory, folder, name }: DamagedFile): void {
     const restart = () => void this.world.at(100, null, () => node.start());
     if (folder === metadataFolder) node.expectedFailures.set(/Start this node again/, restart);
-    if (folder === "" && ["meta.properties", "bootstrap.checkpoint"].includes(name))
-      node.expectedFailures.set(new RegExp(name), () => {
+    if (!withoutIdentity.test(name))
+      node.expectedFailures.set(new RegExp(`${name}|belongs? to|not formatted`), () => {
         directory.disk.writeFileAtomic(`${directory.path}/${name}`, before);
         restart();
       });
@@ -148,7 +154,7 @@ export class Stage {
   #flaw(): string | null {
     for (const directory of this.nodes.map(directoryOf))
       for (const folder of logFolders(directory)) {
-        const flaw = flawOf(directory, folder, folder !== metadataFolder && isCompacted(folder));
+        const flaw = flawOf(directory, folder, isCompactedFolder(folder));
         if (flaw !== null) return flaw;
       }
     return null;

@@ -2,6 +2,7 @@
 
 import { disasterEvents } from "../disasters/all-disasters.ts";
 import { commitEvents } from "./commits.ts";
+import { diskEvents } from "./disks.ts";
 import type { WorldEvent } from "./event.ts";
 import { loadEvents } from "./loads.ts";
 import { loginEvents } from "./logins.ts";
@@ -14,6 +15,7 @@ export const allEvents: readonly WorldEvent[] = [
   ...processEvents,
   ...commitEvents,
   ...topicEvents,
+  ...diskEvents,
   ...loadEvents,
   ...loginEvents,
   ...disasterEvents,
