@@ -22,7 +22,7 @@ export interface Check extends Step {
 }
 
 /** The planted bugs of a suite are divided into so many parts, each of which needs about half a minute. */
-const plantedParts = { quorum: 2, cluster: 8, bucket: 4, lake: 1, client: 3, standby: 4 } as const;
+const plantedParts = { quorum: 2, cluster: 8, damage: 4, bucket: 4, lake: 1, client: 3, standby: 4 } as const;
 
 function plantedChecks(): Check[] {
   return plantedSuiteNames.flatMap((suite) =>

@@ -136,7 +136,7 @@ export class ClusterNode {
     this.disk.bytesMax = bytesMax;
   }
 
-  private settings() {
+  settings() {
     const { id, plan } = this;
     const ids = Array.from({ length: plan.nodeCount }, (_, index) => index + 1);
     const controllers = ids.map((each) => `${plan.prefix ?? "node"}${each}:${controllerPort}`);

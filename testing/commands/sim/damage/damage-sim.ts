@@ -32,36 +32,52 @@ const agedSettings = {
 
 const episodeNames = Object.keys(episodes) as EpisodeName[];
 const fileEpisodes: readonly EpisodeName[] = ["bits flip", "every replica is damaged", "files are harmed at rest"];
-const majorityLosses: readonly EpisodeName[] = ["a restored voter meets an absent one", "two disks are empty"];
 
 const hasFirstSegment = (node: ClusterNode) =>
   fileNames(directoryOf(node), metadataFolder).includes("00000000000000000000.log");
 
+export interface DamagePlan {
+  readonly names: readonly EpisodeName[];
+  /** Whether the nodes have deleted their first metadata segment before the first episode. */
+  readonly isAged: boolean;
+  readonly isDynamic: boolean;
+  /** Whether programs copy records in transactions. Otherwise they write to a compacted topic. */
+  readonly hasCopies: boolean;
+}
+
 /** The seeds take the episodes in turn. Damaged files follow, except in the runs without damage. */
-function damageScenario(seed: number): ClusterScenario {
+function drawPlan(seed: number): DamagePlan {
   const random = seededRandom(seed);
   const first = episodeNames[seed % episodeNames.length]!;
   const second = first === "no damage" ? first : fileEpisodes[random.below(fileEpisodes.length)]!;
-  const isAged = random.below(2) === 0;
+  return {
+    names: [first, second],
+    isAged: random.below(2) === 0,
+    isDynamic: random.below(2) === 0,
+    hasCopies: random.below(3) === 0,
+  };
+}
+
+export function damageScenario({ hasCopies, isAged, isDynamic, names }: DamagePlan): ClusterScenario {
   let witnesses: Witnesses;
   return {
     nodeCount: 3,
-    isDynamic: !majorityLosses.includes(first) && random.below(2) === 0,
+    isDynamic,
     properties: { ...settings, ...(isAged && agedSettings) },
     compactsInternalTopics: true,
     lengthMs: 0,
     loads(clients) {
       witnesses = new Witnesses(clients);
-      return [new Orders(clients), random.below(3) === 0 ? new Copies(clients) : new Accounts(clients), witnesses];
+      return [new Orders(clients), hasCopies ? new Copies(clients) : new Accounts(clients), witnesses];
     },
     plan() {},
     async drive(parts) {
-      const stage = new Stage(parts, witnesses);
+      const stage = new Stage(parts, witnesses, isDynamic);
       await stage.pass(parts.world.between(3_000, 5_000));
       if (isAged)
         await stage.until(() => (parts.nodes.some(hasFirstSegment) ? "the first metadata segment stays" : null));
       await stage.untilWhole();
-      for (const name of [first, second]) {
+      for (const name of names) {
         parts.world.trace.add(`EPISODE ${name}`);
         await episodes[name](stage);
         await stage.done(witnesses.checkIdleGroup(), "reading a group's offsets");
@@ -76,4 +92,4 @@ function damageScenario(seed: number): ClusterScenario {
 }
 
 export const runDamageSeed = (seed: number, keepsTrace = false) =>
-  runClusterSeed(seed, keepsTrace, damageScenario(seed));
+  runClusterSeed(seed, keepsTrace, damageScenario(drawPlan(seed)));

@@ -1,8 +1,9 @@
 // What happens to the disks in the damage simulation. Each episode begins with a whole cluster, and leaves every
 // committed record on at least one disk.
+import { recoverNode } from "blumfeld/recovery/recover-node";
 import { type Harm, harms } from "../../../support/replicas/file-damage.ts";
 import { fileNames, logBatches, logFolders, readStored } from "../../../support/replicas/stored-files.ts";
-import type { ClusterNode } from "../cluster/cluster-node.ts";
+import { type ClusterNode, ClusterProcess } from "../cluster/cluster-node.ts";
 import { InvariantBroken } from "../world.ts";
 import { directoryOf, type Stage, scrubIntervalMs } from "./stage.ts";
 
@@ -50,6 +51,20 @@ function snapshotOf(stage: Stage, node: ClusterNode): () => void {
   };
 }
 
+/** What an operator does with one good disk. A static quorum can also do without `blum cluster recover`. */
+async function continueFrom(stage: Stage, survivor: ClusterNode, others: readonly ClusterNode[]): Promise<void> {
+  const { world } = stage;
+  survivor.kill();
+  for (const node of others) stage.wipe(node);
+  if (stage.isDynamic || world.chance(0.5)) {
+    world.trace.add(`${survivor.name}: the cluster is recovered from its disk`);
+    const ports = { disk: survivor.disk, random: world.random, clock: world.clockOf(new ClusterProcess("operator")) };
+    recoverNode(survivor.settings(), { mode: "rebuild", isConfirmed: true }, ports);
+  }
+  survivor.start();
+  await stage.startAll();
+}
+
 /**
  * Starts the only complete node after the others, which may have gone on without it. It then has to stop with all its
  * records, and the operator empties the other disks.
@@ -72,13 +87,8 @@ async function startLast(stage: Stage, survivor: ClusterNode, others: readonly C
   for (const [index, folder] of folders.entries())
     if (logBatches(directory, folder).length < counts[index]!)
       throw new InvariantBroken(`${survivor.name} has given up the last copy of records in ${folder}`);
-  if (hasStopped()) {
-    for (const node of others) stage.wipe(node);
-    survivor.start();
-    await stage.startAll();
-  }
+  if (hasStopped()) await continueFrom(stage, survivor, others);
   for (const node of stage.nodes) node.expectedFailures.clear();
-  stage.areClientsHeld = false;
 }
 
 /** What clients wrote to a second history would be lost with it, so they wait until only one is left. */
@@ -155,6 +165,7 @@ export const episodes = {
     await stage.takeDown([complete, restored], false);
     restore();
     await startLast(stage, complete, [restored, absent]);
+    stage.areClientsHeld = false;
   },
 
   async "two disks are empty"(stage) {
@@ -163,7 +174,8 @@ export const episodes = {
     await stage.untilMetadataIsEverywhere();
     await stage.takeDown(stage.nodes, false);
     for (const node of others) stage.wipe(node);
-    await startLast(stage, survivor, others);
+    await (stage.isDynamic ? continueFrom : startLast)(stage, survivor, others);
+    stage.areClientsHeld = false;
   },
 } satisfies Record<string, (stage: Stage) => Promise<void>>;
 

@@ -17,6 +17,7 @@ export class Stage {
   readonly world: SimWorld;
   readonly nodes: readonly ClusterNode[];
   readonly witnesses: Witnesses;
+  readonly isDynamic: boolean;
   /** The folders in which some node may report damage. */
   readonly harmedFolders = new Set<string>();
   areClientsHeld = false;
@@ -24,7 +25,8 @@ export class Stage {
   hasLostPower = false;
   readonly #parts: DrivenParts;
 
-  constructor(parts: DrivenParts, witnesses: Witnesses) {
+  constructor(parts: DrivenParts, witnesses: Witnesses, isDynamic: boolean) {
+    this.isDynamic = isDynamic;
     this.#parts = parts;
     this.world = parts.world;
     this.nodes = parts.nodes;

@@ -2,6 +2,7 @@
 
 import { runClientSeed } from "../client/client-sim.ts";
 import { runBucketSeed, runClusterSeed } from "../cluster/cluster-sim.ts";
+import { runDamageSeed } from "../damage/damage-sim.ts";
 import { runLakeSeed } from "../lake/lake-sim.ts";
 import { runQuorumSeed } from "../quorum/quorum-sim.ts";
 import { runStandbySeed } from "../standby/standby-sim.ts";
@@ -9,6 +10,7 @@ import { balancerBugs } from "./balancer-bugs.ts";
 import { bucketBugs } from "./bucket-bugs.ts";
 import { clientBugs } from "./client-bugs.ts";
 import { type ClusterBug, clusterBugs } from "./cluster-bugs.ts";
+import { damageBugs } from "./damage-bugs.ts";
 import { lakeBugs } from "./lake-bugs.ts";
 import { quorumBugs } from "./quorum-bugs.ts";
 import { standbyBugs } from "./standby-bugs.ts";
@@ -20,6 +22,7 @@ const historySeeds = 4;
 export const suites = {
   quorum: { run: runQuorumSeed, bugs: quorumBugs, seedsMax: 400 },
   cluster: { run: runClusterSeed, bugs: [...clusterBugs, ...balancerBugs], seedsMax: 200 },
+  damage: { run: runDamageSeed, bugs: damageBugs, seedsMax: 200 },
   bucket: { run: runBucketSeed, bugs: bucketBugs, seedsMax: 400 },
   lake: { run: runLakeSeed, bugs: lakeBugs, seedsMax: 400 },
   standby: { run: runStandbySeed, bugs: standbyBugs, seedsMax: 100 },
