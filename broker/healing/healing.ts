@@ -124,7 +124,7 @@ export class Healing {
     );
   }
 
-  /** Does not wait for a peer's response. A repair that is under way ends at its next step, or when its log is closed. */
+  /** Does not wait for a peer's response. A repair that is in progress ends at its next step, or when its log is closed. */
   close(): void {
     this.closing.abort();
     this.forgetDamage?.();

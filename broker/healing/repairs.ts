@@ -179,7 +179,7 @@ export class Repairs {
         const offsets = offsetsOf(range);
         if (range.startOffset < asked.startOffset || range.endOffset > asked.endOffset)
           throw new RequestError(ErrorCode.INVALID_REQUEST, `the damage covers ${offsets}; name all of them`);
-        const { detail = "a repair is under way", state } = replica.findings.get(offsets) ?? {};
+        const { detail = "a repair is in progress", state } = replica.findings.get(offsets) ?? {};
         if (state !== "lost" && !(isForced && state === "waiting"))
           throw new RequestError(
             ErrorCode.INVALID_REQUEST,

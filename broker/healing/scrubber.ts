@@ -78,7 +78,7 @@ export class Scrubber {
     for (const name of [...byName.keys()].filter((one) => one >= start.name).sort())
       for await (const offset of this.segmentsOf(byName.get(name)!, name === start.name ? start.offset : 0, pace)) {
         journal.cursor = { name, offset };
-        if (clock.monotonicMs() - savedMs >= checkpointEveryMs) {
+        if (clock.monotonicMs() - savedMs >= housekeepingMs(timers, checkpointEveryMs)) {
           await journal.save();
           savedMs = clock.monotonicMs();
         }
