@@ -3,6 +3,7 @@
 export { controllerFetchWaitMsMax } from "./answers/fetch-answer.ts";
 export { clusterProblem, leaderEndpoints } from "./answers/peer-answers.ts";
 export type { PeerContext } from "./answers/peer-context.ts";
+export { newLineage } from "./base/lineage.ts";
 export * from "./base/metadata-quorum.ts";
 export type { QuorumLog } from "./base/quorum-log.ts";
 export * from "./base/replicated-log.ts";
@@ -19,7 +20,6 @@ export { epochPeriodMs, epochsPerPeriodMax } from "./epoch-allowance.ts";
 export { inspectMetadataFolder } from "./healing/folder-inspection.ts";
 export type { MetadataDamage } from "./healing/metadata-healer.ts";
 export { OtherHistory } from "./history/history-guard.ts";
-export { newLineage } from "./history/lineage.ts";
 export { observerCountMax, observerSessionMs } from "./observers.ts";
 export { type LoadedQuorum, loadQuorum } from "./quorum-loader.ts";
 export * from "./quorum-options.ts";

@@ -5,13 +5,13 @@
 import { type Disk, DiskError, MalformedMessage, mebibyte } from "../base/index.ts";
 import type { Offset } from "../model/index.ts";
 import type { MetadataRecord } from "../protocol/index.ts";
+import { Lineage } from "./base/lineage.ts";
 import type { QuorumListener, SnapshotId } from "./base/metadata-quorum.ts";
 import type { QuorumLog } from "./base/quorum-log.ts";
 import { listSnapshots, removeSnapshotRemains, snapshotFileName } from "./base/snapshot-id.ts";
 import { readMetadataBatches, readSnapshot, SnapshotDamaged } from "./base/snapshot-reader.ts";
 import type { VoterHistory } from "./base/voter-set.ts";
 import { BatchChain } from "./healing/sound-batches.ts";
-import { Lineage } from "./history/lineage.ts";
 import { type CommitMark, commitMarkName, readCommitMark } from "./storage/commit-mark.ts";
 import { type QuorumState, type QuorumStateOutcome, quorumStateName, readQuorumState } from "./storage/quorum-state.ts";
 import { type StorageRefusal, storageRefusal } from "./storage/storage-directories.ts";

@@ -5,9 +5,9 @@
 import { uuidMetadataTopic, uuidZero } from "../../base/index.ts";
 import { clusterMetadataTopic } from "../../model/index.ts";
 import { ErrorCode, type FetchRequest, type FetchResponseInit } from "../../protocol/index.ts";
+import type { Lineage } from "../base/lineage.ts";
 import { checkPosition, quorumFetchBytesMax } from "../base/replicated-log.ts";
 import { lineageOf } from "../history/history-guard.ts";
-import type { Lineage } from "../history/lineage.ts";
 import type { QuorumCore } from "../quorum-core.ts";
 import { Leader } from "../roles/leader.ts";
 import { clusterProblem, leaderEndpoints, leaderProblem } from "./peer-answers.ts";

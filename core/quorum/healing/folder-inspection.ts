@@ -3,10 +3,10 @@
 // damaged records. What neither has is left to the peers. A node without peers changes nothing, and refuses to start.
 import type { Clock, Disk, Logger } from "../../base/index.ts";
 import { fileNameOffset, fileSuffix, offsetFileName, partitionFile } from "../../log/index.ts";
+import { Lineage } from "../base/lineage.ts";
 import type { SnapshotId } from "../base/metadata-quorum.ts";
 import { bootstrapSnapshotId } from "../base/replicated-log.ts";
 import { listSnapshots, snapshotFileName } from "../base/snapshot-id.ts";
-import { Lineage } from "../history/lineage.ts";
 import { type CommitMark, commitMarkName, readCommitMark, writeCommitMark } from "../storage/commit-mark.ts";
 import { type StorageRefusal, storageRefusal } from "../storage/storage-directories.ts";
 import { keepCopy, moveAside, readWhole } from "./kept-files.ts";

@@ -2,8 +2,8 @@
 // are no gaps and no old formats, and only a control batch begins an epoch.
 import { type DiskFile, mebibyte } from "../../base/index.ts";
 import { batchDamage, batchLogOverheadBytes, batchSizeAt, RecordBatchView } from "../../model/index.ts";
+import type { BatchFacts, Lineage } from "../base/lineage.ts";
 import { metadataBatchBytesMax } from "../base/snapshot-reader.ts";
-import type { BatchFacts, Lineage } from "../history/lineage.ts";
 
 export interface WholeBatch extends BatchFacts {
   readonly isControl: boolean;

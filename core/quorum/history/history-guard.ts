@@ -3,9 +3,9 @@
 // history cannot go on, so a single node with a wrong disk does not stop a sound majority.
 import { MalformedMessage } from "../../base/index.ts";
 import { ApiKey, ErrorCode } from "../../protocol/index.ts";
+import { Lineage } from "../base/lineage.ts";
 import { majorityOf } from "../base/voter-set.ts";
 import type { QuorumCore } from "../quorum-core.ts";
-import { Lineage } from "./lineage.ts";
 
 /** A node that finds only a leader of another history stops after this many fetch timeouts. */
 const patienceTimeoutCount = 15;

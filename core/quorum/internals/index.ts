@@ -2,12 +2,12 @@
 // them.
 
 export { EmptyVoter } from "../base/empty-voter.ts";
+export { Lineage } from "../base/lineage.ts";
 export { VoterProgress } from "../base/voter-progress.ts";
 export { VoterHistory } from "../base/voter-set.ts";
 export { CommitFeed } from "../commit-feed.ts";
 export { EpochAllowance } from "../epoch-allowance.ts";
 export { HistoryGuard } from "../history/history-guard.ts";
-export { Lineage } from "../history/lineage.ts";
 export { LogFetcher } from "../log-fetcher.ts";
 export { LogSyncer } from "../log-syncer.ts";
 export { QuorumCore } from "../quorum-core.ts";

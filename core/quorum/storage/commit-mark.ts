@@ -2,7 +2,7 @@
 // releases ignore the file. What it says stays true while they use the folder.
 import { type Disk, mebibyte } from "../../base/index.ts";
 import { crc32c } from "../../model/index.ts";
-import { Lineage } from "../history/lineage.ts";
+import { Lineage } from "../base/lineage.ts";
 
 export const commitMarkName = "quorum-committed";
 

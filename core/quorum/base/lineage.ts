@@ -2,7 +2,7 @@
 // that was founded again or has forked repeats epochs and offsets, but not those batches, which contain their time.
 // All of it is derived from the log, so the logs of Apache Kafka and of earlier releases have a lineage too.
 import { MalformedMessage, type Random } from "../../base/index.ts";
-import type { SnapshotId } from "../base/metadata-quorum.ts";
+import type { SnapshotId } from "./metadata-quorum.ts";
 
 /** Offsets that are known to be of one epoch. The epoch may have more. */
 export interface EpochSpan {
